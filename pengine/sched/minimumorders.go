@@ -43,6 +43,10 @@ func (s *scheduler) orderAfterMinInstances(
 ) {
 	met := s.pseudoAction("clone-one-or-more:" + id)
 	met.minRunnable = least
+	if firstTask == taskPromote && first.Is(status.Promotable) && least > first.PromotedMax && s.c.IsRunByQuorate() {
+		s.c.Warnings = appendNew(s.c.Warnings, "constraint "+id+" can never be met, because the clone-min of "+first.ID+
+			" counts promoted instances there and exceeds promoted-max")
+	}
 	for _, k := range first.children {
 		s.addOrdering(ordering{
 			first:      k,
@@ -51,15 +55,15 @@ func (s *scheduler) orderAfterMinInstances(
 			rel:        relMinRunnable | relFirstImpliesThenGraphed,
 		})
 	}
-	if !rel.is(relAsymmetric) || !s.c.IsRunByQuorate() {
-		rel |= relUnrunnableFirstBlocks // This would also stop a running resource, which an asymmetrical order must not do.
-	}
 	met.orderBefore(then, thenTask, rel)
 }
 
 // orderBefore orders the pseudo action of a minimum before a task of a resource, and before the live migrations that replace
 // that task.
 func (a *action) orderBefore(then *rsc, task string, rel relation) {
+	if !rel.is(relAsymmetric) || !a.s.c.IsRunByQuorate() {
+		rel |= relUnrunnableFirstBlocks // This also stops a running resource, which an asymmetrical order must not do.
+	}
 	a.s.addOrdering(ordering{firstAction: a, then: then, thenKey: then.key(task), rel: rel})
 	if task != taskStart && task != taskStop || !a.s.c.IsRunByQuorate() {
 		return
@@ -70,18 +74,26 @@ func (a *action) orderBefore(then *rsc, task string, rel relation) {
 }
 
 // interleaveMinimumOrders pairs the instances of two clones although the first has a clone-min, provided that the second is
-// interleaved and must run beside the first. Without such a colocation, clone-min replaces the pairing, because its usual
+// interleaved and one must run beside the other. Without such a colocation, clone-min replaces the pairing, because its usual
 // purpose is to let the second clone run on other nodes. Call the method after all constraints have been parsed.
 func (s *scheduler) interleaveMinimumOrders() {
 	for _, o := range s.minimumOrders {
-		isBeside := func(c *colocation) bool {
-			return c.primary == o.first && c.score >= infinity && c.attr == status.AttrName
-		}
 		if s.c.IsRunByQuorate() && o.first.cloneMin() > 0 && o.then.Variant >= status.Clone && value.True(o.then.Meta["interleave"]) &&
-			slices.ContainsFunc(o.then.thisWithColocations(), isBeside) {
+			(o.then.followsNodesOf(o.first, map[*rsc]bool{}) || o.first.followsNodesOf(o.then, map[*rsc]bool{})) {
 			orderByConstraint(o.first, o.firstTask, o.then, o.thenTask, o.rel)
 		}
 	}
+}
+
+// followsNodesOf reports whether a chain of mandatory colocations ties a resource to the nodes of another. The chain does not
+// pass through the visited resources.
+func (r *rsc) followsNodesOf(other *rsc, visited map[*rsc]bool) bool {
+	visited[r] = true
+	return slices.ContainsFunc(r.thisWithColocations(), func(c *colocation) bool {
+		primary := c.primary.top()
+		return c.score >= infinity && c.attr == status.AttrName && !visited[primary] &&
+			(primary == other || primary.followsNodesOf(other, visited))
+	})
 }
 
 // orderSetMembers orders two resources that a constraint lists in its resource sets. Unlike Pacemaker, it also enforces the

@@ -239,7 +239,7 @@ func (s *scheduler) orderSets(id string, set1, set2 *etree.Element, kind orderKi
 			})
 		}
 		for _, r := range list2 {
-			any.orderBefore(r, task2, rel|relUnrunnableFirstBlocks)
+			any.orderBefore(r, task2, rel)
 		}
 		return true
 	}
