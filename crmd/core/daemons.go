@@ -217,8 +217,7 @@ func (c *Core) escalateLongOutages() {
 	switch vital := d.failingNames(now, step.CIBDaemon, step.ExecutorDaemon); {
 	case vital != "" && c.canBeReplaced():
 		executor := d.outages[step.ExecutorDaemon]
-		canStop := executor.Length(now) < reportAfter || !executor.IsFailing(d.checkedAt)
-		if c.node.Withdraw(vital, max(executor.Length(now), d.outages[step.CIBDaemon].Length(now)), canStop) {
+		if c.node.Withdraw(vital, executor.Length(now) < reportAfter || !executor.IsFailing(d.checkedAt)) {
 			c.requestOwnFencing(vital)
 		}
 	case c.dc != nil && d.unusableNames(now, withdrawAfter, step.SchedulerDaemon, step.TransitionDaemon) != "",

@@ -168,7 +168,7 @@ func (c *Core) messageToDC(from messaging.MemberID, n *peer.Node, m *wire.Messag
 	case m.Outage != nil:
 		c.dc.OnOutage(n, m.Outage)
 		if c.view.Record(n).VitalOutage && !c.hasCIBOutage() {
-			c.node.ReportManagement(n, m.Outage.Held)
+			c.node.ReportManagement(n, m.Outage.Held, c.dc.AwaitsActionOn(n))
 		}
 	case m.Ack != nil:
 		c.dc.OnAck(m.Ack)

@@ -12,6 +12,7 @@ import (
 	"github.com/quorate/quorate/crmd/peer"
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/crmd/wire"
+	"github.com/quorate/quorate/transition/graph"
 )
 
 // OnOutage records in the status section which daemons a node reports as unusable.
@@ -28,6 +29,20 @@ func (d *Controller) OnOutage(n *peer.Node, o *wire.Outage) {
 		return
 	}
 	d.writer.setAttr(cib.AttrUpdate{Node: n.Name, Name: crmd.AttrUnusableDaemons, Value: o.Daemons, Delete: o.Daemons == ""}, nil)
+}
+
+// AwaitsActionOn reports whether a node is running a resource action of the current transition.
+func (d *Controller) AwaitsActionOn(n *peer.Node) bool {
+	r := d.transitions.run
+	if r == nil {
+		return false
+	}
+	for _, f := range r.flights { // any order: one match is enough
+		if f.action.Kind == graph.RscOp && nodeOf(d.Cluster, f.action) == n {
+			return true
+		}
+	}
+	return false
 }
 
 // hasUsableNode reports whether any online node has a working executor and CIB daemon.

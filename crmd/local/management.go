@@ -13,16 +13,16 @@ import (
 // A node whose CIB daemon is unusable withdraws from the cluster, unless all its resources are unmanaged. The node
 // cannot see maintenance begin or end during the outage, so the DC tells it which of its resources are managed.
 
-// ReportManagement tells node n which of the resources that it holds are managed. Call it only on the DC, and only if
-// the DC's own CIB is current.
-func (l *Node) ReportManagement(n *peer.Node, held []wire.HeldResource) {
+// ReportManagement tells node n which of the resources that it holds are managed, and whether the DC is waiting for an
+// action there. Call it only on the DC, and only if the DC's own CIB is current.
+func (l *Node) ReportManagement(n *peer.Node, held []wire.HeldResource, isAwaited bool) {
 	c, err := status.Unpack(l.Root, status.Settings{Now: l.Now.Wall, LocationOnly: true})
 	if err != nil {
 		return
 	}
 	unmanaged := l.findUnmanaged(c, n.UUID(), n.Name, held)
 	m := l.managementOf(c, n.UUID(), n.Name)
-	m.To = n.Member
+	m.To, m.Awaited = n.Member, isAwaited
 	for _, r := range held {
 		if unmanaged[r.ID] {
 			m.Unmanaged = append(m.Unmanaged, r.ID)

@@ -61,7 +61,6 @@ type Node struct {
 	dcWait                  dcWait
 	selfStop                selfStop
 	exemptions              map[string]exemption // the resources that keep running during stops without a DC, and why
-	lastOrderAt             time.Duration        // when the DC last sent an action to this node
 	management              *wire.Management     // the DC's latest report during an outage of the CIB daemon, or nil
 	fenced                  bool                 // this node has heard of its own fencing, and stops everything
 }

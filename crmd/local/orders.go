@@ -35,7 +35,6 @@ func (l *Node) OnInvoke(from messaging.MemberID, m *wire.Invoke) {
 		return
 	}
 	a := &m.Action
-	l.lastOrderAt = l.Now.Mono
 	if l.conflictsWithSelfStop(a) {
 		l.ack(m.Key, "refused: this node is stopping resources without waiting for the DC", cib.Version{})
 		return

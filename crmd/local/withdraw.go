@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"time"
 
 	"github.com/quorate/quorate/crmd/fsa"
 	"github.com/quorate/quorate/crmd/history"
@@ -19,17 +18,17 @@ import (
 var errWithdrawn = errors.New("crmd: this node withdrew from the cluster because a daemon is unusable")
 
 // Withdraw takes this node out of the cluster because the named daemons are unusable. The
-// other nodes can then recover this node's resources. The outage has lasted for the given length, and
-// canStop is true if the executor works. Call Withdraw repeatedly for as long as the outage lasts.
+// other nodes can then recover this node's resources. The canStop argument is true if the
+// executor works. Call Withdraw repeatedly for as long as the outage lasts.
 //
 // A node that runs nothing leaves cleanly. If the node runs resources, Withdraw reports that the node must be fenced.
 // If fencing is disabled, the node first stops its resources if possible (ADR 27). A node that is in maintenance, or
 // whose resources are all unmanaged, stays in the cluster, because no other node would recover them.
 //
 // An idle node also stays while any resource is unmanaged. An administrator may have started that resource here, and
-// a refresh would succeed without finding it if the node had left. Once the DC has sent it an action, the node withdraws as if it
-// ran resources, because the cluster would otherwise wait for that action.
-func (l *Node) Withdraw(daemons string, length time.Duration, canStop bool) (needsFencing bool) {
+// a refresh would succeed without finding it if the node had left. If the DC is waiting for an action here, the node withdraws as if
+// it ran resources, because it cannot report the result.
+func (l *Node) Withdraw(daemons string, canStop bool) (needsFencing bool) {
 	if l.leaving || l.fenced || l.Root == nil {
 		return false
 	}
@@ -45,7 +44,7 @@ func (l *Node) Withdraw(daemons string, length time.Duration, canStop bool) (nee
 		l.Log(step.Error, "leaving the cluster until the failed local daemons work again", "daemons", daemons)
 		l.leaveWith("nothing runs here, and these daemons are unusable: "+daemons, err)
 		return false
-	case l.lastOrderAt < l.Now.Mono-length:
+	case !settings.Awaited:
 		return false
 	}
 	l.findExemptions()

@@ -99,6 +99,7 @@ type Management struct {
 	To                 messaging.MemberID
 	Managed, Unmanaged []string
 	AnyUnmanaged       bool // some resource in the cluster may be unmanaged
+	Awaited            bool // the DC is waiting for an action on the node
 	Maintenance        bool // the cluster or the node is in maintenance
 	Fencing            bool // the value of stonith-enabled
 }
