@@ -6,12 +6,10 @@ package history
 import (
 	"slices"
 	"strconv"
-	"strings"
 
 	"github.com/beevik/etree"
 
 	"github.com/quorate/quorate/cib/document"
-	"github.com/quorate/quorate/internal/outcome"
 	"github.com/quorate/quorate/lrmd"
 	"github.com/quorate/quorate/pengine/status"
 )
@@ -23,44 +21,15 @@ func (r *Resource) failureID() string { return r.ID + "_last_failure_0" }
 // displacedBy preserves a monitor failure that the given record is about to overwrite. It returns the extra record to
 // write, if any.
 //
-// A resource has only one last_failure record, so a new failure can overwrite the failure of another monitor. That
-// failure is copied to the monitor's regular record if the monitor is still failing, because the executor does not report
-// the same result twice. It is also copied if it has not been recovered yet, so that its on-fail policy still applies.
+// A resource has only one last_failure record, so a new failure can overwrite the failure of another monitor. If that
+// monitor is still failing, its failure is copied to the monitor's regular record. Otherwise the scheduler might
+// never see the failure, because the executor does not report the same result twice.
 func (r *Resource) displacedBy(record *etree.Element) []*etree.Element {
 	key := document.Get(r.Records[r.failureID()], "operation_key")
 	if document.ID(record) != r.failureID() || document.Get(record, "operation_key") == key {
 		return nil
 	}
-	if r.awaitsRecovery() {
-		return r.copyFailure()
-	}
 	return r.copyOngoingFailure()
-}
-
-// awaitsRecovery reports whether the last failure comes from a running monitor, and needs a recovery that has not begun.
-func (r *Resource) awaitsRecovery() bool {
-	failure, last := r.Records[r.failureID()], r.Last()
-	policy := r.Recurring[document.Get(failure, "operation_key")].Params["CRM_meta_on_fail"]
-	return r.isOfRunningMonitor(failure) && showsFault(failure) && !strings.EqualFold(policy, "ignore") &&
-		(last == nil || !follows(last, failure))
-}
-
-// keepFailureFrom prevents a degraded result from overwriting a real failure. It gives such a record the ID of its monitor's
-// regular record instead.
-func (r *Resource) keepFailureFrom(record *etree.Element) {
-	if isDegraded(record) && showsFault(r.Records[r.failureID()]) {
-		document.Set(record, "id", document.Get(record, "operation_key"))
-	}
-}
-
-// isDegraded reports whether a recurring monitor has found the resource in the expected role, but degraded. The result is
-// shown like a failure, but causes no recovery.
-func isDegraded(record *etree.Element) bool {
-	if status.HistoryInterval(record) == 0 || document.Get(record, "op-status") != "0" {
-		return false
-	}
-	rc, target := document.Get(record, "rc-code"), status.TargetRC(record)
-	return rc == "190" && target == int(outcome.OK) || rc == "191" && target == int(outcome.RunningPromoted)
 }
 
 // isOfRunningMonitor reports whether a record belongs to a recurring operation that the executor still repeats.
@@ -76,16 +45,12 @@ func (r *Resource) copyOngoingFailure() []*etree.Element {
 	if !r.isOfRunningMonitor(old) {
 		return nil
 	}
-	if own := r.Records[document.Get(old, "operation_key")]; own != nil && !IsPending(own) && status.NewerOp(own, old) > 0 {
+	key := document.Get(old, "operation_key")
+	if own := r.Records[key]; own != nil && !IsPending(own) && status.NewerOp(own, old) > 0 {
 		return nil // the monitor has succeeded since
 	}
-	return r.copyFailure()
-}
-
-// copyFailure returns a copy of the last_failure record that has the ID of its monitor's regular record.
-func (r *Resource) copyFailure() []*etree.Element {
-	moved := document.Clone(r.Records[r.failureID()])
-	document.Set(moved, "id", document.Get(moved, "operation_key"))
+	moved := document.Clone(old)
+	document.Set(moved, "id", key)
 	document.Set(moved, "crm-debug-origin", string(OriginRefresh)) // so that the DC does not raise the fail count again
 	return []*etree.Element{moved}
 }

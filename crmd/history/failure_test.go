@@ -36,33 +36,17 @@ func resultOfDB(action string, interval time.Duration, call int, exit lrmd.ExitC
 	return lrmd.Result{Op: lrmd.Op{Resource: "db", Action: action, Interval: interval, UserData: key.String()}, CallID: call, ExitCode: exit}
 }
 
-func TestOverwrittenFailureIsKeptOnlyIfItStillMatters(t *testing.T) {
-	for name, c := range map[string]struct {
-		policy                   string
-		succeeds, reloads, keeps bool
-	}{
-		"still failing":        {policy: "ignore", keeps: true},
-		"ignored":              {policy: "ignore", succeeds: true},
-		"not recovered":        {policy: "fence", succeeds: true, keeps: true},
-		"followed by a reload": {policy: "fence", succeeds: true, reloads: true},
-	} {
+func TestOverwrittenFailureIsKeptOnlyIfMonitorStillFails(t *testing.T) {
+	for recovers, want := range map[bool][]string{false: {"db_monitor_1000"}, true: nil} {
 		n := NewNode("1", "node1")
-		monitor := func(exit lrmd.ExitCode) {
-			res := resultOfDB("monitor", time.Second, 1, exit)
-			res.Op.Params = map[string]string{"CRM_meta_on_fail": c.policy}
-			n.Add(res, OriginUpdate, nil)
+		n.Add(resultOfDB("monitor", time.Second, 1, 0), OriginUpdate, nil)
+		n.Add(resultOfDB("monitor", time.Second, 1, 1), OriginUpdate, nil)
+		if recovers {
+			n.Add(resultOfDB("monitor", time.Second, 1, 0), OriginUpdate, nil)
 		}
-		monitor(0)
-		monitor(1)
-		if c.succeeds {
-			monitor(0)
-		}
-		if c.reloads {
-			n.Add(resultOfDB("reload-agent", 0, 2, 0), OriginUpdate, nil)
-		}
-		n.Add(resultOfDB("monitor", time.Minute, 3, 1), OriginUpdate, nil)
-		if got := n.Resource("db").DisplacedFailures(); slices.Contains(got, "db_monitor_1000") != c.keeps {
-			t.Errorf("%s: the displaced failures are %q", name, got)
+		n.Add(resultOfDB("monitor", time.Minute, 2, 1), OriginUpdate, nil)
+		if got := n.Resource("db").DisplacedFailures(); !slices.Equal(got, want) {
+			t.Errorf("recovers=%t: the displaced failures are %q, want %q", recovers, got, want)
 		}
 	}
 }

@@ -151,6 +151,9 @@ var stoppedExitCodes = []lrmd.ExitCode{outcome.NotRunning, outcome.NotInstalled,
 
 // A Node is the operation history of this node.
 type Node struct {
+	// Policy decides which of two monitors keeps the last_failure record. If it is nil, the later failure gets the record.
+	Policy PolicyFunc
+
 	uuid, name string
 	resources  map[string]*Resource
 	// The unconfirmed map holds the resources that were active when their history was dropped.
@@ -209,7 +212,7 @@ func (n *Node) Add(res lrmd.Result, origin Origin, meta *Metadata) []*etree.Elem
 	records := Records(res, n.name, origin, meta)
 	r.markIfNeverActive(res, records)
 	r.annotate(res, records, n.unconfirmed[op.Resource], n.instances.For(op).Promoted)
-	r.keepFailureFrom(records[0])
+	n.keepWorseFailure(r, records[0])
 	records = append(r.displacedBy(records[0]), records...)
 	r.Given = op.Params
 	n.instances.Observe(res)

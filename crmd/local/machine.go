@@ -97,6 +97,7 @@ func newMachine(c *view.Cluster, uuid, name string) *machine {
 
 		mayLackDisks: func(string) bool { return false },
 	}
+	l.history.Policy = l.policyOf
 	return l
 }
 

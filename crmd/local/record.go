@@ -20,6 +20,7 @@ import (
 	"github.com/quorate/quorate/crmd/wire"
 	"github.com/quorate/quorate/internal/activelist"
 	"github.com/quorate/quorate/lrmd"
+	"github.com/quorate/quorate/pengine/status"
 )
 
 // storeMetadata handles an agent's metadata, which is XML text.
@@ -147,6 +148,24 @@ func (l *machine) forgetDisplacedFailures(rsc string) {
 		l.history.ForgetRecord(rsc, id)
 		l.ownWrite(cib.Request{Op: cib.OpDelete, XPath: view.RecordPath(l.uuid, rsc, id)}, nil)
 	}
+}
+
+// policyOf returns the configured on-fail policy of the operation that a record describes. The parameters of a running monitor
+// are no substitute, because a change of the policy does not restart the monitor.
+func (l *machine) policyOf(rsc string, record *etree.Element) status.OnFail {
+	if l.Root == nil {
+		return status.OnFailRestart
+	}
+	c, err := status.Unpack(l.Root, status.Settings{Now: l.Now.Wall, LocationOnly: true})
+	if err != nil {
+		return status.OnFailRestart
+	}
+	r, n := findConfigured(c, rsc), c.FindNode(l.name)
+	if r == nil || n == nil {
+		return status.OnFailRestart
+	}
+	task, interval := document.Get(record, "operation"), status.HistoryInterval(record)
+	return c.OnFailOf(r, task, interval, c.OpMeta(r, n, task, interval, r.Operation(task, interval, true)))
 }
 
 // endMonitor marks a monitor's failure record, if there is one, to show that the monitor was canceled or replaced.

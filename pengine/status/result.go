@@ -367,7 +367,7 @@ func (h *entry) handleSuccess(exit ExitCode, lastFailure *etree.Element, onFail 
 	case exit == ExitNotRunning:
 		clear = true
 	case h.task == "monitor" || h.intervalMS > 0:
-		clear = lastFailure != nil && h.key == historyKey(lastFailure)
+		clear = lastFailure != nil && h.key == historyKey(lastFailure) && !h.followsOngoingFailure()
 		if r.Role < RoleStarted {
 			r.setActive()
 		}

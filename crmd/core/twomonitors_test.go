@@ -1,0 +1,234 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package core
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/lrmd"
+	"github.com/quorate/quorate/pengine/status"
+)
+
+// These are the intervals of the two monitors of r0.
+const (
+	monitorA = 4 * time.Second
+	monitorB = 5 * time.Second
+)
+
+// twoMonitors is a cluster in which r0 runs on node1 and has two monitors that can fail separately.
+type twoMonitors struct {
+	*cluster
+	exitCodes map[time.Duration]int // the forced exit code of each monitor, by interval
+	runs      map[time.Duration]int // the number of runs of each monitor, by interval
+}
+
+// withTwoMonitors runs a test with the given on-fail policies, once for each order of the monitors in the configuration.
+// That order decides which monitor gets the higher call ID.
+func withTwoMonitors(t *testing.T, name, policyA, policyB string, test func(*testing.T, *twoMonitors)) {
+	const op = `<op id="%s" name="monitor" interval="%s" on-fail="%s"/>`
+	a, b := fmt.Sprintf(op, "r0a", monitorA, policyA), fmt.Sprintf(op, "r0b", monitorB, policyB)
+	for order, ops := range map[string]string{"A first": a + b, "B first": b + a} {
+		t.Run(name+"/"+order, func(t *testing.T) {
+			config := strings.Replace(r0OnNode1(), `<op id="r0m" name="monitor" interval="10s"/>`, ops, 1)
+			c := &twoMonitors{newCluster(t, 2, 3, config).bootAndSettle(), map[time.Duration]int{}, map[time.Duration]int{}}
+			c.onAgent = c.forceExitCode
+			c.runFor(10 * time.Second)
+			test(t, c)
+		})
+	}
+}
+
+// forceExitCode sets the result of a monitor that is about to run. A stop repairs the service.
+func (c *twoMonitors) forceExitCode(n *simNode, op lrmd.Op) {
+	if op.Resource != "r0" || n.name != "node1" {
+		return
+	}
+	if op.Action == "stop" {
+		clear(c.exitCodes)
+	}
+	c.runs[op.Interval]++
+	delete(c.failures, "r0 monitor node1")
+	if rc := c.exitCodes[op.Interval]; rc != 0 {
+		c.failures["r0 monitor node1"] = rc
+	}
+}
+
+// report makes a monitor return an exit code from now on, and waits for its next result. Zero restores the real result.
+func (c *twoMonitors) report(monitor time.Duration, rc int) {
+	c.exitCodes[monitor] = rc
+	runs := c.runs[monitor]
+	c.waitFor("the next monitor", 10*time.Second, func() bool { return c.runs[monitor] > runs })
+	c.runFor(200 * time.Millisecond)
+}
+
+// Monitor A has on-fail=fence and fails once. The fence device has a delay. The node must be fenced even if monitor B
+// also fails before A succeeds again.
+func TestFencingSurvivesWhenBothMonitorsFailBriefly(t *testing.T) {
+	for name, bothFail := range map[string]bool{"control": false, "scenario": true} {
+		withTwoMonitors(t, name, "fence", "restart", func(t *testing.T, c *twoMonitors) {
+			c.modify("resources", `<primitive id="fence"><instance_attributes id="fi">
+<nvpair id="delay" name="pcmk_delay_base" value="15s"/></instance_attributes></primitive>`)
+			c.runFor(5 * time.Second)
+			c.noteFencingCause("node1")
+			c.report(monitorA, 1)
+			if bothFail {
+				c.report(monitorB, 1)
+			}
+			clear(c.exitCodes)
+			c.runFor(5 * time.Minute)
+			if c.fenced["node1"] == 0 {
+				t.Errorf("node1 was not fenced; r0 runs on %q and was stopped %d times", c.runningOn("r0"), c.countLogged("node1 stopped r0"))
+			}
+		})
+	}
+}
+
+// Monitor A keeps failing, and the recovery waits for the slow stop of a dependent resource. Meanwhile, monitor B fails
+// once and succeeds again. The success of B must not cancel the recovery, because A does not report its failure again.
+func TestSuccessOfOneMonitorDoesNotClearFailureOfAnother(t *testing.T) {
+	for name, bothFail := range map[string]bool{"control": false, "scenario": true} {
+		withTwoMonitors(t, name, "restart", "restart", func(t *testing.T, c *twoMonitors) {
+			c.modify("constraints", `<rsc_order id="order" first="r0" then="r1"/>`)
+			c.slow["r1 stop"] = 15 * time.Second
+			c.report(monitorA, 1)
+			if bothFail {
+				c.report(monitorB, 1)
+				c.report(monitorB, 0)
+			}
+			c.runWithoutFencing(time.Hour)
+			if c.exitCodes[monitorA] != 0 {
+				t.Errorf("monitor A has been failing for an hour, and r0 was not restarted; idle=%t, r1 runs on %q; %s",
+					c.isIdle(), c.runningOn("r1"), c.describeR0())
+			}
+		})
+	}
+}
+
+// An administrator restarts the unmanaged r0 by hand, and monitor A sees it stopped once. Later, monitor B fails once. The
+// cluster must still know that r0 runs, and must keep r1 running, which depends on r0.
+func TestPastFailureDoesNotMakeRunningResourceCountAsStopped(t *testing.T) {
+	for _, name := range []string{"control without the restart", "control without the failure", "scenario"} {
+		withTwoMonitors(t, name, "restart", "restart", func(t *testing.T, c *twoMonitors) {
+			c.modify("constraints", `<rsc_order id="after" first="r0" then="r1"/>`)
+			c.setMeta("r0", "is-managed", "false")
+			if name != "control without the restart" {
+				c.report(monitorA, 7)
+				c.report(monitorA, 0)
+			}
+			c.runFor(10 * time.Minute)
+			if name != "control without the failure" {
+				c.report(monitorB, 1)
+				c.report(monitorB, 0)
+			}
+			c.runWithoutFencing(time.Hour)
+			if c.runningOn("r1") == "" {
+				t.Errorf("r1 stays stopped although r0 runs on %q; %s", c.runningOn("r0"), c.describeR0())
+			}
+		})
+	}
+}
+
+// Monitor A fails once while r0 is unmanaged, and succeeds again, so the scheduler plans no recovery. Later, the ignored
+// monitor B fails. That must not restart r0.
+func TestIgnoredFailureDoesNotRevivePastFailure(t *testing.T) {
+	for name, failsA := range map[string]bool{"control": false, "scenario": true} {
+		withTwoMonitors(t, name, "restart", "ignore", func(t *testing.T, c *twoMonitors) {
+			c.setMeta("r0", "is-managed", "false")
+			if failsA {
+				c.report(monitorA, 1)
+				c.report(monitorA, 0)
+			}
+			c.setMeta("r0", "is-managed", "true")
+			c.runFor(10 * time.Minute)
+			if c.countLogged("node1 stopped r0") > 0 {
+				t.Fatal("r0 was stopped before monitor B failed")
+			}
+			c.report(monitorB, 1)
+			c.runWithoutFencing(time.Minute)
+			if c.countLogged("node1 stopped r0") > 0 {
+				t.Error("r0 was restarted after an ignored failure")
+			}
+		})
+	}
+}
+
+// Monitor A has on-fail=block, fails once and succeeds again, which ends the block. Later, monitor B fails. Its own policy
+// must apply.
+func TestLaterFailureDoesNotRevivePastBlock(t *testing.T) {
+	for name, failsA := range map[string]bool{"control": false, "scenario": true} {
+		withTwoMonitors(t, name, "block", "restart", func(t *testing.T, c *twoMonitors) {
+			if failsA {
+				c.report(monitorA, 1)
+				c.report(monitorA, 0)
+			}
+			c.runFor(10 * time.Minute)
+			c.report(monitorB, 1)
+			c.runWithoutFencing(time.Hour)
+			if c.countLogged("node1 stopped r0") == 0 {
+				t.Errorf("r0 was not restarted; %s", c.describeR0())
+			}
+		})
+	}
+}
+
+// An administrator changes the policy of monitor A from ignore to fence. A then fails once and succeeds again, and monitor B
+// fails during the fencing delay. The new policy must apply.
+func TestChangedPolicyKeepsFailureOfMonitor(t *testing.T) {
+	for name, policy := range map[string]string{"control": "restart", "scenario": "ignore"} {
+		withTwoMonitors(t, name, policy, "restart", func(t *testing.T, c *twoMonitors) {
+			c.modify("resources", `<primitive id="fence"><instance_attributes id="fi">
+<nvpair id="delay" name="pcmk_delay_base" value="15s"/></instance_attributes></primitive>
+<primitive id="r0"><operations><op id="r0a" on-fail="fence"/></operations></primitive>`)
+			c.runFor(time.Minute)
+			c.noteFencingCause("node1")
+			c.report(monitorA, 1)
+			c.report(monitorA, 0)
+			c.report(monitorB, 1)
+			c.runFor(5 * time.Minute)
+			if c.fenced["node1"] == 0 {
+				t.Error("node1 was not fenced")
+			}
+		})
+	}
+}
+
+// Both monitors fail once while r0 is unmanaged, and the failures expire. Managing r0 again must not get node1 fenced, even
+// if the ignored monitor B has failed again.
+func TestExpiredFailureOfDisplacedMonitorCausesNoFencing(t *testing.T) {
+	for name, displaces := range map[string]bool{"control": false, "scenario": true} {
+		withTwoMonitors(t, name, "fence", "ignore", func(t *testing.T, c *twoMonitors) {
+			c.modify("resources", `<primitive id="r0"><meta_attributes id="mm">
+<nvpair id="mm2" name="failure-timeout" value="60s"/></meta_attributes></primitive>`)
+			c.setMeta("r0", "is-managed", "false")
+			c.report(monitorA, 7)
+			c.report(monitorA, 0)
+			if displaces {
+				c.report(monitorB, 1)
+				c.report(monitorB, 0)
+			}
+			c.runFor(20 * time.Minute)
+			c.setMeta("r0", "is-managed", "true")
+			c.runFor(time.Minute)
+			c.report(monitorB, 1)
+			c.runFor(time.Minute)
+			if len(c.fenced) > 0 {
+				t.Errorf("healthy nodes were fenced: %v", c.fenced)
+			}
+		})
+	}
+}
+
+// describeR0 returns the state of r0 as the status tools see it.
+func (c *twoMonitors) describeR0() string {
+	s, err := status.Unpack(c.dc().core.view.Root, status.Settings{Now: c.time().Wall})
+	if err != nil {
+		c.fatalf("%v", err)
+	}
+	r := s.FindResource("r0", status.MatchExact)
+	return fmt.Sprintf("the status shows role=%s failed=%t blocked=%t and %d failed actions",
+		r.Role, r.Is(status.Failed), r.Is(status.Blocked), len(s.Failed))
+}

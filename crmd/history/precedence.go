@@ -1,0 +1,49 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package history
+
+import (
+	"github.com/beevik/etree"
+
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/internal/outcome"
+	"github.com/quorate/quorate/pengine/status"
+)
+
+// A resource has only one last_failure record. This file decides when a monitor's new result must leave that record alone.
+// The result then goes into the monitor's regular record.
+
+// A PolicyFunc returns the configured on-fail policy of the operation that a resource's record describes.
+type PolicyFunc func(resource string, record *etree.Element) status.OnFail
+
+// keepWorseFailure gives a new failure record the ID of its monitor's regular record if it would overwrite a worse failure.
+func (n *Node) keepWorseFailure(r *Resource, record *etree.Element) {
+	old := r.Records[r.failureID()]
+	if document.ID(record) != r.failureID() || status.HistoryInterval(record) == 0 || !showsFault(old) {
+		return
+	}
+	if isDegraded(record) || n.outranks(r, old, record) {
+		document.Set(record, "id", document.Get(record, "operation_key"))
+	}
+}
+
+// outranks reports whether one monitor's failure still calls for a stop, a standby or a fencing, and another monitor's failure
+// calls for nothing worse. Unlike the milder policies, those three apply even if the monitor succeeds again.
+func (n *Node) outranks(r *Resource, old, record *etree.Element) bool {
+	isOtherMonitor := r.isOfRunningMonitor(old) && document.Get(old, "operation_key") != document.Get(record, "operation_key")
+	if last := r.Last(); n.Policy == nil || !isOtherMonitor || last != nil && follows(last, old) {
+		return false
+	}
+	return n.Policy(r.ID, old) >= max(status.OnFailStop, n.Policy(r.ID, record))
+}
+
+// isDegraded reports whether a recurring monitor has found the resource in the expected role, but degraded. The result is
+// shown like a failure, but causes no recovery.
+func isDegraded(record *etree.Element) bool {
+	if status.HistoryInterval(record) == 0 || document.Get(record, "op-status") != "0" {
+		return false
+	}
+	rc, target := document.Get(record, "rc-code"), status.TargetRC(record)
+	return rc == "190" && target == int(outcome.OK) || rc == "191" && target == int(outcome.RunningPromoted)
+}

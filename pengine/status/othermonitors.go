@@ -1,0 +1,38 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package status
+
+import "github.com/quorate/quorate/cib/document"
+
+// followsOngoingFailure reports whether another monitor of the resource failed before this entry, and has not succeeded
+// since. The success of one monitor must not cancel the recovery then, because the other does not report its failure again.
+// For compatibility, the result is always false for a CIB that comes from Pacemaker.
+func (h *entry) followsOngoingFailure() bool {
+	if !h.c.IsRunByQuorate() {
+		return false
+	}
+	for op := range document.Children(h.xml.Parent(), "lrm_rsc_op") {
+		if HistoryInterval(op) == 0 || historyKey(op) == h.key || NewerOp(h.xml, op) <= 0 {
+			continue
+		}
+		if other, ok := h.c.newEntry(h.r, h.n, op); ok && other.isOngoingFailure() {
+			return true
+		}
+	}
+	return false
+}
+
+// isOngoingFailure reports whether the entry is the latest result of a configured monitor, and a failure that is not ignored.
+func (h *entry) isOngoingFailure() bool {
+	isDegraded := h.exit == ExitDegraded && h.target == ExitOK || h.exit == ExitDegradedPromoted && h.target == ExitPromoted
+	if h.status == ExecPending || h.status == ExecDone && (h.exit == h.target || isDegraded) || h.isSuperseded() {
+		return false
+	}
+	latest := document.ChildWith(h.xml.Parent(), "lrm_rsc_op", "id", h.key)
+	if latest != nil && !isPendingEntry(latest) && NewerOp(latest, h.xml) > 0 || h.r.Operation(h.task, h.intervalMS, false) == nil {
+		return false
+	}
+	policy, _ := h.failurePolicy()
+	return policy != OnFailIgnore
+}
