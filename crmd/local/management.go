@@ -4,6 +4,12 @@
 package local
 
 import (
+	"slices"
+
+	"github.com/beevik/etree"
+
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/crmd/history"
 	"github.com/quorate/quorate/crmd/peer"
 	"github.com/quorate/quorate/crmd/wire"
 	"github.com/quorate/quorate/messaging"
@@ -20,6 +26,7 @@ func (l *Node) ReportManagement(n *peer.Node, held []wire.HeldResource, isAwaite
 	if err != nil {
 		return
 	}
+	held = withShownResources(held, l.NodeState(n.UUID()))
 	unmanaged := l.findUnmanaged(c, n.UUID(), n.Name, held)
 	m := l.managementOf(c, n.UUID(), n.Name)
 	m.To, m.Awaited = n.Member, isAwaited
@@ -33,11 +40,25 @@ func (l *Node) ReportManagement(n *peer.Node, held []wire.HeldResource, isAwaite
 	l.SendSince(wire.OutageSince, &wire.Message{Management: m})
 }
 
+// withShownResources adds the resources that a node_state element shows as active to those that the node has reported. They
+// differ if the node could not record a stop.
+func withShownResources(held []wire.HeldResource, state *etree.Element) []wire.HeldResource {
+	held = slices.Clone(held)
+	for r := range document.All(state, "lrm_resource") {
+		id := document.ID(r)
+		if history.MayRun(r) && !slices.ContainsFunc(held, func(h wire.HeldResource) bool { return h.ID == id }) {
+			held = append(held, wire.HeldResource{ID: id, Agent: history.AgentOf(r)})
+		}
+	}
+	return held
+}
+
 // OnManagement records the DC's report of which of this node's resources are managed. A node that has begun to stop its
 // resources ignores later reports, because it is about to leave, and the other nodes will then start those resources.
 func (l *Node) OnManagement(from messaging.MemberID, m *wire.Management) {
 	if from == l.DC && m.To == l.Member && !l.withdrawing {
 		l.management = m
+		l.unmanaged.recent = l.unmanaged.recent || m.AnyUnmanaged
 	}
 }
 

@@ -25,9 +25,9 @@ var errWithdrawn = errors.New("crmd: this node withdrew from the cluster because
 // If fencing is disabled, the node first stops its resources if possible (ADR 27). A node that is in maintenance, or
 // whose resources are all unmanaged, stays in the cluster, because no other node would recover them.
 //
-// An idle node also stays while any resource is unmanaged. An administrator may have started that resource here, and
-// a refresh would succeed without finding it if the node had left. If the DC is waiting for an action here, the node withdraws as if
-// it ran resources, because it cannot report the result.
+// An idle node also stays while any resource is unmanaged, unless it is shutting down. An administrator may have started
+// that resource here, and a refresh would succeed without finding it if the node had left. If the DC is waiting for an
+// action here, or still sees a managed resource here, the node withdraws as if it ran resources.
 func (l *Node) Withdraw(daemons string, canStop bool) (needsFencing bool) {
 	if l.leaving || l.fenced || l.Root == nil {
 		return false
@@ -40,18 +40,18 @@ func (l *Node) Withdraw(daemons string, canStop bool) (needsFencing bool) {
 	needsReset := settings.Fencing && (l.watchdog.armed > 0 || l.isReliedOn(bySBD)) && l.Runs(l.uuid)
 	switch {
 	case l.mayHoldResources() || needsReset:
-	case !settings.AnyUnmanaged:
+	case !settings.AnyUnmanaged, l.withdrawing, l.isShuttingDown():
 		l.Log(step.Error, "leaving the cluster until the failed local daemons work again", "daemons", daemons)
 		l.leaveWith("nothing runs here, and these daemons are unusable: "+daemons, err)
 		return false
-	case !settings.Awaited:
+	case !settings.Awaited && len(settings.Managed) == 0:
 		return false
 	}
 	l.findExemptions()
 	switch onlyUnmanaged := l.holdsOnlyUnmanaged(); {
 	case onlyUnmanaged && l.withdrawing:
 		l.DropOut(daemons) // The node has stopped its managed resources, and others must recover them.
-	case onlyUnmanaged, settings.Maintenance:
+	case onlyUnmanaged && len(settings.Managed) == 0, settings.Maintenance:
 	case settings.Fencing:
 		return true
 	case !canStop:

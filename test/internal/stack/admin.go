@@ -119,6 +119,21 @@ func (w *world) maintenance(l Line) {
 	})
 }
 
+// unmanage makes a resource unmanaged, or puts a node into maintenance if the step names no resource.
+func (w *world) unmanage(l Line) {
+	r, m := w.pickResource(l), w.pickNode(l.text("node", "dc"))
+	w.configureFor(l, func(on bool) (string, string) {
+		if r != nil {
+			return "", r.attribute("meta_attributes", "meta", "is-managed", fmt.Sprint(!on))
+		}
+		var x xmlText
+		x.add(`<nodes><node id="%d" uname="%s"><instance_attributes id="%[2]s-attrs">`, m.id, m.name)
+		x.pair(m.name, "maintenance", fmt.Sprint(on))
+		x.add(`</instance_attributes></node></nodes>`)
+		return "", x.String()
+	})
+}
+
 func (w *world) standby(l Line) {
 	m := w.pickNode(l.text("node", "dc"))
 	w.configureFor(l, func(on bool) (string, string) {

@@ -339,6 +339,9 @@ func (w *world) isLeftFailed(r *resource) bool {
 
 func (w *world) missingRecoveryOf(r *resource, root *etree.Element, able []*machine) string {
 	rc := &w.recovery
+	if rc.setting(r.name+"-is-managed") == "false" {
+		return ""
+	}
 	disabled := rc.setting(r.name+"-target-role") == "Stopped"
 	for _, m := range w.machines {
 		if !m.isHealthy() || m.managingNode().bus.ring != able[0].bus.ring {

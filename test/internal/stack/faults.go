@@ -32,6 +32,7 @@ func stepTable() map[string]func(*world, Line) {
 		"clear-history": (*world).clearHistory,
 		"fence":         (*world).fenceByHand,
 		"maintenance":   (*world).maintenance,
+		"unmanage":      (*world).unmanage,
 		"standby":       (*world).standby,
 		"move":          (*world).move,
 		"ban":           (*world).ban,
