@@ -151,7 +151,7 @@ func (l *machine) forgetDisplacedFailures(rsc string) {
 }
 
 // policyOf returns the configured on-fail policy of the operation that a record describes. The parameters of a running monitor
-// are no substitute, because a change of the policy does not restart the monitor.
+// may be outdated, because a change of the policy does not restart the monitor.
 func (l *machine) policyOf(rsc string, record *etree.Element) status.OnFail {
 	if l.Root == nil {
 		return status.OnFailRestart
