@@ -110,7 +110,7 @@ func (n *Node) Forget(id string) {
 func (n *Node) SetManaged(id string, managed bool) {
 	for _, r := range []*Resource{n.resources[id], n.unconfirmed[id]} {
 		if r != nil {
-			r.managed = managed && !r.hasUnrecoveredFault()
+			r.managed = managed && !n.hasUnrecoveredFault(r)
 		}
 	}
 }
@@ -135,13 +135,17 @@ func (n *Node) PrepareProbe(probe lrmd.Op) lrmd.Op {
 	return probe
 }
 
-// hasUnrecoveredFault reports whether the history has a failure that no later operation has recovered.
-func (r *Resource) hasUnrecoveredFault() bool {
+// hasUnrecoveredFault reports whether a resource has a failure that no later operation has recovered. It skips the failures of
+// monitors with on-fail=ignore, which are never recovered.
+func (n *Node) hasUnrecoveredFault(r *Resource) bool {
 	records := maps.Clone(r.Records)
 	if status.RecoveredAfter(r.lastRecord(), records[r.failureID()]) != "" {
 		delete(records, r.failureID())
 	}
-	return slices.ContainsFunc(slices.Collect(maps.Values(records)), showsFault)
+	return slices.ContainsFunc(slices.Collect(maps.Values(records)), func(record *etree.Element) bool {
+		return showsFault(record) &&
+			(n.Policy == nil || status.HistoryInterval(record) == 0 || n.Policy(r.ID, record) != status.OnFailIgnore)
+	})
 }
 
 // showsFault is like [IsFailure], but ignores a probe that has found a working service, and a degraded result.

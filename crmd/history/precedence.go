@@ -32,7 +32,7 @@ func (n *Node) keepWorseFailure(r *Resource, record *etree.Element) {
 // outranks reports whether one monitor's failure still calls for a stop, a standby or a fencing, and another monitor's failure
 // calls for nothing worse. Unlike the milder policies, those three apply even if the monitor succeeds again.
 func (n *Node) outranks(r *Resource, old, record *etree.Element) bool {
-	isOtherMonitor := r.isOfRunningMonitor(old) && document.Get(old, "operation_key") != document.Get(record, "operation_key")
+	isOtherMonitor := status.HistoryInterval(old) > 0 && document.Get(old, "operation_key") != document.Get(record, "operation_key")
 	if last := r.Last(); n.Policy == nil || !isOtherMonitor || last != nil && follows(last, old) {
 		return false
 	}

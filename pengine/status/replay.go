@@ -22,7 +22,12 @@ func (c *Cluster) unpackOps(r *Resource, n *Node, ops []*etree.Element) OnFail {
 	for _, op := range ops {
 		c.unpackOp(r, n, op, &lastFailure, &onFail)
 		if success := erasedSuccess(op); success != nil {
+			policy, next := onFail, r.NextRole
 			c.unpackOp(r, n, success, &lastFailure, &onFail)
+			if h, ok := c.newEntry(r, n, op); ok && h.followsOngoingFailure() {
+				onFail = policy // The success concerns only one of the monitors.
+				r.SetNextRole(next, "failure")
+			}
 		}
 		if HistoryInterval(op) == 0 && document.Get(op, "operation") != "notify" {
 			settled = r.Role

@@ -1,0 +1,136 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package core
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/lrmd"
+)
+
+// editMonitor changes attributes of one of r0's operations.
+func (c *twoMonitors) editMonitor(id, attributes string) {
+	c.modify("resources", `<primitive id="r0"><operations><op id="`+id+`" `+attributes+`/></operations></primitive>`)
+}
+
+// Monitor A keeps failing while r0 is unmanaged. Monitor B fails once and succeeds again, and an administrator then disables
+// B for a while. When r0 is managed again, the failure of A must still cause a recovery.
+func TestPauseOfOneMonitorDoesNotClearFailureOfAnother(t *testing.T) {
+	for _, name := range []string{"control without the pause", "control without the failure of B", "scenario"} {
+		withTwoMonitors(t, name, "restart", "restart", func(t *testing.T, c *twoMonitors) {
+			c.setMeta("r0", "is-managed", "false")
+			c.report(monitorA, 1)
+			if name != "control without the failure of B" {
+				c.report(monitorB, 1)
+				c.report(monitorB, 0)
+			}
+			if name != "control without the pause" {
+				c.editMonitor("r0b", `enabled="false"`)
+				c.runFor(30 * time.Second)
+				c.editMonitor("r0b", `enabled="true"`)
+			}
+			c.runFor(30 * time.Second)
+			c.setMeta("r0", "is-managed", "true")
+			c.runWithoutFencing(time.Hour)
+			if c.exitCodes[monitorA] != 0 {
+				t.Errorf("monitor A has been failing for an hour, and r0 was not restarted; idle=%t; %s", c.isIdle(), c.describeR0())
+			}
+		})
+	}
+}
+
+// Monitor A fails once while r0 is unmanaged, and succeeds again, so no recovery is due. Later, A reports "degraded", and an
+// administrator turns maintenance mode on and off. That must not revive the past failure.
+func TestDegradedResultDoesNotRevivePastFailure(t *testing.T) {
+	for name, rc := range map[string]int{"control": 0, "degraded": 190} {
+		withTwoMonitors(t, name, "restart", "restart", func(t *testing.T, c *twoMonitors) {
+			c.setMeta("r0", "is-managed", "false")
+			c.report(monitorA, 1)
+			c.report(monitorA, 0)
+			c.setMeta("r0", "is-managed", "true")
+			c.runFor(10 * time.Minute)
+			c.report(monitorA, rc)
+			c.runFor(time.Minute)
+			if c.countLogged("node1 stopped r0") > 0 {
+				t.Fatal("r0 was stopped before the maintenance")
+			}
+			c.nodes[0].changeOption("maintenance-mode", "true")
+			c.runFor(time.Minute)
+			c.nodes[0].changeOption("maintenance-mode", "false")
+			c.runWithoutFencing(time.Minute)
+			if c.countLogged("node1 stopped r0") > 0 {
+				t.Error("r0 was working, and was restarted when the maintenance ended")
+			}
+		})
+	}
+}
+
+// Monitor A has on-fail=fence and fails once while r0 is unmanaged. An administrator raises the timeout of A or pauses the
+// monitors, and the ignored monitor B fails later. The node must still be fenced when r0 is managed again.
+func TestFencingSurvivesReplacementOfTheFailedMonitor(t *testing.T) {
+	replacements := map[string]func(c *twoMonitors){
+		"control without a replacement": func(*twoMonitors) {},
+		"timeout":                       func(c *twoMonitors) { c.editMonitor("r0a", `timeout="40s"`) },
+		"maintenance": func(c *twoMonitors) {
+			c.nodes[0].changeOption("maintenance-mode", "true")
+			c.runFor(10 * time.Second)
+			c.nodes[0].changeOption("maintenance-mode", "false")
+		},
+	}
+	for name, replace := range replacements {
+		for suffix, rc := range map[string]int{", control without B's failure": 0, ", B fails": 1} {
+			withTwoMonitors(t, name+suffix, "fence", "ignore", func(t *testing.T, c *twoMonitors) {
+				c.setMeta("r0", "is-managed", "false")
+				c.noteFencingCause("node1")
+				c.report(monitorA, 7)
+				c.report(monitorA, 0)
+				replace(c)
+				c.runFor(30 * time.Second)
+				if len(c.fenced) > 0 {
+					t.Fatal("node1 was fenced while r0 was unmanaged")
+				}
+				c.report(monitorB, rc)
+				c.setMeta("r0", "is-managed", "true")
+				c.runFor(5 * time.Minute)
+				if c.fenced["node1"] == 0 {
+					t.Errorf("node1 was not fenced; %s", c.describeR0())
+				}
+			})
+		}
+	}
+}
+
+// Monitor A has on-fail=fence and fails once on a remote node. Monitor B fails during the fencing delay.
+func TestFencingOfRemoteNodeSurvivesWhenBothMonitorsFail(t *testing.T) {
+	const ops = `<op id="r0a" name="monitor" interval="4s" on-fail="fence"/><op id="r0b" name="monitor" interval="5s"/>`
+	for name, rc := range map[string]int{"control": 0, "scenario": 1} {
+		t.Run(name, func(t *testing.T) {
+			base := withEditedRemotes(t, `<op id="r0m" name="monitor" interval="10s"/>`, ops)
+			c := &twoMonitors{base, map[time.Duration]int{}, map[time.Duration]int{}}
+			c.onAgent = func(n *simNode, op lrmd.Op) {
+				if op.Resource == "r0" && strings.HasPrefix(n.name, "far") {
+					c.runs[op.Interval]++
+					delete(c.failures, "r0 monitor far")
+					if rc := c.exitCodes[op.Interval]; rc != 0 {
+						c.failures["r0 monitor far"] = rc
+					}
+				}
+			}
+			c.modify("resources", `<primitive id="fence"><instance_attributes id="fi">
+<nvpair id="delay" name="pcmk_delay_base" value="15s"/></instance_attributes></primitive>`)
+			c.runFor(5 * time.Second)
+			c.noteFencingCause("far")
+			c.report(monitorA, 1)
+			c.report(monitorA, 0)
+			c.report(monitorB, rc)
+			clear(c.exitCodes)
+			c.runFor(5 * time.Minute)
+			if c.fenced["far"] == 0 {
+				t.Errorf("the remote node was not fenced; %s", c.describeR0())
+			}
+		})
+	}
+}
