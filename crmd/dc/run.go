@@ -120,11 +120,21 @@ func (t *transitions) nodeLimit() int {
 	if n := t.Options.Int("node-action-limit"); n > 0 {
 		return n
 	}
+	if t.Speakers.Version() < queueAwareSince {
+		return unqueuedNodeLimit
+	}
 	return defaultNodeLimit
 }
 
-// defaultNodeLimit applies to all nodes. Each executor also limits its load by its processor count.
-const defaultNodeLimit = 8
+const (
+	// defaultNodeLimit applies to all nodes. Each executor also limits its load by its processor count.
+	defaultNodeLimit = 8
+	// unqueuedNodeLimit is the number of actions that every executor runs at once. It applies while an older release could
+	// become the DC, because that DC would let an inherited action time out in the executor's queue.
+	unqueuedNodeLimit = 4
+	// queueAwareSince is the first protocol version whose DC allows for the time that an action spends in that queue.
+	queueAwareSince = 3
+)
 
 // onStep handles a progress report from the transition engine, such as a request to run an
 // action.
