@@ -84,7 +84,7 @@ func (l *Node) shutDownAlone() {
 		return
 	}
 	switch {
-	case l.isColdStart():
+	case l.mayLeaveBeforeFirstPlan():
 	case l.hasDC():
 		return
 	case l.Now.Mono < l.dcWait.until:

@@ -45,7 +45,7 @@ func (l *Node) beginShutdown(first bool) {
 		l.retractIfDetaching()
 	}
 	switch {
-	case l.isColdStart():
+	case l.mayLeaveBeforeFirstPlan():
 		l.shutDownAlone()
 	case l.Member == (messaging.MemberID{}):
 		// The controller may be joining the group. If it exited now, the other nodes would consider it lost.
@@ -69,7 +69,7 @@ func (l *Node) drainTick() {
 		l.abandonShutdown("the shutdown takes too long")
 		return
 	}
-	if l.isColdStart() {
+	if l.mayLeaveBeforeFirstPlan() {
 		l.shutDownAlone()
 	} else if !l.alone && l.joined > 0 && l.Seen.Attr(l.UUID(), "shutdown") == "" {
 		l.requestShutdown()

@@ -48,10 +48,11 @@ func (l *Node) isDetaching() bool {
 	return leaves && l.leavesResources()
 }
 
-// isColdStart reports whether this node has joined a cluster in which the scheduler has not run yet. The DC cannot stop
-// the node's resources until all nodes have joined or dc-deadtime has passed.
-func (l *Node) isColdStart() bool {
-	return !l.Settled && l.joined > 0 && l.DC != (messaging.MemberID{})
+// mayLeaveBeforeFirstPlan reports whether this node may shut down without waiting for the cluster's first plan, which
+// takes until all nodes have joined or dc-deadtime has passed. A node that has resources to stop must wait, because only the
+// DC can stop their dependents on other nodes first.
+func (l *Node) mayLeaveBeforeFirstPlan() bool {
+	return !l.Settled && l.hasDC() && (!l.anyActive() && !l.hasStrays() || l.Options.Bool("maintenance-mode"))
 }
 
 // lacksQuorum reports whether quorum is missing and resources therefore must not be started.
