@@ -82,6 +82,8 @@ func (l *Node) shutdownBlocker() string {
 		}
 	}
 	switch {
+	case !l.Settled && l.hasDC() && !l.alone:
+		return "the cluster's first plan, which waits for the other nodes for up to dc-deadtime"
 	case len(list) > 0:
 		return strings.Join(list, "; ")
 	case l.DC == (messaging.MemberID{}):

@@ -12,6 +12,7 @@ import (
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/crmd/history"
 	"github.com/quorate/quorate/crmd/peer"
+	"github.com/quorate/quorate/internal/activelist"
 	"github.com/quorate/quorate/messaging"
 	"github.com/quorate/quorate/pengine/status"
 )
@@ -48,11 +49,21 @@ func (l *Node) isDetaching() bool {
 	return leaves && l.leavesResources()
 }
 
-// mayLeaveBeforeFirstPlan reports whether this node may shut down without waiting for the cluster's first plan, which
-// takes until all nodes have joined or dc-deadtime has passed. A node that has resources to stop must wait, because only the
-// DC can stop their dependents on other nodes first.
+// mayLeaveBeforeFirstPlan reports whether this node may shut down without waiting for the cluster's first plan, which takes
+// until all nodes have joined or dc-deadtime has passed. It must wait while any member runs resources. Only the DC can order
+// stops across nodes, and even an idle node's departure can cost that member its quorum. Without quorum, waiting would get a
+// node with resources reset or fenced.
 func (l *Node) mayLeaveBeforeFirstPlan() bool {
-	return !l.Settled && l.hasDC() && (!l.anyActive() && !l.hasStrays() || l.Options.Bool("maintenance-mode"))
+	if l.Settled || !l.hasDC() {
+		return false
+	}
+	isBusy := func(n *peer.Node) bool {
+		// Before the first probes, only the list of active resources shows what a node has left running.
+		listed := document.Get(document.Child(l.NodeState(n.UUID()), "lrm"), activelist.Attr)
+		return n.Online() && (listed != "" || l.Runs(n.UUID()))
+	}
+	isAnyBusy := l.anyActive() || l.hasStrays() || slices.ContainsFunc(l.Peers.All(), isBusy)
+	return !isAnyBusy || !l.Quorum.Quorate || l.Options.Bool("maintenance-mode")
 }
 
 // lacksQuorum reports whether quorum is missing and resources therefore must not be started.
