@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/crmd/step"
-	"github.com/quorate/quorate/messaging"
 )
 
 // This file decides when a node stops its resources without a DC. The file selfstop.go performs the stops.
@@ -103,8 +102,6 @@ type dcWait struct {
 	hadDC bool          // the node had a DC after the previous event
 	until time.Duration // when the node stops waiting for a new DC
 }
-
-func (l *Node) hasDC() bool { return l.DC != (messaging.MemberID{}) && l.joined > 0 }
 
 // trackDC starts the wait for a new DC when the node loses its DC. It must be called after each
 // event.

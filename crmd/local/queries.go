@@ -49,6 +49,8 @@ func (l *Node) isDetaching() bool {
 	return leaves && l.leavesResources()
 }
 
+func (l *Node) hasDC() bool { return l.DC != (messaging.MemberID{}) && l.joined > 0 }
+
 // mayLeaveBeforeFirstPlan reports whether this node may shut down without waiting for the cluster's first plan, which takes
 // until all nodes have joined or dc-deadtime has passed. It must wait while any member runs resources. Only the DC can order
 // stops across nodes, and even an idle node's departure can cost that member its quorum. Without quorum, waiting would get a
