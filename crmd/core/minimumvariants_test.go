@@ -59,7 +59,7 @@ func TestAsymmetricalOrderAfterASetThatDoesNotRequireAllStopsNothing(t *testing.
 
 // Three instances run and one is promoted. A resource that an order without sets places after the promotion must start, or the
 // scheduler must warn that it never can.
-func TestOrderWithoutSetsAfterThePromotionOfACloneWithAMinimumCanBeMet(t *testing.T) {
+func TestOrderAfterPromotionWithCloneMinIsSatisfiedOrWarns(t *testing.T) {
 	for kind, minimum := range map[string]string{"control": "clone-min=0", "clone-min": "clone-min=2"} {
 		t.Run(kind, func(t *testing.T) {
 			l := layout{basicLayout: basicLayout{

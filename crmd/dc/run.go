@@ -129,8 +129,9 @@ func (t *transitions) nodeLimit() int {
 const (
 	// defaultNodeLimit applies to all nodes. Each executor also limits its load by its processor count.
 	defaultNodeLimit = 8
-	// unqueuedNodeLimit is the number of actions that every executor runs at once. It applies while an older release could
-	// become the DC, because that DC would let an inherited action time out in the executor's queue.
+	// unqueuedNodeLimit is the number of actions that even the smallest executor runs at once. This limit applies while a
+	// node with an older release could become the DC, because that DC would count an inherited action's time in the queue
+	// toward its timeout.
 	unqueuedNodeLimit = 4
 	// queueAwareSince is the first protocol version whose DC allows for the time that an action spends in that queue.
 	queueAwareSince = 3

@@ -148,8 +148,8 @@ func (l *level) currentStep() *step {
 	return nil
 }
 
-// hasActed reports whether a device of the level has switched something. From then on, only a reboot of the target
-// cancels the level. Heuristics are ignored, because they only check a condition.
+// hasActed reports whether a device of the level has switched something. From then on, the level is normally completed;
+// see [Coordinator.whyObsolete] for the exceptions. Heuristics are ignored, because they only check a condition.
 func (l *level) hasActed() bool {
 	return slices.ContainsFunc(l.steps[:l.at], func(st step) bool { return !st.device.IsHeuristic() })
 }

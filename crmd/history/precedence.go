@@ -17,8 +17,8 @@ import (
 // A PolicyFunc returns the configured on-fail policy of the operation that a resource's record describes.
 type PolicyFunc func(resource string, record *etree.Element) status.OnFail
 
-// keepWorseFailure changes the ID of a new failure record to that of its monitor's regular record if it would overwrite a
-// worse failure.
+// keepWorseFailure keeps a monitor's new result from overwriting the last_failure record if the result is only degraded,
+// or if the existing failure outranks it. The result then gets the ID of the monitor's regular record.
 func (n *Node) keepWorseFailure(r *Resource, record *etree.Element) {
 	old := r.Records[r.failureID()]
 	if document.ID(record) != r.failureID() || status.HistoryInterval(record) == 0 || !showsFault(old) {

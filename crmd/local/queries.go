@@ -51,10 +51,10 @@ func (l *Node) isDetaching() bool {
 
 func (l *Node) hasDC() bool { return l.DC != (messaging.MemberID{}) && l.joined > 0 }
 
-// mayLeaveBeforeFirstPlan reports whether this node may shut down without waiting for the cluster's first plan, which takes
-// until all nodes have joined or dc-deadtime has passed. It must wait while any member runs resources. Only the DC can order
-// stops across nodes, and even an idle node's departure can cost that member its quorum. Without quorum, waiting would get a
-// node with resources reset or fenced.
+// mayLeaveBeforeFirstPlan reports whether this node may shut down before the first scheduler run, which is delayed until
+// all nodes have joined or dc-deadtime has passed. The node normally waits if any member runs resources. Only the DC can
+// order stops across nodes, and even an idle node's departure can cost the others their quorum. The node does not wait in
+// maintenance mode. Nor does it wait without quorum, because a node with resources would then be reset or fenced.
 func (l *Node) mayLeaveBeforeFirstPlan() bool {
 	if l.Settled || !l.hasDC() {
 		return false

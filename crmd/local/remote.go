@@ -191,7 +191,7 @@ func (l *Node) onRemoteSnapshot(r *remote, snap lrmd.Snapshot) {
 	r.strays = l.dropUntrackedOn(r.machine, snap.Strays)
 	if first {
 		l.Log(step.Info, "remote node attached", "node", r.name, "resources", len(r.history.Resources()))
-		l.doubtArrivals(r)
+		l.forgetArrivals(r)
 		if l.hasRebooted(r, snap) {
 			l.erase(r, "transient_attributes")
 			l.Tell(alerts.NodeEvent(r.name, 0, "member"))

@@ -159,8 +159,9 @@ func (l *Node) haveMissedOrdersEnded() bool {
 	return m.lastOutOfRisk > m.lastPartitionRisk || l.Now.Mono > m.lastPartitionRisk+m.longest
 }
 
-// noteEndOfPartitionRisk records that the missed orders have ended, so that a later increase of the timeouts does not
-// apply to them. The CIB must be current, because the other partition may have increased the timeouts.
+// noteEndOfPartitionRisk records that all fencing orders that this node may have missed have timed out, so that raising
+// the timeouts later does not extend them. It does nothing while the local CIB may be outdated, because another partition
+// may have raised the timeouts.
 func (l *Node) noteEndOfPartitionRisk() {
 	if m := &l.mailbox; m.wanted && l.haveMissedOrdersEnded() && !l.Stale && !l.mayLackWrites() {
 		m.lastOutOfRisk = l.Now.Mono

@@ -48,9 +48,10 @@ func (l *Node) resourcesAfterCutOff(r *remote, snap lrmd.Snapshot) []string {
 	})
 }
 
-// doubtArrivals discards the history of the resources that were migrating to a remote node when it was cut off, so that they
-// are probed before it is unfenced. Its executor reports them as stopped, because it has run no part of the migration.
-func (l *Node) doubtArrivals(r *remote) {
+// forgetArrivals discards the history of each resource that was migrating to a remote node when the node was cut off, so
+// that the resource is probed before the node is unfenced. The remote executor has run no part of the migration, so it
+// reports the resource as stopped even if the resource has arrived.
+func (l *Node) forgetArrivals(r *remote) {
 	for id := range strings.FieldsSeq(document.Get(l.NodeState(r.name), activelist.ArrivalsAttr)) {
 		if !r.isActive(id) {
 			r.history.Forget(id)

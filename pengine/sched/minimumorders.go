@@ -44,8 +44,8 @@ func (s *scheduler) orderAfterMinInstances(
 	met := s.pseudoAction("clone-one-or-more:" + id)
 	met.minRunnable = least
 	if firstTask == taskPromote && first.Is(status.Promotable) && least > first.PromotedMax && s.c.IsRunByQuorate() {
-		s.c.Warnings = appendNew(s.c.Warnings, "constraint "+id+" can never be met, because the clone-min of "+first.ID+
-			" counts promoted instances there and exceeds promoted-max")
+		s.c.Warnings = appendNew(s.c.Warnings, "constraint "+id+" can never be met, because it waits for clone-min instances of "+
+			first.ID+" to be promoted, and clone-min is greater than promoted-max")
 	}
 	for _, k := range first.children {
 		s.addOrdering(ordering{

@@ -45,14 +45,16 @@ func (r *rsc) migrateAfter(first *rsc, task string) {
 	if task != taskStop {
 		return
 	}
-	// The graph omits a plain ordering after the stop of a resource that migrates itself.
+	// If the first resource also migrates, the graph omits the ordering after its stop, so wait for its migrate_from
+	// instead.
 	for _, p := range first.migratingPrimitives() {
 		orderTasks(p, taskMigrateFrom, r, taskMigrateTo, relOrdered)
 	}
 }
 
 // migrateAfterDependent makes the migration of a group member or clone instance wait until a dependent resource has stopped or
-// been demoted. Any part of the dependent resource that migrates too is not awaited, because it follows its prerequisite.
+// been demoted. The migration does not wait for dependent primitives that also migrate, because they migrate after their
+// prerequisite.
 func (r *rsc) migrateAfterDependent(dependent *rsc, task string) {
 	parts := []*rsc{dependent}
 	if task == taskStop && len(dependent.migratingPrimitives()) > 0 {
