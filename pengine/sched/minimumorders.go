@@ -45,7 +45,7 @@ func (s *scheduler) orderAfterMinInstances(
 	met.minRunnable = least
 	if firstTask == taskPromote && first.Is(status.Promotable) && least > first.PromotedMax && s.c.IsRunByQuorate() {
 		s.c.Warnings = appendNew(s.c.Warnings, "constraint "+id+" can never be met, because it waits for clone-min instances of "+
-			first.ID+" to be promoted, and clone-min is greater than promoted-max")
+			first.ID+" to be promoted, and clone-min is greater than promoted-max; lower clone-min")
 	}
 	for _, k := range first.children {
 		s.addOrdering(ordering{
@@ -96,8 +96,8 @@ func (r *rsc) followsNodesOf(other *rsc, visited map[*rsc]bool) bool {
 	})
 }
 
-// orderSetMembers orders two resources that a constraint lists in its resource sets. Unlike Pacemaker, it also enforces the
-// clone-min of the first resource.
+// orderSetMembers orders two resources that a constraint lists in its resource sets. In a Quorate cluster, it also
+// enforces the clone-min of the first resource.
 func (s *scheduler) orderSetMembers(first *rsc, firstTask string, then *rsc, thenTask string, rel relation) {
 	orderByConstraint(first, firstTask, then, thenTask, rel)
 	if first != then && first.needsMinimumFor(firstTask, rel) {
