@@ -151,7 +151,8 @@ var stoppedExitCodes = []lrmd.ExitCode{outcome.NotRunning, outcome.NotInstalled,
 
 // A Node is the operation history of this node.
 type Node struct {
-	// Policy decides which of two monitors keeps the last_failure record. If it is nil, the later failure gets the record.
+	// Policy decides which of two monitors keeps the last_failure record, and which failures are ignored. If it is nil, the
+	// later failure gets the record, and no failure is ignored.
 	Policy PolicyFunc
 
 	uuid, name string

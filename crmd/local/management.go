@@ -16,8 +16,9 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// A node whose CIB daemon is unusable withdraws from the cluster, unless all its resources are unmanaged. The node
-// cannot see maintenance begin or end during the outage, so the DC tells it which of its resources are managed.
+// A node whose CIB daemon is unusable withdraws from the cluster, unless it may hold unmanaged resources and nothing
+// else; see [Node.Withdraw]. The node cannot see maintenance begin or end during the outage, so the DC tells it which
+// resources are managed.
 
 // ReportManagement tells node n which of the resources that it holds are managed, and whether the DC is waiting for an
 // action there. Call it only on the DC, and only if the DC's own CIB is current.
