@@ -284,6 +284,13 @@ func (b bundleVariant) applyColocation(dependent, primary *rsc, col *colocation,
 		if c := compatibleContainer(dependent, primary); c != nil {
 			return dependent.v.applyColocation(dependent, c, col, true)
 		}
+		if col.dependentRole == status.RolePromoted && b.s.c.IsRunByQuorate() {
+			// Only the promotion needs a replica on the node. Pacemaker stops the unpromoted instance too.
+			if dependent.has(unassigned) {
+				return 0
+			}
+			return col.applyToPromotionPriority(dependent, primary)
+		}
 		if col.score >= infinity {
 			dependent.assignNode(nil, true, true)
 			dependent.recordUnassigned(CauseElsewhere, col.id, primary)

@@ -61,15 +61,18 @@ func (r *rsc) canStart() bool {
 }
 
 // restartsInReplicaFor reports whether the primitive inside a bundle restarts in a way that affects a dependent
-// resource on node n. As with a clone, that is the case if all instances stop or if the instance on n restarts. The
-// receiver must be the bundle's "running" action, and the argument "then" is the dependent's action.
+// resource on node n. As with a clone, that is the case if no instance keeps running, or if the instance on n starts or restarts.
+// The receiver must be the bundle's "running" action, and the argument "then" is the dependent's action.
 func (a *action) restartsInReplicaFor(then *action, n *node) bool {
 	if a.rsc == nil || !a.rsc.isCompletedStart(a) || then.rsc == nil || then.rsc.Top(true) == a.rsc.Resource {
 		return false
 	}
-	return a.rsc.losesRole(taskStop) || slices.ContainsFunc(a.rsc.bundle.replicas, func(rep *replica) bool {
+	return a.restoresRoleFor(then) || slices.ContainsFunc(a.rsc.bundle.replicas, func(rep *replica) bool {
+		if n == nil || rep.container.node() != n {
+			return false
+		}
 		_, ends := rep.child.roleChange(taskStop)
-		return ends && n != nil && rep.container.node() == n && rep.child.regainsRole(taskStop)
+		return ends && rep.child.regainsRole(taskStop) || len(rep.child.gainsOfRole(taskStop)) > 0
 	})
 }
 
