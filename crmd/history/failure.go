@@ -108,7 +108,7 @@ func (r *Resource) EndMonitor(key string) *etree.Element {
 	if document.Get(failure, "operation_key") != key || last != nil && !IsPending(last) && follows(last, failure) {
 		return nil
 	}
-	status.MarkCanceled(failure, (isSuccess(own) || isDegraded(own)) && status.NewerOp(own, failure) > 0)
+	status.MarkCanceled(failure, (isSuccess(own) || status.IsDegraded(own)) && status.NewerOp(own, failure) > 0)
 	return failure
 }
 

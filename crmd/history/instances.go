@@ -152,7 +152,7 @@ func (n *Node) hasUnrecoveredFault(r *Resource) bool {
 func showsFault(record *etree.Element) bool {
 	rc := document.Get(record, "rc-code")
 	isProbe := document.Get(record, "operation") == "monitor" && status.HistoryInterval(record) == 0
-	isWorking := isProbe && slices.Contains([]string{"0", "8", "190", "191"}, rc) || isDegraded(record)
+	isWorking := isProbe && slices.Contains([]string{"0", "8", "190", "191"}, rc) || status.IsDegraded(record)
 	return IsFailure(record) && !isWorking
 }
 

@@ -7,7 +7,6 @@ import (
 	"github.com/beevik/etree"
 
 	"github.com/quorate/quorate/cib/document"
-	"github.com/quorate/quorate/internal/outcome"
 	"github.com/quorate/quorate/pengine/status"
 )
 
@@ -24,7 +23,7 @@ func (n *Node) keepWorseFailure(r *Resource, record *etree.Element) {
 	if document.ID(record) != r.failureID() || status.HistoryInterval(record) == 0 || !showsFault(old) {
 		return
 	}
-	if isDegraded(record) || n.outranks(r, old, record) {
+	if status.IsDegraded(record) || n.outranks(r, old, record) {
 		document.Set(record, "id", document.Get(record, "operation_key"))
 	}
 }
@@ -37,14 +36,4 @@ func (n *Node) outranks(r *Resource, old, record *etree.Element) bool {
 		return false
 	}
 	return n.Policy(r.ID, old) >= max(status.OnFailStop, n.Policy(r.ID, record))
-}
-
-// isDegraded reports whether a recurring monitor has found the resource in the expected role, but degraded. The result is
-// shown like a failure, but causes no recovery.
-func isDegraded(record *etree.Element) bool {
-	if status.HistoryInterval(record) == 0 || document.Get(record, "op-status") != "0" {
-		return false
-	}
-	rc, target := document.Get(record, "rc-code"), status.TargetRC(record)
-	return rc == "190" && target == int(outcome.OK) || rc == "191" && target == int(outcome.RunningPromoted)
 }

@@ -3,7 +3,21 @@
 
 package status
 
-import "github.com/quorate/quorate/cib/document"
+import (
+	"github.com/beevik/etree"
+
+	"github.com/quorate/quorate/cib/document"
+)
+
+// IsDegraded reports whether a history entry shows that a recurring monitor has found the resource in the expected role, but
+// degraded. The result is shown like a failure, but causes no recovery.
+func IsDegraded(op *etree.Element) bool {
+	if HistoryInterval(op) == 0 || ExecStatus(intAttr(op, "op-status", int(ExecError))) != ExecDone {
+		return false
+	}
+	exit, target := ExitCode(intAttr(op, "rc-code", 0)), ExitCode(TargetRC(op))
+	return exit == ExitDegraded && target == ExitOK || exit == ExitDegradedPromoted && target == ExitPromoted
+}
 
 // followsOngoingFailure reports whether another monitor of the resource failed before this entry, and has not succeeded
 // since. The success of one monitor must not cancel the recovery then, because the other does not report its failure again.
@@ -25,8 +39,7 @@ func (h *entry) followsOngoingFailure() bool {
 
 // isOngoingFailure reports whether the entry is the latest result of a configured monitor, and a failure that is not ignored.
 func (h *entry) isOngoingFailure() bool {
-	isDegraded := h.exit == ExitDegraded && h.target == ExitOK || h.exit == ExitDegradedPromoted && h.target == ExitPromoted
-	if h.status == ExecPending || h.status == ExecDone && (h.exit == h.target || isDegraded) || h.isSuperseded() {
+	if h.status == ExecPending || h.status == ExecDone && h.exit == h.target || IsDegraded(h.xml) || h.isSuperseded() {
 		return false
 	}
 	latest := document.ChildWith(h.xml.Parent(), "lrm_rsc_op", "id", h.key)
