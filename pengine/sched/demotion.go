@@ -143,6 +143,24 @@ func (a *action) restoresRoleFor(then *action) bool {
 	return false
 }
 
+// isSpareFor reports whether a promotion can ignore the start or promotion of a prerequisite's instances, because enough
+// other instances keep their role and any of them satisfies the order. Pacemaker promotes the promoted instance again
+// without demoting it, so the result is always false for a CIB that comes from Pacemaker.
+func (a *action) isSpareFor(promotion *action) bool {
+	if promotion.task != taskPromote || promotion.rsc == nil || a.rsc == nil || a.rsc.Variant < status.Clone ||
+		promotion.rsc.Top(true) == a.rsc.Top(true) || !a.s.c.IsRunByQuorate() {
+		return false
+	}
+	task := endingTask(inverse[instanceTask(a)])
+	return task != "" && a.rsc.keepsEnoughInstances(task) && !promotion.needsLocalInstanceOf(a)
+}
+
+// needsLocalInstanceOf reports whether the action needs the instance of a prerequisite that runs on its own node. The
+// argument is the prerequisite's action.
+func (a *action) needsLocalInstanceOf(first *action) bool {
+	return canInterleave(first, a) || a.rsc.mustRunWith(first.rsc)
+}
+
 // settleCollectiveOrders re-evaluates the mandatory orderings of groups, clones and bundles until no
 // more actions become required. This lets a restart propagate along a chain of orderings. Normal
 // propagation misses such restarts, because the flags of these resources' pseudo actions are computed

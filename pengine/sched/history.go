@@ -29,8 +29,8 @@ func (s *scheduler) checkHistory() {
 			// transition connects to the new address.
 			n.Connection.SetNextRole(status.RoleStopped, "a change of its address")
 		}
-		isChecked := n.Maintenance || isAvailable(n)
-		if !isChecked && (!n.Online || n.Unclean) {
+		canRunResources := n.Maintenance || isAvailable(n)
+		if !canRunResources && (!n.Online || n.Unclean) {
 			continue
 		}
 		state := document.ChildWith(document.Child(s.c.Root, "status"), "node_state", "uname", n.Name)
@@ -42,15 +42,23 @@ func (s *scheduler) checkHistory() {
 				if l.Variant != status.Primitive {
 					continue
 				}
+				r := s.of[l]
+				isChecked := canRunResources || r.staysUnmanagedOn(n)
 				if isChecked {
-					s.of[l].checkHistory(e, n)
+					r.checkHistory(e, n)
 				}
-				if !isChecked || !s.of[l].activeOn(n) {
-					s.of[l].cancelForMaintenance(e, n)
+				if !isChecked || !r.activeOn(n) {
+					r.cancelForMaintenance(e, n)
 				}
 			}
 		}
 	}
+}
+
+// staysUnmanagedOn reports whether the resource is unmanaged and active on a node, so that it keeps running even if the node
+// is in standby. The result is always false for a CIB that comes from Pacemaker, which ignores changes of such a resource.
+func (r *rsc) staysUnmanagedOn(n *node) bool {
+	return !r.Any(status.Managed|status.Blocked|status.InMaintenance|status.Removed) && r.activeOn(n) && r.s.c.IsRunByQuorate()
 }
 
 // cancelForMaintenance cancels the recurring operations that [rsc.checkHistory] does not look at, if the resource is in

@@ -5,6 +5,7 @@ package sched
 
 import (
 	"cmp"
+	"slices"
 
 	"github.com/quorate/quorate/pengine/status"
 )
@@ -52,6 +53,9 @@ func (r *rsc) monitorAs(role status.Role, n *node) {
 			if role == status.RolePromoted {
 				m.meta.set("op_target_rc", "8")
 			}
+			if reload := r.plannedAction(taskReload, n); reload != nil {
+				order(reload, m, relOrdered)
+			}
 		}
 	}
 }
@@ -64,4 +68,27 @@ func (r *rsc) plannedAction(task string, n *node) *action {
 		}
 	}
 	return nil
+}
+
+// retryFailedPromotions requests another scheduler run after the recovery from a failed promotion, unless other instances
+// take the role. The recovery ends in the Unpromoted role, and no other event may follow that causes a new plan.
+func (s *scheduler) retryFailedPromotions() {
+	if !s.c.IsRunByQuorate() {
+		return
+	}
+	for _, failure := range s.c.Failed {
+		r, n := s.of[failure.Rsc], failure.Node
+		if failure.Task != taskPromote || r == nil || !r.Is(status.Failed) {
+			continue
+		}
+		promoted := 0
+		for _, instance := range r.top().children {
+			if slices.ContainsFunc(instance.primitives(), func(p *rsc) bool { return p.NextRole == status.RolePromoted }) {
+				promoted++
+			}
+		}
+		if last := cmp.Or(r.plannedAction(taskStart, n), r.plannedAction(taskDemote, n)); last != nil && promoted < r.top().PromotedMax {
+			last.meta.set("replan", "true")
+		}
+	}
 }

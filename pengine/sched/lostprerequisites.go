@@ -118,7 +118,7 @@ func (a *action) demoteAfterLossOfPrerequisite() {
 			continue
 		}
 		if task := endingTask(inverse[instanceTask(in.action)]); task != "" {
-			everywhere, isLocal := first.lacksRole(task), canInterleave(in.action, a) || a.rsc.mustRunWith(first)
+			everywhere, isLocal := first.lacksRole(task), a.needsLocalInstanceOf(in.action)
 			a.rsc.requireDemotions(in.action, func(instance *rsc) bool {
 				return everywhere || isLocal && first.regainsRoleBelow(task, instance)
 			})

@@ -358,6 +358,9 @@ func (s *scheduler) updateFrom(then *action, in *orderingEdge, ch *changedAction
 		if in.rel.is(relFirstImpliesThen) && first.restartsInReplicaFor(then, thenNode) {
 			flags &^= optional
 		}
+		if in.rel.is(relFirstImpliesThen) && first.isSpareFor(then) {
+			flags |= optional
+		}
 		*ch |= s.updatePair(first, then, flags, then.flagsFor(firstNode), in)
 	} else if order(first, then, in.rel) {
 		*ch |= changedThen

@@ -137,6 +137,7 @@ func runStages(
 		s.postponeStartupFencing,
 		s.replanPostponedChanges,
 		s.monitorKeptRoles,
+		s.retryFailedPromotions,
 		s.routeActions,
 		s.makeGraph,
 		s.recheckAfterHolds,
