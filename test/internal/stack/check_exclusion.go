@@ -144,7 +144,7 @@ func (w *world) checkStop(m *machine, s *service, action string) {
 			inTheWay = inTheWay && (then.spec.beside || !s.spec.cloned())
 			canWait := w.allMembersWorking() && inSameGroup(m, o) && !m.fencingStatus.falselyFenced
 			if inTheWay && (o == m || !then.spec.beside && canWait) {
-				w.fail("G1", "a resource was stopped under one that depends on it",
+				w.failWithin(w.limitOfStopUnder(then, o), "G1", "a resource was stopped under one that depends on it",
 					"%s of %s on %s, under %s on %s", action, s.name, m.name, then.name, o.name)
 			}
 		}

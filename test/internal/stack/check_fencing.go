@@ -4,6 +4,7 @@
 package stack
 
 import (
+	"maps"
 	"slices"
 	"time"
 
@@ -211,6 +212,12 @@ func (w *world) onCleanLeave(b *bus) {
 // outcome is unknown.
 func (m *machine) mayHaveServices() bool {
 	return len(m.services) > 0 || len(m.fencingStatus.inDoubt) > 0
+}
+
+// mayRun reports whether a machine runs an instance of a resource, or might run one.
+func (m *machine) mayRun(r *resource) bool {
+	instances := slices.Concat(slices.Collect(maps.Keys(m.services)), slices.Collect(maps.Keys(m.fencingStatus.inDoubt)))
+	return slices.ContainsFunc(instances, func(name string) bool { return m.w.cfg.resource(name) == r })
 }
 
 // onMigrationBegun records that a migrating resource may become active on the target node. It ignores targets that

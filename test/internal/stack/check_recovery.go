@@ -309,6 +309,15 @@ func (rc *recovery) indexSettings(root *etree.Element) {
 
 func (rc *recovery) setting(id string) string { return document.Get(rc.settings[id], "value") }
 
+func (w *world) isInMaintenance(m *machine) bool {
+	return w.recovery.setting(m.name+"-maintenance") == "true"
+}
+
+// isUnmanaged reports whether the cluster must leave a resource on a machine alone.
+func (w *world) isUnmanaged(r *resource, m *machine) bool {
+	return w.recovery.setting(r.name+"-is-managed") == "false" || w.isInMaintenance(m)
+}
+
 // missingRecovery describes the first recovery that is still outstanding, and names the affected
 // resource or node. It returns empty strings if nothing is outstanding.
 func (w *world) missingRecovery(root *etree.Element, able []*machine) (kind, what string) {
@@ -340,6 +349,10 @@ func (w *world) isLeftFailed(r *resource) bool {
 func (w *world) missingRecoveryOf(r *resource, root *etree.Element, able []*machine) string {
 	rc := &w.recovery
 	if rc.setting(r.name+"-is-managed") == "false" {
+		return ""
+	}
+	// The cluster does not manage a resource that may be active on a node in maintenance, wherever else it runs.
+	if slices.ContainsFunc(w.machines, func(m *machine) bool { return w.isInMaintenance(m) && m.mayRun(r) }) {
 		return ""
 	}
 	disabled := rc.setting(r.name+"-target-role") == "Stopped"
@@ -406,7 +419,7 @@ func (w *world) isRunning(r *resource, able []*machine, on *machine) bool {
 // checker does not track cleanups or failure timeouts.
 func (w *world) isEligible(m *machine, r *resource) bool {
 	rc := &w.recovery
-	if m.stopping || rc.setting(m.name+"-standby") == "true" {
+	if m.stopping || rc.setting(m.name+"-standby") == "true" || w.isInMaintenance(m) {
 		return false
 	}
 	for _, o := range w.cfg.resources {

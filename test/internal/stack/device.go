@@ -200,6 +200,7 @@ func (c *controller) actOnDevice(run agentStart) (result error) {
 		w.begunLevels = append(w.begunLevels, run.level())
 	}
 	conclusive, boots := result == nil && w.provesDown(run), m.boots
+	m.limits.isAnswerLate = m.bootedAt > run.at && w.cfg.fenceLag > maxAnswerDelay
 	if w.switchOff(run) {
 		w.script.fenced = m
 		w.onFenced(m)

@@ -28,7 +28,8 @@
 // [Generate] creates a random [Scenario] from a seed, [Run] runs the scenario, and [Shrink] reduces a
 // scenario that fails. [GenerateFencing] creates scenarios with fencing levels and storage fencing,
 // [GenerateLateAnswers] creates some whose fence devices answer long after they have acted,
-// [GenerateRemoteStorage] creates some with storage fencing of a remote node, and
+// [GenerateRemoteStorage] creates some with storage fencing of a remote node,
+// [GenerateUnmanaged] creates some with an unmanaged resource or a node in maintenance, and
 // [GenerateRoutine] creates long series of everyday commands. A scenario is written as text:
 //
 //	cluster nodes=3 token=3s
@@ -122,7 +123,7 @@
 // G3 requires that unfencing restart no resource on a machine that was never the target of storage fencing. For a
 // fencing level with several devices, the reason to fence is checked only when the level begins.
 //
-// Random scenarios sometimes hit one of six known limitations, which docs/operations/limits.md describes. [Run] then
+// Random scenarios sometimes hit one of eight known limitations, which docs/operations/limits.md describes. [Run] then
 // returns a failure, and [Failure.Limit] names the limitation. The tests with random seeds count these failures but
 // still pass.
 //
@@ -135,6 +136,7 @@
 //	go test ./test/internal/stack -run Replay -replay routine:1234   # a seed of GenerateRoutine
 //	go test ./test/internal/stack -run Replay -replay late:1234      # a seed of GenerateLateAnswers
 //	go test ./test/internal/stack -run Replay -replay remote:1234    # a seed of GenerateRemoteStorage
+//	go test ./test/internal/stack -run Replay -replay unmanaged:1234 # a seed of GenerateUnmanaged
 //	QUORATE_SIM_MUTANTS=1 go test ./test/internal/stack -run Mutants -timeout 0
 //
 // When many seeds are run, the test groups the failures by signature and prints a shrunk scenario for

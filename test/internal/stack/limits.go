@@ -23,6 +23,8 @@ const (
 	limitSecondFencing       = "a fencing that uses storage or several devices is repeated if partitions merge meanwhile"
 	limitUnrecordedFencing   = "a node is fenced again if quorum is lost before its fencing is recorded"
 	limitLostShutdown        = "a node that shut down is fenced if the status section is lost with replaced disks"
+	limitUnmanagedDependent  = "an order does not keep a resource running under an unmanaged dependent"
+	limitLateAnswer          = "a node that rejoins while a fence agent runs is fenced again if the answer is late"
 )
 
 // A limitStatus holds the facts about a machine that decide whether a known limit applies.
@@ -31,6 +33,21 @@ type limitStatus struct {
 	// restartedInSplitAt is the last time that the node's controller started or exited during a network split. For
 	// this purpose, a split lasts until the node has rejoined.
 	restartedInSplitAt time.Duration
+	// isAnswerLate is set if the node had rebooted since the start of the last fence agent that acted on it, and that agent
+	// ends more than maxAnswerDelay after acting.
+	isAnswerLate bool
+}
+
+// maxAnswerDelay is how soon a fence agent has to answer after the loss of a rebooted target. The cluster does not attribute
+// the loss to an agent that answers later.
+const maxAnswerDelay = 5 * time.Second
+
+// limitOfStopUnder returns the known limitation that explains a stop under a running dependent, or "" if there is none.
+func (w *world) limitOfStopUnder(dependent *service, m *machine) string {
+	if w.isUnmanaged(dependent.spec, m) {
+		return limitUnmanagedDependent
+	}
+	return ""
 }
 
 // noteControllerChange records that the machine's controller has started or ended.
@@ -79,6 +96,9 @@ func (w *world) limitOfSecondFencing(by, target *machine) string {
 	if len(w.cfg.devices) > 1 && by.procs[controllerDaemon].alive() &&
 		showsFencingFailure(by, target, "may have rejoined another partition") {
 		return limitSecondFencing
+	}
+	if target.limits.isAnswerLate && target.fencingStatus.downBy != orderlyShutdown {
+		return limitLateAnswer
 	}
 	// The remaining limitations apply only if some controller did not see the node go down, and must learn that from
 	// the CIB.

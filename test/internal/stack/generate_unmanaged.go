@@ -1,0 +1,36 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package stack
+
+import (
+	"math/rand/v2"
+	"slices"
+)
+
+// GenerateUnmanaged returns a scenario of [Generate] or [GenerateRoutine] in which one resource is unmanaged, or one node is
+// in maintenance, during some of the steps. A service crashes at the end, which shows whether it is monitored again.
+func GenerateUnmanaged(seed uint64) Scenario {
+	g := &generator{rng: rand.New(rand.NewPCG(seed, 8))} //nolint:gosec // a seed must be repeatable
+	s := oneOf(g, Generate, Generate, Generate, GenerateRoutine)(g.rng.Uint64())
+	var resources []string
+	firstStep := 0
+	for i, l := range s {
+		if l.Verb == "resource" {
+			resources, firstStep = append(resources, l.text("name", "")), i+1
+		}
+	}
+	resource := oneOf(g, resources...)
+	l := Line{Verb: "unmanage"}.withArg("resource", resource)
+	if g.percent(50) {
+		l = Line{Verb: "unmanage"}.withArg("node", oneOf(g, "host:"+resource, "host:"+resource, "spare:"+resource, "dc"))
+	}
+	l = l.withArg("for", oneOf(g, "3s", "20s", "1m", "4m")).withArg("after", g.maybeOneOf(30, "20ms", "1s"))
+	// The step must not come between another step and the event that it waits for.
+	at := firstStep + g.rng.IntN(len(s)-firstStep)
+	for at > firstStep && s[at].has("on") {
+		at--
+	}
+	s = slices.Insert(s, at, l)
+	return append(s, Line{Verb: "crash-service"}.withArg("resource", resource).withArg("healed", "yes"))
+}
