@@ -240,16 +240,20 @@ func (b bundleVariant) replicaConstraints(rep *replica) {
 	}
 }
 
+// plannedBundleHost returns the host to which the container of a bundle's guest node is assigned, or n itself for any other
+// node.
+func (s *scheduler) plannedBundleHost(n *node) *node {
+	if n != nil && n.IsGuest() && n.Connection.InBundle() {
+		return s.of[n.Connection.Launcher].assignedTo().on()
+	}
+	return n
+}
+
 // compatibleContainer selects the container with which a dependent resource is colocated when the
 // primary is a bundle. It returns the container on the dependent's assigned node. If the dependent
 // has no node yet, it tries the dependent's allowed nodes, best first.
 func compatibleContainer(dependent, primary *rsc) *rsc {
-	host := func(n *node) *node {
-		if n != nil && n.IsGuest() && n.Connection.InBundle() {
-			return dependent.s.of[n.Connection.Launcher].assignedTo().on()
-		}
-		return n
-	}
+	host := dependent.s.plannedBundleHost
 	on := func(n *node) *rsc {
 		for _, c := range primary.bundle.containers() {
 			if n != nil && c.hasRoleOn(n, status.RoleUnknown, false, "") {
@@ -280,16 +284,12 @@ func (b bundleVariant) applyColocation(dependent, primary *rsc, col *colocation,
 	// colocation if that replica is not promoted.
 	needsPromotedHost := col.score >= infinity && col.primaryRole == status.RolePromoted &&
 		col.dependentRole == status.RoleUnknown && dependent.has(unassigned) && b.s.c.IsRunByQuorate()
+	if col.dependent.Variant > status.Group && col.dependentRole == status.RolePromoted && b.s.c.IsRunByQuorate() {
+		return b.colocatePromotedRole(dependent, col)
+	}
 	if col.dependent.Variant > status.Group && !needsPromotedHost {
 		if c := compatibleContainer(dependent, primary); c != nil {
 			return dependent.v.applyColocation(dependent, c, col, true)
-		}
-		if col.dependentRole == status.RolePromoted && b.s.c.IsRunByQuorate() {
-			// Only the promotion needs a replica on the node. Pacemaker stops the unpromoted instance too.
-			if dependent.has(unassigned) {
-				return 0
-			}
-			return col.applyToPromotionPriority(dependent, primary)
 		}
 		if col.score >= infinity {
 			dependent.assignNode(nil, true, true)
@@ -319,6 +319,20 @@ func (b bundleVariant) applyColocation(dependent, primary *rsc, col *colocation,
 		col.restrictToNodes(dependent, hosts, false)
 	}
 	return sum
+}
+
+// colocatePromotedRole applies a colocation of an instance's promoted role with the bundle. The replica on the instance's host
+// must have the role that the colocation names. Pacemaker accepts any replica, and stops the instance if there is none.
+func (b bundleVariant) colocatePromotedRole(instance *rsc, col *colocation) score {
+	if instance.has(unassigned) {
+		return 0
+	}
+	host := b.s.plannedBundleHost(instance.assignedTo().on())
+	matches := host != nil && slices.ContainsFunc(b.bundle.replicas, func(rep *replica) bool {
+		hasRole := col.primaryRole < status.RoleUnpromoted || rep.child != nil && rep.child.State(false) == col.primaryRole
+		return hasRole && rep.container.hasRoleOn(host, status.RoleUnknown, false, col.attr)
+	})
+	return col.adjustPromotionPriority(instance, matches)
 }
 
 // colocationsApplyTo reports whether the bundle's colocations apply to a resource. The resource

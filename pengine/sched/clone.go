@@ -119,6 +119,11 @@ func (c clone) applyColocation(dependent, primary *rsc, col *colocation, _ bool)
 			return col.applyToPromotionPriority(dependent, primary)
 		}
 	}
+	if col.score >= infinity && col.dependentRole == status.RolePromoted && !dependent.has(unassigned) &&
+		c.s.c.IsRunByQuorate() {
+		// Pacemaker may promote on any node, or stops the instance if it is interleaved and has no partner.
+		return col.applyToPromotionPriority(dependent, primary)
+	}
 	// A mandatory anti-colocation has to ban the nodes of all instances, and not only the node of one partner.
 	if c.s.isInterleaved(col) && (col.score > -infinity || !c.s.c.IsRunByQuorate()) {
 		if k := findPairedInstance(dependent, primary, status.RoleUnknown, false, ""); k != nil {
@@ -129,11 +134,6 @@ func (c clone) applyColocation(dependent, primary *rsc, col *colocation, _ bool)
 			dependent.recordUnassigned(CauseElsewhere, col.id, primary)
 		}
 		return 0
-	}
-	if col.score >= infinity && col.dependentRole == status.RolePromoted && !dependent.has(unassigned) &&
-		c.s.c.IsRunByQuorate() {
-		// Pacemaker ignores the colocation and may promote on any node
-		return col.applyToPromotionPriority(dependent, primary)
 	}
 	if col.score >= infinity {
 		var nodes []*nodeScore

@@ -144,7 +144,7 @@ func (a *action) restoresRoleFor(then *action) bool {
 }
 
 // isSpareFor reports whether a promotion can ignore the start or promotion of a prerequisite's instances, because enough
-// other instances keep their role and any of them satisfies the order. Pacemaker promotes the promoted instance again
+// other instances keep their role and satisfy the order. Pacemaker promotes the promoted instance again
 // without demoting it, so the result is always false for a CIB that comes from Pacemaker.
 func (a *action) isSpareFor(promotion *action) bool {
 	if promotion.task != taskPromote || promotion.rsc == nil || a.rsc == nil || a.rsc.Variant < status.Clone ||
@@ -152,7 +152,19 @@ func (a *action) isSpareFor(promotion *action) bool {
 		return false
 	}
 	task := endingTask(inverse[instanceTask(a)])
-	return task != "" && a.rsc.keepsEnoughInstances(task) && !promotion.needsLocalInstanceOf(a)
+	if task == "" || !a.rsc.keepsEnoughInstances(task) {
+		return false
+	}
+	return !promotion.needsLocalInstanceOf(a) || !slices.ContainsFunc(promotion.rsc.roleHolders(), func(instance *rsc) bool {
+		return slices.ContainsFunc(instance.primitives(), func(p *rsc) bool {
+			return p.Role == status.RolePromoted && !a.rsc.keepsRoleBeside(task, p)
+		})
+	})
+}
+
+// keepsRoleBeside reports whether an instance of the resource keeps its role on the host of an active primitive.
+func (r *rsc) keepsRoleBeside(task string, p *rsc) bool {
+	return slices.ContainsFunc(r.roleHolders(), func(instance *rsc) bool { return instance.keepsRole(task) && instance.sharesHostWith(p) })
 }
 
 // needsLocalInstanceOf reports whether the action needs the instance of a prerequisite that runs on its own node. The

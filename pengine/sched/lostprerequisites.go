@@ -46,12 +46,18 @@ func (s *scheduler) holdGains(dependent *rsc, task string, gains []*action, stay
 			}
 			earlier := s.predecessors(end) // Waiting for one of these would form a cycle.
 			for _, gain := range gains {
-				if !earlier[gain] && !gain.is(pseudo) && (!staysAvailable || gain.node == end.node) {
+				if !earlier[gain] && !gain.is(pseudo) && (!staysAvailable || end.isOnHostOf(gain)) {
 					order(end, gain, relOrdered)
 				}
 			}
 		}
 	}
+}
+
+// isOnHostOf reports whether a stop or demotion runs on the same machine as a start or promotion. An action inside a bundle's
+// replica counts as running on the replica's host.
+func (a *action) isOnHostOf(gain *action) bool {
+	return a.node != nil && gain.node != nil && bundleHost(a.node) == a.s.plannedBundleHost(gain.node)
 }
 
 // endingTask returns taskStop or taskDemote for those tasks and their completions, and "" for any other task.
@@ -101,7 +107,7 @@ func (r *rsc) regainsRoleBelow(task string, dependent *rsc) bool {
 		return false
 	}
 	return slices.ContainsFunc(r.gainsOfRole(task), func(gain *action) bool {
-		return gain.node != nil && bundleHost(gain.node) == bundleHost(n)
+		return gain.node != nil && r.s.plannedBundleHost(gain.node) == bundleHost(n)
 	})
 }
 

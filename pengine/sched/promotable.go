@@ -419,7 +419,13 @@ func (c *colocation) applyToPromotionPriority(dependent, primary *rsc) score {
 	if n := dependent.assignedTo().on(); n != nil && dependent.isInBundleOn(n) && dependent.s.c.IsRunByQuorate() {
 		placed = dependent.s.of[n.Connection.Launcher] // compare with the container's host, where the primary runs
 	}
-	if findPairedInstance(placed, primary, c.primaryRole, false, c.attr) != nil {
+	return c.adjustPromotionPriority(dependent, findPairedInstance(placed, primary, c.primaryRole, false, c.attr) != nil)
+}
+
+// adjustPromotionPriority adds the colocation's score to the promotion priority of an instance that has a partner. A mandatory
+// colocation forbids the promotion of any other instance. The result is the score that was applied.
+func (c *colocation) adjustPromotionPriority(dependent *rsc, hasPartner bool) score {
+	if hasPartner {
 		dependent.Priority = dependent.Priority.Add(c.score)
 		return c.score
 	}
