@@ -160,6 +160,8 @@ type Core struct {
 	claimed uint64        // Seq of the pending claim, or 0
 	claimAt time.Duration // start of the claim's write
 	verify  time.Duration // earliest time to verify the claim; 0 while it is being written
+	// Until yieldsUntil, this node prefers any other member as the leader, because its disk was too slow for a claim.
+	yieldsUntil time.Duration
 }
 
 // blockState holds the last known content of a block.
@@ -294,7 +296,7 @@ func (c *Core) nextRecord(kind uint8) *record {
 	c.seq++
 	return &record{
 		Kind:    kind,
-		Pass:    c.pass,
+		Pass:    c.pass && !c.yields(),
 		Node:    c.cfg.Node,
 		Boot:    c.cfg.Boot,
 		Seq:     c.seq,
@@ -314,7 +316,7 @@ func (c *Core) onRead(ev *Read) {
 	}
 	if c.now-ev.Start > c.cfg.maxIOTime() {
 		c.reportFailure("the disk is slow", nil)
-		c.claimed = 0
+		c.abandonClaim()
 	} else {
 		c.reportRecovery()
 	}
@@ -345,7 +347,11 @@ func (c *Core) updateBlock(s *blockState, ev *Read, block int, kind uint8) {
 	*s = blockState{raw: raw, rec: rec, ok: ok, since: c.now, trusted: c.lastRead, changed: c.reads > 0}
 	// After a long gap between reads, this node may have missed a change of the block. Do not treat
 	// the current content as fresh, because it could be an old write that reached the disk late.
-	if c.reads == 0 || c.now-c.lastRead >= 2*c.cfg.maxIOTime() {
+	maxGap := 2 * c.cfg.maxIOTime()
+	if kind == kindSlot {
+		maxGap = c.cfg.leaseDuration() // A slot grants no vote, and a leader evicts the nodes whose slots are not fresh.
+	}
+	if c.reads == 0 || c.now-c.lastRead >= maxGap {
 		s.changed = false
 	}
 }
@@ -467,19 +473,30 @@ func (c *Core) mayBeOutnumberedSoon() bool {
 
 // shouldLead reports whether this node should be the leader. The leader should
 // be in the largest partition. Within that partition, it should be the lowest-numbered
-// node whose heuristics pass.
+// node whose heuristics pass and whose last claim was not too slow.
 func (c *Core) shouldLead() bool {
 	own := c.toBitmap(c.ring.Members)
 	if !c.pass || c.ring.Checking || !own.has(c.index) || c.isOutnumbered() {
 		return false
 	}
-	for i := range c.index {
-		if own.has(i) && c.isSlotFresh(i) && c.slots[i].rec.Pass {
+	for i := range c.slots {
+		isPreferred := i < c.index || i > c.index && c.yields()
+		if isPreferred && own.has(i) && c.isSlotFresh(i) && c.slots[i].rec.Pass {
 			return false
 		}
 	}
 	return true
 }
+
+// abandonClaim drops a pending claim after slow or failed I/O. The node then lets the other members try for a while, which its
+// slot shows in the same way as failed heuristics. They would otherwise wait for its claims forever.
+func (c *Core) abandonClaim() {
+	if c.claimed != 0 {
+		c.claimed, c.yieldsUntil = 0, c.now+c.cfg.Failover()
+	}
+}
+
+func (c *Core) yields() bool { return c.now < c.yieldsUntil }
 
 // onWriteDone handles the completion of a write.
 func (c *Core) onWriteDone(ev *Wrote) {
@@ -487,7 +504,7 @@ func (c *Core) onWriteDone(ev *Wrote) {
 	if ev.Err != nil || late {
 		c.reportFailure("the disk cannot be written", ev.Err)
 		if ev.Write.claim {
-			c.claimed = 0
+			c.abandonClaim()
 		}
 		return
 	}
@@ -497,7 +514,7 @@ func (c *Core) onWriteDone(ev *Wrote) {
 		// The other nodes assume that these steps together take at most Config.maxIOTime. Abandon a
 		// claim that took longer.
 		if c.now-c.lastRead > c.cfg.maxIOTime() {
-			c.claimed = 0
+			c.abandonClaim()
 			return
 		}
 		c.claimAt, c.verify = ev.Start, c.now+2*c.cfg.maxIOTime()
