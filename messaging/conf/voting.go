@@ -6,10 +6,12 @@ package conf
 import (
 	"cmp"
 	"fmt"
+	"hash/fnv"
 	"slices"
 	"strings"
 
 	"github.com/quorate/quorate/messaging"
+	"github.com/quorate/quorate/messaging/qnet"
 	"github.com/quorate/quorate/messaging/quorum"
 )
 
@@ -24,6 +26,7 @@ func (c *Config) Voting(self messaging.NodeID) quorum.Config {
 		AutoTieBreaker:  q.AutoTieBreaker,
 		LastManStanding: c.isLastManStanding(), Window: q.LastManWindow.Millis(quorum.DefaultWindow), AllowDownscale: q.AllowDownscale,
 		WaitForAll: c.waitsForAll(), Tracking: q.ExpectedTracking,
+		DeviceID: c.deviceID(),
 	}
 	for _, n := range c.Nodes {
 		if n.ID == self {
@@ -44,6 +47,19 @@ func (c *Config) Voting(self messaging.NodeID) quorum.Config {
 	}
 	out.Off = q.Provider == "" && len(c.Nodes) == 0
 	return out
+}
+
+// deviceID identifies the arbitration server or quorum disk, or the lack of one. The result is never 0. Nodes store and
+// exchange it, so its calculation must not change.
+func (c *Config) deviceID() uint64 {
+	h := fnv.New64a()
+	switch d := &c.Quorum.Device; d.Model {
+	case ModelNet:
+		_, _ = fmt.Fprintf(h, "net %s %d", d.Net.Host, d.Net.Port.Or(qnet.DefaultPort))
+	case ModelDisk:
+		_, _ = fmt.Fprintf(h, "disk %s", d.Disk.Path)
+	}
+	return max(h.Sum64(), 1)
 }
 
 // isTwoNode reports whether two_node is set and at most two nodes are configured. Without a

@@ -110,6 +110,22 @@ func (e *Engine) reconfigureVotes(q quorum.Config, d DeviceConfig) {
 	e.cfg.Log.Info("the reload added, changed or removed the quorum device", "present", d.Arbiter != nil)
 }
 
+// saveAgreedDevice saves the terms of the quorum device in the background, so that a slow disk does not stall the ring.
+func (e *Engine) saveAgreedDevice(terms quorum.DeviceTerms) {
+	a, save, log := &e.arbitration, e.cfg.SaveDevice, e.cfg.Log
+	if save == nil {
+		return
+	}
+	a.agreed.Store(&terms)
+	e.wg.Go(func() {
+		a.saving.Lock()
+		defer a.saving.Unlock()
+		if err := save(*a.agreed.Load()); err != nil {
+			log.Warn("cannot save which quorum device the cluster uses; after a restart, this node may wait for the others", "error", err)
+		}
+	})
+}
+
 // onDeviceVote applies the device's vote.
 func (e *Engine) onDeviceVote(ring messaging.RingID, cast bool) {
 	if !cast {

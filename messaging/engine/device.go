@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -109,6 +110,9 @@ type arbitration struct {
 	// decisive points to the quorum device while this node is quorate only because of the device's
 	// vote. Otherwise it is nil.
 	decisive atomic.Pointer[expiringArbiter]
+	// The agreed field holds the latest terms to be saved. The mutex orders the goroutines that save them.
+	agreed atomic.Pointer[quorum.DeviceTerms]
+	saving sync.Mutex
 }
 
 // holdSync delays a new ring's quorum decision until the leases of any lost members have expired. If quorum depends

@@ -141,6 +141,12 @@ func (e *Engine) handleQuorumActions(as []quorum.Action) {
 			e.queueOperation(operation{Op: opConfirm, Rule: &quorum.Rule{ID: a.ID}})
 		case *quorum.Track:
 			e.saveExpectedVotes(a.Votes)
+		case *quorum.Agreed:
+			e.saveAgreedDevice(a.Terms)
+		case *quorum.Unconfirmed:
+			e.cfg.Log.Warn("the quorum device has changed, and some nodes may still use the former one; while any of them is absent, "+
+				"quorum needs a majority without a device's vote; start them with the same corosync.conf or reload it, "+
+				"or run 'corosync-cmapctl -s quorum.cancel_wait_for_all u8 1' if they are down", "nodes", plainIDs(a.Nodes))
 		case *quorum.Waiting:
 			e.announce("notice", "VOTEQ", "Waiting for all cluster members. Current votes: %d expected_votes: %d", a.Total, a.Expected)
 		}

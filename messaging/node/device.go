@@ -59,6 +59,12 @@ func configureArbitration(s Source, c *conf.Config, cfg *engine.Config, dir stri
 		}
 		cfg.Tracker, cfg.Quorum.Tracked = t, votes
 	}
+	saved := deviceFile{path: filepath.Join(dir, "quorum_device"), cluster: c.ClusterName}
+	agreed, err := saved.load()
+	if err != nil {
+		s.Log.Warn("cannot tell whether the quorum device has changed; make sure that all nodes use the same one", "error", err)
+	}
+	cfg.SaveDevice, cfg.Quorum.AgreedDevice = saved.save, agreed
 	d := &q.Device
 	if d.Model == "" {
 		return nil

@@ -62,6 +62,10 @@ type Config struct {
 	Tracked  uint32
 	// Device is the quorum device. An empty name means that there is none.
 	Device Device
+	// DeviceID identifies the quorum device, or the lack of one. If it is 0, changes of the device are not tracked.
+	// AgreedDevice holds the terms of the last [Agreed] action before this start, if there was one.
+	DeviceID     uint64
+	AgreedDevice DeviceTerms
 	// The Off field disables vote counting. Every partition is then quorate, as in corosync without
 	// a quorum provider.
 	Off bool
@@ -153,6 +157,9 @@ type Info struct {
 	// [Rule]). It is nil if the sender runs a Quorate release that predates the Rule type. Receivers then read the
 	// Tie and Base fields instead.
 	Memory *Memory
+	// Device describes the sender's quorum device. IsDeviceAgreed is set if the sender knows that the cluster has adopted it.
+	Device         DeviceTerms
+	IsDeviceAgreed bool
 }
 
 // Flags describe a node's state. The bits match those of votequorum.
@@ -208,7 +215,7 @@ type Result struct {
 }
 
 // An Action is one output of the state machine: *StartWindow, *StopWindow, *Waiting, *Tell, *Track,
-// *Propose or *Confirm.
+// *Propose, *Confirm, *Agreed or *Unconfirmed.
 type Action interface{ action() }
 
 // A StartWindow action starts the last_man_standing timer. When the timer fires, the

@@ -47,6 +47,8 @@ type Core struct {
 
 	accepted bool // this partition satisfies the quorum rules, or an administrator has overridden them
 	round    round
+
+	deviceChange deviceChange
 }
 
 type node struct {
@@ -64,7 +66,7 @@ func New(cfg Config) (*Core, error) {
 	}
 	c := &Core{
 		cfg: cfg, nodes: map[messaging.NodeID]*node{}, wfa: cfg.WaitForAll, first: true, quorate: cfg.Off,
-		barrier: cfg.ExpectedVotes, full: cfg.ExpectedVotes, tracked: cfg.Tracked,
+		barrier: cfg.ExpectedVotes, full: cfg.ExpectedVotes, tracked: cfg.Tracked, deviceChange: newDeviceChange(cfg),
 	}
 	expected := cfg.ExpectedVotes
 	if cfg.Tracking {
@@ -95,6 +97,7 @@ func (c *Core) Info() Info {
 	in := c.nodes[c.cfg.Self].info
 	in.Flags, in.Tie, in.Epoch = c.device, c.tie, c.epoch
 	in.Base, in.Expected = c.base, c.expected
+	in.Device, in.IsDeviceAgreed = c.cfg.deviceTerms(), c.isDeviceAgreed()
 	in.Memory = &Memory{Rule: c.rule, Next: c.next, Informed: c.informed, Target: c.target, Full: c.fullVotes(), Mixed: c.mixed}
 	for _, f := range []struct {
 		on  bool
@@ -136,7 +139,11 @@ func (c *Core) Synced(seq uint64, members []messaging.NodeID, infos map[messagin
 		c.storeInfo(id, in)
 	}
 	c.ring, c.between = seq, false
-	out := c.countNewMembership()
+	c.confirmDeviceInRing(infos)
+	out := c.saveAgreedDevice(c.countNewMembership())
+	if nodes := c.deviceChange.unconfirmed; len(nodes) > 0 {
+		out = append(out, &Unconfirmed{slices.Clone(nodes)})
+	}
 	switch {
 	case c.cfg.LastManStanding && (lost || c.window) && c.quorate:
 		c.window = true
@@ -177,6 +184,7 @@ func (c *Core) countNewMembership() []Action {
 // storeInfo stores the Info of one member.
 func (c *Core) storeInfo(id messaging.NodeID, in Info) {
 	in.Votes, in.Expected = min(in.Votes, MaxVotes), min(in.Expected, maxSum)
+	in.Device.Votes = min(in.Device.Votes, MaxVotes)
 	n := c.nodes[id]
 	if n == nil {
 		n = &node{}
@@ -196,6 +204,9 @@ func (c *Core) Update(from messaging.NodeID, in Info) []Action {
 		return nil
 	}
 	n.info.Flags, n.info.Votes = in.Flags, min(in.Votes, MaxVotes)
+	n.info.Device = DeviceTerms{ID: in.Device.ID, Votes: min(in.Device.Votes, MaxVotes)}
+	c.confirmDevice(from, in)
+	out := c.saveAgreedDevice(nil)
 	if in.Memory != nil && c.usesRules() && !c.rule.exists() {
 		// The sender has a quorum rule and this node has none, so copy the rule. This happens when the sender reloads
 		// its configuration later than the others, and saves its old votes as a rule. The outdated rule must then be
@@ -205,9 +216,9 @@ func (c *Core) Update(from messaging.NodeID, in Info) []Action {
 	}
 	if c.settling && c.shouldRestoreExpected() {
 		c.settling = false
-		return c.setExpected(nil, c.cfg.ExpectedVotes)
+		return c.setExpected(out, c.cfg.ExpectedVotes)
 	}
-	return c.recalculate(nil)
+	return c.recalculate(out)
 }
 
 // shouldRestoreExpected reports whether to reset the expected votes to the configured value after a reload. An
@@ -221,11 +232,12 @@ func (c *Core) shouldRestoreExpected() bool {
 	return votes <= c.cfg.ExpectedVotes && c.nodes[c.cfg.Self].info.Expected > c.cfg.ExpectedVotes
 }
 
-// CancelWaitForAll stops wait_for_all from withholding quorum.
+// CancelWaitForAll stops wait_for_all from withholding quorum. It also ends the wait for nodes to confirm a change of the
+// quorum device.
 func (c *Core) CancelWaitForAll() []Action {
-	c.wfa = false
+	c.wfa, c.deviceChange.unconfirmed = false, nil
 	c.accepted = c.accepted || c.isAccepted(false)
-	return c.recalculate(nil)
+	return c.saveAgreedDevice(c.recalculate(nil))
 }
 
 // Poll records whether the device currently gives its vote to this node, and marks the
@@ -293,7 +305,7 @@ func (c *Core) DeviceAlive() bool { return c.device&FlagDeviceAlive != 0 }
 // are quorate with it and inquorate without it. The calculation uses the last known votes of each
 // member.
 func (c *Core) DeviceDecides(members []messaging.NodeID) bool {
-	if c.device&FlagDeviceRegistered == 0 || c.cfg.Off {
+	if c.device&FlagDeviceRegistered == 0 || c.cfg.Off || c.mayLoseToFormerDevice(members) {
 		return false
 	}
 	votes := c.votesOf(members)

@@ -39,7 +39,8 @@ func (c *Core) SetExpected(v uint32) []Action {
 	if v == 0 || v > MaxVotes {
 		return nil
 	}
-	return c.setExpected(nil, v)
+	c.deviceChange.unconfirmed = nil // The administrator asserts that the absent nodes are down.
+	return c.saveAgreedDevice(c.setExpected(nil, v))
 }
 
 // setExpected applies the expected votes that an administrator has chosen. By lowering the value, or setting it to
@@ -117,10 +118,7 @@ func (c *Core) Reconfigure(cfg Config) []Action {
 		}
 		c.cfg.TwoNode = cfg.TwoNode
 	}
-	if c.cfg.Device != cfg.Device {
-		c.cfg.Device = cfg.Device
-		c.device = initialDeviceFlags(cfg.Device)
-	}
+	c.reloadDevice(cfg)
 	// A reload can turn last_man_standing off, for example by giving a node two votes. Apply that change at once. The
 	// option is safe only with the wait_for_all setting that it implies, and a node that restarts with the new
 	// configuration would no longer have that setting.

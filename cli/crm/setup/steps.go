@@ -114,7 +114,7 @@ func (c Cluster) await(host string, names []string) Step {
 // These scripts move a node's cluster files to the directory $1 and restore them from it.
 const (
 	nodeFiles = `etc/corosync/corosync.conf etc/corosync/authkey etc/corosync/qdevice var/lib/corosync/ev_tracking ` +
-		`var/lib/pacemaker/cib/* var/lib/pacemaker/lrm/secrets`
+		`var/lib/corosync/quorum_device var/lib/pacemaker/cib/* var/lib/pacemaker/lrm/secrets`
 	moveFiles = `move() {
 	cd "$1"
 	for f in ` + nodeFiles + `; do

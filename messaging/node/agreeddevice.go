@@ -1,0 +1,53 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package node
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+
+	"github.com/quorate/quorate/internal/atomicfile"
+	"github.com/quorate/quorate/messaging/quorum"
+)
+
+// A deviceFile stores which quorum device a cluster has adopted, so that a node notices a change that was made while it was
+// down.
+type deviceFile struct{ path, cluster string }
+
+// A deviceRecord is the content of a deviceFile.
+type deviceRecord struct {
+	Cluster string `json:"cluster"`
+	ID      uint64 `json:"id,string"`
+	Votes   uint32 `json:"votes"`
+}
+
+// load returns the stored terms, or the zero value if none are stored for this cluster.
+func (f deviceFile) load() (quorum.DeviceTerms, error) {
+	var r deviceRecord
+	data, err := os.ReadFile(f.path)
+	if err == nil {
+		err = json.Unmarshal(data, &r)
+	}
+	switch {
+	case err != nil && !errors.Is(err, fs.ErrNotExist):
+		return quorum.DeviceTerms{}, fmt.Errorf("node: read %s: %w", f.path, err)
+	case r.Cluster != f.cluster:
+		return quorum.DeviceTerms{}, nil
+	}
+	return quorum.DeviceTerms{ID: r.ID, Votes: min(r.Votes, quorum.MaxVotes)}, nil
+}
+
+func (f deviceFile) save(terms quorum.DeviceTerms) error {
+	data, err := json.Marshal(deviceRecord{Cluster: f.cluster, ID: terms.ID, Votes: terms.Votes})
+	if err == nil {
+		err = atomicfile.WriteFile(f.path, append(data, '\n'), 0o600)
+	}
+	if err != nil {
+		return fmt.Errorf("node: write %s: %w", f.path, err)
+	}
+	return nil
+}
