@@ -30,7 +30,7 @@ func (s *scheduler) checkHistory() {
 			n.Connection.SetNextRole(status.RoleStopped, "a change of its address")
 		}
 		canRunResources := n.Maintenance || isAvailable(n)
-		if !canRunResources && (!n.Online || n.Unclean) {
+		if !canRunResources && (!n.Online && !n.Remote || n.Unclean) {
 			continue
 		}
 		state := document.ChildWith(document.Child(s.c.Root, "status"), "node_state", "uname", n.Name)
@@ -47,7 +47,7 @@ func (s *scheduler) checkHistory() {
 				if isChecked {
 					r.checkHistory(e, n)
 				}
-				if !isChecked || !r.activeOn(n) {
+				if (n.Online || n.Maintenance) && (!isChecked || !r.activeOn(n)) {
 					r.cancelForMaintenance(e, n)
 				}
 			}
@@ -55,8 +55,9 @@ func (s *scheduler) checkHistory() {
 	}
 }
 
-// staysUnmanagedOn reports whether the resource is unmanaged and active on a node, so that it keeps running even if the node
-// is in standby. The result is always false for a CIB that comes from Pacemaker, which ignores changes of such a resource.
+// staysUnmanagedOn reports whether the resource is unmanaged and active on a node, so that it keeps running even if the
+// node is in standby or disconnected. The result is always false for a CIB that comes from Pacemaker, which ignores
+// changes of such a resource.
 func (r *rsc) staysUnmanagedOn(n *node) bool {
 	return !r.Any(status.Managed|status.Blocked|status.InMaintenance|status.Removed) && r.activeOn(n) && r.s.c.IsRunByQuorate()
 }

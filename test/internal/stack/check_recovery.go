@@ -96,7 +96,7 @@ func (w *world) beforeStep(l Line) {
 	}
 	rc := &w.recovery
 	harmless = harmless && !slices.ContainsFunc(w.nodes, w.mayReturnFromCrashLoop)
-	idle := rc.settled && w.isQuietFor(restTime) && !w.hasAgentSince(rc.causeAt) && !w.awaitsRemoteResult()
+	idle := rc.settled && w.isQuietFor(restTime) && !w.hasAgentSince(rc.causeAt) && !w.awaitsRemoteResult() && !w.isConnecting()
 	calm := harmless && !rc.anyFault && (w.noCauseToStop || idle)
 	if slices.Contains(changes, l.Verb) {
 		rc.changedUntil = max(rc.changedUntil, w.now+l.duration("for", 0))
@@ -128,6 +128,14 @@ func (w *world) onRemoteOrder(holder *machine, op lrmd.Op) {
 // node. The cluster looks idle during that wait, but may still have resources to stop afterward.
 func (w *world) awaitsRemoteResult() bool {
 	return slices.ContainsFunc(slices.Collect(maps.Values(w.recovery.unanswered)), func(until time.Duration) bool { return w.now < until })
+}
+
+// isConnecting reports whether a node is trying to connect to a remote node. The moves that an earlier step requires may be
+// waiting for that attempt.
+func (w *world) isConnecting() bool {
+	return slices.ContainsFunc(w.nodes, func(m *machine) bool {
+		return slices.ContainsFunc(m.agents, func(r *agentRun) bool { return r.op.Agent.IsConnection() && r.op.Interval == 0 })
+	})
 }
 
 // hasAgentSince reports whether any agent that is still running began at or before the given time.

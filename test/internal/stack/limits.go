@@ -44,6 +44,9 @@ const maxAnswerDelay = 5 * time.Second
 
 // limitOfStopUnder returns the known limitation that explains a stop under a running dependent, or "" if there is none.
 func (w *world) limitOfStopUnder(dependent *service, m *machine) string {
+	if n := m.managingNode(); n != nil && n.procs[cibDaemon].alive() {
+		w.recovery.indexSettings(n.cib.core.Root()) // The node may have no quorum, and thus a configuration of its own.
+	}
 	if w.isUnmanaged(dependent.spec, m) {
 		return limitUnmanagedDependent
 	}
