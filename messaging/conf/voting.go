@@ -49,15 +49,16 @@ func (c *Config) Voting(self messaging.NodeID) quorum.Config {
 	return out
 }
 
-// deviceID identifies the arbitration server or quorum disk, or the lack of one. The result is never 0. Nodes store and
+// deviceID identifies the arbitration server or quorum disk, or the lack of one. It covers the settings that decide the
+// device's votes, except for the nodelist. The result is never 0. Nodes store and
 // exchange it, so its calculation must not change.
 func (c *Config) deviceID() uint64 {
 	h := fnv.New64a()
 	switch d := &c.Quorum.Device; d.Model {
 	case ModelNet:
-		_, _ = fmt.Fprintf(h, "net %s %d", d.Net.Host, d.Net.Port.Or(qnet.DefaultPort))
+		_, _ = fmt.Fprintf(h, "net %s %d %s %d", d.Net.Host, d.Net.Port.Or(qnet.DefaultPort), cmp.Or(d.Net.Algorithm, "ffsplit"), d.Votes.Or(0))
 	case ModelDisk:
-		_, _ = fmt.Fprintf(h, "disk %s", d.Disk.Path)
+		_, _ = fmt.Fprintf(h, "disk %s %d", d.Disk.Path, d.Votes.Or(0))
 	}
 	return max(h.Sum64(), 1)
 }

@@ -17,7 +17,7 @@ import (
 // DeviceTerms describes the quorum device that a node uses. The zero value means that this is unknown, as it is for a node
 // of an older release.
 type DeviceTerms struct {
-	// ID identifies the server or disk. A configuration without a device has an ID too.
+	// ID identifies the server or disk, and its configured votes and algorithm. A configuration without a device has an ID too.
 	ID    uint64
 	Votes uint32
 }
@@ -60,8 +60,12 @@ func (c *Core) reloadDevice(cfg Config) {
 		d.unconfirmed = slices.DeleteFunc(d.unconfirmed, func(id messaging.NodeID) bool { _, listed := cfg.NodeVotes[id]; return !listed })
 	}
 	if c.cfg.DeviceID != cfg.DeviceID {
-		c.cfg.DeviceID = cfg.DeviceID
-		c.findOtherDevices()
+		c.cfg.DeviceID, d.unconfirmed, d.formerVotes = cfg.DeviceID, nil, 0
+		for _, id := range c.members {
+			if c.usesOtherDevice(id) {
+				d.distrust(id, c.nodes[id].info.Device)
+			}
+		}
 	}
 	if c.cfg.Device != cfg.Device {
 		c.cfg.Device = cfg.Device
@@ -69,40 +73,49 @@ func (c *Core) reloadDevice(cfg Config) {
 	}
 }
 
-// findOtherDevices replaces the list of unconfirmed nodes with the members that have announced another device.
-func (c *Core) findOtherDevices() {
-	d := &c.deviceChange
-	d.unconfirmed, d.formerVotes = nil, 0
-	for _, id := range c.members {
-		if theirs := c.nodes[id].info.Device; id != c.cfg.Self && theirs.ID != 0 && theirs.ID != c.cfg.DeviceID {
-			d.unconfirmed, d.formerVotes = append(d.unconfirmed, id), max(d.formerVotes, theirs.Votes)
+// distrust records that another node has announced a different device.
+func (d *deviceChange) distrust(id messaging.NodeID, theirs DeviceTerms) {
+	d.formerVotes = max(d.formerVotes, theirs.Votes)
+	if !slices.Contains(d.unconfirmed, id) {
+		d.unconfirmed = append(d.unconfirmed, id)
+	}
+}
+
+// usesOtherDevice reports whether another node is known to use a different device. An older release announces no device, and
+// is assumed to use the same one.
+func (c *Core) usesOtherDevice(id messaging.NodeID) bool {
+	theirs := c.nodes[id].info.Device.ID
+	return id != c.cfg.Self && theirs != 0 && c.cfg.DeviceID != 0 && theirs != c.cfg.DeviceID
+}
+
+// compareDevices updates the list of unconfirmed nodes after the given members have announced their devices. A member that
+// knows this node's device to be agreed confirms it for all nodes. If two members differ, the one whose device is not agreed
+// has to take care. If both devices count as agreed, both members do.
+func (c *Core) compareDevices(announcers []messaging.NodeID) {
+	d, isAgreed := &c.deviceChange, c.isDeviceAgreed()
+	for _, id := range announcers {
+		if in := c.nodes[id].info; id != c.cfg.Self && in.Device.ID == c.cfg.DeviceID && in.IsDeviceAgreed {
+			d.unconfirmed, isAgreed = nil, true
+		}
+	}
+	for _, id := range announcers {
+		switch in := c.nodes[id].info; {
+		case !c.usesOtherDevice(id):
+			d.unconfirmed = slices.DeleteFunc(d.unconfirmed, func(other messaging.NodeID) bool { return other == id })
+		case !isAgreed || in.IsDeviceAgreed:
+			d.distrust(id, in.Device)
 		}
 	}
 }
 
-// confirmDevice notes which device another member has announced. A member that knows this node's device to be agreed
-// confirms it for all nodes. An older release announces no device, and is assumed to use the same one.
-func (c *Core) confirmDevice(from messaging.NodeID, in Info) {
-	switch d := &c.deviceChange; {
-	case from == c.cfg.Self:
-	case in.Device.ID == c.cfg.DeviceID && in.IsDeviceAgreed:
-		d.unconfirmed = nil
-	case in.Device.ID == c.cfg.DeviceID || in.Device.ID == 0:
-		d.unconfirmed = slices.DeleteFunc(d.unconfirmed, func(id messaging.NodeID) bool { return id == from })
-	}
+// confirmAbsentNodes ends the wait for the nodes outside the ring, because an administrator asserts that they are down.
+func (c *Core) confirmAbsentNodes() {
+	d := &c.deviceChange
+	d.unconfirmed = slices.DeleteFunc(d.unconfirmed, func(id messaging.NodeID) bool { return !slices.Contains(c.members, id) })
 }
 
-// confirmDeviceInRing is like confirmDevice for all members of a new ring.
-func (c *Core) confirmDeviceInRing(infos map[messaging.NodeID]Info) {
-	if d := &c.deviceChange; d.agreed.ID == 0 && len(d.unconfirmed) == 0 {
-		c.findOtherDevices() // Without saved terms, only the members can reveal a change.
-	}
-	for id, in := range infos { // The order does not affect the result.
-		c.confirmDevice(id, in)
-	}
-}
-
-// saveAgreedDevice appends an [Agreed] action if no node is left to confirm a change of the device. A node without saved
+// saveAgreedDevice appends the actions that save and announce the device as agreed, once no node is left to confirm it. A
+// node without saved
 // terms first has to meet another node or get quorum.
 func (c *Core) saveAgreedDevice(out []Action) []Action {
 	d, terms := &c.deviceChange, c.cfg.deviceTerms()
@@ -110,7 +123,7 @@ func (c *Core) saveAgreedDevice(out []Action) []Action {
 		return out
 	}
 	d.agreed = terms
-	return append(out, &Agreed{terms})
+	return append(out, &Agreed{terms}, &Tell{})
 }
 
 func (c *Core) isDeviceAgreed() bool {

@@ -139,7 +139,7 @@ func (c *Core) Synced(seq uint64, members []messaging.NodeID, infos map[messagin
 		c.storeInfo(id, in)
 	}
 	c.ring, c.between = seq, false
-	c.confirmDeviceInRing(infos)
+	c.compareDevices(slices.DeleteFunc(slices.Clone(c.members), func(id messaging.NodeID) bool { _, ok := infos[id]; return !ok }))
 	out := c.saveAgreedDevice(c.countNewMembership())
 	if nodes := c.deviceChange.unconfirmed; len(nodes) > 0 {
 		out = append(out, &Unconfirmed{slices.Clone(nodes)})
@@ -205,7 +205,8 @@ func (c *Core) Update(from messaging.NodeID, in Info) []Action {
 	}
 	n.info.Flags, n.info.Votes = in.Flags, min(in.Votes, MaxVotes)
 	n.info.Device = DeviceTerms{ID: in.Device.ID, Votes: min(in.Device.Votes, MaxVotes)}
-	c.confirmDevice(from, in)
+	n.info.IsDeviceAgreed = in.IsDeviceAgreed
+	c.compareDevices([]messaging.NodeID{from})
 	out := c.saveAgreedDevice(nil)
 	if in.Memory != nil && c.usesRules() && !c.rule.exists() {
 		// The sender has a quorum rule and this node has none, so copy the rule. This happens when the sender reloads
@@ -232,10 +233,12 @@ func (c *Core) shouldRestoreExpected() bool {
 	return votes <= c.cfg.ExpectedVotes && c.nodes[c.cfg.Self].info.Expected > c.cfg.ExpectedVotes
 }
 
-// CancelWaitForAll stops wait_for_all from withholding quorum. It also ends the wait for nodes to confirm a change of the
+// CancelWaitForAll stops wait_for_all from withholding quorum. It also ends the wait for absent nodes to confirm a change
+// of the
 // quorum device.
 func (c *Core) CancelWaitForAll() []Action {
-	c.wfa, c.deviceChange.unconfirmed = false, nil
+	c.wfa = false
+	c.confirmAbsentNodes()
 	c.accepted = c.accepted || c.isAccepted(false)
 	return c.saveAgreedDevice(c.recalculate(nil))
 }

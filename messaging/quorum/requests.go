@@ -39,7 +39,7 @@ func (c *Core) SetExpected(v uint32) []Action {
 	if v == 0 || v > MaxVotes {
 		return nil
 	}
-	c.deviceChange.unconfirmed = nil // The administrator asserts that the absent nodes are down.
+	c.confirmAbsentNodes()
 	return c.saveAgreedDevice(c.setExpected(nil, v))
 }
 

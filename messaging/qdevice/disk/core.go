@@ -160,7 +160,7 @@ type Core struct {
 	claimed uint64        // Seq of the pending claim, or 0
 	claimAt time.Duration // start of the claim's write
 	verify  time.Duration // earliest time to verify the claim; 0 while it is being written
-	// Until yieldsUntil, this node prefers any other member as the leader, because its disk was too slow for a claim.
+	// Until yieldsUntil, this node prefers any other member as the leader, because its disk was too slow to lead.
 	yieldsUntil time.Duration
 }
 
@@ -262,6 +262,7 @@ func (c *Core) trustedUntil() time.Duration {
 func (c *Core) expire() {
 	if c.leading && c.now >= c.until {
 		c.leading = false
+		c.yield()
 		c.emit(&Notice{
 			Warn: true,
 			Text: "this node lost the leadership of the quorum disk",
@@ -473,7 +474,7 @@ func (c *Core) mayBeOutnumberedSoon() bool {
 
 // shouldLead reports whether this node should be the leader. The leader should
 // be in the largest partition. Within that partition, it should be the lowest-numbered
-// node whose heuristics pass and whose last claim was not too slow.
+// node whose heuristics pass and whose disk has not been too slow.
 func (c *Core) shouldLead() bool {
 	own := c.toBitmap(c.ring.Members)
 	if !c.pass || c.ring.Checking || !own.has(c.index) || c.isOutnumbered() {
@@ -488,18 +489,26 @@ func (c *Core) shouldLead() bool {
 	return true
 }
 
-// abandonClaim drops a pending claim after slow or failed I/O. The node then lets the other members try for a while, which its
-// slot shows in the same way as failed heuristics. They would otherwise wait for its claims forever.
+// abandonClaim drops a pending claim after slow or failed I/O.
 func (c *Core) abandonClaim() {
 	if c.claimed != 0 {
-		c.claimed, c.yieldsUntil = 0, c.now+c.cfg.Failover()
+		c.claimed = 0
+		c.yield()
 	}
 }
+
+// yield lets the other members try to lead for a while, because they would otherwise wait for this node's claims forever. The
+// node's slot shows that in the same way as failed heuristics.
+func (c *Core) yield() { c.yieldsUntil = c.now + c.cfg.Failover() }
 
 func (c *Core) yields() bool { return c.now < c.yieldsUntil }
 
 // onWriteDone handles the completion of a write.
 func (c *Core) onWriteDone(ev *Wrote) {
+	// A claim needs a read and two writes within maxIOTime, so keep yielding while a write takes more than a third of that.
+	if c.yields() && c.now-ev.Start > c.cfg.maxIOTime()/3 {
+		c.yield()
+	}
 	late := c.now-ev.Start > c.cfg.maxIOTime()
 	if ev.Err != nil || late {
 		c.reportFailure("the disk cannot be written", ev.Err)
