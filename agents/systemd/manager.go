@@ -161,15 +161,15 @@ func (c *connection) readSurvivors(ctx context.Context, name string, u *unit) er
 	}
 	p, err := c.GetUnitTypePropertiesContext(ctx, name, typ)
 	u.killMode, _ = p["KillMode"].(string)
+	// A surviving main process means that the service is still running, whatever the kill mode.
+	main := mainProcessOf(p)
+	u.abandoned = main.isRunning()
 	if group, _ := p["ControlGroup"].(string); err != nil || group == "" {
 		return err
 	}
 	processes, err := c.processes(ctx, name)
 	for _, q := range processes {
-		// A surviving main process means that the service is still running, whatever the kill mode.
-		// ExecMainCode stays 0 until systemd sees the main process exit.
-		isMain := p["ExecMainPID"] == q.PID && p["ExecMainCode"] == int32(0)
-		u.abandoned = u.abandoned || isMain || !sparesChildren(u.killMode)
+		u.abandoned = u.abandoned || q.PID == main.pid || !sparesChildren(u.killMode)
 		u.survivors = append(u.survivors, q.PID)
 	}
 	return err

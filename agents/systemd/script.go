@@ -38,8 +38,8 @@ func (c *Class) RunScript(ctx context.Context, req agents.Request, run func(agen
 	return r
 }
 
-// confirmStatus returns r, the result of a monitor, unless the script's unit is active without its daemon or has failed
-// with it. A script that asks systemd notices neither.
+// confirmStatus returns r, the result of a monitor, unless the script's unit is active without its daemon, or has ended
+// and left its daemon or a part running. A script that asks systemd notices neither.
 func (c *Class) confirmStatus(ctx context.Context, req agents.Request, name string, r agents.Result) agents.Result {
 	ctx, cancel := context.WithTimeout(ctx, timeoutOf(req)-r.Ended.Sub(r.Started))
 	defer cancel()
@@ -48,9 +48,13 @@ func (c *Class) confirmStatus(ctx context.Context, req agents.Request, name stri
 		return r
 	}
 	var failed agents.Result
-	if isSuccess(r) {
+	switch {
+	case isSuccess(r):
 		failed = c.checkDaemon(ctx, name, u)
-	} else if r.Exit == agents.NotRunning && c.mayRunHalfStarted(ctx, u.service, u) {
+	case r.Exit != agents.NotRunning:
+	case u.leftoverPart != "":
+		failed = leftoverPartResult(name, u)
+	case c.mayRunHalfStarted(ctx, u.service, u):
 		failed = halfStartedResult(name)
 	}
 	if isSuccess(failed) {

@@ -20,6 +20,7 @@ import (
 type service struct {
 	activated      uint64 // ActiveEnterTimestampMonotonic, which identifies an activation
 	script         string // the init script from which the unit was generated, or ""
+	main           mainProcess
 	oneshot        bool
 	remains        bool // RemainAfterExit=yes
 	hasStopCommand bool
@@ -29,6 +30,7 @@ type service struct {
 	// hasExited is set if the service is active, but its daemon is known to have ended. If hidesExit is
 	// set instead, the service has a process whose exit could not be told from the end of a setup command.
 	hasExited, hidesExit bool
+	hasLostMain          bool // the main process has ended, but systemd has not noticed
 	isHalfStarted        bool // the start is still in progress, or has failed
 	// stopUnproven is set if the service has failed after a successful start, and its stop commands
 	// were not seen to succeed.
@@ -59,6 +61,10 @@ func (c *connection) readService(ctx context.Context, name string, properties ma
 	postCommands, _ := p["ExecStopPost"].([][]any)
 	s.activated, _ = properties["ActiveEnterTimestampMonotonic"].(uint64)
 	s.remains, _ = p["RemainAfterExit"].(bool)
+	s.main = mainProcessOf(p)
+	pidFile, _ := p["PIDFile"].(string)
+	// A daemon may replace its main process, so check the PID file too.
+	s.hasLostMain = u.sub == "running" && s.main.pid != 0 && pidFile != "" && !s.main.isRunning() && !namesLiveProcess(pidFile)
 	s.oneshot, s.hasStopCommand = p["Type"] == "oneshot", len(commands)+len(postCommands) > 0
 	switch {
 	case u.active == "failed":
@@ -73,7 +79,7 @@ func (c *connection) readService(ctx context.Context, name string, properties ma
 		processes, err := c.processes(ctx, name)
 		isYoung := len(processes) > 0 && p["MainPID"] == uint32(0) && timeSince(s.activated) < maxSetupTime
 		s.hasYoungProcess, s.hasDaemon = isYoung, showsDaemon(p, len(processes) > 0 && !isYoung)
-		if pidFile, _ := p["PIDFile"].(string); pidFile != "" {
+		if pidFile != "" {
 			// Only a forking service cannot start with a wrong PID file.
 			s.hasExited = u.sub == "exited" && (len(processes) == 0 || p["Type"] == "forking") && !namesLiveProcess(pidFile)
 		} else {

@@ -79,6 +79,12 @@ func (c *Class) checkStopped(ctx context.Context, name, result string, before se
 	if c.hasFailedStop(name, u) {
 		return failedStopResult(name)
 	}
+	// systemd forgets the main process when it unloads the unit.
+	for before.main.isRunning() {
+		if !c.pause(ctx, maxPoll) {
+			return errorResult("stop", errAbandoned)
+		}
+	}
 	if c.mayRunHalfStarted(ctx, before, u) {
 		return c.undoStart(ctx, name, before.script)
 	}

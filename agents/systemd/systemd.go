@@ -248,6 +248,10 @@ func deadPartResult(name string, u unit) agents.Result {
 		"systemd unit %s runs nothing because its part %s has ended; see systemctl status", name, u.deadPart)
 }
 
+func leftoverPartResult(name string, u unit) agents.Result {
+	return agents.Failed(agents.GenericError, agents.StatusDone, "systemd unit %s has ended, but its part %s still runs", name, u.leftoverPart)
+}
+
 func (c *Class) monitor(ctx context.Context, name string) agents.Result {
 	u, err := c.waitUntil(ctx, name, func(u unit) bool { return isSettled(u) || awaitsRestart(u) })
 	if err != nil {
@@ -262,7 +266,7 @@ func (c *Class) monitor(ctx context.Context, name string) agents.Result {
 	case awaitsRestart(u):
 		return agents.Failed(agents.GenericError, agents.StatusDone, "systemd unit %s has ended, and systemd is going to restart it", name)
 	case u.leftoverPart != "":
-		return agents.Failed(agents.GenericError, agents.StatusDone, "systemd unit %s has ended, but its part %s still runs", name, u.leftoverPart)
+		return leftoverPartResult(name, u)
 	case c.mayRunHalfStarted(ctx, u.service, u):
 		return halfStartedResult(name)
 	case isMissing(u) && isStopped(u):
@@ -282,6 +286,9 @@ func (c *Class) checkDaemon(ctx context.Context, name string, u unit) agents.Res
 	case u.service.hasExited:
 		return agents.Failed(agents.GenericError, agents.StatusDone,
 			"the daemon of systemd unit %s has ended, and only RemainAfterExit=yes keeps the unit active", name)
+	case u.service.hasLostMain:
+		return agents.Failed(agents.GenericError, agents.StatusDone,
+			"the main process of systemd unit %s (PID %d) has ended, although the unit is still active", name, u.service.main.pid)
 	case c.hasLostDaemon(ctx, name, u):
 		return agents.Failed(agents.GenericError, agents.StatusDone,
 			"systemd unit %s has no process left, and %s reports that the service is not running", name, u.service.script)

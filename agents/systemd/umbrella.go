@@ -24,7 +24,7 @@ func isUmbrella(name string, u unit) bool {
 // A member is a unit that does some of a resource's work.
 type member struct {
 	name      string
-	isOwnPart bool // it is a part, and not a resource itself
+	isOwnPart bool // it is a part or a worker, and not a resource itself
 	isWanted  bool // the resource's unit starts it, directly or through other parts
 	isRunning bool // it is an active service, or a part that is an active mount
 	// hasEnded is set if the member has failed, has been active and is not now, or could not be started. It is not set if
@@ -64,7 +64,7 @@ func hasNeverRun(p map[string]any) bool {
 // without it is merely a prerequisite, and says nothing about the resource.
 func (c *connection) membersOf(ctx context.Context, properties map[string]any, resources *resourceSet) ([]member, error) {
 	parts, err := c.allParts(ctx, properties)
-	if err != nil || len(parts) == 0 {
+	if err != nil || len(parts)+len(dependentsOf(properties)) == 0 {
 		return nil, err
 	}
 	dependents, err := c.allDependents(ctx, properties, resources)
@@ -80,7 +80,8 @@ func (c *connection) membersOf(ctx context.Context, properties map[string]any, r
 		if err != nil || !isPart && !isDependent && p["StopWhenUnneeded"] != true {
 			return nil, err
 		}
-		m := memberOf(name, p, isPart && !resources.contains(p))
+		isWorker := slices.Contains(dependents, dependent{name, workerUnit})
+		m := memberOf(name, p, (isPart || isWorker) && !resources.contains(p))
 		if m.isOwnPart && m.isStarting && filepath.Ext(name) == ".service" {
 			var service map[string]any
 			service, err = c.GetUnitTypePropertiesContext(ctx, name, "Service")
