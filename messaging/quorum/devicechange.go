@@ -18,7 +18,9 @@ import (
 // of an older release.
 type DeviceTerms struct {
 	// ID identifies the server or disk, and its configured votes and algorithm. A configuration without a device has an ID too.
-	ID    uint64
+	ID uint64
+	// Votes is the number of the device's votes. It is MaxVotes if the expected votes can shrink, because a single node may
+	// then have quorum, as it would with such a device.
 	Votes uint32
 }
 
@@ -39,7 +41,12 @@ type deviceChange struct {
 	unconfirmed []messaging.NodeID // the nodes that may still use another device
 }
 
-func (c *Config) deviceTerms() DeviceTerms { return DeviceTerms{ID: c.DeviceID, Votes: c.Device.Votes} }
+func (c *Config) deviceTerms() DeviceTerms {
+	if c.LastManStanding || c.AllowDownscale {
+		return DeviceTerms{ID: c.DeviceID, Votes: MaxVotes}
+	}
+	return DeviceTerms{ID: c.DeviceID, Votes: c.Device.Votes}
+}
 
 // newDeviceChange returns the state of a node that has just started. If its device has changed while it was down, the node
 // cannot know which other nodes have the same change.

@@ -39,7 +39,9 @@ func (c *Core) SetExpected(v uint32) []Action {
 	if v == 0 || v > MaxVotes {
 		return nil
 	}
-	c.confirmAbsentNodes()
+	if v < c.nodes[c.cfg.Self].info.Expected {
+		c.confirmAbsentNodes()
+	}
 	return c.saveAgreedDevice(c.setExpected(nil, v))
 }
 

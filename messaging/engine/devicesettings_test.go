@@ -1,0 +1,91 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package engine_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/messaging/engine"
+	"github.com/quorate/quorate/messaging/qdevice/disk"
+	"github.com/quorate/quorate/messaging/qdevice/disk/file"
+	"github.com/quorate/quorate/messaging/qdevice/heuristics"
+)
+
+// useDiskInterval makes the node write to the disk "/a" at the given interval, as package node does for disk.interval.
+func (l *deviceLab) useDiskInterval(c *engine.Config, interval time.Duration) {
+	core := disk.Config{
+		Node: uint32(c.Self), Nodes: []uint32{1, 2}, Cluster: "lab", Boot: l.boots.Add(1), Interval: interval, Misses: disk.DefaultMisses,
+	}
+	shared := l.disks["/a"]
+	var err error
+	c.Device.Arbiter, err = file.New(file.Config{
+		Core: core, Timeout: c.Device.Timeout, Checks: &heuristics.Runner{}, Clock: c.Clock, Log: c.Log,
+		Open: func() (file.Store, error) { return shared, nil },
+	})
+	if err != nil {
+		l.t.Error(err)
+	}
+}
+
+// The disk's interval is lowered from 500 ms to 50 ms, and node 2 restarts before the reload. After a split, the two nodes
+// must not both keep quorum. In the control, the interval is unchanged.
+func TestRestartWithShorterDiskIntervalLeavesOneQuorum(t *testing.T) {
+	withControl(t, func(t *testing.T, edits bool) {
+		l := newDeviceLab(t, 2, diskSection("/a"))
+		if tune := l.Tune; edits {
+			l.edit("device {\nmodel: disk\ndisk {\npath: /a\ninterval: 50\n}\n}")
+			l.Tune = func(c *engine.Config) {
+				tune(c)
+				l.useDiskInterval(c, 50*time.Millisecond)
+			}
+		}
+		l.restartNode(2)
+		splitInto(l.Lab, side{1}, side{2})
+		var both time.Duration
+		for range 1200 {
+			time.Sleep(50 * time.Millisecond)
+			if isQuorate(t, l.Lab, 1) && isQuorate(t, l.Lab, 2) {
+				both += 50 * time.Millisecond
+			}
+		}
+		t.Logf("both nodes reported quorum for %v", both)
+		requireOneQuorateSide(t, l.Lab, side{1}, side{2})
+	})
+}
+
+// Three nodes replace last_man_standing with an arbitration server. Nodes 3 and 2 stop in turn, and start with the new file
+// while they cannot reach node 1. At most one side may have quorum. The control keeps the former file.
+func TestReplacingLastManStandingWithServerLeavesOneQuorum(t *testing.T) {
+	withControl(t, func(t *testing.T, edits bool) {
+		l := newDeviceLab(t, 3, "last_man_standing: 1\nauto_tie_breaker: 1\nwait_for_all: 1")
+		if edits {
+			l.edit(serverSection(arbiterHost))
+		}
+		l.Stop(3)
+		time.Sleep(time.Minute)
+		l.Stop(2)
+		time.Sleep(time.Minute)
+		splitInto(l.Lab, side{1}, side{2, 3})
+		l.Start(2)
+		l.Start(3)
+		requireOneQuorateSide(t, l.Lab, side{1}, side{2, 3})
+	})
+}
+
+// Node 2 restarts with another server, and the network splits. The administrator sets the expected votes on node 2 to the
+// value that they already have. At most one side may have quorum. The control omits the command.
+func TestSettingUnchangedExpectedVotesDuringSplitLeavesOneQuorum(t *testing.T) {
+	withControl(t, func(t *testing.T, setsVotes bool) {
+		l := newDeviceLab(t, 2, serverSection(arbiterHost))
+		l.edit(serverSection("203.0.113.2"))
+		l.restartNode(2)
+		splitInto(l.Lab, side{1}, side{2})
+		time.Sleep(time.Minute)
+		if setsVotes {
+			t.Log("the command returned:", l.Nodes[2].Bus.SetExpectedVotes(t.Context(), 3))
+		}
+		requireOneQuorateSide(t, l.Lab, side{1}, side{2})
+	})
+}
