@@ -81,8 +81,7 @@ func (o *orderWorld) noteOutages() {
 				continue
 			}
 			for _, name := range then.members {
-				o.outlived[dependent{at, name, l.text("then-action", "start")}] =
-					fmt.Sprintf("%s had no usable instance until %v", first.name, o.now.Round(time.Second))
+				o.outlived[dependent{at, name, l.text("then-action", "start")}] = fmt.Sprintf("%s had no usable instance until %v", first.name, o.now.Round(time.Second))
 			}
 		}
 	}
