@@ -105,7 +105,8 @@ NODE_SAFETY_TESTS = \
 	TestUnitThatRequiresCorosyncStopsInOrder TestUnitsKeepTheirOrderAfterStackRestarts TestLossOfOnlyPartIsNoticed TestOptionalPartDoesNotFailStart \
 	TestUmbrellaUnitFailsIfItsOnlyPartCannotStart TestDeathOfOnlyPartIsNoticedBesidePrerequisite \
 	TestUmbrellaUnitFailsIfItsMountCannotStart TestHealthyUmbrellaUnitStarts TestStopWarnsOfServiceThatWantsTheUnit \
-	TestStopWaitsForMainProcessInAnotherScope TestWorkerOfCrashedUnitRunsOnceAfterProbe TestDeathOfOnlyWorkerIsNoticed
+	TestStopWaitsForMainProcessInAnotherScope TestWorkerOfCrashedUnitRunsOnceAfterProbe TestDeathOfOnlyWorkerIsNoticed \
+	TestStopWaitsForSurvivingDaemonOfUmbrella TestDeathOfIndirectWorkerIsNoticed TestFinishedJobDoesNotFailOneshotService
 suite-safety: build
 	QUORATE_SAFETY='$(CURDIR)/$(BIN)' $(LONG_TEST) -v -parallel 4 ./test/e2e/safety
 	QUORATE_SAFETY='$(CURDIR)/$(BIN)' $(LONG_TEST) -v ./test/e2e -run "$$(echo $(NODE_SAFETY_TESTS) | tr ' ' '|')"

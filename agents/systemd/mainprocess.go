@@ -28,7 +28,7 @@ func mainProcessOf(properties map[string]any) (m mainProcess) {
 	return m
 }
 
-// isRunning reports whether the process still exists. A process that has reused its PID does not count.
+// isRunning reports whether the process still exists. A process that has reused its PID is ignored.
 func (m mainProcess) isRunning() bool {
 	const (
 		tick = 10 * time.Millisecond // the unit of the times in /proc

@@ -16,16 +16,17 @@ import (
 
 // A unit holds the unit properties that this package uses.
 type unit struct {
-	load        string // loaded, not-found, masked, bad-setting, error
-	active      string // active, reloading, inactive, failed, activating, deactivating
-	sub         string
-	description string
-	dropIns     []string
-	triggers    []string // the sockets, timers, services and similar units that can start this unit
-	stale       bool     // the unit's files have changed since systemd loaded them
-	hasJob      bool     // a job is queued or running
-	abandoned   bool     // the unit is not active, but processes that systemd should have ended still run
-	service     service  // mostly empty unless the unit is a service that is active or has failed
+	load         string // loaded, not-found, masked, bad-setting, error
+	active       string // active, reloading, inactive, failed, activating, deactivating
+	sub          string
+	description  string
+	dropIns      []string
+	triggers     []string // the sockets, timers, services and similar units that can start this unit
+	stale        bool     // the unit's files have changed since systemd loaded them
+	hasJob       bool     // a job is queued or running
+	abandoned    bool     // the unit is not active, but processes that systemd should have ended still run
+	service      service  // mostly empty unless the unit is a service that is active or has failed
+	runningParts []member // the parts and workers that are running
 	// forgetsFailure is set if systemd unloads the unit when it fails, so that it seems to have stopped cleanly.
 	forgetsFailure bool
 	// These two fields are set only for an active umbrella unit; see [judgeParts].

@@ -131,6 +131,40 @@ func (c *connection) allDependents(ctx context.Context, properties map[string]an
 	return dependents, err
 }
 
+// relatives lists the units that stop along with a resource's unit. Starts, monitors and stops all use these lists.
+type relatives struct {
+	parts      []string
+	unneeded   []string // see [connection.unitsStoppedWhenUnneeded]
+	dependents []dependent
+}
+
+// relativesOf returns the relatives of the unit with the given properties.
+func (c *connection) relativesOf(ctx context.Context, properties map[string]any, resources *resourceSet) (r relatives, err error) {
+	if r.parts, err = c.allParts(ctx, properties); err != nil {
+		return r, err
+	}
+	if r.unneeded, err = c.unitsStoppedWhenUnneeded(ctx, properties, r.parts, resources); err != nil {
+		return r, err
+	}
+	r.dependents, err = c.allDependents(ctx, properties, resources)
+	return r, err
+}
+
+func (r relatives) hasRole(name string, role jobRole) bool {
+	return slices.Contains(r.dependents, dependent{name, role})
+}
+
+// stoppedUnits returns the parts and workers, which systemd always stops with the unit.
+func (r relatives) stoppedUnits() []string {
+	names := slices.Clone(r.parts)
+	for _, d := range r.dependents {
+		if d.role == workerUnit {
+			names = append(names, d.name)
+		}
+	}
+	return names
+}
+
 // possibleWorkers returns a unit's parts, the units that are bound to it, and the units that systemd starts with it.
 func possibleWorkers(properties map[string]any) []string {
 	return append(partsOf(properties), namesIn(properties, "BoundBy", "Wants", "Requires", "BindsTo", "Upholds", "Triggers")...)
@@ -153,23 +187,15 @@ func (s *resourceSet) contains(properties map[string]any) bool {
 	return slices.ContainsFunc(dropIns, func(path string) bool { return filepath.Base(path) == dropInName })
 }
 
-// readDependents records in u whether a dependent unit is still stopping, or a part has processes that survived its
-// stop. The properties are those of the unit.
+// readDependents records in u whether a dependent unit is still stopping, or a part or worker has processes that
+// survived its stop. The properties are those of the unit.
 func (c *connection) readDependents(ctx context.Context, properties map[string]any, resources *resourceSet, u *unit) error {
-	parts, err := c.allParts(ctx, properties)
-	if err != nil {
+	related, err := c.relativesOf(ctx, properties, resources)
+	if err != nil || len(related.parts)+len(related.unneeded)+len(related.dependents) == 0 {
 		return err
 	}
-	unneeded, err := c.unitsStoppedWhenUnneeded(ctx, properties, parts, resources)
-	if err != nil {
-		return err
-	}
-	dependents, err := c.allDependents(ctx, properties, resources)
-	if err != nil || len(parts)+len(unneeded)+len(dependents) == 0 {
-		return err
-	}
-	names := slices.Concat(parts, unneeded, managerUnits)
-	for _, d := range dependents {
+	names := slices.Concat(related.parts, related.unneeded, managerUnits)
+	for _, d := range related.dependents {
 		if d.role != otherResource {
 			names = append(names, d.name)
 		}
@@ -180,7 +206,7 @@ func (c *connection) readDependents(ctx context.Context, properties map[string]a
 		return err
 	}
 	isClient := func(s sd.UnitStatus) bool {
-		return slices.Contains(dependents, dependent{s.Name, clientUnit}) && !slices.Contains(parts, s.Name)
+		return related.hasRole(s.Name, clientUnit) && !slices.Contains(related.parts, s.Name)
 	}
 	u.stoppingPart = firstStopping(slices.DeleteFunc(slices.Clone(states), isClient))
 	if u.stoppingPart != "" {
@@ -188,7 +214,7 @@ func (c *connection) readDependents(ctx context.Context, properties map[string]a
 	}
 	u.hasStoppingClient = firstStopping(states) != ""
 	for _, s := range states {
-		if isManager(s) || !slices.Contains(parts, s.Name) {
+		if isManager(s) || !slices.Contains(related.stoppedUnits(), s.Name) {
 			continue
 		}
 		part := unit{load: s.LoadState, active: s.ActiveState}

@@ -61,10 +61,7 @@ func (c *connection) readService(ctx context.Context, name string, properties ma
 	postCommands, _ := p["ExecStopPost"].([][]any)
 	s.activated, _ = properties["ActiveEnterTimestampMonotonic"].(uint64)
 	s.remains, _ = p["RemainAfterExit"].(bool)
-	s.main = mainProcessOf(p)
-	pidFile, _ := p["PIDFile"].(string)
-	// A daemon may replace its main process, so check the PID file too.
-	s.hasLostMain = u.sub == "running" && s.main.pid != 0 && pidFile != "" && !s.main.isRunning() && !namesLiveProcess(pidFile)
+	s.main, s.hasLostMain = mainProcessOf(p), u.sub == "running" && hasLostMainProcess(p)
 	s.oneshot, s.hasStopCommand = p["Type"] == "oneshot", len(commands)+len(postCommands) > 0
 	switch {
 	case u.active == "failed":
@@ -79,7 +76,7 @@ func (c *connection) readService(ctx context.Context, name string, properties ma
 		processes, err := c.processes(ctx, name)
 		isYoung := len(processes) > 0 && p["MainPID"] == uint32(0) && timeSince(s.activated) < maxSetupTime
 		s.hasYoungProcess, s.hasDaemon = isYoung, showsDaemon(p, len(processes) > 0 && !isYoung)
-		if pidFile != "" {
+		if pidFile, _ := p["PIDFile"].(string); pidFile != "" {
 			// Only a forking service cannot start with a wrong PID file.
 			s.hasExited = u.sub == "exited" && (len(processes) == 0 || p["Type"] == "forking") && !namesLiveProcess(pidFile)
 		} else {
@@ -89,6 +86,14 @@ func (c *connection) readService(ctx context.Context, name string, properties ma
 		return err
 	}
 	return nil
+}
+
+// hasLostMainProcess reports whether the main process of a running service has ended without systemd noticing it. A daemon may
+// replace its main process, so the function also checks the PID file.
+func hasLostMainProcess(properties map[string]any) bool {
+	main := mainProcessOf(properties)
+	pidFile, _ := properties["PIDFile"].(string)
+	return main.pid != 0 && pidFile != "" && !main.isRunning() && !namesLiveProcess(pidFile)
 }
 
 // namesLiveProcess reports whether a PID file names a running process. systemd does not track such a process if it runs in

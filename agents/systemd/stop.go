@@ -57,12 +57,12 @@ func (c *Class) stop(ctx context.Context, name string) agents.Result {
 	if err = cmp.Or(err, waitErr); err != nil {
 		return errorResult("stop", err)
 	}
-	return c.checkStopped(ctx, name, result, u.service)
+	return c.checkStopped(ctx, name, result, u)
 }
 
 // checkStopped returns the result of a stop whose job has ended with the given result. The last argument describes the
-// service before the stop.
-func (c *Class) checkStopped(ctx context.Context, name, result string, before service) agents.Result {
+// unit before the stop.
+func (c *Class) checkStopped(ctx context.Context, name, result string, before unit) agents.Result {
 	limit := halfway(ctx)
 	u, err := c.waitUntilSettled(ctx, name)
 	// A unit that looks like a client may be a worker that a command has started, so it gets some time too.
@@ -79,14 +79,11 @@ func (c *Class) checkStopped(ctx context.Context, name, result string, before se
 	if c.hasFailedStop(name, u) {
 		return failedStopResult(name)
 	}
-	// systemd forgets the main process when it unloads the unit.
-	for before.main.isRunning() {
-		if !c.pause(ctx, maxPoll) {
-			return errorResult("stop", errAbandoned)
-		}
+	if err := c.awaitMainProcesses(ctx, before); err != nil {
+		return errorResult("stop", err)
 	}
-	if c.mayRunHalfStarted(ctx, before, u) {
-		return c.undoStart(ctx, name, before.script)
+	if c.mayRunHalfStarted(ctx, before.service, u) {
+		return c.undoStart(ctx, name, before.service.script)
 	}
 	if u.active == "failed" {
 		c.cfg.Log.Info("the unit has stopped, but systemd marks it as failed; see systemctl status", "unit", name)
@@ -98,6 +95,31 @@ func (c *Class) checkStopped(ctx context.Context, name, result string, before se
 	}
 	c.warnOfTriggers(ctx, name, u.triggers)
 	return agents.Result{}
+}
+
+// awaitMainProcesses waits for the main processes that a stopped unit and its parts had before the stop. systemd forgets
+// them when it unloads the units. A part that is still active is skipped, because its stop may be waiting for the cluster to
+// shut down.
+func (c *Class) awaitMainProcesses(ctx context.Context, before unit) error {
+	processes := []mainProcess{before.service.main}
+	for _, m := range before.runningParts {
+		if !m.main.isRunning() {
+			continue
+		}
+		part, err := c.unitState(ctx, m.name)
+		if err != nil {
+			return err
+		}
+		if !isActive(part) {
+			processes = append(processes, m.main)
+		}
+	}
+	for slices.ContainsFunc(processes, mainProcess.isRunning) {
+		if !c.pause(ctx, deadlockPoll) {
+			return errAbandoned
+		}
+	}
+	return nil
 }
 
 // warnOfTriggers logs a warning for each active unit that can start a stopped unit again. Those units are not stopped,

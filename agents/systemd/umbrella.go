@@ -32,6 +32,8 @@ type member struct {
 	hasEnded   bool
 	isStarting bool
 	isTask     bool // it is a starting oneshot service that will not remain active
+	mayStay    bool // it stops with the resource only if nothing else needs it
+	main       mainProcess
 }
 
 // memberOf describes a unit, given its properties.
@@ -63,32 +65,25 @@ func hasNeverRun(p map[string]any) bool {
 // membersOf returns a unit's direct and indirect parts, and its other workers that stop with it. A unit that keeps running
 // without it is merely a prerequisite, and says nothing about the resource.
 func (c *connection) membersOf(ctx context.Context, properties map[string]any, resources *resourceSet) ([]member, error) {
-	parts, err := c.allParts(ctx, properties)
-	if err != nil || len(parts)+len(dependentsOf(properties)) == 0 {
-		return nil, err
-	}
-	dependents, err := c.allDependents(ctx, properties, resources)
+	related, err := c.relativesOf(ctx, properties, resources)
 	if err != nil {
 		return nil, err
 	}
 	var members []member
 	starts := map[string][]string{} // the units that each part starts
-	_, err = walk(slices.Concat(parts, possibleWorkers(properties)), func(name string) ([]string, error) {
+	otherResources := slices.DeleteFunc(possibleWorkers(properties), func(name string) bool { return !related.hasRole(name, otherResource) })
+	_, err = walk(slices.Concat(related.stoppedUnits(), related.unneeded, otherResources), func(name string) ([]string, error) {
 		p, err := c.GetUnitPropertiesContext(ctx, name)
-		isPart := slices.Contains(parts, name)
-		isDependent := slices.ContainsFunc(dependents, func(d dependent) bool { return d.name == name })
-		if err != nil || !isPart && !isDependent && p["StopWhenUnneeded"] != true {
+		if err != nil {
 			return nil, err
 		}
-		isWorker := slices.Contains(dependents, dependent{name, workerUnit})
-		m := memberOf(name, p, (isPart || isWorker) && !resources.contains(p))
-		if m.isOwnPart && m.isStarting && filepath.Ext(name) == ".service" {
-			var service map[string]any
-			service, err = c.GetUnitTypePropertiesContext(ctx, name, "Service")
-			m.isTask = service["Type"] == "oneshot" && service["RemainAfterExit"] == false
-		}
+		m := memberOf(name, p, !resources.contains(p))
+		m.mayStay = !slices.Contains(related.stoppedUnits(), name)
+		// A unit that has not declared itself a part may be a job that is meant to end.
+		m.hasEnded = m.hasEnded && (slices.Contains(related.parts, name) || p["ActiveState"] != "inactive")
 		if m.isOwnPart {
 			starts[name] = namesIn(p, "Wants", "Requires")
+			err = c.readMemberService(ctx, p, &m)
 		}
 		members = append(members, m)
 		return nil, err
@@ -100,18 +95,40 @@ func (c *connection) membersOf(ctx context.Context, properties map[string]any, r
 	return members, err
 }
 
+// readMemberService completes the description of a member that is a starting or running service. The properties are those of
+// its unit.
+func (c *connection) readMemberService(ctx context.Context, properties map[string]any, m *member) error {
+	if filepath.Ext(m.name) != ".service" || !m.isStarting && !m.isRunning {
+		return nil
+	}
+	p, err := c.GetUnitTypePropertiesContext(ctx, m.name, "Service")
+	m.isTask = m.isStarting && p["Type"] == "oneshot" && p["RemainAfterExit"] == false
+	m.main = mainProcessOf(p)
+	if properties["SubState"] == "running" && hasLostMainProcess(p) {
+		m.isRunning, m.hasEnded = false, true
+	}
+	return err
+}
+
 // readParts records in u what the parts of a unit say about the resource. The properties are those of the unit.
 func (c *connection) readParts(ctx context.Context, name string, properties map[string]any, resources *resourceSet, u *unit) error {
 	// systemd stops the parts only if the unit gets a stop job, and not if its daemon exits.
 	hasEnded := u.active == "failed" || u.active == "inactive" && resources.contains(properties)
-	if !hasEnded && (u.active != "active" || !isUmbrella(name, *u)) {
+	isActiveUmbrella := u.active == "active" && isUmbrella(name, *u)
+	if !hasEnded && !isActiveUmbrella && (!isActive(*u) || len(dependentsOf(properties)) == 0) {
 		return nil
 	}
 	members, err := c.membersOf(ctx, properties, resources)
-	if !hasEnded {
+	if isActiveUmbrella {
 		u.startingPart, u.deadPart = judgeParts(members)
-	} else if i := slices.IndexFunc(members, func(m member) bool { return m.isOwnPart && m.isRunning }); i >= 0 {
-		u.leftoverPart = members[i].name
+	}
+	for _, m := range members {
+		if m.isOwnPart && m.isRunning && !m.mayStay {
+			u.runningParts = append(u.runningParts, m)
+		}
+	}
+	if hasEnded && len(u.runningParts) > 0 {
+		u.leftoverPart = u.runningParts[0].name
 	}
 	return err
 }
