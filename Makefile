@@ -106,7 +106,9 @@ NODE_SAFETY_TESTS = \
 	TestUmbrellaUnitFailsIfItsOnlyPartCannotStart TestDeathOfOnlyPartIsNoticedBesidePrerequisite \
 	TestUmbrellaUnitFailsIfItsMountCannotStart TestHealthyUmbrellaUnitStarts TestStopWarnsOfServiceThatWantsTheUnit \
 	TestStopWaitsForMainProcessInAnotherScope TestWorkerOfCrashedUnitRunsOnceAfterProbe TestDeathOfOnlyWorkerIsNoticed \
-	TestStopWaitsForSurvivingDaemonOfUmbrella TestDeathOfIndirectWorkerIsNoticed TestFinishedJobDoesNotFailOneshotService
+	TestStopWaitsForSurvivingDaemonOfUmbrella TestDeathOfIndirectWorkerIsNoticed TestFinishedJobDoesNotFailOneshotService \
+	TestSharedPrerequisiteDoesNotHideDeathOfOnlyPart TestTargetFailsIfItsOnlyWorkerCannotStart TestStopWaitsForSurvivorOfUnneededUnit \
+	TestStopWaitsForReplacedMainProcess TestUnitsLikeNFSMoveAtPoweroff TestExporterDoesNotHideDeathOfOnlyPart TestLongJobDoesNotFailStartOfOneshotService
 suite-safety: build
 	QUORATE_SAFETY='$(CURDIR)/$(BIN)' $(LONG_TEST) -v -parallel 4 ./test/e2e/safety
 	QUORATE_SAFETY='$(CURDIR)/$(BIN)' $(LONG_TEST) -v ./test/e2e -run "$$(echo $(NODE_SAFETY_TESTS) | tr ' ' '|')"

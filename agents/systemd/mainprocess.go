@@ -6,6 +6,9 @@ package systemd
 import (
 	"errors"
 	"io/fs"
+	"os"
+	"strconv"
+	"strings"
 	"time"
 
 	"github.com/prometheus/procfs"
@@ -26,6 +29,25 @@ func mainProcessOf(properties map[string]any) (m mainProcess) {
 		m.knownAt, _ = properties["ExecMainStartTimestampMonotonic"].(uint64)
 	}
 	return m
+}
+
+// currentMainProcess is like mainProcessOf for an active service, but prefers the process in the PID file if it has replaced
+// the one that systemd knows. That process must be older than the file.
+func currentMainProcess(properties map[string]any) mainProcess {
+	known := mainProcessOf(properties)
+	pidFile, _ := properties["PIDFile"].(string)
+	if known.pid == 0 || known.isRunning() {
+		return known
+	}
+	info, err := os.Stat(pidFile)
+	if err != nil {
+		return known
+	}
+	written := max(0, timeSince(0)-time.Since(info.ModTime()))
+	if named := (mainProcess{readPID(pidFile), uint64(written.Microseconds())}); named.isRunning() { //nolint:gosec // It is not negative.
+		return named
+	}
+	return known
 }
 
 // isRunning reports whether the process still exists. A process that has reused its PID is ignored.
@@ -51,4 +73,37 @@ func (m mainProcess) isRunning() bool {
 	age := time.Duration(uptime.Nano()) - time.Duration(stat.Starttime)*tick //nolint:gosec // The time is below the uptime.
 	isZombie := stat.State == "Z" && stat.NumThreads <= 1
 	return !isZombie && age+slack >= timeSince(m.knownAt)
+}
+
+// hasLostMainProcess reports whether the main process of a running service has ended without systemd noticing it. A daemon may
+// replace its main process, so the function also checks the PID file.
+func hasLostMainProcess(properties map[string]any) bool {
+	main := mainProcessOf(properties)
+	pidFile, _ := properties["PIDFile"].(string)
+	return main.pid != 0 && pidFile != "" && !main.isRunning() && !namesLiveProcess(pidFile)
+}
+
+// namesLiveProcess reports whether a PID file names a running process. systemd does not track such a process if it runs in
+// another control group, as it does after "su -".
+func namesLiveProcess(pidFile string) bool {
+	pid := readPID(pidFile)
+	return pid > 0 && !errors.Is(unix.Kill(int(pid), 0), unix.ESRCH)
+}
+
+// readPID returns the number in a PID file, or 0 if there is none.
+func readPID(pidFile string) uint32 {
+	text, _ := os.ReadFile(pidFile) //nolint:gosec // systemd has named the file.
+	line, _, _ := strings.Cut(string(text), "\n")
+	pid, err := strconv.ParseUint(strings.TrimSpace(line), 10, 31)
+	if err != nil {
+		return 0
+	}
+	return uint32(pid)
+}
+
+// timeSince returns the time that has passed since one of systemd's monotonic timestamps.
+func timeSince(microseconds uint64) time.Duration {
+	var now unix.Timespec
+	_ = unix.ClockGettime(unix.CLOCK_MONOTONIC, &now) // cannot fail
+	return time.Duration(now.Nano()) - time.Duration(microseconds)*time.Microsecond
 }

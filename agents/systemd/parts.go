@@ -187,7 +187,7 @@ func (s *resourceSet) contains(properties map[string]any) bool {
 	return slices.ContainsFunc(dropIns, func(path string) bool { return filepath.Base(path) == dropInName })
 }
 
-// readDependents records in u whether a dependent unit is still stopping, or a part or worker has processes that
+// readDependents records in u whether a dependent unit is still stopping, or one other than a client has processes that
 // survived its stop. The properties are those of the unit.
 func (c *connection) readDependents(ctx context.Context, properties map[string]any, resources *resourceSet, u *unit) error {
 	related, err := c.relativesOf(ctx, properties, resources)
@@ -214,7 +214,7 @@ func (c *connection) readDependents(ctx context.Context, properties map[string]a
 	}
 	u.hasStoppingClient = firstStopping(states) != ""
 	for _, s := range states {
-		if isManager(s) || !slices.Contains(related.stoppedUnits(), s.Name) {
+		if isManager(s) || isClient(s) {
 			continue
 		}
 		part := unit{load: s.LoadState, active: s.ActiveState}

@@ -5,14 +5,8 @@ package systemd
 
 import (
 	"context"
-	"errors"
-	"os"
 	"path/filepath"
-	"strconv"
-	"strings"
 	"time"
-
-	"golang.org/x/sys/unix"
 )
 
 // A service holds the properties that show whether a service depends on its stop commands, which are those of
@@ -61,7 +55,9 @@ func (c *connection) readService(ctx context.Context, name string, properties ma
 	postCommands, _ := p["ExecStopPost"].([][]any)
 	s.activated, _ = properties["ActiveEnterTimestampMonotonic"].(uint64)
 	s.remains, _ = p["RemainAfterExit"].(bool)
-	s.main, s.hasLostMain = mainProcessOf(p), u.sub == "running" && hasLostMainProcess(p)
+	if s.main = mainProcessOf(p); u.sub == "running" {
+		s.main, s.hasLostMain = currentMainProcess(p), hasLostMainProcess(p)
+	}
 	s.oneshot, s.hasStopCommand = p["Type"] == "oneshot", len(commands)+len(postCommands) > 0
 	switch {
 	case u.active == "failed":
@@ -86,30 +82,6 @@ func (c *connection) readService(ctx context.Context, name string, properties ma
 		return err
 	}
 	return nil
-}
-
-// hasLostMainProcess reports whether the main process of a running service has ended without systemd noticing it. A daemon may
-// replace its main process, so the function also checks the PID file.
-func hasLostMainProcess(properties map[string]any) bool {
-	main := mainProcessOf(properties)
-	pidFile, _ := properties["PIDFile"].(string)
-	return main.pid != 0 && pidFile != "" && !main.isRunning() && !namesLiveProcess(pidFile)
-}
-
-// namesLiveProcess reports whether a PID file names a running process. systemd does not track such a process if it runs in
-// another control group, as it does after "su -".
-func namesLiveProcess(pidFile string) bool {
-	text, _ := os.ReadFile(pidFile) //nolint:gosec // systemd has named the file.
-	line, _, _ := strings.Cut(string(text), "\n")
-	pid, err := strconv.Atoi(strings.TrimSpace(line))
-	return err == nil && pid > 0 && !errors.Is(unix.Kill(pid, 0), unix.ESRCH)
-}
-
-// timeSince returns the time that has passed since one of systemd's monotonic timestamps.
-func timeSince(microseconds uint64) time.Duration {
-	var now unix.Timespec
-	_ = unix.ClockGettime(unix.CLOCK_MONOTONIC, &now) // cannot fail
-	return time.Duration(now.Nano()) - time.Duration(microseconds)*time.Microsecond
 }
 
 // haveSucceeded reports whether every command of a property such as ExecStopPost has exited with status 0 or is allowed

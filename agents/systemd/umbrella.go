@@ -33,7 +33,10 @@ type member struct {
 	isStarting bool
 	isTask     bool // it is a starting oneshot service that will not remain active
 	mayStay    bool // it stops with the resource only if nothing else needs it
-	main       mainProcess
+	// isImplicit is set if the unit stops with the resource although it does not name it in PartOf=. isIndirect is set if
+	// such a unit is also a mount, or is tied to the resource only through another member.
+	isImplicit, isIndirect bool
+	main                   mainProcess
 }
 
 // memberOf describes a unit, given its properties.
@@ -79,8 +82,11 @@ func (c *connection) membersOf(ctx context.Context, properties map[string]any, r
 		}
 		m := memberOf(name, p, !resources.contains(p))
 		m.mayStay = !slices.Contains(related.stoppedUnits(), name)
-		// A unit that has not declared itself a part may be a job that is meant to end.
-		m.hasEnded = m.hasEnded && (slices.Contains(related.parts, name) || p["ActiveState"] != "inactive")
+		m.isImplicit = !slices.Contains(related.parts, name)
+		m.isIndirect = m.isImplicit && (filepath.Ext(name) == ".mount" || !slices.Contains(possibleWorkers(properties), name))
+		if m.isImplicit && p["ActiveState"] == "inactive" && !hasNeverRun(p) {
+			m.hasEnded = false // It may be a job that is meant to end.
+		}
 		if m.isOwnPart {
 			starts[name] = namesIn(p, "Wants", "Requires")
 			err = c.readMemberService(ctx, p, &m)
@@ -103,7 +109,7 @@ func (c *connection) readMemberService(ctx context.Context, properties map[strin
 	}
 	p, err := c.GetUnitTypePropertiesContext(ctx, m.name, "Service")
 	m.isTask = m.isStarting && p["Type"] == "oneshot" && p["RemainAfterExit"] == false
-	m.main = mainProcessOf(p)
+	m.main = currentMainProcess(p)
 	if properties["SubState"] == "running" && hasLostMainProcess(p) {
 		m.isRunning, m.hasEnded = false, true
 	}
@@ -123,12 +129,12 @@ func (c *connection) readParts(ctx context.Context, name string, properties map[
 		u.startingPart, u.deadPart = judgeParts(members)
 	}
 	for _, m := range members {
-		if m.isOwnPart && m.isRunning && !m.mayStay {
+		if m.isOwnPart && m.isRunning {
 			u.runningParts = append(u.runningParts, m)
 		}
 	}
-	if hasEnded && len(u.runningParts) > 0 {
-		u.leftoverPart = u.runningParts[0].name
+	if i := slices.IndexFunc(u.runningParts, func(m member) bool { return !m.mayStay }); hasEnded && i >= 0 {
+		u.leftoverPart = u.runningParts[i].name
 	}
 	return err
 }
@@ -136,19 +142,22 @@ func (c *connection) readParts(ctx context.Context, name string, properties map[
 // judgeParts returns the name of a part that the start must wait for, and of a wanted part that has ended while nothing
 // else runs. Each name is "" if there is no such part. One failure among several members is ignored, because it may
 // be a helper or an unused instance. Likewise, a task such as warming a cache is not awaited once a service runs.
+//
+// An indirect member may be a mere prerequisite or exporter, so it cannot make up for a declared part. Implicit members are
+// not awaited.
 func judgeParts(members []member) (starting, dead string) {
-	anyRuns := slices.ContainsFunc(members, func(m member) bool { return m.isRunning })
+	anyRuns := slices.ContainsFunc(members, func(m member) bool { return m.isRunning && !m.isIndirect })
 	for _, m := range members {
+		isSubstitute := func(other member) bool {
+			return (other.isRunning || other.isStarting) && (m.isImplicit || !other.isIndirect)
+		}
 		switch {
 		case !m.isOwnPart:
-		case m.isStarting && (!m.isTask || !anyRuns):
+		case m.isStarting && !m.isImplicit && (!m.isTask || !anyRuns):
 			starting = m.name
-		case m.hasEnded && m.isWanted:
+		case m.hasEnded && m.isWanted && !slices.ContainsFunc(members, isSubstitute):
 			dead = m.name
 		}
-	}
-	if anyRuns || slices.ContainsFunc(members, func(m member) bool { return m.isStarting }) {
-		dead = ""
 	}
 	return starting, dead
 }

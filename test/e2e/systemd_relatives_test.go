@@ -1,0 +1,156 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package e2e
+
+import (
+	"errors"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/test/e2e/lab"
+)
+
+// awaitFailCount waits until the status shows a failure. If none appears, it prints the state of db.service.
+func (c *cluster) awaitFailCount(n *lab.Node) {
+	c.t.Helper()
+	lab.Until(c.t, 8*time.Second, "the status shows the failure", func() error {
+		if status := c.run(n, "crm_mon", "-1", "-f"); !strings.Contains(status, "fail-count") {
+			return errors.New(status + c.run(n, "systemctl", "show", "-p", "ActiveState", "db"))
+		}
+		return nil
+	})
+}
+
+// The only daemon of a target is killed. The daemon has a prerequisite that a service outside the cluster also needs, so the
+// prerequisite does not stop with the target. The prerequisite must not hide the failure.
+func TestSharedPrerequisiteDoesNotHideDeathOfOnlyPart(t *testing.T) {
+	const unneeded = "[Unit]\nStopWhenUnneeded=yes\n"
+	for _, tc := range []struct{ name, unit, text string }{
+		{"control", "tunnel.service", idleService},
+		{"service", "tunnel.service", unneeded + idleService},
+		{"mount", "srv-data.mount", unneeded + "[Mount]\nWhat=tmpfs\nWhere=/srv/data\nType=tmpfs\n"},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
+			needs := "[Unit]\nRequires=" + tc.unit + "\nAfter=" + tc.unit + "\n"
+			c := clusterWithUnits(t, map[string]string{
+				"app.target":    "[Unit]\nWants=db.service\n",
+				"db.service":    needs + "PartOf=app.target\n" + idleService,
+				"other.service": needs + idleService,
+				tc.unit:         tc.text,
+			})
+			node := c.Node(1)
+			c.run(node, "systemctl", "start", "other")
+			c.crmConfigure(node, "primitive r0 systemd:app.target op monitor interval=1s\nlocation home r0 100: node1")
+			c.awaitResourceOn("r0", node)
+			c.awaitIdle()
+			c.run(node, "sh", "-c", "kill -9 $(systemctl show --value -p MainPID db)")
+			c.awaitFailCount(node)
+		})
+	}
+}
+
+// The only daemon of a target cannot start on node1, because a unit that it requires fails. The start must fail.
+func TestTargetFailsIfItsOnlyWorkerCannotStart(t *testing.T) {
+	for _, tc := range []struct{ name, tie string }{{"control", "PartOf"}, {"BindsTo", "BindsTo"}} {
+		t.Run(tc.name, func(t *testing.T) {
+			c := clusterWithUnits(t, map[string]string{
+				"app.target":      "[Unit]\nWants=db.service\n",
+				"db.service":      "[Unit]\n" + tc.tie + "=app.target\nRequires=storage.service\nAfter=storage.service\n" + idleService,
+				"storage.service": "[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=/usr/bin/test ! -e /run/broken\n",
+			})
+			node := c.Node(1)
+			c.run(node, "touch", "/run/broken")
+			c.crmConfigure(node, "primitive r0 systemd:app.target op monitor interval=1s\nlocation home r0 100: node1")
+			c.awaitFailCount(node)
+		})
+	}
+}
+
+// slowAddressDaemon holds the address, and releases it nine seconds after SIGTERM.
+var slowAddressDaemon = "#!/bin/sh\ntrap \"trap '' TERM; sleep 9; " + deleteAddressCommand + "; exit 0\" TERM\n" +
+	addAddressCommand + "\necho $$ >/run/vipd.pid\nwhile :; do sleep 0.2; done\n"
+
+// The daemon of an umbrella unit outlasts systemd's stop timeout, and systemd must not kill it. The stop of the resource must
+// not succeed while the daemon runs.
+func TestStopWaitsForSurvivorOfUnneededUnit(t *testing.T) {
+	for _, tc := range []struct{ name, tie string }{{"control", "BindsTo=vip.service"}, {"StopWhenUnneeded", "StopWhenUnneeded=yes"}} {
+		t.Run(tc.name, func(t *testing.T) {
+			moveAddressUnit(t, map[string]string{
+				"/usr/local/bin/vipd": slowAddressDaemon,
+				"vip.service":         "[Unit]\nWants=vipd.service\n[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=/bin/true\n",
+				"vipd.service":        "[Unit]\n" + tc.tie + "\n[Service]\nExecStart=/usr/local/bin/vipd\nSendSIGKILL=no\nTimeoutStopSec=1\n",
+			}, "until [ -s /run/vipd.pid ]; do sleep 0.1; done")
+		})
+	}
+}
+
+// A supervisor in another scope restarts its daemon after a crash, as mysqld_safe does under "su -". Monitors accept the new
+// process in the PID file, so the stop must wait for that process too.
+func TestStopWaitsForReplacedMainProcess(t *testing.T) {
+	const crash = "old=$(cat /run/vipd.pid); kill -9 $old; while [ \"$(cat /run/vipd.pid)\" = $old ]; do sleep 0.1; done"
+	for _, tc := range []struct{ name, command string }{{"control", "true"}, {"replaced", crash}} {
+		t.Run(tc.name, func(t *testing.T) {
+			moveAddressUnit(t, map[string]string{
+				"/usr/local/bin/vipd": slowAddressDaemon,
+				"/usr/local/bin/vipctl": "#!/bin/sh\nsystemd-run --scope --quiet sh -c 'until vipd; do :; done' </dev/null >/dev/null 2>&1 &\n" +
+					"until [ -s /run/vipd.pid ]; do sleep 0.1; done\n",
+				"vip.service": "[Service]\nType=forking\nPIDFile=/run/vipd.pid\nExecStart=/usr/local/bin/vipctl\n" +
+					"KillMode=none\nExecStop=/bin/sh -c 'kill $$(cat /run/vipd.pid)'\n",
+			}, tc.command)
+		})
+	}
+}
+
+// Units with the dependencies of Debian's NFS server, and Debian's own nginx, must move without a failure at poweroff.
+func TestUnitsLikeNFSMoveAtPoweroff(t *testing.T) {
+	const daemon = "[Service]\nType=forking\nExecStart=/bin/sh -c 'sleep infinity &'\n"
+	c := clusterWithUnits(t, map[string]string{
+		"srv-data.mount": "[Mount]\nWhat=tmpfs\nWhere=/srv/data\nType=tmpfs\n",
+		"nfs.service": "[Unit]\nDefaultDependencies=no\nRequires=mountd.service\nWants=idmapd.service\nRequiresMountsFor=/srv/data\n" +
+			"After=mountd.service idmapd.service local-fs.target\n" +
+			"[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=/bin/true\nExecStop=/bin/true\n",
+		"mountd.service": "[Unit]\nDefaultDependencies=no\nBindsTo=nfs.service\nAfter=local-fs.target\n" + daemon,
+		"idmapd.service": "[Unit]\nDefaultDependencies=no\nBindsTo=nfs.service\nAfter=local-fs.target\n" + daemon,
+	})
+	c.startGroupOnNode1("systemd:srv-data.mount", "systemd:nfs", "systemd:nginx")
+	c.try(c.Node(1), "systemctl", "poweroff")
+	c.awaitResourceOn("r2", c.Node(2))
+	if r := c.Fence().Records(); len(r) > 0 {
+		t.Errorf("%s was fenced during a clean shutdown", r[0].Node)
+	}
+}
+
+// The only daemon of a target starts a metrics exporter, which requires the daemon. The exporter must not hide the death of
+// the daemon.
+func TestExporterDoesNotHideDeathOfOnlyPart(t *testing.T) {
+	c := clusterWithUnits(t, map[string]string{
+		"app.target":       "[Unit]\nWants=db.service\n",
+		"db.service":       "[Unit]\nPartOf=app.target\nWants=exporter.service\n" + idleService,
+		"exporter.service": "[Unit]\nRequires=db.service\nAfter=db.service\n" + idleService,
+	})
+	node := c.Node(1)
+	c.crmConfigure(node, "primitive r0 systemd:app.target op monitor interval=1s\nlocation home r0 100: node1")
+	c.awaitResourceOn("r0", node)
+	c.awaitIdle()
+	c.run(node, "sh", "-c", "kill -9 $(systemctl show --value -p MainPID db)")
+	c.awaitFailCount(node)
+}
+
+// A oneshot service does its work in its start command, and also starts a long job that requires the service. The job must not
+// make the start time out.
+func TestLongJobDoesNotFailStartOfOneshotService(t *testing.T) {
+	c := clusterWithUnits(t, map[string]string{
+		"app.service":  "[Unit]\nWants=warm.service\n[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=/bin/touch /run/app\n",
+		"warm.service": "[Unit]\nAfter=app.service\nRequires=app.service\n[Service]\nType=oneshot\nExecStart=/bin/sleep 60\n",
+	})
+	node := c.Node(1)
+	c.crmConfigure(node, "primitive r0 systemd:app op start timeout=5s\nlocation home r0 100: node1")
+	lab.For(t, 9*time.Second, "the resource does not fail", func() error {
+		if status := c.run(node, "crm_mon", "-1", "-f"); strings.Contains(status, "fail-count") {
+			return errors.New(status)
+		}
+		return nil
+	})
+}
