@@ -31,8 +31,9 @@ func mainProcessOf(properties map[string]any) (m mainProcess) {
 	return m
 }
 
-// currentMainProcess is like mainProcessOf for an active service, but prefers the process in the PID file if it has replaced
-// the one that systemd knows. That process must be older than the file.
+// currentMainProcess returns the main process of an active service. If the process that systemd knows has ended, it
+// returns the running process that the PID file names. A process that started after the file was written has only reused
+// the PID, and is ignored.
 func currentMainProcess(properties map[string]any) mainProcess {
 	known := mainProcessOf(properties)
 	pidFile, _ := properties["PIDFile"].(string)

@@ -26,15 +26,15 @@ type unit struct {
 	hasJob       bool     // a job is queued or running
 	abandoned    bool     // the unit is not active, but processes that systemd should have ended still run
 	service      service  // mostly empty unless the unit is a service that is active or has failed
-	runningParts []member // the parts and workers that are running
+	runningParts []member // the running members that are not resources themselves
 	// forgetsFailure is set if systemd unloads the unit when it fails, so that it seems to have stopped cleanly.
 	forgetsFailure bool
 	// These two fields are set only for an active umbrella unit; see [judgeParts].
 	startingPart, deadPart string
 	// The remaining fields are set only if the unit is not active.
-	leftoverPart string // name of a part that still runs although the unit has ended by itself
+	leftoverPart string // name of a part or worker that still runs although the unit has ended by itself
 	killMode     string
-	survivors    []uint32 // the PIDs of all remaining processes
+	survivors    []uint32 // the PIDs of the processes that remain in the unit's control group
 	stoppingPart string   // name of a part or worker that is still stopping
 	// hasStoppingClient is set if another dependent unit is still stopping.
 	hasStoppingClient bool

@@ -187,8 +187,8 @@ func (s *resourceSet) contains(properties map[string]any) bool {
 	return slices.ContainsFunc(dropIns, func(path string) bool { return filepath.Base(path) == dropInName })
 }
 
-// readDependents records in u whether a dependent unit is still stopping, or one other than a client has processes that
-// survived its stop. The properties are those of the unit.
+// readDependents records in u whether a related unit is still stopping or has processes that survived its stop. The
+// surviving processes of clients are ignored. The properties are those of the unit.
 func (c *connection) readDependents(ctx context.Context, properties map[string]any, resources *resourceSet, u *unit) error {
 	related, err := c.relativesOf(ctx, properties, resources)
 	if err != nil || len(related.parts)+len(related.unneeded)+len(related.dependents) == 0 {

@@ -24,17 +24,17 @@ func isUmbrella(name string, u unit) bool {
 // A member is a unit that does some of a resource's work.
 type member struct {
 	name      string
-	isOwnPart bool // it is a part or a worker, and not a resource itself
+	isOwnPart bool // it is not a cluster resource itself
 	isWanted  bool // the resource's unit starts it, directly or through other parts
 	isRunning bool // it is an active service, or a part that is an active mount
-	// hasEnded is set if the member has failed, has been active and is not now, or could not be started. It is not set if
-	// a socket or similar unit starts the member on demand.
+	// hasEnded is set if the member has failed, could not be started or has lost its main process. For a part, a successful
+	// exit counts too. It is not set if a socket or similar unit starts the member on demand.
 	hasEnded   bool
 	isStarting bool
 	isTask     bool // it is a starting oneshot service that will not remain active
-	mayStay    bool // it stops with the resource only if nothing else needs it
-	// isImplicit is set if the unit stops with the resource although it does not name it in PartOf=. isIndirect is set if
-	// such a unit is also a mount, or is tied to the resource only through another member.
+	mayStay    bool // it is not a part or worker, so it may outlive the resource
+	// isImplicit is set if the member is not a part, for example because only BindsTo= ties it to the resource's unit.
+	// isIndirect is set if an implicit member is a mount, or has no direct dependency on or from the resource's unit.
 	isImplicit, isIndirect bool
 	main                   mainProcess
 }
@@ -65,8 +65,8 @@ func hasNeverRun(p map[string]any) bool {
 	return p["ActiveState"] == "inactive" && p["InactiveExitTimestampMonotonic"] == uint64(0) && !isJob(p["Job"]) && !isSkipped
 }
 
-// membersOf returns a unit's direct and indirect parts, and its other workers that stop with it. A unit that keeps running
-// without it is merely a prerequisite, and says nothing about the resource.
+// membersOf returns a unit's parts and workers at any depth, the units with StopWhenUnneeded=yes that it starts, and the
+// other resources that would otherwise be its workers.
 func (c *connection) membersOf(ctx context.Context, properties map[string]any, resources *resourceSet) ([]member, error) {
 	related, err := c.relativesOf(ctx, properties, resources)
 	if err != nil {
@@ -139,12 +139,12 @@ func (c *connection) readParts(ctx context.Context, name string, properties map[
 	return err
 }
 
-// judgeParts returns the name of a part that the start must wait for, and of a wanted part that has ended while nothing
-// else runs. Each name is "" if there is no such part. One failure among several members is ignored, because it may
+// judgeParts returns the name of a part that the start must wait for, and of a wanted part that has ended while no
+// substitute runs. Each name is "" if there is no such part. One failure among several members is ignored, because it may
 // be a helper or an unused instance. Likewise, a task such as warming a cache is not awaited once a service runs.
 //
-// An indirect member may be a mere prerequisite or exporter, so it cannot make up for a declared part. Implicit members are
-// not awaited.
+// A member with isIndirect may be only a prerequisite or a metrics exporter, so it does not hide the failure of a PartOf=
+// unit. The start does not wait for members with isImplicit.
 func judgeParts(members []member) (starting, dead string) {
 	anyRuns := slices.ContainsFunc(members, func(m member) bool { return m.isRunning && !m.isIndirect })
 	for _, m := range members {

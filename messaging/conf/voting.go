@@ -50,8 +50,8 @@ func (c *Config) Voting(self messaging.NodeID) quorum.Config {
 }
 
 // deviceID identifies the arbitration server or quorum disk, or the lack of one. It covers the settings that decide the
-// device's votes, except for the nodelist. The result is never 0. Nodes store and
-// exchange it, so its calculation must not change.
+// device's votes, except for the nodelist. The result is never 0. Nodes store and exchange it, so its calculation must
+// not change.
 func (c *Config) deviceID() uint64 {
 	h := fnv.New64a()
 	switch d := &c.Quorum.Device; d.Model {

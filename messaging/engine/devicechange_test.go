@@ -150,7 +150,7 @@ func (l *deviceLab) load(c *engine.Config) {
 	}
 }
 
-// deviceChanges lists edits of the device section. The last node is the one that applies the edit alone.
+// deviceChanges lists edits of the device section. The second side contains the last node, and applies the edit first.
 var deviceChanges = []struct {
 	name, before, after string
 	sides               []side
@@ -221,8 +221,9 @@ func TestSplitDuringReloadOfDeviceSectionLeavesOneQuorum(t *testing.T) {
 	}
 }
 
-// The nodes on one side of a split restart with an edited device section. They must not get a second quorum, whether they
-// have saved the former device or, like a replaced machine, only learn of it from the other nodes.
+// Some nodes restart with an edited device section, and must not get a second quorum. In the control, they have saved the
+// former device and restart during a split. Otherwise they have no saved device, like a replaced machine, and meet the
+// other nodes before the split.
 func TestRestartWithEditedDeviceSectionDuringSplitLeavesOneQuorum(t *testing.T) {
 	for _, c := range deviceChanges {
 		t.Run(c.name, func(t *testing.T) {

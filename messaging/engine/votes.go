@@ -144,8 +144,8 @@ func (e *Engine) handleQuorumActions(as []quorum.Action) {
 		case *quorum.Agreed:
 			e.saveAgreedDevice(a.Terms)
 		case *quorum.Unconfirmed:
-			e.cfg.Log.Warn("the quorum device has changed, and some nodes may still use the former one; while any of them is absent, "+
-				"quorum needs a majority without a device's vote; start them with the same corosync.conf or reload it, "+
+			e.cfg.Log.Warn("the quorum device has changed, and some nodes may still use the former one; while any of those nodes is absent, "+
+				"this partition may have no quorum; start them with the same corosync.conf or reload the configuration, "+
 				"or run 'corosync-cmapctl -s quorum.cancel_wait_for_all u8 1' if they are down", "nodes", plainIDs(a.Nodes))
 		case *quorum.Waiting:
 			e.announce("notice", "VOTEQ", "Waiting for all cluster members. Current votes: %d expected_votes: %d", a.Total, a.Expected)
@@ -196,9 +196,10 @@ func (e *Engine) handleOperation(s *cpg.Service) {
 			e.handleQuorumActions(e.votes.Confirmed(s.From, op.Rule.ID))
 		}
 	case opCancelWFA:
+		awaitedDevice := e.votes.IsDeviceUnconfirmed()
 		e.handleQuorumActions(e.votes.CancelWaitForAll())
 		e.cfg.Log.Info("wait_for_all cancelled", "node", uint32(s.From))
-		if e.cfg.Quorum.LastManStanding || e.cfg.Quorum.AllowDownscale {
+		if e.cfg.Quorum.LastManStanding || e.cfg.Quorum.AllowDownscale || awaitedDevice {
 			e.warnIfAbsentNodesCountDifferently("wait_for_all")
 		}
 	case opKill:

@@ -19,8 +19,8 @@ import (
 type DeviceTerms struct {
 	// ID identifies the server or disk, and its configured votes and algorithm. A configuration without a device has an ID too.
 	ID uint64
-	// Votes is the number of the device's votes. It is MaxVotes if the expected votes can shrink, because a single node may
-	// then have quorum, as it would with such a device.
+	// Votes is the number of the device's votes. With last_man_standing or allow_downscale, a single node can have quorum.
+	// Votes is then MaxVotes, so that no partition can outvote a node that still uses this configuration.
 	Votes uint32
 }
 
@@ -95,9 +95,9 @@ func (c *Core) usesOtherDevice(id messaging.NodeID) bool {
 	return id != c.cfg.Self && theirs != 0 && c.cfg.DeviceID != 0 && theirs != c.cfg.DeviceID
 }
 
-// compareDevices updates the list of unconfirmed nodes after the given members have announced their devices. A member that
-// knows this node's device to be agreed confirms it for all nodes. If two members differ, the one whose device is not agreed
-// has to take care. If both devices count as agreed, both members do.
+// compareDevices updates the list of unconfirmed nodes after the given members have announced their devices. If a member
+// reports that the cluster has adopted this node's device, the list is cleared. A member with a different device is added
+// to the list, unless the cluster has adopted this node's device and that member does not claim the same for its own.
 func (c *Core) compareDevices(announcers []messaging.NodeID) {
 	d, isAgreed := &c.deviceChange, c.isDeviceAgreed()
 	for _, id := range announcers {
@@ -121,9 +121,8 @@ func (c *Core) confirmAbsentNodes() {
 	d.unconfirmed = slices.DeleteFunc(d.unconfirmed, func(id messaging.NodeID) bool { return !slices.Contains(c.members, id) })
 }
 
-// saveAgreedDevice appends the actions that save and announce the device as agreed, once no node is left to confirm it. A
-// node without saved
-// terms first has to meet another node or get quorum.
+// saveAgreedDevice appends an Agreed and a Tell action once all nodes have confirmed the device. A node that has never
+// saved any terms waits until it has quorum or another node has joined its ring.
 func (c *Core) saveAgreedDevice(out []Action) []Action {
 	d, terms := &c.deviceChange, c.cfg.deviceTerms()
 	if terms.ID == 0 || d.agreed == terms || len(d.unconfirmed) > 0 || d.agreed.ID == 0 && len(c.members) == 1 && !c.quorate {
@@ -133,8 +132,11 @@ func (c *Core) saveAgreedDevice(out []Action) []Action {
 	return append(out, &Agreed{terms}, &Tell{})
 }
 
+// IsDeviceUnconfirmed reports whether some node may still use another quorum device than this one.
+func (c *Core) IsDeviceUnconfirmed() bool { return len(c.deviceChange.unconfirmed) > 0 }
+
 func (c *Core) isDeviceAgreed() bool {
-	return c.deviceChange.agreed.ID == c.cfg.DeviceID && len(c.deviceChange.unconfirmed) == 0
+	return c.deviceChange.agreed.ID == c.cfg.DeviceID && !c.IsDeviceUnconfirmed()
 }
 
 // mayLoseToFormerDevice reports whether nodes outside the given members could get quorum with the former device.

@@ -196,8 +196,8 @@ func (c *Core) storeInfo(id messaging.NodeID, in Info) {
 	}
 }
 
-// Update applies the votes and device flags that a member has announced while the membership stayed
-// the same. All members must call it at the same point in the message order.
+// Update applies the votes, device flags and device terms that a member has announced while the membership stayed the
+// same. All members must call it at the same point in the message order.
 func (c *Core) Update(from messaging.NodeID, in Info) []Action {
 	n := c.nodes[from]
 	if n == nil || !slices.Contains(c.members, from) {
@@ -234,8 +234,7 @@ func (c *Core) shouldRestoreExpected() bool {
 }
 
 // CancelWaitForAll stops wait_for_all from withholding quorum. It also ends the wait for absent nodes to confirm a change
-// of the
-// quorum device.
+// of the quorum device.
 func (c *Core) CancelWaitForAll() []Action {
 	c.wfa = false
 	c.confirmAbsentNodes()

@@ -33,8 +33,8 @@ func (c *Core) CheckExpected(v uint32) error {
 	return nil
 }
 
-// SetExpected changes the expected votes. All members must call it at the same point in the message
-// order.
+// SetExpected changes the expected votes. Lowering them also ends the wait for absent nodes to confirm a change of the
+// quorum device. All members must call it at the same point in the message order.
 func (c *Core) SetExpected(v uint32) []Action {
 	if v == 0 || v > MaxVotes {
 		return nil

@@ -78,7 +78,8 @@ func TestInterleavedBundleRunsWhenItsPromotedRoleIsColocatedWithClone(t *testing
 	}
 }
 
-// The promoted role of top is colocated with that of box, which is on n1. A ban from n1 must leave top unpromoted.
+// The promoted role of top is colocated with that of box, which is on n1. After a ban from n1, top must not be promoted
+// on n2 unless db is promoted too.
 func TestPromotedRoleStaysWithPromotedReplica(t *testing.T) {
 	for name, primary := range map[string]string{
 		"control: clone": "clone box meta.promotable=true\n  primitive db" + roleMonitors,

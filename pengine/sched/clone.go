@@ -121,7 +121,7 @@ func (c clone) applyColocation(dependent, primary *rsc, col *colocation, _ bool)
 	}
 	if col.score >= infinity && col.dependentRole == status.RolePromoted && !dependent.has(unassigned) &&
 		c.s.c.IsRunByQuorate() {
-		// Pacemaker may promote on any node, or stops the instance if it is interleaved and has no partner.
+		// Restrict only the promotion. Pacemaker ignores this colocation unless the clones are interleaved.
 		return col.applyToPromotionPriority(dependent, primary)
 	}
 	// A mandatory anti-colocation has to ban the nodes of all instances, and not only the node of one partner.

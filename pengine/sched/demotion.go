@@ -143,9 +143,9 @@ func (a *action) restoresRoleFor(then *action) bool {
 	return false
 }
 
-// isSpareFor reports whether a promotion can ignore the start or promotion of a prerequisite's instances, because enough
-// other instances keep their role and satisfy the order. Pacemaker promotes the promoted instance again
-// without demoting it, so the result is always false for a CIB that comes from Pacemaker.
+// isSpareFor reports whether the action, which starts or promotes instances of a prerequisite, does not have to repeat a
+// dependent's promotion. That is the case if enough instances keep their role to satisfy the order. For compatibility,
+// the result is always false for a CIB that comes from Pacemaker.
 func (a *action) isSpareFor(promotion *action) bool {
 	if promotion.task != taskPromote || promotion.rsc == nil || a.rsc == nil || a.rsc.Variant < status.Clone ||
 		promotion.rsc.Top(true) == a.rsc.Top(true) || !a.s.c.IsRunByQuorate() {

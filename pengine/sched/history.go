@@ -55,9 +55,9 @@ func (s *scheduler) checkHistory() {
 	}
 }
 
-// staysUnmanagedOn reports whether the resource is unmanaged and active on a node, so that it keeps running even if the
-// node is in standby or disconnected. The result is always false for a CIB that comes from Pacemaker, which ignores
-// changes of such a resource.
+// staysUnmanagedOn reports whether the resource is active on n and unmanaged, but not blocked, in maintenance or removed.
+// Such a resource keeps running even if n is in standby or disconnected. The result is always false for a CIB that comes
+// from Pacemaker.
 func (r *rsc) staysUnmanagedOn(n *node) bool {
 	return !r.Any(status.Managed|status.Blocked|status.InMaintenance|status.Removed) && r.activeOn(n) && r.s.c.IsRunByQuorate()
 }

@@ -37,7 +37,7 @@ func (s *scheduler) stopDependentsOfLostPrerequisites() {
 }
 
 // holdGains orders the given starts or promotions after a dependent's stops or demotions. If the prerequisite stays
-// available elsewhere, only the actions on the same node are ordered, which covers interleaved clones.
+// available elsewhere, only the actions on the same host are ordered, which covers interleaved clones.
 func (s *scheduler) holdGains(dependent *rsc, task string, gains []*action, staysAvailable bool) {
 	for _, p := range dependent.primitives() {
 		for _, end := range p.findTask(task, nil, false) {

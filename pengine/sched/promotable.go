@@ -422,8 +422,9 @@ func (c *colocation) applyToPromotionPriority(dependent, primary *rsc) score {
 	return c.adjustPromotionPriority(dependent, findPairedInstance(placed, primary, c.primaryRole, false, c.attr) != nil)
 }
 
-// adjustPromotionPriority adds the colocation's score to the promotion priority of an instance that has a partner. A mandatory
-// colocation forbids the promotion of any other instance. The result is the score that was applied.
+// adjustPromotionPriority adds the colocation's score to the instance's promotion priority if the instance has a partner.
+// If it has none and the colocation is mandatory, the priority becomes -INFINITY. The result is the score that was
+// applied.
 func (c *colocation) adjustPromotionPriority(dependent *rsc, hasPartner bool) score {
 	if hasPartner {
 		dependent.Priority = dependent.Priority.Add(c.score)

@@ -41,7 +41,7 @@ func TestStopWaitsForSurvivingDaemonOfUmbrella(t *testing.T) {
 	}
 }
 
-// The only daemon of a target is killed. The cluster must restart it, or show the failure.
+// The only daemon of a target is killed. A monitor must report the failure.
 func TestDeathOfIndirectWorkerIsNoticed(t *testing.T) {
 	const daemon = "[Service]\nExecStart=/bin/sh -c 'echo $$$$ >/run/db.pid; exec sleep infinity'\n"
 	nested := func(tie string) map[string]string {

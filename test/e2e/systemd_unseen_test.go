@@ -70,7 +70,7 @@ func TestWorkerOfCrashedUnitRunsOnceAfterProbe(t *testing.T) {
 	}
 }
 
-// The only daemon of a resource is killed. The cluster must restart it, or show the failure.
+// The only daemon of a resource is killed. A monitor must report the failure.
 func TestDeathOfOnlyWorkerIsNoticed(t *testing.T) {
 	const daemon = "[Service]\nExecStart=/bin/sh -c 'echo $$$$ >/run/db.pid; exec sleep infinity'\n"
 	target := func(tie string) map[string]string {

@@ -275,7 +275,8 @@ func (c *Core) updateBlock(s *blockState, ev *Read, block int, kind uint8) {
 	// the current content as fresh, because it could be an old write that reached the disk late.
 	maxGap := 2 * c.cfg.maxIOTime()
 	if kind == kindSlot {
-		maxGap = c.cfg.leaseDuration() // A slot grants no vote, and a leader evicts the nodes whose slots are not fresh.
+		// One slow read must not make the leader evict healthy nodes. A longer gap is safe, because a slot grants no vote.
+		maxGap = c.cfg.leaseDuration()
 	}
 	if c.reads == 0 || c.now-c.lastRead >= maxGap {
 		s.changed = false
@@ -358,7 +359,7 @@ func (c *Core) isSlotFresh(i int) bool {
 }
 
 // isOutnumbered reports whether another partition is larger than this node's. It considers only
-// partitions with a node that is still writing its slot and whose heuristics pass.
+// partitions with a node that is still writing its slot and is able to lead.
 func (c *Core) isOutnumbered() bool {
 	own := c.toBitmap(c.ring.Members)
 	for i := range c.slots {
@@ -414,7 +415,7 @@ func (c *Core) shouldLead() bool {
 	return true
 }
 
-// abandonClaim drops a pending claim after slow or failed I/O.
+// abandonClaim drops a pending claim after slow I/O or a failed write, and lets the other members claim first.
 func (c *Core) abandonClaim() {
 	if c.claimed != 0 {
 		c.claimed = 0
@@ -422,8 +423,8 @@ func (c *Core) abandonClaim() {
 	}
 }
 
-// yield lets the other members try to lead for a while, because they would otherwise wait for this node's claims forever. The
-// node's slot shows that in the same way as failed heuristics.
+// yield lets the other members claim the leadership for one failover time. Otherwise they would defer forever to a node
+// whose claims are always too slow. Meanwhile, this node clears Pass in its slot, as it does if its heuristics fail.
 func (c *Core) yield() { c.yieldsUntil = c.now + c.cfg.Failover() }
 
 func (c *Core) yields() bool { return c.now < c.yieldsUntil }

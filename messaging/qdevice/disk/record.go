@@ -66,7 +66,7 @@ func (b bitmap) count() (n int) {
 // A record is the content of the leader block or of a slot.
 type record struct {
 	Kind    uint8
-	Pass    bool   // the writer's heuristics pass
+	Pass    bool   // the writer can lead: its heuristics pass, and its disk has not been too slow
 	Node    uint32 // the writer; 0 in the leader block means no leader
 	Boot    uint64 // the writer's Config.Boot
 	Seq     uint64 // the writer's write counter

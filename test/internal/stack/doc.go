@@ -18,8 +18,8 @@
 // independently. The simulation also uses models for the daemons' I/O code, the service manager,
 // clocks, disks, resource agents, the link to remote nodes, watchdogs and fence devices.
 //
-// The simulation does not cover the Totem protocol itself, quorum devices, SBD, bundles,
-// utilization, access control or torn writes. A node that imitates an older
+// The simulation does not cover the Totem protocol itself, quorum devices, SBD, utilization, access control or torn
+// writes. Scenarios cannot describe bundles, but a few tests edit the CIB to add one. A node that imitates an older
 // release runs the current code. It only announces an older protocol version, and has neither a
 // watchdog nor a boot ID.
 //

@@ -33,8 +33,8 @@ type limitStatus struct {
 	// restartedInSplitAt is the last time that the node's controller started or exited during a network split. For
 	// this purpose, a split lasts until the node has rejoined.
 	restartedInSplitAt time.Duration
-	// isAnswerLate is set if the node had rebooted since the start of the last fence agent that acted on it, and that agent
-	// ends more than maxAnswerDelay after acting.
+	// isAnswerLate describes the last fence agent that acted on the node. It is set if the node rebooted between the agent's
+	// start and its action, and the agent answers more than maxAnswerDelay after that action.
 	isAnswerLate bool
 }
 

@@ -59,7 +59,8 @@ type orderWorld struct {
 	units  map[string]*unit
 	orders []Line
 	serial int
-	// outlived describes, for each dependent, the last outage of a prerequisite since the dependent's action.
+	// outlived holds a description of the latest outage of each dependent's prerequisite. The entry is deleted when the
+	// dependent is started or promoted again.
 	outlived map[dependent]string
 }
 

@@ -40,8 +40,8 @@ set parameter=tune resource=db at=10s
 	t.Run("stopped prerequisite", func(t *testing.T) { mustPlayOrders(t, text+"disable resource=disk for=30s") })
 }
 
-// One instance of a prerequisite clone is recovered while two others keep running. The dependent instance must not be
-// promoted a second time without a demotion.
+// One instance of a prerequisite clone stops and starts again while two others keep running. The dependent instance must
+// not be promoted a second time without a demotion.
 func TestPromotedInstanceIsNotPromotedAgainWithoutDemotion(t *testing.T) {
 	const text = `cluster nodes=3
 unit name=dlm kind=clone start=2s
