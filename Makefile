@@ -114,6 +114,7 @@ suite-safety: build
 	QUORATE_SAFETY='$(CURDIR)/$(BIN)' $(LONG_TEST) -v ./test/e2e -run "$$(echo $(NODE_SAFETY_TESTS) | tr ' ' '|')"
 suite-simulation:
 	$(LONG_TEST) ./test/sim
+	QUORATE_SIM_DEVICES=1 $(LONG_TEST) ./messaging/engine
 	$(LONG_TEST) ./crmd/core -run Random -sim.seeds=2400
 	$(LONG_TEST) ./test/internal/stack -run RandomScenarios -seeds 5000
 	$(LONG_TEST) ./test/internal/stack -run RandomRoutine -seeds 500

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net/netip"
+	"os"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -39,6 +40,13 @@ type deviceLab struct {
 	boots     atomic.Uint64
 	lastVoter messaging.NodeID       // this node takes longer than the others to read its file
 	onCommit  atomic.Pointer[func()] // called once, when the first node commits a reload
+}
+
+func requireLongSuite(t *testing.T) {
+	t.Helper()
+	if os.Getenv("QUORATE_SIM_DEVICES") == "" {
+		t.Skip("set QUORATE_SIM_DEVICES, or run make test-full SUITE=simulation")
+	}
 }
 
 func diskSection(path string) string {
@@ -167,6 +175,7 @@ var deviceChanges = []struct {
 // and the network splits a minute later. At most one side may have quorum. In the control, the reload precedes the
 // restart.
 func TestRestartWithEditedDeviceSectionLeavesOneQuorum(t *testing.T) {
+	requireLongSuite(t)
 	for _, c := range deviceChanges {
 		t.Run(c.name, func(t *testing.T) {
 			withControl(t, func(t *testing.T, beforeReload bool) {
@@ -195,6 +204,9 @@ func TestRestartWithEditedDeviceSectionLeavesOneQuorum(t *testing.T) {
 // the deciding vote, so only that node's side commits. At most one side may have quorum. In the control,
 // the network splits one second later.
 func TestSplitDuringReloadOfDeviceSectionLeavesOneQuorum(t *testing.T) {
+	if testing.Short() {
+		t.Skip("this test simulates several minutes")
+	}
 	for _, c := range deviceChanges {
 		t.Run(c.name, func(t *testing.T) {
 			withControl(t, func(t *testing.T, duringReload bool) {
@@ -225,6 +237,9 @@ func TestSplitDuringReloadOfDeviceSectionLeavesOneQuorum(t *testing.T) {
 // former device and restart during a split. Otherwise they have no saved device, like a replaced machine, and meet the
 // other nodes before the split.
 func TestRestartWithEditedDeviceSectionDuringSplitLeavesOneQuorum(t *testing.T) {
+	if testing.Short() {
+		t.Skip("this test simulates several minutes")
+	}
 	for _, c := range deviceChanges {
 		t.Run(c.name, func(t *testing.T) {
 			withControl(t, func(t *testing.T, isReplaced bool) {

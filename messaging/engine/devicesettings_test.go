@@ -32,6 +32,7 @@ func (l *deviceLab) useDiskInterval(c *engine.Config, interval time.Duration) {
 // The disk's interval is lowered from 500 ms to 50 ms, and node 2 restarts before the reload. After a split, the two nodes
 // must not both keep quorum. In the control, the interval is unchanged.
 func TestRestartWithShorterDiskIntervalLeavesOneQuorum(t *testing.T) {
+	requireLongSuite(t)
 	withControl(t, func(t *testing.T, edits bool) {
 		l := newDeviceLab(t, 2, diskSection("/a"))
 		if tune := l.Tune; edits {
@@ -58,6 +59,7 @@ func TestRestartWithShorterDiskIntervalLeavesOneQuorum(t *testing.T) {
 // Three nodes replace last_man_standing with an arbitration server. Nodes 3 and 2 stop in turn, and start with the new file
 // while they cannot reach node 1. At most one side may have quorum. The control keeps the former file.
 func TestReplacingLastManStandingWithServerLeavesOneQuorum(t *testing.T) {
+	requireLongSuite(t)
 	withControl(t, func(t *testing.T, edits bool) {
 		l := newDeviceLab(t, 3, "last_man_standing: 1\nauto_tie_breaker: 1\nwait_for_all: 1")
 		if edits {
@@ -77,6 +79,7 @@ func TestReplacingLastManStandingWithServerLeavesOneQuorum(t *testing.T) {
 // Node 2 restarts with another server, and the network splits. The administrator sets the expected votes on node 2 to the
 // value that they already have. At most one side may have quorum. The control omits the command.
 func TestSettingUnchangedExpectedVotesDuringSplitLeavesOneQuorum(t *testing.T) {
+	requireLongSuite(t)
 	withControl(t, func(t *testing.T, setsVotes bool) {
 		l := newDeviceLab(t, 2, serverSection(arbiterHost))
 		l.edit(serverSection("203.0.113.2"))

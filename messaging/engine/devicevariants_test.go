@@ -66,6 +66,7 @@ func newFFSplitLab(t *testing.T) *deviceLab {
 // restarts before the reload. The site of the other three nodes then loses its uplink. At most one side may have quorum.
 // In the control, the edit also names another server.
 func TestRestartWithEditedDeviceVotesLeavesOneQuorum(t *testing.T) {
+	requireLongSuite(t)
 	withControl(t, func(t *testing.T, sameServer bool) {
 		l := newFFSplitLab(t)
 		l.edit(serverSection("203.0.113.2"))
@@ -82,6 +83,7 @@ func TestRestartWithEditedDeviceVotesLeavesOneQuorum(t *testing.T) {
 // A reload changes the algorithm from ffsplit to lms while all nodes are present. The site of nodes 1 to 3 loses its uplink
 // just as node 4 commits the reload. At most one side may have quorum. In the control, the uplink fails one second later.
 func TestSplitDuringReloadOfDeviceVotesLeavesOneQuorum(t *testing.T) {
+	requireLongSuite(t)
 	withControl(t, func(t *testing.T, duringReload bool) {
 		l := newFFSplitLab(t)
 		l.lastVoter = 4
@@ -107,6 +109,7 @@ func TestSplitDuringReloadOfDeviceVotesLeavesOneQuorum(t *testing.T) {
 // Node 2 restarts with another server while node 1 keeps the former one. With both nodes present, the administrator sets the
 // expected votes to the value that they already have. A later split must leave one quorum. The control omits the command.
 func TestSettingExpectedVotesDoesNotConfirmPresentNodes(t *testing.T) {
+	requireLongSuite(t)
 	withControl(t, func(t *testing.T, setsVotes bool) {
 		l := newDeviceLab(t, 2, serverSection(arbiterHost))
 		l.edit(serverSection("203.0.113.2"))
@@ -125,6 +128,7 @@ func TestSettingExpectedVotesDoesNotConfirmPresentNodes(t *testing.T) {
 // Node 1 is down, and node 3 restarts with another server. The administrator cancels the wait for node 1. Node 2 is present
 // and still uses the former server, so a later split must leave one quorum. The control omits the command.
 func TestCancelingWaitForAllDoesNotConfirmPresentNodes(t *testing.T) {
+	requireLongSuite(t)
 	withControl(t, func(t *testing.T, cancels bool) {
 		l := newDeviceLab(t, 3, serverSection(arbiterHost))
 		l.Stop(1)
@@ -148,6 +152,7 @@ func TestCancelingWaitForAllDoesNotConfirmPresentNodes(t *testing.T) {
 // A rolling restart moves nodes 3 and 1 to another server. The administrator then restores the former file and restarts
 // node 1 again. Node 3 must notice that node 1 has gone back. In the control, node 1 never uses the new server.
 func TestRollbackOfDeviceChangeLeavesOneQuorum(t *testing.T) {
+	requireLongSuite(t)
 	withControl(t, func(t *testing.T, confirmedEarlier bool) {
 		l := newDeviceLab(t, 3, serverSection(arbiterHost))
 		l.edit(serverSection("203.0.113.2"))
@@ -169,6 +174,7 @@ func TestRollbackOfDeviceChangeLeavesOneQuorum(t *testing.T) {
 // Node 1 is down, and the device is removed from the file. Node 3 restarts before the reload. After the reload, both nodes
 // must have quorum with two of three votes. In the control, node 3 does not restart.
 func TestReloadThatRemovesDeviceConfirmsRestartedNode(t *testing.T) {
+	requireLongSuite(t)
 	withControl(t, func(t *testing.T, restarts bool) {
 		l := newDeviceLab(t, 3, serverSection(arbiterHost))
 		l.Stop(1)
@@ -191,6 +197,7 @@ func TestReloadThatRemovesDeviceConfirmsRestartedNode(t *testing.T) {
 
 // A reload with all nodes present must not interrupt quorum, whichever way it changes the device.
 func TestReloadOfDeviceSectionKeepsQuorum(t *testing.T) {
+	requireLongSuite(t)
 	for _, c := range deviceChanges {
 		t.Run(c.name, func(t *testing.T) {
 			withControl(t, func(t *testing.T, edits bool) {

@@ -68,6 +68,9 @@ func slowPathLab(t *testing.T) (*conformance.Lab, *slowPath) {
 // Node 1 writes to the quorum disk too slowly to be the leader, and node 3 then stops. Node 2 has a healthy path, so it
 // must take over and have quorum. In the control, the writes of node 1 fail instead.
 func TestNodeWithSlowDiskPathDoesNotBlockTheVote(t *testing.T) {
+	if testing.Short() {
+		t.Skip("this test simulates several minutes")
+	}
 	withControl(t, func(t *testing.T, slow bool) {
 		l, path := slowPathLab(t)
 		path.everyWrite.Store(int64(800 * time.Millisecond))

@@ -71,6 +71,7 @@ func requireSteadyQuorum(t *testing.T, l *conformance.Lab, paths map[messaging.N
 // The writes of node 1 are slow, and the leader, node 3, stops. Node 2 has a healthy path and must get a steady quorum,
 // whatever the delay is. The shortest and the longest delays are the controls.
 func TestDiskElectionSucceedsWithAnyWriteDelay(t *testing.T) {
+	requireLongSuite(t)
 	for _, ms := range []time.Duration{200, 290, 310, 350, 370, 400, 800, 1500} {
 		delay := ms * time.Millisecond
 		t.Run(delay.String(), func(t *testing.T) {
@@ -87,6 +88,7 @@ func TestDiskElectionSucceedsWithAnyWriteDelay(t *testing.T) {
 // Nodes 1 and 2 share a slow link to the storage, and the leader, node 4, stops. Node 3 has a healthy path and must take over.
 // In the control, only node 1 is slow.
 func TestTwoSlowNodesDoNotBlockTheDiskElection(t *testing.T) {
+	requireLongSuite(t)
 	for _, ms := range []time.Duration{800, 1200, 1500, 2000} {
 		delay := ms * time.Millisecond
 		t.Run(delay.String(), func(t *testing.T) {
