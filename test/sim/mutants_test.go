@@ -173,7 +173,7 @@ var mutants = []mutant{
 	{"half is a majority", "quorum/count.go", "c.quorum = max((high+2)/2, (total+2)/2)\n	if", "c.quorum = max((high+1)/2, (total+1)/2)\n	if", "one quorate side", ""},
 
 	// Bugs in the quorum disk.
-	{"late writes to the disk still count", "qdevice/disk/core.go", "if c.reads == 0 || c.now-c.lastRead >= maxGap {", "if c.reads == 0 {", "", "^TestDelayedWriteDoesNotRenewLease$"},
+	{"late writes to the disk still count", "qdevice/disk/core.go", "if c.reads == 0 || c.now-c.lastRead >= maxGap {", "if c.reads == 0 || maxGap < 0 {", "", "^TestDelayedWriteDoesNotRenewLease$"},
 	{"the next leader of the disk does not wait for the end of the lease", "qdevice/disk/core.go", "case started-c.leader.since >= c.cfg.takeoverDelay() && c.shouldLead():", "case started-c.leader.since >= c.cfg.maxIOTime() && c.shouldLead():", "", diskVoteTest},
 	{"a leader is trusted after one read", "qdevice/disk/core.go", "trusted: c.lastRead, changed: c.reads > 0}", "trusted: ev.Start, changed: true}\nreturn", "", diskVoteTest},
 	{"terms of the disk do not grow", "qdevice/disk/core.go", "r.Term = c.term + 1", "r.Term = c.term", "", diskVoteTest},
