@@ -11,7 +11,6 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
-	"runtime"
 	"slices"
 	"strconv"
 	"syscall"
@@ -34,34 +33,6 @@ func addressActions() map[string]action {
 		actions[name] = withNetworkNamespace(f)
 	}
 	return actions
-}
-
-// withNetworkNamespace wraps an action so that it runs in the namespace given by the
-// network_namespace parameter.
-func withNetworkNamespace(f action) action {
-	return func(ctx context.Context, c *Call) agents.ExitCode {
-		name := c.param("network_namespace", "")
-		if name == "" {
-			return f(ctx, c)
-		}
-		if !agents.ValidName(name) {
-			return c.failNotConfigured("parameter network_namespace: %q is not a valid namespace name", name)
-		}
-		ns, err := os.Open(filepath.Join("/run/netns", name))
-		if errors.Is(err, os.ErrNotExist) {
-			return c.failNotInstalled("network namespace %s does not exist on this node", name)
-		}
-		if err != nil {
-			return c.fail(agents.GenericError, "cannot open the network namespace: %v", err)
-		}
-		defer func() { _ = ns.Close() }()
-		// The thread stays in the other namespace until the process exits.
-		runtime.LockOSThread()
-		if err := unix.Setns(int(ns.Fd()), unix.CLONE_NEWNET); err != nil {
-			return c.failSyscall(err, "enter network namespace "+name)
-		}
-		return f(ctx, c)
-	}
 }
 
 func addressValidate(_ context.Context, c *Call) agents.ExitCode {

@@ -1,0 +1,136 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package shipped
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"runtime"
+	"strings"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/quorate/quorate/agents"
+)
+
+// "ip netns delete" removes only the name of a network namespace. The namespace keeps its interfaces and addresses for
+// as long as a process runs in it, and the name can be given to a new namespace meanwhile. IPaddr2 therefore records
+// in a state file which namespace has its address, and finds that namespace through its processes if it has to.
+
+const namespaceState = "netns"
+
+// withNetworkNamespace wraps an action so that it runs in the namespace given by the
+// network_namespace parameter.
+func withNetworkNamespace(f action) action {
+	return func(ctx context.Context, c *Call) agents.ExitCode {
+		name := c.param("network_namespace", "")
+		if name == "" {
+			return f(ctx, c)
+		}
+		if !agents.ValidName(name) {
+			return c.failNotConfigured("parameter network_namespace: %q is not a valid namespace name", name)
+		}
+		// The thread stays in another namespace until the process exits.
+		runtime.LockOSThread()
+		if rc := c.checkFormerNamespace(ctx, name); rc != agents.OK {
+			return rc
+		}
+		id, err := enterNetworkNamespace(namedNamespace(name))
+		if errors.Is(err, os.ErrNotExist) {
+			return c.failNotInstalled("network namespace %s does not exist on this node", name)
+		}
+		if err != nil {
+			return c.failSyscall(err, "enter network namespace "+name)
+		}
+		if c.action == "start" {
+			if _, err := c.writeState(namespaceState, []byte(id)); err != nil {
+				return c.failSyscall(err, "record network namespace "+name)
+			}
+		}
+		rc := f(ctx, c)
+		if c.action == "stop" && rc == agents.OK {
+			_ = os.Remove(c.stateFile(namespaceState)) // A leftover record is harmless.
+		}
+		return rc
+	}
+}
+
+// checkFormerNamespace looks for the address in the namespace in which it was started, if that namespace no longer
+// has the given name. A stop removes the address there. Any other action fails if it is there.
+func (c *Call) checkFormerNamespace(ctx context.Context, name string) agents.ExitCode {
+	former := readText(c.stateFile(namespaceState))
+	if former == "" {
+		return agents.OK
+	}
+	if id, err := enterNetworkNamespace(namedNamespace(name)); err == nil && id == former {
+		return agents.OK
+	}
+	found, err := enterUnnamedNamespace(former)
+	switch {
+	case err != nil:
+		return c.failSyscall(err, "enter the former network namespace "+name)
+	case !found:
+		return agents.OK
+	case c.action == "stop":
+		return addressStop(ctx, c)
+	}
+	a, _ := c.parseAddress() // The action itself reports invalid parameters.
+	assigned, err := a.findAssigned()
+	switch {
+	case err != nil:
+		return c.fail(agents.GenericError, "%v", err)
+	case len(assigned) > 0:
+		return c.fail(agents.GenericError, "network namespace %s was deleted, but it still has address %s because a process "+
+			"runs in it", name, a.ip)
+	}
+	return agents.OK
+}
+
+func namedNamespace(name string) string { return filepath.Join("/run/netns", name) }
+
+// enterUnnamedNamespace moves the thread into the network namespace with the given ID. It reports false if no thread
+// runs in that namespace.
+func enterUnnamedNamespace(id string) (bool, error) {
+	link, _, _ := strings.Cut(id, " ")
+	paths, _ := filepath.Glob("/proc/[0-9]*/task/*/ns/net") // The pattern is valid.
+	for _, path := range paths {
+		if target, _ := os.Readlink(path); target != link {
+			continue
+		}
+		entered, err := enterNetworkNamespace(path)
+		if errors.Is(err, os.ErrNotExist) || errors.Is(err, unix.ESRCH) {
+			continue // The thread has just exited.
+		}
+		return entered == id, err
+	}
+	return false, nil
+}
+
+// enterNetworkNamespace moves the thread into the network namespace that a file refers to, and returns the ID of that
+// namespace. The ID consists of the namespace's link in /proc and of its cookie. The kernel reuses the number in the link,
+// but never a cookie. Before Linux 5.14, the cookie is always zero.
+func enterNetworkNamespace(path string) (string, error) {
+	ns, err := os.Open(path)
+	if err != nil {
+		return "", err
+	}
+	defer func() { _ = ns.Close() }()
+	if err := unix.Setns(int(ns.Fd()), unix.CLONE_NEWNET); err != nil {
+		return "", err
+	}
+	link, err := os.Readlink("/proc/thread-self/ns/net")
+	if err != nil {
+		return "", err
+	}
+	socket, err := unix.Socket(unix.AF_UNIX, unix.SOCK_DGRAM|unix.SOCK_CLOEXEC, 0)
+	if err != nil {
+		return "", err
+	}
+	defer func() { _ = unix.Close(socket) }()
+	cookie, _ := unix.GetsockoptUint64(socket, unix.SOL_SOCKET, unix.SO_NETNS_COOKIE)
+	return fmt.Sprintf("%s %d", link, cookie), nil
+}
