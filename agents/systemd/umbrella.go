@@ -21,9 +21,34 @@ func isUmbrella(name string, u unit) bool {
 	return filepath.Ext(name) == ".target" || u.service.oneshot && !u.service.hasStopCommand
 }
 
+// A memberKind says how closely a member is tied to the resource's unit.
+type memberKind int
+
+const (
+	// A partMember names the resource's unit in PartOf=, directly or through other parts.
+	partMember memberKind = iota
+	// A directMember is not a part, but has a direct dependency on or from the resource's unit, such as BindsTo=.
+	directMember
+	// An indirectMember is any other member, including every mount that is not a part. It may be only a prerequisite
+	// or a metrics exporter.
+	indirectMember
+)
+
+// kindOf returns the kind of the named member, given the properties and the relatives of the resource's unit.
+func kindOf(name string, properties map[string]any, related relatives) memberKind {
+	switch {
+	case slices.Contains(related.parts, name):
+		return partMember
+	case filepath.Ext(name) != ".mount" && slices.Contains(possibleWorkers(properties), name):
+		return directMember
+	}
+	return indirectMember
+}
+
 // A member is a unit that does some of a resource's work.
 type member struct {
 	name      string
+	kind      memberKind
 	isOwnPart bool // it is not a cluster resource itself
 	isWanted  bool // the resource's unit starts it, directly or through other parts
 	isRunning bool // it is an active service, or a part that is an active mount
@@ -33,10 +58,7 @@ type member struct {
 	isStarting bool
 	isTask     bool // it is a starting oneshot service that will not remain active
 	mayStay    bool // it is not a part or worker, so it may outlive the resource
-	// isImplicit is set if the member is not a part, for example because only BindsTo= ties it to the resource's unit.
-	// isIndirect is set if an implicit member is a mount, or has no direct dependency on or from the resource's unit.
-	isImplicit, isIndirect bool
-	main                   mainProcess
+	main       mainProcess
 }
 
 // memberOf describes a unit, given its properties.
@@ -82,9 +104,8 @@ func (c *connection) membersOf(ctx context.Context, properties map[string]any, r
 		}
 		m := memberOf(name, p, !resources.contains(p))
 		m.mayStay = !slices.Contains(related.stoppedUnits(), name)
-		m.isImplicit = !slices.Contains(related.parts, name)
-		m.isIndirect = m.isImplicit && (filepath.Ext(name) == ".mount" || !slices.Contains(possibleWorkers(properties), name))
-		if m.isImplicit && p["ActiveState"] == "inactive" && !hasNeverRun(p) {
+		m.kind = kindOf(name, properties, related)
+		if m.kind != partMember && p["ActiveState"] == "inactive" && !hasNeverRun(p) {
 			m.hasEnded = false // It may be a job that is meant to end.
 		}
 		if m.isOwnPart {
@@ -143,17 +164,16 @@ func (c *connection) readParts(ctx context.Context, name string, properties map[
 // substitute runs. Each name is "" if there is no such part. One failure among several members is ignored, because it may
 // be a helper or an unused instance. Likewise, a task such as warming a cache is not awaited once a service runs.
 //
-// A member with isIndirect may be only a prerequisite or a metrics exporter, so it does not hide the failure of a PartOf=
-// unit. The start does not wait for members with isImplicit.
+// An [indirectMember] does not hide the failure of a [partMember], and the start waits only for the latter kind.
 func judgeParts(members []member) (starting, dead string) {
-	anyRuns := slices.ContainsFunc(members, func(m member) bool { return m.isRunning && !m.isIndirect })
+	anyRuns := slices.ContainsFunc(members, func(m member) bool { return m.isRunning && m.kind != indirectMember })
 	for _, m := range members {
 		isSubstitute := func(other member) bool {
-			return (other.isRunning || other.isStarting) && (m.isImplicit || !other.isIndirect)
+			return (other.isRunning || other.isStarting) && (m.kind != partMember || other.kind != indirectMember)
 		}
 		switch {
 		case !m.isOwnPart:
-		case m.isStarting && !m.isImplicit && (!m.isTask || !anyRuns):
+		case m.isStarting && m.kind == partMember && (!m.isTask || !anyRuns):
 			starting = m.name
 		case m.hasEnded && m.isWanted && !slices.ContainsFunc(members, isSubstitute):
 			dead = m.name

@@ -20,6 +20,9 @@ func TestUmbrellaUnitIsDeadOnlyIfNothingRuns(t *testing.T) {
 		starting, dead string
 	}{
 		"the only part has ended":    {members: []member{ended}, dead: "db"},
+		"only an exporter runs":      {members: []member{ended, {name: "exporter", kind: indirectMember, isRunning: true}}, dead: "db"},
+		"a bound worker runs":        {members: []member{ended, {name: "worker", kind: directMember, isRunning: true}}},
+		"a bound worker is starting": {members: []member{{name: "worker", kind: directMember, isOwnPart: true, isStarting: true}}},
 		"another worker runs":        {members: []member{ended, running}},
 		"an unwanted part has ended": {members: []member{{name: "db", isOwnPart: true, hasEnded: true}}},
 		"another resource has ended": {members: []member{{name: "db", isWanted: true, hasEnded: true}}},
