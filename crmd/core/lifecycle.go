@@ -172,7 +172,7 @@ func (c *Core) reconcile(replaced bool) {
 // reconcileAccess compares a node's record with what the CIB says about the node's access to storage or the network.
 func (c *Core) reconcileAccess(r *nodes.Record, state *etree.Element, isDown, replaced bool) {
 	v := c.view
-	unfenced := v.Seen.Attr(r.ID, "#node-unfenced")
+	unfenced := v.Seen.Attr(r.ID, nodes.UnfencedAttr)
 	// The cut_off attribute may be stale, because a DC of an older release does not clear it. Trust the attribute in
 	// two cases only: the node is down and has no resource history, so it has not rejoined; or its unfencing is
 	// marked as revoked.

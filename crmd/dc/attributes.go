@@ -107,7 +107,7 @@ func (s *nodeStates) pathsToExpire(n *peer.Node) (paths []string) {
 	}
 	for nv := range document.All(document.Child(s.NodeState(n.UUID()), "transient_attributes"), "nvpair") {
 		switch name := document.Get(nv, "name"); name {
-		case "#node-unfenced", "#digests-all", "#digests-secure", "terminate":
+		case nodes.UnfencedAttr, "#digests-all", "#digests-secure", "terminate":
 			paths = append(paths, attributesPath(n)+"//nvpair[@name='"+name+"']")
 		}
 	}
@@ -156,6 +156,6 @@ func unfencingAttrs(node string, u wire.Unfencing) []cib.AttrUpdate {
 	return []cib.AttrUpdate{
 		{Node: node, Name: "#digests-all", Value: u.Digests},
 		{Node: node, Name: "#digests-secure", Value: u.SecureDigests},
-		{Node: node, Name: "#node-unfenced", Value: u.Time},
+		{Node: node, Name: nodes.UnfencedAttr, Value: u.Time},
 	}
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/crmd/alerts"
 	"github.com/quorate/quorate/crmd/history"
+	"github.com/quorate/quorate/crmd/internal/nodes"
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/crmd/view"
 	"github.com/quorate/quorate/pengine/replan"
@@ -52,6 +53,10 @@ func (t *transitions) onStatusChanged(diffs []view.Difference) {
 		}
 		if i := slices.IndexFunc(diff.GoneAttrs, t.isWatchedAttr); i >= 0 && !expected {
 			t.schedule("transient attribute removal: " + diff.GoneAttrs[i])
+		}
+		if slices.Contains(diff.GoneAttrs, nodes.UnfencedAttr) && !expected {
+			// The graph may start resources there without an unfencing. This happens when a remote node has rebooted.
+			t.invalidate("a node's unfencing is no longer recorded")
 		}
 	}
 	t.finishInheritedOps()

@@ -121,7 +121,7 @@ func (w *writer) setAttr(up cib.AttrUpdate, then func(cib.Version, error)) {
 // update must apply even if the DC has changed, because the next DC would not know that it is needed.
 func recordsIncident(up cib.AttrUpdate) bool {
 	return !up.Delete && (strings.HasPrefix(up.Name, "fail-count-") || strings.HasPrefix(up.Name, "last-failure-") ||
-		up.Name == "#node-unfenced" && up.Value == "0")
+		up.Name == nodes.UnfencedAttr && up.Value == "0")
 }
 
 // forgetRefusedAttr cancels the retry of any refused update of the given attribute, so that the retry cannot

@@ -12,6 +12,7 @@ import (
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/crmd/fsa"
 	"github.com/quorate/quorate/crmd/history"
+	"github.com/quorate/quorate/crmd/internal/nodes"
 	"github.com/quorate/quorate/crmd/join"
 	"github.com/quorate/quorate/crmd/peer"
 	"github.com/quorate/quorate/crmd/step"
@@ -211,7 +212,7 @@ func (j *joins) admit(from messaging.MemberID, n *peer.Node, msg *wire.JoinConfi
 // restoreUnfencing rewrites the attributes that record a member's unfencing if the CIB has lost them. It does nothing
 // if the member is known to have been fenced from storage since that unfencing.
 func (j *joins) restoreUnfencing(n *peer.Node, u *wire.Unfencing) {
-	if u != nil && j.Seen.Attr(n.UUID(), "#node-unfenced") == "" && !j.Record(n).AwaitsUnfencing {
+	if u != nil && j.Seen.Attr(n.UUID(), nodes.UnfencedAttr) == "" && !j.Record(n).AwaitsUnfencing {
 		for _, up := range unfencingAttrs(n.Name, *u) {
 			j.writer.setAttr(up, nil)
 		}

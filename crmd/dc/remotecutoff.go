@@ -10,6 +10,7 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/crmd/fencing"
+	"github.com/quorate/quorate/crmd/internal/nodes"
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/crmd/view"
 	"github.com/quorate/quorate/internal/activelist"
@@ -27,7 +28,7 @@ func (s *nodeStates) syncRemoteCutOff(name string) {
 	switch {
 	case s.IsRemoteCutOff(name):
 		// The holder of the connection resets node_fenced only after it has recorded the node's resources.
-		isUnfenced := !slices.Contains([]string{"", "0"}, s.Seen.Attr(name, "#node-unfenced"))
+		isUnfenced := !slices.Contains([]string{"", "0"}, s.Seen.Attr(name, nodes.UnfencedAttr))
 		if isConnected && fencedAt == "0" && (isUnfenced || staleResource(s.Cluster, name, name, true) == "") {
 			path := fmt.Sprintf("/configuration/nodes/node[@id='%s']/*/nvpair[@name='%s']", xpathSafe(name), view.RemoteCutOffAttr)
 			s.writer.removeEntries("unfencing of "+name, path, func(cib.Version, error) {})

@@ -145,7 +145,7 @@ func (l *Node) endAccessStep(round step.Token) {
 
 // recordCutOff records in the CIB that a node is cut off and has to be unfenced.
 func (l *Node) recordCutOff(uuid, name string, then func(cib.Version, error)) {
-	l.Emit(step.Attr{Token: l.NextToken(), Up: cib.AttrUpdate{Node: name, Name: "#node-unfenced", Value: "0"}})
+	l.Emit(step.Attr{Token: l.NextToken(), Up: cib.AttrUpdate{Node: name, Name: nodes.UnfencedAttr, Value: "0"}})
 	l.ownWrite(statusUpdate(document.New("node_state", "id", uuid, nodes.CutOffAttr, "true")), then)
 }
 
@@ -155,7 +155,7 @@ func (l *Node) rememberUnfencing() {
 	if boot := l.Seen.Attr(l.uuid, nodes.BootIDAttr); boot != "" && boot != l.Cfg.BootID {
 		return
 	}
-	switch at := l.Seen.Attr(l.uuid, "#node-unfenced"); at {
+	switch at := l.Seen.Attr(l.uuid, nodes.UnfencedAttr); at {
 	case "":
 	case "0":
 		l.access.unfencing = nil
@@ -189,7 +189,7 @@ func (l *Node) unfencingDevices() []fencing.Device {
 }
 
 func (l *Node) isShownUnfenced() bool {
-	return !slices.Contains([]string{"", "0"}, l.Seen.Attr(l.uuid, "#node-unfenced"))
+	return !slices.Contains([]string{"", "0"}, l.Seen.Attr(l.uuid, nodes.UnfencedAttr))
 }
 
 // joinAwaitsAccess reports whether this controller must delay its first join until the disk access check has

@@ -9,6 +9,10 @@ import "time"
 // survives controller restarts.
 const CutOffAttr = "cut_off"
 
+// UnfencedAttr is the transient attribute that stores the time of a node's last unfencing. The value "0" means that
+// the node has been cut off since.
+const UnfencedAttr = "#node-unfenced"
+
 // An Entry summarizes what the status section of the CIB says about a node.
 type Entry struct {
 	// Remote is set for a remote or guest node.
