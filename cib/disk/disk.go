@@ -49,7 +49,8 @@ type Store struct {
 	next    int // number of the next cib-N.raw
 	statfs  func(path string, st *unix.Statfs_t) error
 
-	log changeLog
+	log  changeLog
+	file fs.FileInfo // cib.xml as last read or written, or nil
 	// The stored field is the document that is on disk, without its status section. If the consistent flag
 	// is set, the next version can be logged as a difference from this document. Otherwise cib.xml must be
 	// rewritten.
@@ -80,10 +81,16 @@ func Open(dir string, backups int) (*Store, error) {
 	return &Store{dir: dir, backups: backups, statfs: unix.Statfs, log: newChangeLog(dir)}, nil
 }
 
-// Lost reports whether cib.xml is missing.
+// Lost reports whether cib.xml is missing, or is not the file that the store last read or wrote. The latter happens if
+// another file system is mounted on the directory.
 func (s *Store) Lost() bool {
-	_, err := os.Lstat(s.path())
-	return errors.Is(err, fs.ErrNotExist)
+	info, err := os.Lstat(s.path())
+	return errors.Is(err, fs.ErrNotExist) || err == nil && s.file != nil && !os.SameFile(info, s.file)
+}
+
+// rememberFile records the identity of cib.xml for [Store.Lost].
+func (s *Store) rememberFile() {
+	s.file, _ = os.Lstat(s.path()) // Without the identity, only a missing file counts as lost.
 }
 
 func (s *Store) path() string { return filepath.Join(s.dir, "cib.xml") }
@@ -98,6 +105,7 @@ func (s *Store) Load() (*etree.Element, []Note) {
 		s.next = (older[0].n + 1) % s.backups
 	}
 	s.removeTempFiles()
+	s.rememberFile()
 	f, err := read(s.path())
 	switch {
 	case err == nil:
@@ -274,7 +282,8 @@ func (s *Store) AddMarked(versions ...Marked) error {
 		s.log.closePart()
 		s.consistent = false // the changes that cib.xml lacks have disappeared with the log
 	}
-	if !s.consistent || s.Lost() {
+	s.consistent = s.consistent && !s.Lost()
+	if !s.consistent {
 		return s.save(newest)
 	}
 	base := s.digest
@@ -362,6 +371,7 @@ func (s *Store) save(v Marked) error {
 	}
 	s.stored, s.consistent, s.digest, s.size, s.pendingBytes = withoutStatus(root), true, storedDigest(data), len(data), 0
 	s.mark, s.next = v.Mark, next
+	s.rememberFile()
 	return nil
 }
 
