@@ -14,6 +14,7 @@ const noPartition = -1
 
 func (w *simCluster) countDeviceVotes(view *messaging.QuorumView, part int) {
 	view.Flags = []string{"Qdevice"}
+	view.DeviceVotes = w.deviceVotes
 	view.ExpectedVotes += w.deviceVotes
 	if w.tieBreaker(part) {
 		view.TotalVotes += w.deviceVotes

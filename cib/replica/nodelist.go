@@ -20,14 +20,15 @@ const unnamedNode messaging.NodeID = 0
 const maxUnnamed = 1024
 
 // configuredNodes returns the nodes of the cluster. If the quorum view does not name the absent nodes,
-// each missing vote counts as one node. The result then has too many nodes if a node has several votes
-// or a quorum device does not vote. Overcounting is safe, because it only makes a majority harder to
-// reach.
+// each expected vote that belongs to neither a member nor the quorum device counts as one node. The result
+// then has too many nodes if a node has several votes. Overcounting is safe, because it only makes a
+// majority harder to reach.
 func configuredNodes(view messaging.QuorumView) []messaging.NodeID {
 	var nodes []messaging.NodeID
 	namesAbsent := slices.ContainsFunc(view.Nodes, func(n messaging.Node) bool { return !n.Member })
-	if !namesAbsent && view.ExpectedVotes > view.TotalVotes {
-		nodes = slices.Repeat([]messaging.NodeID{unnamedNode}, int(min(view.ExpectedVotes-view.TotalVotes, maxUnnamed)))
+	explained := max(view.TotalVotes, memberVotes(view)+view.DeviceVotes)
+	if !namesAbsent && view.ExpectedVotes > explained {
+		nodes = slices.Repeat([]messaging.NodeID{unnamedNode}, int(min(view.ExpectedVotes-explained, maxUnnamed)))
 	}
 	for _, n := range view.Nodes {
 		nodes = append(nodes, n.ID)

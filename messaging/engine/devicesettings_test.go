@@ -5,12 +5,14 @@ package engine_test
 
 import (
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/quorate/quorate/messaging/engine"
 	"github.com/quorate/quorate/messaging/qdevice/disk"
 	"github.com/quorate/quorate/messaging/qdevice/disk/file"
 	"github.com/quorate/quorate/messaging/qdevice/heuristics"
+	"github.com/quorate/quorate/messaging/server/wire"
 )
 
 // useDiskInterval makes the node write to the disk "/a" at the given interval, as package node does for disk.interval.
@@ -90,5 +92,19 @@ func TestSettingUnchangedExpectedVotesDuringSplitLeavesOneQuorum(t *testing.T) {
 			t.Log("the command returned:", l.Nodes[2].Bus.SetExpectedVotes(t.Context(), 3))
 		}
 		requireOneQuorateSide(t, l.Lab, side{1}, side{2})
+	})
+}
+
+// cibd needs this number to distinguish the votes of absent nodes from those of the device.
+func TestViewCarriesDeviceVotesToClients(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := newDeviceLab(t, 2, serverSection(arbiterHost))
+		status, err := l.Nodes[1].Bus.Status(t.Context())
+		if err != nil {
+			t.Fatal(err)
+		}
+		if v := wire.ToView(wire.FromView(status.View)); v.DeviceVotes != 1 || v.ExpectedVotes != 3 {
+			t.Errorf("the device has %d of %d expected votes, want 1 of 3", v.DeviceVotes, v.ExpectedVotes)
+		}
 	})
 }

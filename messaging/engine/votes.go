@@ -241,7 +241,7 @@ func (e *Engine) publishView() {
 	}
 	v := messaging.QuorumView{
 		Ring: e.countedRing, Quorate: r.Quorate, ExpectedVotes: r.ExpectedVotes, TotalVotes: r.TotalVotes, Quorum: r.Quorum,
-		Self: e.cfg.Self, WaitForAll: r.WaitForAll, Flags: r.Flags,
+		Self: e.cfg.Self, WaitForAll: r.WaitForAll, Flags: r.Flags, DeviceVotes: e.cfg.Quorum.Device.Votes,
 	}
 	for _, n := range e.cfg.Nodes {
 		votes, member := r.Nodes[n.ID]
@@ -368,7 +368,8 @@ func (b *viewBox) set(v messaging.QuorumView) (was messaging.QuorumView) {
 
 func equalViews(a, b messaging.QuorumView) bool {
 	return a.Ring == b.Ring && a.Quorate == b.Quorate && a.ExpectedVotes == b.ExpectedVotes && a.TotalVotes == b.TotalVotes &&
-		a.Quorum == b.Quorum && a.WaitForAll == b.WaitForAll && slices.Equal(a.Flags, b.Flags) && slices.Equal(a.Nodes, b.Nodes)
+		a.Quorum == b.Quorum && a.WaitForAll == b.WaitForAll && a.DeviceVotes == b.DeviceVotes &&
+		slices.Equal(a.Flags, b.Flags) && slices.Equal(a.Nodes, b.Nodes)
 }
 
 func (b *viewBox) get() (v messaging.QuorumView, version uint64, changed <-chan struct{}) {

@@ -93,7 +93,7 @@ func toRing(r *pb.RingID) messaging.RingID {
 func FromView(v messaging.QuorumView) *pb.QuorumView {
 	out := &pb.QuorumView{
 		Ring: fromRing(v.Ring), Quorate: v.Quorate, ExpectedVotes: v.ExpectedVotes, TotalVotes: v.TotalVotes, Quorum: v.Quorum,
-		Self: uint32(v.Self), WaitForAll: v.WaitForAll, Flags: v.Flags,
+		Self: uint32(v.Self), WaitForAll: v.WaitForAll, Flags: v.Flags, DeviceVotes: v.DeviceVotes,
 	}
 	for _, n := range v.Nodes {
 		out.Nodes = append(out.Nodes, &pb.Node{Id: uint32(n.ID), Name: n.Name, Addr: n.Addr, Votes: n.Votes, Member: n.Member})
@@ -106,6 +106,7 @@ func ToView(v *pb.QuorumView) messaging.QuorumView {
 	out := messaging.QuorumView{
 		Ring: toRing(v.GetRing()), Quorate: v.GetQuorate(), ExpectedVotes: v.GetExpectedVotes(), TotalVotes: v.GetTotalVotes(),
 		Quorum: v.GetQuorum(), Self: messaging.NodeID(v.GetSelf()), WaitForAll: v.GetWaitForAll(), Flags: v.GetFlags(),
+		DeviceVotes: v.GetDeviceVotes(),
 	}
 	for _, n := range v.GetNodes() {
 		out.Nodes = append(out.Nodes, messaging.Node{

@@ -951,7 +951,9 @@ type QuorumView struct {
 	// Set if there are enough votes, but not all nodes have been seen yet.
 	WaitForAll bool `protobuf:"varint,8,opt,name=wait_for_all,json=waitForAll,proto3" json:"wait_for_all,omitempty"`
 	// The flags that corosync-quorumtool prints.
-	Flags         []string `protobuf:"bytes,9,rep,name=flags,proto3" json:"flags,omitempty"`
+	Flags []string `protobuf:"bytes,9,rep,name=flags,proto3" json:"flags,omitempty"`
+	// The configured votes of the quorum device, whether or not it casts them. They are part of expected_votes.
+	DeviceVotes   uint32 `protobuf:"varint,10,opt,name=device_votes,json=deviceVotes,proto3" json:"device_votes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1047,6 +1049,13 @@ func (x *QuorumView) GetFlags() []string {
 		return x.Flags
 	}
 	return nil
+}
+
+func (x *QuorumView) GetDeviceVotes() uint32 {
+	if x != nil {
+		return x.DeviceVotes
+	}
+	return 0
 }
 
 // Node is a ring member or a node in the configuration.
@@ -2674,7 +2683,7 @@ const file_messaging_v1_messaging_proto_rawDesc = "" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\"\x14\n" +
 	"\x12WatchQuorumRequest\"C\n" +
 	"\x13WatchQuorumResponse\x12,\n" +
-	"\x04view\x18\x01 \x01(\v2\x18.messaging.v1.QuorumViewR\x04view\"\xa6\x02\n" +
+	"\x04view\x18\x01 \x01(\v2\x18.messaging.v1.QuorumViewR\x04view\"\xc9\x02\n" +
 	"\n" +
 	"QuorumView\x12(\n" +
 	"\x04ring\x18\x01 \x01(\v2\x14.messaging.v1.RingIDR\x04ring\x12\x18\n" +
@@ -2687,7 +2696,9 @@ const file_messaging_v1_messaging_proto_rawDesc = "" +
 	"\x05nodes\x18\a \x03(\v2\x12.messaging.v1.NodeR\x05nodes\x12 \n" +
 	"\fwait_for_all\x18\b \x01(\bR\n" +
 	"waitForAll\x12\x14\n" +
-	"\x05flags\x18\t \x03(\tR\x05flags\"l\n" +
+	"\x05flags\x18\t \x03(\tR\x05flags\x12!\n" +
+	"\fdevice_votes\x18\n" +
+	" \x01(\rR\vdeviceVotes\"l\n" +
 	"\x04Node\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\rR\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x12\n" +
