@@ -4,6 +4,7 @@
 package dc
 
 import (
+	"slices"
 	"strings"
 	"time"
 
@@ -236,14 +237,30 @@ func (f *fencer) startFencing(req fencing.Request) {
 		f.unfencings = append(f.unfencings, req)
 		return
 	}
+	refuted := ""
 	if n := f.Peers.ByName(req.Target); n != nil {
-		req.BootID = f.Record(n).Boot()
+		req.BootID, refuted = f.Record(n).Boot(), f.Record(n).RefutedDevice()
 		req.Target = n.Name // Node names ignore case, but the names of outlets and virtual machines may not.
 	} else if name := f.Remote(req.Target); name != "" {
 		req.Target = name
 	}
 	req.Hint = fencing.Hint(f.Root, req.Target)
-	f.sendOutput(f.coordinator.Start(f.Now.Mono, f.Now.Wall, req, f.levelsFor(req.Action, req.Target), f.eligibleRunners()))
+	levels := f.levelsFor(req.Action, req.Target)
+	if req.Action != "on" {
+		levels = levelsAfter(levels, refuted)
+	}
+	f.sendOutput(f.coordinator.Start(f.Now.Mono, f.Now.Wall, req, levels, f.eligibleRunners()))
+}
+
+// levelsAfter moves the levels up to the last one that has the given device to the end of the list. A device that reports
+// success without acting would otherwise end every attempt before a later level is tried.
+func levelsAfter(levels [][]fencing.Device, device string) [][]fencing.Device {
+	for i, level := range slices.Backward(levels) {
+		if slices.ContainsFunc(level, func(d fencing.Device) bool { return d.ID == device }) {
+			return slices.Concat(levels[i+1:], levels[:i+1])
+		}
+	}
+	return levels
 }
 
 // sendOutput turns the fencing coordinator's output into messages. It sends results first,

@@ -323,7 +323,7 @@ func (c *Coordinator) run(m callContext, o *op, st *step, node string) {
 	st.node, st.digest = node, r.Digest
 	c.setConditions(m, o, &r)
 	if !o.req.NoDelay {
-		r.DelayBase, r.DelayLimit = o.delayOf(m.now, device, st.action)
+		r.DelayBase, r.DelayLimit = o.delayOf(m.now, device, st)
 	}
 	o.recordRun(node, r.ID, m.now+r.DelayLimit+r.Timeout+AnswerGrace)
 	if r.Action == "on" {

@@ -18,6 +18,8 @@ type step struct {
 	onTarget bool // only the target can run the step
 	// The node and digest fields describe the latest run of the step. Rules can give each node its own parameters.
 	node, digest string
+	// delayStart is when the device's delay begins. It is 0 until this DC has ordered a run of the step.
+	delayStart time.Duration
 }
 
 // needsEvidence reports whether the step relies on the target to reset itself.
@@ -195,14 +197,18 @@ func (l *level) pickRunner(st *step, target string, runners []Runner) (string, b
 }
 
 // delayOf returns the range of the delay before a device runs. A device's delay applies only to its own targets. The
-// request's delay applies once, so a device that is rejected early leaves the rest of it to the next one.
-func (o *op) delayOf(now time.Duration, d Device, action string) (base, limit time.Duration) {
+// request's delay applies once, so a device that is rejected early leaves the rest of it to the next one. The device's
+// delay follows it, and applies once to each step, however many nodes try that step.
+func (o *op) delayOf(now time.Duration, d Device, st *step) (base, limit time.Duration) {
 	o.delayEnd, o.req.Delay = max(o.delayEnd, now+o.req.Delay), 0
+	if st.delayStart == 0 || len(o.levels[0].tried) == 0 {
+		st.delayStart = o.delayEnd
+	}
 	if can, _ := d.Targets(o.req.Target); !can {
 		return 0, 0
 	}
-	base, limit = d.Options.Delay(action, o.req.Target)
-	return base + o.delayEnd - now, limit + o.delayEnd - now
+	base, limit = d.Options.Delay(st.action, o.req.Target)
+	return max(st.delayStart+base, o.delayEnd) - now, max(st.delayStart+limit, o.delayEnd) - now
 }
 
 // recordRun records that a node is running the current step.

@@ -166,7 +166,7 @@ func (r *Record) Review(now time.Duration) (v Verdict, next Mark) {
 	case replaced && r.identity.voted:
 		v = Rejoined
 	case now >= r.report.Deadline:
-		v = StillInRing
+		v, r.refutedDevice = StillInRing, r.report.Event.Device
 	default:
 		next = MarkAt(r.report.Deadline)
 	}
@@ -175,6 +175,10 @@ func (r *Record) Review(now time.Duration) (v Verdict, next Mark) {
 	}
 	return v, next
 }
+
+// RefutedDevice returns the fence device whose last report of success was wrong, because the node stayed in the ring. It
+// returns "" if there is none, or if the node has been fenced or has joined since.
+func (r *Record) RefutedDevice() string { return r.refutedDevice }
 
 // SetAnnounced records whether this DC has announced the [Verdict] on the node's latest fencing.
 func (r *Record) SetAnnounced(announced bool) { r.report.announced = announced }

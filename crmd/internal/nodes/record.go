@@ -62,7 +62,8 @@ type Record struct {
 	// recordedAsDown is set if the CIB has shown the node as down since the last
 	// change of state.
 	recordedAsDown bool
-	wasFenced      bool // see [Record.WasFenced]
+	wasFenced      bool   // see [Record.WasFenced]
+	refutedDevice  string // see [Record.RefutedDevice]
 	registry       *Registry
 }
 
@@ -163,9 +164,9 @@ func (r *Record) updateFacts(in Input, now time.Duration) {
 		r.VitalOutage = false
 		r.crashes.startedAt = now
 	case JoinConfirmed:
-		r.wasFenced = false
+		r.wasFenced, r.refutedDevice = false, ""
 	case fenceConfirmed, cutOffConfirmed, cutOffAssumed:
-		r.wasFenced = true
+		r.wasFenced, r.refutedDevice = true, ""
 	case ControllerDied:
 		r.controller, r.goneAt = messaging.MemberID{}, now
 		r.crashes.died(now)

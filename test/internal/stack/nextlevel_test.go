@@ -1,0 +1,46 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package stack
+
+import (
+	"strings"
+	"testing"
+)
+
+// The target stays in the ring without a controller, so the DC can see that the first level has not switched it off.
+func TestNextLevelIsTriedAfterRefutedSuccess(t *testing.T) {
+	for _, how := range []string{"fails", "lies"} {
+		t.Run("the first device "+how, func(t *testing.T) {
+			trace, failure := variant{text: `cluster nodes=3
+device kind=switch
+device kind=strips
+resource name=web prefer=node3
+break-device device=switch how=` + how + ` for=20m
+kill node=node3 daemon=crmd for=15m`}.play(t, 0)
+			if failure != nil {
+				t.Error(failure)
+			}
+			if !strings.Contains(trace, "starts: off node3 with strips-a") {
+				t.Error("the working second level was never tried")
+			}
+		})
+	}
+}
+
+// A delay decides a race between two halves of the cluster, so it needs to pass only once.
+func TestDelayOfFailingDeviceIsNotRepeatedOnEachNode(t *testing.T) {
+	trace, failure := variant{text: `cluster nodes=5
+device kind=switch delay=30s
+device kind=strips
+resource name=web prefer=node3
+break-device device=switch how=fails for=20m
+partition node=node3 for=10m`}.play(t, 0)
+	if failure != nil {
+		t.Error(failure)
+	}
+	const order = "target node3 device switch action reboot delay "
+	if delayed, immediate := strings.Count(trace, order+"30s"), strings.Count(trace, order+"0s"); delayed != 1 || immediate != 3 {
+		t.Errorf("the device ran %d times with its delay and %d times without it, want 1 and 3", delayed, immediate)
+	}
+}
