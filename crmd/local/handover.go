@@ -34,11 +34,12 @@ func (l *Node) beginHandover(r *remote) {
 	}
 }
 
-// noteConnectOrder forgets a handover when a node is told to connect, because resources may then start on the remote
-// node. Call it for every action that a DC sends to any node.
+// noteConnectOrder forgets that a remote node was idle when a node is told to connect to it, because resources may
+// then start there. Call it for every action that a DC sends to any node.
 func (l *Node) noteConnectOrder(a *graph.Action) {
 	if a.OfConnection() && isActivating(a.Operation) {
 		delete(l.handovers, a.Primitive.ID)
+		delete(l.released, a.Primitive.ID)
 	}
 }
 

@@ -24,7 +24,8 @@ type Node struct {
 	strays  []string           // resources that may be active although the snapshot had no result for them
 	remotes map[string]*remote // remote nodes whose connections run here, by name
 
-	handovers map[string]handover // idle remote nodes whose connections are migrating away, by name
+	handovers map[string]handover       // idle remote nodes whose connections are migrating away, by name
+	released  map[string]releasedRemote // idle remote nodes that this node has disconnected, by name
 
 	untrackedTimerSet bool // see [Node.dropUntrackedSoon]
 
@@ -68,7 +69,7 @@ type Node struct {
 // New returns a Node with an empty history.
 func New(c *view.Cluster) *Node {
 	l := &Node{machine: newMachine(c, c.UUID(), c.Cfg.Name), remotes: map[string]*remote{}, running: map[string]delayedRun{}}
-	l.handovers = map[string]handover{}
+	l.handovers, l.released = map[string]handover{}, map[string]releasedRemote{}
 	l.keys.pending = map[string]diskkeys.Use{}
 	l.unmanaged.unseen = map[string]bool{}
 	l.records = selfFencing{reliedOn: map[method]bool{}, writes: map[recordKey]*recordWrite{}}

@@ -49,6 +49,7 @@ var errNotConnected = errors.New("the remote node is not connected")
 // is marked as leaving, and is kept until its connection is stopped.
 type remote struct {
 	*machine
+	id         string // see [attachmentAttr]
 	guest      bool
 	container  string         // see [status.ContainerAttr]
 	address    string         // where the connection leads; see [status.ConnectionAddress]
@@ -78,11 +79,13 @@ func (l *Node) ensureAttached(name string) *remote {
 func (l *Node) attach(name string, params map[string]string) *remote {
 	r := &remote{machine: newMachine(l.Cluster, name, name), container: params["CRM_meta_container"]}
 	r.guest, r.address = r.container != "", status.ConnectionAddress(name, params)
+	r.id = l.Cfg.NewID()
 	r.on, r.writes = step.Machine(l.NextToken()), l.writes
 	r.mayWriteHistory = func() bool { return r.live }
 	r.afterRecord = l.continueSelfStop
 	l.remotes[name] = r
 	delete(l.handovers, name)
+	delete(l.released, name)
 	l.Emit(step.Attach{On: r.on, Node: name, Params: history.InstanceParams(params)})
 	l.setSilenceTimer(r, 0)
 	return r

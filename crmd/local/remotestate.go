@@ -32,7 +32,7 @@ func (l *Node) writeRemoteState(r *remote) {
 	}
 	whole := true
 	state := view.RemoteState(r.name, append(status.MachineAttrs(r.address, r.container),
-		"in_ccm", "true", "absent", "false", status.UnprobedAttr, strings.Join(l.unprobedOn(r), " "))...)
+		"in_ccm", "true", "absent", "false", attachmentAttr, r.id, status.UnprobedAttr, strings.Join(l.unprobedOn(r), " "))...)
 	if r.guest {
 		document.Set(state, status.StartFailedAttr, "false")
 	}
@@ -106,6 +106,7 @@ func (l *Node) isAnotherMachine(r *remote, snap lrmd.Snapshot) bool {
 // compareRemotes rewrites the state of each remote node that is out of date in the CIB.
 func (l *Node) compareRemotes() {
 	l.restoreNodeEntries()
+	l.restoreReleased()
 	for _, name := range slices.Sorted(maps.Keys(l.remotes)) {
 		r, state := l.remotes[name], l.NodeState(name)
 		switch {
@@ -158,6 +159,7 @@ func (l *Node) writeDisconnected(r *remote, clean, live bool) {
 	// A remote node that is known to run nothing needs no fencing if it cannot be connected again.
 	if idle && (drained || r.shutsDown || clean && live && !r.guest) {
 		document.Set(state, "absent", "true")
+		l.released[r.name] = releasedRemote{attachment: r.id, state: document.Clone(state), history: r.history.LRM()}
 	}
 	if idle && drained {
 		l.failBundleContainer(r)

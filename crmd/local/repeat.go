@@ -90,6 +90,8 @@ func (l *machine) mayRepeat(op lrmd.Op, key string) bool {
 		return op.Action == "stop" || op.Action == "monitor"
 	case last != key, isActivating(op.Action) && (l.lacksQuorum() || l.mayLackDisks(op.Resource)):
 		return false
+	case op.Agent.IsConnection() && op.Action == "reload-agent":
+		return true // It changes nothing, and a failure would get the remote node fenced.
 	}
 	return slices.Contains([]string{"start", "stop", "monitor", "promote", "demote"}, op.Action)
 }

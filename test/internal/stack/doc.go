@@ -80,7 +80,7 @@
 //	fence node              maintenance for                   standby node for
 //	move resource to        ban resource node for             disable resource for
 //	set resource reload     ticket revoke                     add-node, remove-node node
-//	unmanage resource node for
+//	unmanage resource node for                                connection do
 //
 // By default, a step waits until the cluster is idle. With the argument "healed", the step also waits
 // for the end of all earlier faults. With "after", it waits for a fixed time instead. With "on", it

@@ -39,6 +39,7 @@ func stepTable() map[string]func(*world, Line) {
 		"disable":       (*world).disable,
 		"set":           (*world).setParameter,
 		"ticket":        (*world).setTicket,
+		"connection":    (*world).changeConnection,
 		"add-node":      (*world).joinNewNode,
 		"remove-node":   (*world).removeNode,
 	}

@@ -1,0 +1,53 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package local
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/beevik/etree"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cib/xpath"
+	"github.com/quorate/quorate/crmd/step"
+)
+
+// A merge keeps the status section of only one partition. If this node has emptied and disconnected a remote node in
+// another partition, the CIB shows the remote node's resources as active again. The scheduler would then fence that
+// node if it cannot be connected. This node therefore repeats its last writes about the remote node after a merge.
+
+// attachmentAttr is the node_state attribute that identifies the attachment that last recorded a remote node as
+// connected. Nodes of older releases leave it unchanged.
+const attachmentAttr = "attachment"
+
+// A releasedRemote is the final state of a remote node that ran nothing when this node disconnected it.
+type releasedRemote struct {
+	attachment string
+	state      *etree.Element // the update of its node_state
+	history    *etree.Element // its lrm element
+}
+
+// restoreReleased records the released remote nodes as disconnected again if the CIB has lost that fact.
+//
+// Each write requires that the CIB still describes this node's own attachment. A later connection or a fencing is
+// therefore never overwritten.
+func (l *Node) restoreReleased() {
+	if l.Speakers.Version() < machineRecordsSince {
+		clear(l.released)
+	}
+	for _, name := range slices.Sorted(maps.Keys(l.released)) {
+		r, state := l.released[name], l.NodeState(name)
+		if document.Get(state, attachmentAttr) != r.attachment || document.Get(state, "in_ccm") != "true" || l.heldElsewhere(name) {
+			continue
+		}
+		l.Log(step.Info, "recording again that an idle remote node was disconnected, because a merge has undone that", "node", name)
+		path := fmt.Sprintf("/cib/status/node_state[@id=%s and @%s=%s and @in_ccm='true']",
+			xpath.Literal(name), attachmentAttr, xpath.Literal(r.attachment))
+		l.ownWrite(cib.Request{Op: cib.OpReplace, XPath: path + "/lrm", Data: document.Compact(r.history)}, nil)
+		l.ownWrite(cib.Request{Op: cib.OpModify, XPath: path, Data: document.Compact(r.state)}, nil)
+	}
+}
