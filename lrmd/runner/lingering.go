@@ -141,7 +141,7 @@ func (r remnant) canOverturn(req agents.Request, res agents.Result) bool {
 	case agents.OK, agents.Degraded:
 		return req.Action == "stop" || r.action == "promote" && (req.Action == "demote" || req.Probe())
 	case agents.NotRunning, agents.NotInstalled, agents.InvalidParam: // The scheduler can read these as "stopped".
-		return req.Probe() || req.Action == "stop"
+		return req.Probe() || req.Action == "stop" || req.Action == "demote"
 	default:
 		return false
 	}

@@ -1,0 +1,52 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package runner
+
+import (
+	"os"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/agents/ocf"
+	"github.com/quorate/quorate/internal/outcome"
+	"github.com/quorate/quorate/lrmd"
+)
+
+// restartingAgent promotes its service by restarting it as a daemon in the other role. The daemon never gets that far.
+const restartingAgent = `#!/bin/sh
+role=$OCF_RESKEY_dir/role
+case $1 in
+start) echo unpromoted >$role ;;
+promote)
+	[ $OCF_RESKEY_restarts = no ] || rm $role
+	(setsid sleep 60 >/dev/null 2>&1 &)
+	exit 1 ;;
+demote) [ -f $role ] || exit 7 ;;
+stop) rm -f $role ;;
+esac
+`
+
+// The scheduler reads the exit codes 0 and 7 of a demotion as "not promoted". The executor must report neither while
+// the daemon of a failed promotion can still complete it.
+func TestDemotionFailsWhileDaemonOfFailedPromotionRuns(t *testing.T) {
+	for name, restarts := range map[string]string{"the agent returns 0": "no", "the agent returns 7": "yes"} {
+		t.Run(name, func(t *testing.T) {
+			dir := t.TempDir()
+			installAgent(t, dir, "DB", restartingAgent)
+			e := open(t, config(t, ocf.New(ocf.Config{Dirs: []string{dir}, Env: os.Environ()})))
+			for _, step := range []struct {
+				action string
+				want   lrmd.ExitCode
+			}{{"start", outcome.OK}, {"promote", outcome.GenericError}, {"demote", outcome.GenericError}, {"stop", outcome.OK}} {
+				res := runOp(t, e, lrmd.Op{
+					Resource: "db", Agent: lrmd.Agent{Class: "ocf", Provider: "test", Type: "DB"}, Action: step.action,
+					Timeout: time.Minute, Params: map[string]string{"dir": dir, "restarts": restarts},
+				})
+				if res.ExitCode != step.want {
+					t.Errorf("%s returned %v (%s), want %v", step.action, res.ExitCode, res.ExitReason, step.want)
+				}
+			}
+		})
+	}
+}
