@@ -22,6 +22,9 @@ import (
 	"github.com/quorate/quorate/agents"
 )
 
+// interfaceState is the suffix of the state file that records which interface has the address.
+const interfaceState = "interface"
+
 // addressActions returns the actions of the IPaddr2 agent, which adds an IP address to an
 // interface.
 func addressActions() map[string]action {
@@ -82,6 +85,9 @@ func (a address) findAssigned() ([]netlink.Addr, error) {
 // matchesLink reports whether the resource manages its IP address on a network interface. The
 // interface is identified by its kernel index.
 func (a address) matchesLink(index int) (bool, error) {
+	if index == a.startedOn {
+		return true, nil
+	}
 	var link netlink.Link
 	var err error
 	if a.nic != "" {
@@ -170,6 +176,9 @@ func addressStart(ctx context.Context, c *Call) agents.ExitCode {
 			return c.fail(agents.GenericError, "address %s is already in use on another machine, whose MAC address is %s",
 				a.ip, other)
 		}
+	}
+	if _, err := c.writeState(interfaceState, []byte(strconv.Itoa(link.Attrs().Index))); err != nil {
+		c.log("cannot record the interface, so the address is missed if %s is renamed: %v", nic, err)
 	}
 	if err := c.prepareLVS(ctx, a); err != nil {
 		return c.failSyscall(err, "remove "+a.ip.String()+" from lo")
@@ -310,6 +319,7 @@ func addressStop(ctx context.Context, c *Call) agents.ExitCode {
 		}
 	}
 	c.restoreLVS(ctx, a)
+	_ = os.Remove(c.stateFile(interfaceState)) // The next start replaces a leftover record.
 	return agents.OK
 }
 

@@ -132,7 +132,7 @@ func mountsAbove(list []mount, m mount) []mount {
 func (m mount) holdsDisk() bool { return !strings.HasPrefix(m.device, "0:") || m.isOnBlockDevice() }
 
 // processesUsing returns the processes that use a path at or below dir as an open file, a mapped
-// file, or their working or root directory.
+// file, a Unix socket, or their working or root directory.
 //
 // The function compares paths instead of devices, because the directory may be a bind mount.
 // Comparing devices would then match every user of the underlying file system. In another mount
@@ -148,6 +148,7 @@ func processesUsing(dir string, self int) []int {
 		return nil
 	}
 	u := usageCheck{dir: dir, devices: devicesOf(dir)}
+	u.sockets = u.boundSockets()
 	spared := ancestors(self)
 	var pids []int
 	for _, e := range entries {
@@ -214,11 +215,27 @@ func ancestors(pid int) map[int]bool {
 // A usageCheck holds the criteria for deciding whether a process uses a mount.
 type usageCheck struct {
 	dir     string
+	sockets map[string]bool // see [usageCheck.boundSockets]
 	devices map[uint64]bool
 }
 
 func (u usageCheck) contains(path string) bool {
 	return path == u.dir || strings.HasPrefix(path, u.dir+"/")
+}
+
+// boundSockets returns the Unix sockets whose paths are on the mount, in the form in which /proc shows a file
+// descriptor. Such a socket keeps the mount busy.
+func (u usageCheck) boundSockets() map[string]bool {
+	const inodeColumn = 6 // The path follows, and may contain spaces.
+	sockets := map[string]bool{}
+	for line := range strings.Lines(readText("/proc/net/unix")) {
+		fields := strings.Fields(line)
+		_, path, _ := strings.Cut(strings.TrimSuffix(line, "\n"), " /")
+		if len(fields) > inodeColumn+1 && u.contains("/"+path) {
+			sockets["socket:["+fields[inodeColumn]+"]"] = true
+		}
+	}
+	return sockets
 }
 
 // isOnDevice reports whether a link in /proc leads to one of the mounted file systems.
@@ -231,7 +248,7 @@ func (u usageCheck) isOnDevice(link string) bool {
 func (u usageCheck) isUsedBy(proc string, sameNamespace bool) bool {
 	at := func(link string) bool {
 		p, err := os.Readlink(link)
-		return err == nil && u.contains(p) && (sameNamespace || u.isOnDevice(link))
+		return err == nil && (u.contains(p) && (sameNamespace || u.isOnDevice(link)) || sameNamespace && u.sockets[p])
 	}
 	for _, l := range []string{"cwd", "root", "exe"} {
 		if at(filepath.Join(proc, l)) {

@@ -21,6 +21,7 @@ import (
 // as long as a process runs in it, and the name can be given to a new namespace meanwhile. IPaddr2 therefore records
 // in a state file which namespace has its address, and finds that namespace through its processes if it has to.
 
+// namespaceState is the suffix of that state file.
 const namespaceState = "netns"
 
 // withNetworkNamespace wraps an action so that it runs in the namespace given by the
@@ -48,7 +49,7 @@ func withNetworkNamespace(f action) action {
 		}
 		if c.action == "start" {
 			if _, err := c.writeState(namespaceState, []byte(id)); err != nil {
-				return c.failSyscall(err, "record network namespace "+name)
+				c.log("cannot record network namespace %s, so the address is missed if it is deleted: %v", name, err)
 			}
 		}
 		rc := f(ctx, c)
