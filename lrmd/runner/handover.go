@@ -73,17 +73,21 @@ func (e *Executor) runAfterHandover(ctx context.Context, c classes.Class, req ag
 		return agents.Failed(agents.GenericError, agents.StatusTimeout, "an agent that the previous executor started is still running")
 	}
 	e.dropSavedOutcome(req)
-	if (req.Action == "stop" || req.Action == "demote") && e.isHandedOver(req.Instance) {
-		// Only a saved failure is final. The leftover processes of an earlier operation may have undone a success and
-		// exited while no executor was watching them.
-		res := c.Run(ctx, req)
-		if succeeded := res.Exit == agents.OK || res.Exit == agents.Degraded && req.Action == "demote"; !succeeded {
-			return res
-		}
+	runAgain := func() agents.Result {
+		// The earlier run's subreaper may be about to exit. If it counted as a leftover process, the agent would run once more.
+		e.awaitRemnants(ctx, inherited, exitGrace)
+		return e.runConclusively(ctx, c, req)
 	}
-	// The earlier run's subreaper may be about to exit. If it counted as a leftover process, the agent would run once more.
-	e.awaitRemnants(ctx, inherited, exitGrace)
-	return e.runConclusively(ctx, c, req)
+	if req.Action != "stop" && req.Action != "demote" || !e.isHandedOver(req.Instance) {
+		return runAgain()
+	}
+	// The leftover processes of any earlier operation may have undone the saved outcome, and exited while no executor was
+	// watching them. Assume a promotion, because it can undo the most.
+	saved := c.Run(ctx, req)
+	if !canOverturn("promote", req, saved) {
+		return saved
+	}
+	return resultOfTwoRuns(req, saved, runAgain())
 }
 
 // dropSavedOutcome discards the saved outcome of a resource before a one-shot operation that cannot be its repetition.

@@ -107,7 +107,7 @@ func (e *Executor) runConclusively(ctx context.Context, c classes.Class, req age
 	began, remnants := e.cfg.Clock.Now(), e.lingering.of(req.Instance)
 	first := c.Run(ctx, req)
 	e.endFailedMigrations(e.lingering.of(req.Instance))
-	remnants = slices.DeleteFunc(remnants, func(r remnant) bool { return !r.canOverturn(req, first) })
+	remnants = slices.DeleteFunc(remnants, func(r remnant) bool { return !canOverturn(r.action, req, first) })
 	if len(remnants) == 0 {
 		return first
 	}
@@ -127,19 +127,24 @@ func (e *Executor) runConclusively(ctx context.Context, c classes.Class, req age
 	default:
 		res = c.Run(ctx, req)
 	}
-	if req.Action == "stop" && first.Exit != agents.OK && res.Exit == agents.OK {
-		return first // The failed run may have removed the files by which the second run would find the service.
-	}
 	res.Started = first.Started
-	return res
+	return resultOfTwoRuns(req, first, res)
 }
 
-// canOverturn reports whether the leftover processes in r could invalidate a result. That is possible if
+// resultOfTwoRuns returns the result of an operation whose agent has run twice. That is normally the second result.
+func resultOfTwoRuns(req agents.Request, first, second agents.Result) agents.Result {
+	if req.Action == "stop" && first.Exit != agents.OK && second.Exit == agents.OK {
+		return first // The failed run may have removed the files by which the second run would find the service.
+	}
+	return second
+}
+
+// canOverturn reports whether the leftover processes of a failed action could invalidate a result. That is possible if
 // the result says that the resource is stopped, or says that it is unpromoted after a failed promotion.
-func (r remnant) canOverturn(req agents.Request, res agents.Result) bool {
+func canOverturn(failedAction string, req agents.Request, res agents.Result) bool {
 	switch res.Exit {
 	case agents.OK, agents.Degraded:
-		return req.Action == "stop" || r.action == "promote" && (req.Action == "demote" || req.Probe())
+		return req.Action == "stop" || failedAction == "promote" && (req.Action == "demote" || req.Probe())
 	case agents.NotRunning, agents.NotInstalled, agents.InvalidParam: // The scheduler can read these as "stopped".
 		return req.Probe() || req.Action == "stop" || req.Action == "demote"
 	default:

@@ -1,0 +1,49 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package safety
+
+import "testing"
+
+// A promotion restarts the service as a daemon and gives up waiting for it. The demotion that follows finds nothing, and
+// the daemon then completes the promotion. The executor crashes during the demotion, except in the control.
+func TestInheritedDemotionThatFindsNothingIsRepeated(t *testing.T) {
+	for _, fault := range []string{"nothing", "crash"} {
+		t.Run(fault, func(t *testing.T) {
+			c := newHookedCluster(t, "")
+			c.write("hook-promote-node3", 0o644, "rm active-node3\n"+
+				"(until [ -e resume ]; do sleep 0.1; done; touch active-node3 promoted-node3) &\nexit 1")
+			c.write("hook-demote-node3", 0o644, "[ -e active-node3 ] || { sleep 4; touch resume; sleep 0.3; exit 7; }")
+			c.write("hook-stop-node3", 0o644, "sleep 5")
+			c.addDiskBelowPromotedRole(hookedClone)
+			c.setPromotionScore(3, "100")
+			c.setPromotionScore(1, "10")
+			c.awaitCreation("ran-demote-node3")
+			if disturb := handoverFaults[fault]; disturb != nil {
+				disturb(c)
+			}
+			c.awaitCreation("promoted-node1")
+			if c.hasFile("broken") {
+				t.Errorf("the disk was stopped under the promoted instance:\n%s", c.run(1, "crm_mon -1"))
+			}
+		})
+	}
+}
+
+// addDiskBelowPromotedRole configures a promotable clone and a prerequisite of its promoted role. The file "broken"
+// appears if that prerequisite is stopped under a promoted instance.
+func (c *cluster) addDiskBelowPromotedRole(clone string) {
+	c.write("ocf/test/disk", 0o755, `#!/bin/sh
+cd `+c.dir+`
+node=${QUORATE_ROOT##*/}
+case $1 in
+meta-data) echo '<resource-agent name="disk"><version>1.1</version><parameters/><actions/></resource-agent>' ;;
+start) touch mounted-$node ;;
+stop) sleep 1; echo "disk-stop $node" >>actions.log; [ ! -e promoted-$node ] || touch broken; rm -f mounted-$node ;;
+monitor) [ -e mounted-$node ] || exit 7 ;;
+esac
+`)
+	c.loadConfig(1, clone+"\nprimitive disk ocf:test:disk\n"+
+		"colocation with inf: disk db:Promoted\norder first Mandatory: disk:start db:promote")
+	c.awaitIdle(1)
+}
