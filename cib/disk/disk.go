@@ -82,10 +82,13 @@ func Open(dir string, backups int) (*Store, error) {
 }
 
 // Lost reports whether cib.xml is missing, or is not the file that the store last read or wrote. The latter happens if
-// another file system is mounted on the directory.
+// somebody overwrites it, or mounts another file system on the directory.
 func (s *Store) Lost() bool {
 	info, err := os.Lstat(s.path())
-	return errors.Is(err, fs.ErrNotExist) || err == nil && s.file != nil && !os.SameFile(info, s.file)
+	if err != nil || s.file == nil {
+		return errors.Is(err, fs.ErrNotExist)
+	}
+	return !os.SameFile(info, s.file) || info.Size() != s.file.Size() || !info.ModTime().Equal(s.file.ModTime())
 }
 
 // rememberFile records the identity of cib.xml for [Store.Lost].

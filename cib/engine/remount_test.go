@@ -38,10 +38,9 @@ func TestRemountedDirectoryWithAnOlderCIBIsRewritten(t *testing.T) {
 					}
 				}
 				e := openLoneNode(t, dir, t.TempDir())
-				time.Sleep(time.Minute)
+				settle()
 				must(errors.Join(os.Rename(dir, dir+".hidden"), os.Rename(mounted, dir)))
-				time.Sleep(time.Minute)
-				synctest.Wait()
+				settle()
 				wantOnDisk := func(id string) {
 					t.Helper()
 					root, err := disk.ReadLatest(dir)
@@ -56,4 +55,49 @@ func TestRemountedDirectoryWithAnOlderCIBIsRewritten(t *testing.T) {
 			})
 		})
 	}
+}
+
+// An older cib.xml is put back while cibd runs: by "mv", or by "cp", which keeps the inode.
+func TestOverwrittenCIBFileIsRewritten(t *testing.T) {
+	for _, how := range []string{"mv", "cp"} {
+		t.Run(how, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				must := func(err error) {
+					t.Helper()
+					if err != nil {
+						t.Fatal(err)
+					}
+				}
+				dir := filepath.Join(t.TempDir(), "cib")
+				file := filepath.Join(dir, "cib.xml")
+				e := openLoneNode(t, dir, t.TempDir())
+				must(errors.Join(create(t.Context(), e, "first"), e.Close()))
+				old, err := os.ReadFile(file)
+				must(err)
+				e = openLoneNode(t, dir, t.TempDir())
+				must(create(t.Context(), e, "second"))
+				settle()
+				if how == "mv" {
+					must(errors.Join(os.WriteFile(file+".old", old, 0o600), os.Rename(file+".old", file)))
+				} else {
+					must(os.WriteFile(file, old, 0o600))
+				}
+				settle()
+				must(create(t.Context(), e, "third"))
+				root, err := disk.ReadLatest(dir)
+				must(err)
+				for _, id := range []string{"second", "third"} {
+					if document.ByID(root, "", id) == nil {
+						t.Errorf("the acknowledged resource %q would not survive a power failure", id)
+					}
+				}
+			})
+		})
+	}
+}
+
+// settle lets the simulated clock advance by a minute, and waits until the periodic check of the disk is not running.
+func settle() {
+	time.Sleep(time.Minute)
+	synctest.Wait()
 }
