@@ -19,7 +19,7 @@ import (
 type address struct {
 	ip              netip.Addr
 	nic             string // interface name; if empty, use the interface with a route to the address
-	startedOn       int    // index of the interface that the start has used, or 0; it outlasts a change of the name
+	lastSeenOn      int    // index of the interface that last had the address, or 0; it outlasts a change of the name
 	bits            int    // prefix length; if -1, use the prefix length of the route
 	broadcast       string // an address, "+" (host bits set; the default) or "-" (host bits clear)
 	label           string
@@ -42,7 +42,7 @@ const infiniteLifetime = int(^uint32(0))
 // even if other parameters are invalid.
 func (c *Call) parseAddress() (address, error) {
 	a := address{bits: -1, preferred: infiniteLifetime, addrLabel: -1}
-	a.startedOn, _ = strconv.Atoi(readText(c.stateFile(interfaceState))) // The file exists only while the resource runs.
+	a.lastSeenOn, _ = strconv.Atoi(readText(c.stateFile(interfaceState))) // The file exists only while the resource runs.
 	text := c.param("ip", "")
 	if text == "" {
 		return a, errors.New("parameter ip is not set: give the address, such as 192.0.2.10")

@@ -85,7 +85,7 @@ func (a address) findAssigned() ([]netlink.Addr, error) {
 // matchesLink reports whether the resource manages its IP address on a network interface. The
 // interface is identified by its kernel index.
 func (a address) matchesLink(index int) (bool, error) {
-	if index == a.startedOn {
+	if index == a.lastSeenOn {
 		return true, nil
 	}
 	var link netlink.Link
@@ -133,6 +133,7 @@ func addressMonitor(ctx context.Context, c *Call) agents.ExitCode {
 		return c.fail(agents.GenericError, "address %s is already in use on another machine (found by duplicate address "+
 			"detection)", a.ip)
 	}
+	c.recordInterface(found[0].LinkIndex)
 	if a.refresh > 0 {
 		if link, err := netlink.LinkByIndex(found[0].LinkIndex); err == nil {
 			a.arpCount = a.refresh
@@ -152,6 +153,7 @@ func addressStart(ctx context.Context, c *Call) agents.ExitCode {
 		return c.fail(agents.GenericError, "%v", err)
 	}
 	if len(found) > 0 {
+		c.recordInterface(found[0].LinkIndex)
 		return agents.OK
 	}
 	link, bits, err := a.findInterface()
@@ -177,9 +179,7 @@ func addressStart(ctx context.Context, c *Call) agents.ExitCode {
 				a.ip, other)
 		}
 	}
-	if _, err := c.writeState(interfaceState, []byte(strconv.Itoa(link.Attrs().Index))); err != nil {
-		c.log("cannot record the interface, so the address is missed if %s is renamed: %v", nic, err)
-	}
+	c.recordInterface(link.Attrs().Index)
 	if err := c.prepareLVS(ctx, a); err != nil {
 		return c.failSyscall(err, "remove "+a.ip.String()+" from lo")
 	}
@@ -194,6 +194,21 @@ func addressStart(ctx context.Context, c *Call) agents.ExitCode {
 	}
 	c.announce(ctx, a, link)
 	return agents.OK
+}
+
+// recordInterface records which interface has the address, so that the address is still found if that interface is
+// renamed.
+func (c *Call) recordInterface(index int) { c.updateRecord(interfaceState, strconv.Itoa(index)) }
+
+// updateRecord writes a state file that says where the address is, unless the file already says so. An error is only
+// logged, because the record matters only after a change outside the cluster.
+func (c *Call) updateRecord(suffix, text string) {
+	if readText(c.stateFile(suffix)) == text {
+		return
+	}
+	if _, err := c.writeState(suffix, []byte(text)); err != nil {
+		c.log("cannot record where the address is, so it may be missed if its interface or namespace loses its name: %v", err)
+	}
 }
 
 // failSyscall reports a failed system call and returns the matching exit code.

@@ -48,19 +48,21 @@ func withNetworkNamespace(f action) action {
 			return c.failSyscall(err, "enter network namespace "+name)
 		}
 		if c.action == "start" {
-			if _, err := c.writeState(namespaceState, []byte(id)); err != nil {
-				c.log("cannot record network namespace %s, so the address is missed if it is deleted: %v", name, err)
-			}
+			c.updateRecord(namespaceState, id) // A start that fails may still leave the address there.
 		}
 		rc := f(ctx, c)
-		if c.action == "stop" && rc == agents.OK {
+		switch {
+		case rc != agents.OK:
+		case c.action == "monitor":
+			c.updateRecord(namespaceState, id)
+		case c.action == "stop":
 			_ = os.Remove(c.stateFile(namespaceState)) // A leftover record is harmless.
 		}
 		return rc
 	}
 }
 
-// checkFormerNamespace looks for the address in the namespace in which it was started, if that namespace no longer
+// checkFormerNamespace looks for the address in the namespace in which it was last seen, if that namespace no longer
 // has the given name. A stop removes the address there. Any other action fails if it is there.
 func (c *Call) checkFormerNamespace(ctx context.Context, name string) agents.ExitCode {
 	former := readText(c.stateFile(namespaceState))

@@ -43,6 +43,7 @@ func TestIPaddr2StopRemovesAddressFromDeletedNamespace(t *testing.T) {
 	}{
 		{"kept", "true", agents.OK},
 		{"deleted", "ip netns delete deleted", agents.GenericError},
+		{"probed", "ip netns delete probed", agents.GenericError},
 		{"replaced", "ip netns delete replaced; ip netns add replaced", agents.GenericError},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -51,7 +52,12 @@ func TestIPaddr2StopRemovesAddressFromDeletedNamespace(t *testing.T) {
 			r := newResource(t, shippedScript, "heartbeat", "IPaddr2", map[string]string{
 				"ip": "203.0.113.9", "nic": "v0", "cidr_netmask": "24", "network_namespace": c.name, "arp_count": "0",
 			})
-			r.want("start", agents.OK)
+			if c.name == "probed" {
+				runShell(t, "/", "ip -n probed address add 203.0.113.9/24 dev v0")
+				r.want("monitor", agents.OK)
+			} else {
+				r.want("start", agents.OK)
+			}
 			runShell(t, "/", c.fault)
 			if monitor, probe := r.run("monitor", time.Second), r.run("monitor", 0); monitor != c.monitor || probe != c.monitor {
 				t.Errorf("the monitor returned %v and the probe %v, want %v", monitor, probe, c.monitor)
