@@ -114,6 +114,9 @@ func (c *Core) decide(out []Action, total uint32) []Action {
 	if c.quorate {
 		c.tie, c.epoch = c.tieBreaker(), max(c.ring, 1)
 		c.mixed, c.olderTie = len(c.participants()) < len(c.members), 0
+		if c.mayReplaceVoter() {
+			c.base = c.ring
+		}
 	}
 	return out
 }

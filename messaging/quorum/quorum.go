@@ -174,7 +174,7 @@ func (c *Core) countNewMembership() []Action {
 	// vote to reach it too.
 	c.wfa = c.cfg.WaitForAll && !c.quorate && (c.wfa || !c.accepted || c.orderedTotal() < c.quorum)
 	if c.quorate {
-		c.base = latest.Base
+		c.base = max(c.base, latest.Base)
 	} else {
 		c.target = 0
 	}

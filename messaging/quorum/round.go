@@ -96,6 +96,18 @@ func (c *Core) wantedVoters(expected uint32) map[messaging.NodeID]uint32 {
 	return c.withMemberVotes(nil)
 }
 
+// mayReplaceVoter reports whether a member that is not a voter may take the place of an absent one. Older releases do not
+// read the [Rule], so they must learn of that from [Info.Base]. They count a member as a voter once it has been quorate,
+// which is before the new rule is confirmed.
+func (c *Core) mayReplaceVoter() bool {
+	isNew := func(id messaging.NodeID) bool {
+		_, isVoter := c.rule.Voters[id]
+		return !isVoter
+	}
+	isLowered := c.nodes[c.cfg.Self].info.Expected < c.highestFullVotes()
+	return isLowered && len(c.rule.Voters) > 0 && slices.ContainsFunc(c.members, isNew)
+}
+
 // withMemberVotes returns a copy of the voters map, with each member's entry added or updated to
 // its current votes.
 func (c *Core) withMemberVotes(voters map[messaging.NodeID]uint32) map[messaging.NodeID]uint32 {

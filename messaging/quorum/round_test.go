@@ -223,10 +223,29 @@ func TestUpgradedNodeAcceptsExpectedVotesLoweredByOlderRelease(t *testing.T) {
 	actions := c.Synced(12, nodeIDs{1, 2}, map[messaging.NodeID]Info{1: older, 2: c.Info()})
 	b.finishRounds(nodeIDs{2}, map[messaging.NodeID][]Action{2: actions})
 	in := c.Info()
-	if !c.Result().Quorate || in.Expected != 2 || in.Base != 8 || in.Tie != 1 {
+	if !c.Result().Quorate || in.Expected != 2 || in.Base != 12 || in.Tie != 1 {
 		t.Errorf("node 2 announces %+v", in)
 	}
 	if m := in.Memory; !m.Informed || m.Next.exists() || len(m.Rule.Voters) != 2 {
 		t.Errorf("node 2 has not been admitted: %+v", m)
+	}
+}
+
+// Node 4 takes the place of node 3 as a voter. Release 70c3bf3 counts every node that has been quorate since the ring
+// that Base names. If node 3 ran that release, it must not count itself when it meets node 4.
+func TestReplacedVoterIsExcludedForOlderReleases(t *testing.T) {
+	b := newTestCluster()
+	all, first, second := nodeIDs{1, 2, 3, 4}, nodeIDs{1, 2, 3}, nodeIDs{1, 2, 4}
+	b.start(t, Config{Votes: 1, ExpectedVotes: 4, LastManStanding: true, WaitForAll: true}, all...)
+	b.installView(all)
+	b.installView(first)
+	b.finishRounds(first, b.each(first, (*Core).WindowExpired))
+	b.synchronize(second, second) // The ring breaks before the new rule is confirmed.
+	replaced, admitted := b.cores[3].Info(), b.cores[4].Info()
+	if admitted.Flags&FlagQuorate == 0 || admitted.Expected != 3 {
+		t.Fatalf("node 4 is not quorate with three expected votes: %+v", admitted)
+	}
+	if replaced.Epoch >= admitted.Base {
+		t.Errorf("node 3 was last quorate in ring %d, and node 4 announces the base %d", replaced.Epoch, admitted.Base)
 	}
 }
