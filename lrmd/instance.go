@@ -69,11 +69,11 @@ func (op Op) withFlag(name string) Op {
 // Known reports whether the instance's agent and parameters are known.
 func (i Instance) Known() bool { return i.Agent != Agent{} }
 
-// OtherParams returns the parameters that may be in effect besides those of a stop, or nil if there are none. Those of a
-// reload take precedence, because a stop is repeated only once.
-func (i Instance) OtherParams(stop Op) map[string]string {
+// OtherParams returns the parameters that may be in effect besides those of a stop or demotion, or nil if there are none.
+// Those of a reload take precedence, because the operation is repeated only once.
+func (i Instance) OtherParams(op Op) map[string]string {
 	for _, params := range []map[string]string{i.Reloaded, i.Probed} {
-		if params != nil && !maps.Equal(params, InstanceParams(stop.Params)) {
+		if params != nil && !maps.Equal(params, InstanceParams(op.Params)) {
 			return params
 		}
 	}

@@ -15,7 +15,7 @@ import (
 // uncheckedReason begins the exit reason of a probe that could not check an active resource.
 const uncheckedReason = "the resource was active on this node, and the probe cannot check it: "
 
-// minSecondRun is the minimum timeout of a second probe or stop, unless the operation's own timeout is shorter. It is well
+// minSecondRun is the minimum timeout of a second run, unless the operation's own timeout is shorter. It is well
 // below the default cluster-delay, which the DC allows on top of that timeout.
 const minSecondRun = 20 * time.Second
 
@@ -131,14 +131,14 @@ func succeeded(res lrmd.Result) bool {
 }
 
 // opToRun returns the operation to pass to the agent for e. A second probe gets the agent and parameters that the
-// resource was last active with, and a second stop gets the other parameters that may be in effect. The first run's duration
-// is subtracted from the timeout of both.
+// resource was last active with, and a second stop or demotion gets the other parameters that may be in effect. The first
+// run's duration is subtracted from the timeout of both.
 func (c *Core) opToRun(e *entry) lrmd.Op {
 	if e.firstRun == nil {
 		return e.op
 	}
 	i := c.instances[e.op.Resource]
-	if e.op.Action == "stop" {
+	if e.op.Action != "monitor" {
 		i.Params = i.OtherParams(e.op)
 	}
 	op := i.Apply(e.op)
@@ -154,6 +154,8 @@ func (c *Core) chooseResult(e *entry, res lrmd.Result) lrmd.Result {
 	switch {
 	case e.firstRun == nil:
 		return res
+	case e.op.Action == "demote":
+		return chooseDemotion(*e.firstRun, res)
 	case e.op.Action != "stop":
 		return c.chooseProbe(e, res)
 	}

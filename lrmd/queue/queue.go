@@ -67,7 +67,7 @@ type entry struct {
 	// reported is set once the latest result has been sent to the watchers.
 	reported bool
 	last     verdict
-	// firstRun is set while a probe or stop runs a second time, with other parameters. It holds the
+	// firstRun is set while a probe, stop or demotion runs a second time, with other parameters. It holds the
 	// result of the first run.
 	firstRun *lrmd.Result
 }
@@ -286,7 +286,7 @@ func (c *Core) Finished(now time.Duration, run Run, res lrmd.Result) []Output {
 	r.busy = nil
 	res.Op, res.CallID, res.Queued = c.opToRun(e), e.call, e.waited
 	c.observeRole(res)
-	if c.needsSecondProbe(e, res) || c.needsSecondStop(e, res) {
+	if c.needsSecondProbe(e, res) || c.needsSecondStop(e, res) || c.needsSecondDemotion(e, res) {
 		// Start the second run at once, in the concurrency slot that the first one has just freed, so
 		// that both finish within the operation's timeout.
 		e.firstRun = &res
@@ -433,7 +433,7 @@ func (c *Core) start(now time.Duration, r *resource) {
 	c.lastRun++
 	e.phase, e.run, e.waited = running, c.lastRun, now-e.queuedAt
 	c.running[e.run] = e
-	c.emit(Start{Run: e.run, CallID: e.call, Op: c.opToRun(e), Optional: e.firstRun != nil && e.op.Action == "stop"})
+	c.emit(Start{Run: e.run, CallID: e.call, Op: c.opToRun(e), Optional: e.firstRun != nil && e.op.Action != "monitor"})
 }
 
 func (c *Core) arm(e *entry, due time.Duration) {

@@ -5,13 +5,15 @@ package queue
 
 import (
 	"cmp"
+	"maps"
 
 	"github.com/quorate/quorate/internal/outcome"
 	"github.com/quorate/quorate/lrmd"
 )
 
 // A probe with changed parameters can find a promoted instance but miss its role, so the role is checked again with the
-// earlier parameters. This file decides what to report after that check.
+// earlier parameters. Likewise, a demotion can miss an instance that a failed reload has changed, so it is repeated with
+// the parameters of that reload. This file decides what to report after such a second run.
 
 // findsUnpromoted reports whether a probe has found an instance of a promotable clone running, but not promoted.
 func findsUnpromoted(probe lrmd.Op, res lrmd.Result) bool {
@@ -48,4 +50,43 @@ func (c *Core) chooseRole(probe, check lrmd.Result) lrmd.Result {
 		check.ExitCode, check.Status = outcome.GenericError, lrmd.StatusDone
 	}
 	return check
+}
+
+// endsPromotion reports whether the scheduler takes the result of a demotion to mean that the instance is not promoted.
+func endsPromotion(res lrmd.Result) bool {
+	return succeeded(resolveDegraded(res)) || res.Status == lrmd.StatusDone && res.ExitCode == outcome.NotRunning
+}
+
+// needsSecondDemotion reports whether a demotion must be repeated with other parameters; see [lrmd.Instance.OtherParams].
+func (c *Core) needsSecondDemotion(e *entry, res lrmd.Result) bool {
+	if e.op.Action != "demote" || e.recurs() || e.firstRun != nil || !endsPromotion(res) {
+		return false
+	}
+	i := c.instances[e.op.Resource]
+	other := i.OtherParams(e.op)
+	for name, value := range other {
+		if e.op.Params[name] != value {
+			return true
+		}
+	}
+	// After a successful reload, the two sets can still differ by the parameters that are configured on the demotion itself.
+	return other != nil && !maps.Equal(other, i.Params)
+}
+
+// chooseDemotion returns the result of a demotion that has run twice.
+//
+// If the first run has succeeded, a failure of the second is only noted, because a wrong parameter often causes it. If the
+// first run has found nothing, the instance may still be promoted, so the failure counts.
+func chooseDemotion(first, second lrmd.Result) lrmd.Result {
+	res := first
+	res.Ended, res.Ran = second.Ended, first.Ran+second.Ran
+	if endsPromotion(second) {
+		return res
+	}
+	res.ExitReason = "a second demotion with the parameters of the last reload or probe has failed: " +
+		cmp.Or(second.ExitReason, second.ExitCode.Word())
+	if first.ExitCode == outcome.NotRunning {
+		res.ExitCode = outcome.GenericError
+	}
+	return res
 }

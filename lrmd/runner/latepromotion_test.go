@@ -18,7 +18,7 @@ const restartingAgent = `#!/bin/sh
 role=$OCF_RESKEY_dir/role
 case $1 in
 start) echo unpromoted >$role ;;
-promote)
+promote | reload-agent)
 	[ $OCF_RESKEY_restarts = no ] || rm $role
 	(setsid sleep 60 >/dev/null 2>&1 &)
 	exit 1 ;;
@@ -30,7 +30,11 @@ esac
 // The scheduler reads the exit codes 0 and 7 of a demotion as "not promoted". The executor must report neither while
 // the daemon of a failed promotion can still complete it.
 func TestDemotionFailsWhileDaemonOfFailedPromotionRuns(t *testing.T) {
-	for name, restarts := range map[string]string{"the agent returns 0": "no", "the agent returns 7": "yes"} {
+	for name, c := range map[string]struct{ failing, restarts string }{
+		"the agent returns 0": {"promote", "no"},
+		"the agent returns 7": {"promote", "yes"},
+		"a reload has failed": {"reload-agent", "no"},
+	} {
 		t.Run(name, func(t *testing.T) {
 			dir := t.TempDir()
 			installAgent(t, dir, "DB", restartingAgent)
@@ -38,10 +42,10 @@ func TestDemotionFailsWhileDaemonOfFailedPromotionRuns(t *testing.T) {
 			for _, step := range []struct {
 				action string
 				want   lrmd.ExitCode
-			}{{"start", outcome.OK}, {"promote", outcome.GenericError}, {"demote", outcome.GenericError}, {"stop", outcome.OK}} {
+			}{{"start", outcome.OK}, {c.failing, outcome.GenericError}, {"demote", outcome.GenericError}, {"stop", outcome.OK}} {
 				res := runOp(t, e, lrmd.Op{
 					Resource: "db", Agent: lrmd.Agent{Class: "ocf", Provider: "test", Type: "DB"}, Action: step.action,
-					Timeout: time.Minute, Params: map[string]string{"dir": dir, "restarts": restarts},
+					Timeout: time.Minute, Params: map[string]string{"dir": dir, "restarts": c.restarts},
 				})
 				if res.ExitCode != step.want {
 					t.Errorf("%s returned %v (%s), want %v", step.action, res.ExitCode, res.ExitReason, step.want)

@@ -12,6 +12,7 @@ import (
 
 	"github.com/quorate/quorate/agents"
 	"github.com/quorate/quorate/agents/exec"
+	"github.com/quorate/quorate/lrmd"
 	"github.com/quorate/quorate/lrmd/classes"
 	"github.com/quorate/quorate/lrmd/queue"
 )
@@ -140,11 +141,12 @@ func resultOfTwoRuns(req agents.Request, first, second agents.Result) agents.Res
 }
 
 // canOverturn reports whether the leftover processes of a failed action could invalidate a result. That is possible if
-// the result says that the resource is stopped, or says that it is unpromoted after a failed promotion.
+// the result says that the resource is stopped, or says that it is unpromoted after a failed promotion or reload.
 func canOverturn(failedAction string, req agents.Request, res agents.Result) bool {
+	mayPromote := failedAction == "promote" || lrmd.Op{Action: failedAction}.IsReload()
 	switch res.Exit {
 	case agents.OK, agents.Degraded:
-		return req.Action == "stop" || failedAction == "promote" && (req.Action == "demote" || req.Probe())
+		return req.Action == "stop" || mayPromote && (req.Action == "demote" || req.Probe())
 	case agents.NotRunning, agents.NotInstalled, agents.InvalidParam: // The scheduler can read these as "stopped".
 		return req.Probe() || req.Action == "stop" || req.Action == "demote"
 	default:
