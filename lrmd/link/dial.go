@@ -91,8 +91,9 @@ func (d Dialer) askWithRetry(ctx context.Context, t Target, v Verb) (*tls.Conn, 
 		return nil, err
 	}
 	var refused time.Duration
+	began := time.Now()
 	for why := errNoResponse; ; {
-		conn, err := d.askOnce(ctx, cfg, t, v)
+		conn, err := d.askOnce(ctx, cfg, t, v, began)
 		if err == nil {
 			return conn, nil
 		}
@@ -140,7 +141,7 @@ func explainNetworkError(err error) error {
 	return err
 }
 
-func (d Dialer) askOnce(ctx context.Context, cfg *tls.Config, t Target, v Verb) (*tls.Conn, error) {
+func (d Dialer) askOnce(ctx context.Context, cfg *tls.Config, t Target, v Verb, began time.Time) (*tls.Conn, error) {
 	ctx, cancel := context.WithTimeout(ctx, handshakeTimeout)
 	defer cancel()
 	raw, err := d.connect(ctx, t.Address)
@@ -150,7 +151,10 @@ func (d Dialer) askOnce(ctx context.Context, cfg *tls.Config, t Target, v Verb) 
 	keep := context.AfterFunc(ctx, func() { raw.Close() })
 	conn := tls.Client(raw, cfg)
 	var a answer
-	if err = send(conn, request{Verb: v, Hold: t.Hold}); err == nil {
+	if err = conn.Handshake(); err == nil { // The age must not omit the time that the handshake takes.
+		err = send(conn, request{Verb: v, Hold: t.Hold, Age: time.Since(began)})
+	}
+	if err == nil {
 		err = receive(conn, &a)
 	}
 	switch {

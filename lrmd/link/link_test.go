@@ -145,7 +145,7 @@ func TestUntrustedClientsCannotDisruptSession(t *testing.T) {
 		cfg, _ := other.Files.clientConfig(nil)
 		cfg.VerifyConnection = nil // this client does not verify the server
 		tamper(cfg)
-		if _, err := other.askOnce(t.Context(), cfg, m.from("two"), Claim); err == nil {
+		if _, err := other.askOnce(t.Context(), cfg, m.from("two"), Claim, time.Now()); err == nil {
 			t.Errorf("%s was accepted", name)
 		}
 	}
@@ -201,4 +201,18 @@ func TestRetryDurationDependsOnNetworkError(t *testing.T) {
 			}
 		})
 	}
+}
+
+// Node "one" was told to connect first, but reaches the remote node only after its successor has connected.
+func TestEarlierClaimDoesNotDisplaceLaterOne(t *testing.T) {
+	m, d := newMachine(t), Dialer{Files: filesWith(t, secret)}
+	successor := attached(t, d, m.from("two"))
+	cfg, err := d.Files.clientConfig(nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, err := d.askOnce(t.Context(), cfg, m.from("one"), Claim, time.Now().Add(-time.Hour)); !errors.Is(err, ErrTaken) {
+		t.Errorf("the earlier claim returned %v, want %v", err, ErrTaken)
+	}
+	wantAlive(t, successor)
 }

@@ -58,6 +58,7 @@ type Door struct {
 
 	mu              sync.Mutex
 	hold            Hold       // guarded by mu
+	claimedAt       time.Time  // when the holder began to send its claim, if that is known; guarded by mu
 	session         *Session   // guarded by mu
 	closing         bool       // guarded by mu
 	unauthenticated []net.Conn // guarded by mu; oldest first
@@ -204,15 +205,20 @@ func (d *Door) handle(raw net.Conn) error {
 }
 
 func (d *Door) answerLocked(conn net.Conn, req request) (*Session, error) {
-	a := answer{Hold: d.hold}
+	a, began := answer{Hold: d.hold}, req.began()
 	var err error
 	switch {
 	case req.Hold.Node == "" || req.Hold.Host == "" || strings.Contains(req.Hold.Node, "\n"):
 		err = errors.New("the request has no valid node name")
 	case req.Verb == Claim && d.closing && d.hold == Hold{}:
 		return nil, nil // behave as if the daemon had already exited
+	case req.Verb == Claim && d.hold != Hold{} && !began.IsZero() && began.Before(d.claimedAt):
+		// The sender has been trying since before the present holder was told to connect. It may have been cut off from
+		// the cluster, so it must not take over.
 	case req.Verb == Claim && (d.session == nil || d.hold.Node == req.Hold.Node):
-		err = d.setHoldLocked(req.Hold)
+		if err = d.setHoldLocked(req.Hold); err == nil {
+			d.claimedAt = began
+		}
 		a.Hold = d.hold
 	case !d.hold.is(req.Hold), req.Verb == Check:
 	case req.Verb == Release:

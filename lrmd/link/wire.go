@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io"
 	"strings"
+	"time"
 )
 
 // A Verb is the type of a request from a cluster node to a remote node.
@@ -38,6 +39,16 @@ func (h Hold) is(o Hold) bool { return h.Node == o.Node && strings.EqualFold(h.H
 type request struct {
 	Verb Verb
 	Hold Hold
+	// Age is how long the sender has been trying to deliver the request. Older releases do not send it.
+	Age time.Duration `json:",omitempty"`
+}
+
+// began returns when the sender began to send a request that has just arrived, or the zero time if that is unknown.
+func (r request) began() time.Time {
+	if r.Age <= 0 {
+		return time.Time{}
+	}
+	return time.Now().Add(-r.Age)
 }
 
 type answer struct {

@@ -22,9 +22,10 @@ const (
 // A remoteSide is the state of a remote or guest node, apart from its executor.
 type remoteSide struct {
 	m         *machine
-	container string   // the resource that runs the guest; "" for a remote node
-	host      *machine // where the guest runs
-	holder    *machine // the cluster node that has claimed the machine
+	container string        // the resource that runs the guest; "" for a remote node
+	host      *machine      // where the guest runs
+	holder    *machine      // the cluster node that has claimed the machine
+	claimedAt time.Duration // when the holder began to claim it
 	session   *session
 	cut       int // the number of faults that keep the machine off the network
 }
@@ -122,8 +123,11 @@ func (r *agentRun) askRemote() (code lrmd.ExitCode, answered bool) {
 		if s := r.m.services[side.container]; s != nil && s.dead {
 			return outcome.NotRunning, true
 		}
+		if side.answers() && !holds && side.holder != nil && r.began < side.claimedAt {
+			return outcome.GenericError, true
+		}
 		if side.answers() && !holds {
-			side.holder, side.session = r.m, nil
+			side.holder, side.session, side.claimedAt = r.m, nil, r.began
 			r.w.onRemoteConnected(far)
 		}
 		return outcome.OK, side.answers()
