@@ -34,7 +34,7 @@ func (l *Node) beginHandover(r *remote) {
 	}
 }
 
-// noteConnectOrder forgets that a remote node was idle when a node is told to connect to it, because resources may
+// noteConnectOrder forgets the last state of a remote node when a node is told to connect to it, because resources may
 // then start there. Call it for every action that a DC sends to any node.
 func (l *Node) noteConnectOrder(a *graph.Action) {
 	if a.OfConnection() && isActivating(a.Operation) {

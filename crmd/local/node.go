@@ -25,7 +25,7 @@ type Node struct {
 	remotes map[string]*remote // remote nodes whose connections run here, by name
 
 	handovers map[string]handover       // idle remote nodes whose connections are migrating away, by name
-	released  map[string]releasedRemote // idle remote nodes that this node has disconnected, by name
+	released  map[string]releasedRemote // remote nodes that this node has disconnected, by name
 
 	untrackedTimerSet bool // see [Node.dropUntrackedSoon]
 

@@ -16,15 +16,15 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// A merge keeps the status section of only one partition. If this node has emptied and disconnected a remote node in
-// another partition, the CIB shows the remote node's resources as active again. The scheduler would then fence that
-// node if it cannot be connected. This node therefore repeats its last writes about the remote node after a merge.
+// A merge keeps the status section of only one partition. If this node has disconnected a remote node in another
+// partition, the CIB no longer shows that the remote node is idle or has left in maintenance. The scheduler would then
+// fence it if it cannot be connected. This node therefore repeats its last writes about it after a merge.
 
 // attachmentAttr is the node_state attribute that identifies the attachment that last recorded a remote node as
 // connected. Nodes of older releases leave it unchanged.
 const attachmentAttr = "attachment"
 
-// A releasedRemote is the final state of a remote node that ran nothing when this node disconnected it.
+// A releasedRemote is the final state of a remote node that this node has disconnected cleanly, or while it was idle.
 type releasedRemote struct {
 	attachment string
 	state      *etree.Element // the update of its node_state
@@ -44,7 +44,7 @@ func (l *Node) restoreReleased() {
 		if document.Get(state, attachmentAttr) != r.attachment || document.Get(state, "in_ccm") != "true" || l.heldElsewhere(name) {
 			continue
 		}
-		l.Log(step.Info, "recording again that an idle remote node was disconnected, because a merge has undone that", "node", name)
+		l.Log(step.Info, "recording again that a remote node was disconnected, because a merge has undone that", "node", name)
 		path := fmt.Sprintf("/cib/status/node_state[@id=%s and @%s=%s and @in_ccm='true']",
 			xpath.Literal(name), attachmentAttr, xpath.Literal(r.attachment))
 		l.ownWrite(cib.Request{Op: cib.OpReplace, XPath: path + "/lrm", Data: document.Compact(r.history)}, nil)

@@ -159,6 +159,8 @@ func (l *Node) writeDisconnected(r *remote, clean, live bool) {
 	// A remote node that is known to run nothing needs no fencing if it cannot be connected again.
 	if idle && (drained || r.shutsDown || clean && live && !r.guest) {
 		document.Set(state, "absent", "true")
+	}
+	if idle || clean && r.ready {
 		l.released[r.name] = releasedRemote{attachment: r.id, state: document.Clone(state), history: r.history.LRM()}
 	}
 	if idle && drained {

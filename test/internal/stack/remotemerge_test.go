@@ -52,3 +52,35 @@ connection do=set
 kill daemon=lrmd node=host:far after=`+after, 1)
 	}
 }
+
+// The remote daemon is stopped during an outage, and is back long before the maintenance of the holder ends.
+func TestRemoteNodeThatLeavesInMaintenanceDuringAnOutageIsNotFenced(t *testing.T) {
+	for timing := range 8 {
+		expectNoFencing(t, `cluster nodes=3
+remote
+resource name=web prefer=far
+write
+unmanage node=host:far for=300s
+write
+partition node=node1 for=15s after=1s
+partition node=node2 for=15s after=0s
+shutdown node=far for=100s after=5s`, timing)
+	}
+}
+
+// Node1 is cut off while it tries to reach the remote node. It must not displace the node that connects in its place.
+func TestIsolatedNodeDoesNotGetARemoteNodeFenced(t *testing.T) {
+	for _, split := range []string{"3s", "5s", "60s"} {
+		for timing := range 8 {
+			trace, failure := variant{text: `cluster nodes=3 fence-time=8s
+remote
+resource name=web prefer=far
+write
+shutdown node=far for=3s
+partition node=node1 after=1s for=` + split}.play(t, timing)
+			if isFenced := strings.Contains(trace, "far   goes down: it was fenced"); isFenced || failure != nil {
+				t.Errorf("split of %s, timing %d: far was fenced: %t; failure: %v", split, timing, isFenced, failure)
+			}
+		}
+	}
+}
