@@ -202,6 +202,7 @@ func (t *transitions) onActionTimeout(r *run, a *graph.Action) {
 		ExitReason: "no result within the time allowed", Started: t.Now.Wall, Ended: t.Now.Wall,
 	}
 	node := history.NewNode(a.OnNodeUUID, a.OnNode)
+	node.InheritRole(a.Primitive.ID, t.NodeState(a.OnNodeUUID))
 	records := node.Add(res, history.OriginTimeout, nil)
 	t.writer.writeStatus("timeout of "+a.OperationKey, node.Update(a.Primitive.ID, records, history.OriginTimeout))
 	t.countFailure(a.OnNodeUUID, a.OnNode, a.Primitive.ID, a.Operation, res.Op.Interval, a.Attr("CRM_meta_on_fail") == "ignore")

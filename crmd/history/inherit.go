@@ -104,7 +104,7 @@ func staysPromoted(res lrmd.Result, previous *etree.Element, wasPromoted bool) b
 	case "monitor":
 		return res.Op.Interval == 0 && isInconclusive(res) && wasPromoted
 	}
-	return MayBePromoted(previous)
+	return wasPromoted || MayBePromoted(previous)
 }
 
 // isInconclusive reports whether a probe has ended without showing whether the resource is running, promoted or

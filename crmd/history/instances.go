@@ -86,6 +86,20 @@ func (n *Node) Suspect(id string) {
 	}
 }
 
+// InheritRole makes a resource count as promoted if a node_state element says that it may be. It is for a caller that
+// writes a record for another node, and does not have that node's history.
+func (n *Node) InheritRole(id string, state *etree.Element) {
+	lrm := document.Child(state, "lrm")
+	isListed := slices.ContainsFunc(activelist.Parse(document.Get(lrm, activelist.Attr)), func(e activelist.Entry) bool {
+		return e.ID == id && e.Role == activelist.Promoted
+	})
+	// The list is not updated by later results, so it counts only if there are none.
+	last := Last(document.ChildWith(document.Child(lrm, "lrm_resources"), "lrm_resource", "id", id))
+	if MayBePromoted(last) || isListed && (last == nil || IsPending(last)) {
+		n.instances[id] = lrmd.Instance{Resource: id, Promoted: true}
+	}
+}
+
 // copyInstance sets r.Started and r.StartedBy to the parameters and agent that the resource may be running with.
 func (n *Node) copyInstance(r *Resource) {
 	i := n.instances[r.ID]

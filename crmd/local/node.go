@@ -224,6 +224,7 @@ func (l *Node) Timer(name string) {
 		l.dropUntracked()
 	case timerCompare:
 		l.pushHistory()
+		l.restoreReleased()
 		l.compareRemotes()
 	default:
 		l.onMachineTimer(name)

@@ -106,7 +106,6 @@ func (l *Node) isAnotherMachine(r *remote, snap lrmd.Snapshot) bool {
 // compareRemotes rewrites the state of each remote node that is out of date in the CIB.
 func (l *Node) compareRemotes() {
 	l.restoreNodeEntries()
-	l.restoreReleased()
 	for _, name := range slices.Sorted(maps.Keys(l.remotes)) {
 		r, state := l.remotes[name], l.NodeState(name)
 		switch {

@@ -75,7 +75,7 @@ func Schedule(in Input) (*Result, error) {
 			noMigration = append(noMigration, impossible...)
 			continue
 		}
-		if !s.updateWithheldActions() && !s.withholdForPendingNodes() {
+		if !s.updateWithheldActions() && !s.withholdForPendingNodes() && !s.withholdDependentsOfUnrecovered() {
 			s.warnAboutStalledActions()
 			s.warnAboutAbandonedResources()
 			return s.result(), nil
@@ -138,6 +138,7 @@ func runStages(
 		s.replanPostponedChanges,
 		s.monitorKeptRoles,
 		s.retryFailedPromotions,
+		s.replanAfterStopOfFailed,
 		s.routeActions,
 		s.makeGraph,
 		s.recheckAfterHolds,

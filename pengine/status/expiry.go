@@ -132,11 +132,19 @@ func (h *entry) isStillFailing() bool {
 		return false
 	}
 	failure, ok := h.c.newEntry(h.r, h.n, op)
-	if !ok || failure.intervalMS == 0 || failure.isSuperseded() || namesItself(op, RecoveredAttr) {
+	if !ok || failure.intervalMS == 0 || failure.isSuperseded() && !failure.awaitsStopAfterDemotion() || namesItself(op, RecoveredAttr) {
 		return false
 	}
 	latest := document.ChildWith(op.Parent(), "lrm_rsc_op", "id", failure.key)
 	return (latest == nil || NewerOp(latest, op) <= 0) && h.r.Operation(failure.task, failure.intervalMS, false) != nil
+}
+
+// awaitsStopAfterDemotion reports whether the recovery from this failure needs a stop, but has got only as far as the
+// demotion.
+func (h *entry) awaitsStopAfterDemotion() bool {
+	last := document.ChildWith(h.xml.Parent(), "lrm_rsc_op", "id", h.historyID()+"_last_0")
+	strategy, _ := h.failurePolicy()
+	return document.Get(last, "operation") == "demote" && strategy == OnFailRestart
 }
 
 // paramsChanged reports whether the resource's configured parameters differ from those recorded in

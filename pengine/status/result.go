@@ -142,11 +142,17 @@ func (c *Cluster) unpackOp(r *Resource, n *Node, op *etree.Element, lastFailure 
 }
 
 // inheritsPromotedRole reports whether the instance was promoted before this entry's operation, and the operation
-// left that role unchanged. A last_failure entry is ignored, because it remains in the history after a later
-// demotion. See [showsFailedDemotion] for stops.
+// left that role unchanged. A last_failure entry remains in the history after a later demotion, so it counts only
+// if the history has no other result. See [showsFailedDemotion] for stops.
 func (h *entry) inheritsPromotedRole() bool {
-	return Annotation(h.xml, RoleAttr) == RolePromoted.String() && h.task != "stop" &&
-		!strings.HasSuffix(h.id, "_last_failure_0") && h.r.Top(false).Is(Promotable)
+	if Annotation(h.xml, RoleAttr) != RolePromoted.String() || h.task == "stop" || !h.r.Top(false).Is(Promotable) {
+		return false
+	}
+	if !strings.HasSuffix(h.id, "_last_failure_0") {
+		return true
+	}
+	last := document.ChildWith(h.xml.Parent(), "lrm_rsc_op", "id", h.historyID()+"_last_0")
+	return last == nil || isPendingEntry(last) && isProbeEntry(last)
 }
 
 // failurePolicy returns the on-fail policy of the entry's operation, and the role that the

@@ -1,0 +1,229 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package stack
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/pengine/sched"
+	"github.com/quorate/quorate/pengine/status"
+)
+
+// applyPolicies adds the unit arguments "ACTION-fail" (an on-fail policy) and "expire" (a failure timeout) to the first CIB.
+func (o *orderWorld) applyPolicies() {
+	for p := range document.All(o.nodes[0].disk.stored, "primitive") {
+		id := document.ID(p)
+		u := o.units[strings.TrimRight(id, "x")]
+		if u == nil {
+			continue
+		}
+		for op := range document.All(p, "op") {
+			if policy := u.text(strings.TrimPrefix(document.ID(op), id+"-")+"-fail", ""); policy != "" {
+				document.Set(op, "on-fail", policy)
+			}
+		}
+		if u.has("expire") {
+			meta := document.Add(p, "meta_attributes", "id", id+"-meta")
+			document.Add(meta, "nvpair", "id", id+"-expire", "name", "failure-timeout", "value", u.text("expire", ""))
+		}
+	}
+}
+
+// roleStep is like [orderWorld.step], but can also make a unit unmanaged.
+func (o *orderWorld) roleStep(l Line) {
+	if l.Verb == "unmanage" && l.has("resource") {
+		u := o.units[l.text("resource", "")]
+		o.configureFor(l, func(on bool) (string, string) {
+			return "", "<resources>" + u.wrap(fmt.Sprintf(`<primitive id="%s"><meta_attributes id="%[1]s-meta">`+
+				`<nvpair id="%[1]s-managed" name="is-managed" value="%t"/></meta_attributes></primitive>`, u.name, !on), "") + "</resources>"
+		})
+		return
+	}
+	o.step(l)
+}
+
+// watchRoles plays a scenario for a time, and calls observe after each event. The steps begin after one minute.
+func watchRoles(text string, length time.Duration, observe func(*orderWorld)) *orderWorld {
+	o, steps := newOrderWorld(orderLines(text), nil)
+	o.applyPolicies()
+	o.begin()
+	for _, l := range steps {
+		o.after(time.Minute+l.duration("at", 0), func() { o.roleStep(l) })
+	}
+	for o.now < time.Minute+length {
+		o.advance()
+		o.failure = nil // The general checks do not know the order constraints or the policies of these scenarios.
+		observe(o)
+	}
+	return o
+}
+
+// An action of db fails while db is unmanaged or its node is in maintenance. A resource that is ordered after that action
+// must not start.
+func TestDependentWaitsAfterFailureOfUnmanagedPrerequisite(t *testing.T) {
+	const promotion = `cluster nodes=3
+unit name=db kind=promotable promote=10s
+unit name=app
+order first=db first-action=promote then=app
+ban resource=db role=Promoted node=node2
+ban resource=db role=Promoted node=node3
+fail-action resource=db action=promote at=30s
+set resource=db at=31s
+`
+	const start = `cluster nodes=3
+unit name=db prefer=node1 start=10s
+unit name=app prefer=node2
+order first=db then=app
+fail-action resource=db action=start at=30s
+set resource=db at=31s
+`
+	const resource, node = "unmanage resource=db at=35s for=2m", "unmanage node=node1 at=35s for=2m"
+	for _, c := range []struct{ name, text string }{
+		{"control/promotion", promotion},
+		{"control/promotion succeeds while unmanaged", strings.Replace(promotion, "fail-action", "write", 1) + resource},
+		{"control/start", start},
+		{"promotion/unmanaged", promotion + resource},
+		{"promotion/unmanaged and colocated", strings.Replace(promotion, "then=app", "then=app beside=yes", 1) + resource},
+		{"promotion/node in maintenance", promotion + node},
+		{"start/unmanaged", start + resource},
+		{"start/node in maintenance", start + node},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			seen := map[*agentRun]bool{}
+			watchRoles(c.text, 2*time.Minute, func(o *orderWorld) {
+				for _, m := range o.nodes {
+					// The simulation tosses a coin for the effect of a failed action. Here it never has one.
+					if s := m.services["db"]; s != nil && m.fencingStatus.inDoubt["db"] && len(m.agents) == 0 && o.now < 103*time.Second {
+						s.promoted, s.started = false, s.spec.kind == "promotable"
+					}
+					for _, r := range m.agents {
+						if !seen[r] && r.op.Resource == "app" && r.op.Action == "start" && o.now > 91*time.Second {
+							seen[r] = true
+							if problem := o.brokenOrder(r); problem != "" {
+								t.Error(problem)
+							}
+						}
+					}
+				}
+			})
+		})
+	}
+}
+
+// A parameter change restarts db, and the demotion fails. With on-fail=stop, the cluster may leave db stopped if the status
+// shows the failure, or it may clear the failure and start db. It must not clear the failure and leave db stopped.
+func TestFailedDemotionDuringParameterChangeIsShownOrRecovered(t *testing.T) {
+	const head = "cluster nodes=3\nunit name=db kind=promotable demote=2s stop=2s "
+	const failure = "\nfail-action resource=db action=demote\n"
+	for _, c := range []struct{ name, text string }{
+		{"control/no failure", head + "demote-fail=stop\nset resource=db at=1s"},
+		{"control/no parameter change", head + "demote-fail=stop" + failure + "disable resource=db at=1s for=20s"},
+		{"control/default policy", head + failure + "set resource=db at=1s"},
+		{"policy of the demotion", head + "demote-fail=stop" + failure + "set resource=db at=1s"},
+		{"policy of the monitor", head + "promoted-fail=stop" + failure + "set resource=db at=1s"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			var silent time.Duration
+			next := time.Minute
+			watchRoles(c.text, 5*time.Minute, func(o *orderWorld) {
+				if o.now < next {
+					return
+				}
+				next += 10 * time.Second
+				if slices.ContainsFunc(o.nodes, func(m *machine) bool { return m.services["db"].active() }) {
+					return
+				}
+				root := o.dc().cib.core.Root()
+				state, err := status.Unpack(root, status.Settings{Now: o.dc().wall()})
+				must(err)
+				plan, err := sched.Schedule(sched.Input{CIB: root, Now: o.dc().wall()})
+				must(err)
+				shown := len(state.Failed) > 0 || slices.ContainsFunc(plan.Changes, func(c sched.Change) bool { return c.Blocked })
+				for pair := range document.All(document.Section(root, "status"), "nvpair") {
+					shown = shown || strings.HasPrefix(document.Get(pair, "name"), "fail-count") && document.Get(pair, "value") != ""
+				}
+				if !shown {
+					silent += 10 * time.Second
+				}
+			})
+			if silent > time.Minute {
+				t.Errorf("db ran nowhere for %v, without a failed action, a fail count or a blocked action in the status", silent)
+			}
+		})
+	}
+}
+
+// The monitor of the promoted instance keeps failing until the instance is restarted. The failure expires during the
+// demotion, which must not cancel the restart.
+func TestFailureThatExpiresDuringDemotionIsRecovered(t *testing.T) {
+	for _, c := range []struct{ name, options string }{
+		{"control/no expiry", "demote=25s"},
+		{"expiry after 20s", "demote=25s expire=20s"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			var sickUntil time.Duration
+			promotions := map[*agentRun]bool{}
+			watchRoles("cluster nodes=3\nunit name=db kind=promotable notify=yes "+c.options+"\ncrash-service resource=db sick=yes", 5*time.Minute,
+				func(o *orderWorld) {
+					for _, m := range o.nodes {
+						if s := m.services["db"]; s != nil && s.sick {
+							sickUntil = o.now - time.Minute
+							for _, r := range m.agents {
+								if r.op.Action == "promote" {
+									promotions[r] = true
+								}
+							}
+						}
+					}
+				})
+			if len(promotions) > 0 {
+				t.Errorf("the sick instance was promoted %d times without a restart, and was still sick after %v",
+					len(promotions), sickUntil.Round(time.Second))
+			}
+		})
+	}
+}
+
+// The promoted instance's node is in maintenance. After a refresh, one of its daemons dies and stays away, so the probe has
+// no recorded result. The administrator then stops that node's stack. No other instance may be promoted.
+func TestUnprobedInstanceStaysPromotedWhenItsNodeLeavesInMaintenance(t *testing.T) {
+	const (
+		head = `cluster nodes=3
+unit name=db kind=promotable monitor=3s
+move resource=db to=node1 for=10s
+unmanage node=node1 at=15s for=20m
+`
+		refresh     = "refresh resource=db at=20s\n"
+		lrmd, late  = "kill daemon=lrmd for=8m node=node1 at=21s\n", "shutdown node=node1 for=5m at=250s\n"
+		cibd, early = "kill daemon=cibd for=8m node=node1 at=20003ms\n", "shutdown node=node1 for=5m at=25s\n"
+	)
+	cases := []struct{ name, steps string }{
+		{"lrmd", refresh + lrmd + late},
+		{"cibd", refresh + cibd + early},
+	}
+	for _, c := range cases {
+		t.Run(c.name, func(t *testing.T) {
+			for _, timing := range []string{"0", "1", "2", "3", "4", "5"} {
+				found := false
+				watchRoles(strings.Replace(head, "nodes=3", "nodes=3 timing="+timing, 1)+c.steps, 7*time.Minute, func(o *orderWorld) {
+					var promoted []string
+					for _, m := range o.nodes {
+						if s := m.services["db"]; m.on && s.active() && s.promoted {
+							promoted = append(promoted, m.name)
+						}
+					}
+					if len(promoted) > 1 && !found {
+						found = true
+						t.Errorf("timing %s: db is promoted on %v at %v", timing, promoted, (o.now - time.Minute).Round(time.Second))
+					}
+				})
+			}
+		})
+	}
+}
