@@ -81,7 +81,7 @@ func isUnchecked(res lrmd.Result) bool {
 // needsSecondProbe reports whether a probe must be repeated with the agent and parameters that the resource
 // was last active with. That is necessary if the probe's result counts as "stopped" or "unpromoted" but the
 // configuration has changed, because the probe may then have missed the old instance or its role. The controller can also
-// ask for the repetition.
+// ask for the repetition. If the configuration is unchanged, the role is checked with the parameters of a failed reload.
 func (c *Core) needsSecondProbe(e *entry, res lrmd.Result) bool {
 	if e.op.Action != "monitor" || e.recurs() || e.firstRun != nil {
 		return false
@@ -90,7 +90,15 @@ func (c *Core) needsSecondProbe(e *entry, res lrmd.Result) bool {
 		return false
 	}
 	i := c.instances.For(e.op)
-	return i.Known() && (i.Agent != e.op.Agent || !maps.Equal(i.Params, lrmd.InstanceParams(e.op.Params)))
+	if isRecordedWith(i, e.op) {
+		return findsUnpromoted(e.op, res) && i.Reloaded != nil && !maps.Equal(i.Reloaded, i.Params)
+	}
+	return i.Known()
+}
+
+// isRecordedWith reports whether an operation has the agent and the parameters of an instance.
+func isRecordedWith(i lrmd.Instance, op lrmd.Op) bool {
+	return i.Agent == op.Agent && maps.Equal(i.Params, lrmd.InstanceParams(op.Params))
 }
 
 // needsComparison reports whether a probe has found a healthy service that may still run with its recorded parameters; see
@@ -131,14 +139,14 @@ func succeeded(res lrmd.Result) bool {
 }
 
 // opToRun returns the operation to pass to the agent for e. A second probe gets the agent and parameters that the
-// resource was last active with, and a second stop or demotion gets the other parameters that may be in effect. The first
-// run's duration is subtracted from the timeout of both.
+// resource was last active with, unless the first had those. Any other second run gets the other parameters that may be in
+// effect. The first run's duration is subtracted from the timeout of both.
 func (c *Core) opToRun(e *entry) lrmd.Op {
 	if e.firstRun == nil {
 		return e.op
 	}
 	i := c.instances[e.op.Resource]
-	if e.op.Action != "monitor" {
+	if e.op.Action != "monitor" || isRecordedWith(i, e.op) {
 		i.Params = i.OtherParams(e.op)
 	}
 	op := i.Apply(e.op)

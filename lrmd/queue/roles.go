@@ -5,7 +5,6 @@ package queue
 
 import (
 	"cmp"
-	"maps"
 
 	"github.com/quorate/quorate/internal/outcome"
 	"github.com/quorate/quorate/lrmd"
@@ -62,15 +61,7 @@ func (c *Core) needsSecondDemotion(e *entry, res lrmd.Result) bool {
 	if e.op.Action != "demote" || e.recurs() || e.firstRun != nil || !endsPromotion(res) {
 		return false
 	}
-	i := c.instances[e.op.Resource]
-	other := i.OtherParams(e.op)
-	for name, value := range other {
-		if e.op.Params[name] != value {
-			return true
-		}
-	}
-	// After a successful reload, the two sets can still differ by the parameters that are configured on the demotion itself.
-	return other != nil && !maps.Equal(other, i.Params)
+	return c.instances[e.op.Resource].OtherParams(e.op) != nil
 }
 
 // chooseDemotion returns the result of a demotion that has run twice.

@@ -36,10 +36,28 @@ func TestDemotionRunsOnceAfterSuccessfulReload(t *testing.T) {
 	c := New(DefaultConfig(1))
 	runToEnd(t, c, operation("start", "old"), 0)
 	runToEnd(t, c, operation("reload-agent", "new"), 0)
-	demote := operation("demote", "new")
-	demote.Params["grace"] = "configured on the operation"
-	submit(t, c, demote)
+	submit(t, c, operation("demote", "new"))
 	if _, isRepeated := c.Finished(0, c.lastRun, lrmd.Result{})[0].(Start); isRepeated {
 		t.Error("the demotion is repeated")
+	}
+}
+
+// The administrator restores the old parameters after a failed reload, and cleans up. The promoted role may be visible
+// only with the parameters of that reload.
+func TestProbeChecksRoleWithParametersOfFailedReload(t *testing.T) {
+	c := New(DefaultConfig(1))
+	runToEnd(t, c, operation("start", "old"), 0)
+	runToEnd(t, c, operation("reload-agent", "new"), 1)
+	c.Forget(0, "fs")
+	probe := operation("monitor", "old")
+	probe.Params["CRM_meta_promoted_max"] = "1"
+	submit(t, c, probe)
+	second, ok := c.Finished(0, c.lastRun, lrmd.Result{})[0].(Start)
+	if !ok || second.Op.Params["device"] != "new" {
+		t.Fatal("the probe is not repeated with the new parameters")
+	}
+	out := c.Finished(0, second.Run, lrmd.Result{ExitCode: 8})
+	if got := out[len(out)-1].(Report).Result.ExitCode; got != 8 {
+		t.Errorf("the exit code is %d, want 8", got)
 	}
 }

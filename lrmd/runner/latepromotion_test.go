@@ -54,3 +54,23 @@ func TestDemotionFailsWhileDaemonOfFailedPromotionRuns(t *testing.T) {
 		})
 	}
 }
+
+// A reload restarts the daemon of an ordinary service and gives up waiting for it. The service has no roles, so that daemon
+// cannot invalidate a probe that finds it running.
+func TestProbeOfServiceWithoutRolesSucceedsAfterFailedReload(t *testing.T) {
+	dir := t.TempDir()
+	installAgent(t, dir, "DB", restartingAgent)
+	e := open(t, config(t, ocf.New(ocf.Config{Dirs: []string{dir}, Env: os.Environ()})))
+	for _, step := range []struct {
+		action string
+		want   lrmd.ExitCode
+	}{{"start", outcome.OK}, {"reload-agent", outcome.GenericError}, {"monitor", outcome.OK}, {"stop", outcome.OK}} {
+		res := runOp(t, e, lrmd.Op{
+			Resource: "db", Agent: lrmd.Agent{Class: "ocf", Provider: "test", Type: "DB"}, Action: step.action,
+			Timeout: time.Minute, Params: map[string]string{"dir": dir, "restarts": "no"},
+		})
+		if res.ExitCode != step.want {
+			t.Errorf("%s returned %v (%s), want %v", step.action, res.ExitCode, res.ExitReason, step.want)
+		}
+	}
+}

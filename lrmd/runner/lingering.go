@@ -143,12 +143,15 @@ func resultOfTwoRuns(req agents.Request, first, second agents.Result) agents.Res
 // canOverturn reports whether the leftover processes of a failed action could invalidate a result. That is possible if
 // the result says that the resource is stopped, or says that it is unpromoted after a failed promotion or reload.
 func canOverturn(failedAction string, req agents.Request, res agents.Result) bool {
-	mayPromote := failedAction == "promote" || lrmd.Op{Action: failedAction}.IsReload()
+	hasRoles := req.Action == "demote" || req.Params["CRM_meta_promoted_max"] != ""
+	mayPromote := failedAction == "promote" || hasRoles && lrmd.Op{Action: failedAction}.IsReload()
 	switch res.Exit {
 	case agents.OK, agents.Degraded:
 		return req.Action == "stop" || mayPromote && (req.Action == "demote" || req.Probe())
-	case agents.NotRunning, agents.NotInstalled, agents.InvalidParam: // The scheduler can read these as "stopped".
+	case agents.NotRunning:
 		return req.Probe() || req.Action == "stop" || req.Action == "demote"
+	case agents.NotInstalled, agents.InvalidParam: // The scheduler can read these as "stopped", but not after a demotion.
+		return req.Probe() || req.Action == "stop"
 	default:
 		return false
 	}

@@ -30,6 +30,26 @@ func TestInheritedDemotionThatFindsNothingIsRepeated(t *testing.T) {
 	}
 }
 
+// A demotion removes the file by which the agent finds the service, and then fails with "not installed". A second run
+// would find nothing, so it must not replace that failure after a crash of the executor.
+func TestInheritedDemotionKeepsItsFailure(t *testing.T) {
+	c := newHookedCluster(t, "")
+	c.setPromotionScore(3, "100")
+	c.setPromotionScore(1, "10")
+	c.addDiskBelowPromotedRole(hookedClone)
+	c.awaitCreation("promoted-node3")
+	c.awaitIdle(1)
+	c.write("hook-demote-node3", 0o644, "rm active-node3; sleep 4; exit 5")
+	c.write("hook-stop-node3", 0o644, "sleep 5")
+	c.setPromotionScore(1, "1000")
+	c.awaitCreation("ran-demote-node3")
+	handoverFaults["crash"](c)
+	c.awaitCreation("promoted-node1")
+	if c.hasFile("broken") {
+		t.Errorf("the disk was stopped under the promoted instance:\n%s", c.run(1, "crm_mon -1"))
+	}
+}
+
 // addDiskBelowPromotedRole configures a promotable clone and a prerequisite of its promoted role. The file "broken"
 // appears if that prerequisite is stopped under a promoted instance.
 func (c *cluster) addDiskBelowPromotedRole(clone string) {
