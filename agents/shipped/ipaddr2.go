@@ -56,8 +56,8 @@ func addressValidate(_ context.Context, c *Call) agents.ExitCode {
 	return agents.OK
 }
 
-// findAssigned returns the kernel's entries for the IP address on the configured
-// interface. If no interface is configured, it searches all interfaces except loopback. An
+// findAssigned returns the kernel's entries for the IP address on the configured interface, or on the one that last had
+// the address. If no interface is configured, it searches all interfaces except loopback. An
 // address on loopback is there for load balancing or routing and does not belong to the
 // resource.
 func (a address) findAssigned() ([]netlink.Addr, error) {

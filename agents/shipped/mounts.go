@@ -223,8 +223,8 @@ func (u usageCheck) contains(path string) bool {
 	return path == u.dir || strings.HasPrefix(path, u.dir+"/")
 }
 
-// boundSockets returns the Unix sockets whose paths are on the mount, in the form in which /proc shows a file
-// descriptor. Such a socket keeps the mount busy.
+// boundSockets returns the Unix sockets that are bound to paths on the mount, and thus keep it busy. Each key has the
+// form "socket:[inode]", as in /proc/PID/fd.
 func (u usageCheck) boundSockets() map[string]bool {
 	const inodeColumn = 6 // The path follows, and may contain spaces.
 	sockets := map[string]bool{}

@@ -63,7 +63,8 @@ func withNetworkNamespace(f action) action {
 }
 
 // checkFormerNamespace looks for the address in the namespace in which it was last seen, if that namespace no longer
-// has the given name. A stop removes the address there. Any other action fails if it is there.
+// has the given name. A stop removes the address from that namespace. Any other action fails if that namespace still has
+// the address.
 func (c *Call) checkFormerNamespace(ctx context.Context, name string) agents.ExitCode {
 	former := readText(c.stateFile(namespaceState))
 	if former == "" {
@@ -87,8 +88,8 @@ func (c *Call) checkFormerNamespace(ctx context.Context, name string) agents.Exi
 	case err != nil:
 		return c.fail(agents.GenericError, "%v", err)
 	case len(assigned) > 0:
-		return c.fail(agents.GenericError, "network namespace %s was deleted, but it still has address %s because a process "+
-			"runs in it", name, a.ip)
+		return c.fail(agents.GenericError, "network namespace %s was deleted, but a process keeps it alive and it still has "+
+			"address %s", name, a.ip)
 	}
 	return agents.OK
 }
@@ -114,8 +115,8 @@ func enterUnnamedNamespace(id string) (bool, error) {
 }
 
 // enterNetworkNamespace moves the thread into the network namespace that a file refers to, and returns the ID of that
-// namespace. The ID consists of the namespace's link in /proc and of its cookie. The kernel reuses the number in the link,
-// but never a cookie. Before Linux 5.14, the cookie is always zero.
+// namespace. The ID is the target of the namespace's link in /proc, followed by the namespace's cookie. The kernel reuses
+// the inode number in the link, but never reuses a cookie. Before Linux 5.14, the cookie is always zero.
 func enterNetworkNamespace(path string) (string, error) {
 	ns, err := os.Open(path)
 	if err != nil {

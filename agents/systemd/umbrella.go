@@ -164,7 +164,8 @@ func (c *connection) readParts(ctx context.Context, name string, properties map[
 // substitute runs. Each name is "" if there is no such part. One failure among several members is ignored, because it may
 // be a helper or an unused instance. Likewise, a task such as warming a cache is not awaited once a service runs.
 //
-// An [indirectMember] does not hide the failure of a [partMember], and the start waits only for the latter kind.
+// A running [indirectMember] does not hide the failure of a [partMember]. A start waits only for members of kind
+// [partMember].
 func judgeParts(members []member) (starting, dead string) {
 	anyRuns := slices.ContainsFunc(members, func(m member) bool { return m.isRunning && m.kind != indirectMember })
 	for _, m := range members {

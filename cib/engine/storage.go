@@ -116,7 +116,7 @@ func (e *Engine) saveAtShutdown() {
 // CIB directory is writable. It reports whether the disk writer should continue.
 func (e *Engine) saveOnce() bool {
 	if now := e.current.Load(); len(e.disk.unsaved) == 0 && now.version.Epoch > 0 && e.disk.store.Lost() {
-		e.disk.unsaved = []*replica.Persist{{Root: now.root, Mark: e.disk.mark}} // the directory was emptied or replaced
+		e.disk.unsaved = []*replica.Persist{{Root: now.root, Mark: e.disk.mark}} // cib.xml was deleted or replaced
 	}
 	err := e.makeRoom(int(e.size.Load()))
 	switch {

@@ -7,7 +7,8 @@ import "testing"
 
 // Three nodes use a quorum device with the lms algorithm. The device is unreachable when node 3 fails, and returns
 // afterward. Nodes 1 and 2 are a majority and have their disks, so they must tell their controllers that the CIB is
-// current. Otherwise no watchdog or SBD fencing counts. In the control, the device fails just after the node.
+// current. Otherwise the controllers would not trust any watchdog or SBD fencing. In the control, the device fails just
+// after the node.
 func TestMajorityTrustsItsCIBAfterADeviceOutage(t *testing.T) {
 	withControl(t, "the device fails first", func(t *testing.T, deviceFirst bool) {
 		w := newDeviceCluster(t, 3)

@@ -55,7 +55,8 @@ func (t *transitions) onStatusChanged(diffs []view.Difference) {
 			t.schedule("transient attribute removal: " + diff.GoneAttrs[i])
 		}
 		if slices.Contains(diff.GoneAttrs, nodes.UnfencedAttr) && !expected {
-			// The graph may start resources there without an unfencing. This happens when a remote node has rebooted.
+			// The attribute disappears when a remote node reboots. The current graph may start resources on that node without
+			// unfencing it first.
 			t.invalidate("a node's unfencing is no longer recorded")
 		}
 	}

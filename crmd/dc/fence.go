@@ -252,8 +252,8 @@ func (f *fencer) startFencing(req fencing.Request) {
 	f.sendOutput(f.coordinator.Start(f.Now.Mono, f.Now.Wall, req, levels, f.eligibleRunners()))
 }
 
-// levelsAfter moves the levels up to the last one that has the given device to the end of the list. A device that reports
-// success without acting would otherwise end every attempt before a later level is tried.
+// levelsAfter rotates the levels so that the list begins after the last level that contains the given device. A device
+// that reports success without acting would otherwise end every attempt before a later level is tried.
 func levelsAfter(levels [][]fencing.Device, device string) [][]fencing.Device {
 	for i, level := range slices.Backward(levels) {
 		if slices.ContainsFunc(level, func(d fencing.Device) bool { return d.ID == device }) {

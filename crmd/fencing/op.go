@@ -198,7 +198,7 @@ func (l *level) pickRunner(st *step, target string, runners []Runner) (string, b
 
 // delayOf returns the range of the delay before a device runs. A device's delay applies only to its own targets. The
 // request's delay applies once, so a device that is rejected early leaves the rest of it to the next one. The device's
-// delay follows it, and applies once to each step, however many nodes try that step.
+// delay begins when the request's delay ends. It applies once per step, even if several nodes try that step.
 func (o *op) delayOf(now time.Duration, d Device, st *step) (base, limit time.Duration) {
 	o.delayEnd, o.req.Delay = max(o.delayEnd, now+o.req.Delay), 0
 	if st.delayStart == 0 || len(o.levels[0].tried) == 0 {

@@ -93,7 +93,7 @@ func (n *Node) InheritRole(id string, state *etree.Element) {
 	isListed := slices.ContainsFunc(activelist.Parse(document.Get(lrm, activelist.Attr)), func(e activelist.Entry) bool {
 		return e.ID == id && e.Role == activelist.Promoted
 	})
-	// The list is not updated by later results, so it counts only if there are none.
+	// The list is not updated when results arrive, so use it only if the resource has no completed operation.
 	last := Last(document.ChildWith(document.Child(lrm, "lrm_resources"), "lrm_resource", "id", id))
 	if MayBePromoted(last) || isListed && (last == nil || IsPending(last)) {
 		n.instances[id] = lrmd.Instance{Resource: id, Promoted: true}

@@ -34,8 +34,8 @@ func (l *Node) beginHandover(r *remote) {
 	}
 }
 
-// noteConnectOrder forgets the last state of a remote node when a node is told to connect to it, because resources may
-// then start there. Call it for every action that a DC sends to any node.
+// noteConnectOrder forgets the handover and the released state of a remote node when any cluster node is told to connect
+// to it, because resources may then start on the remote node. Call it for every action that a DC sends to any node.
 func (l *Node) noteConnectOrder(a *graph.Action) {
 	if a.OfConnection() && isActivating(a.Operation) {
 		delete(l.handovers, a.Primitive.ID)

@@ -16,11 +16,12 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// A merge keeps the status section of only one partition. If this node has disconnected a remote node in another
-// partition, the CIB no longer shows that the remote node is idle or has left in maintenance. The scheduler would then
-// fence it if it cannot be connected. This node therefore repeats its last writes about it after a merge.
+// A merge keeps the status section of only one partition. If this node disconnected a remote node in the partition whose
+// status is discarded, the CIB no longer shows that the remote node is idle or left during maintenance. The scheduler
+// would fence the remote node if no connection succeeds. This node therefore writes the remote node's final state again
+// after a merge.
 
-// attachmentAttr is the node_state attribute that identifies the attachment that last recorded a remote node as
+// attachmentAttr is the node_state attribute that holds the ID of the connection that last recorded the remote node as
 // connected. Nodes of older releases leave it unchanged.
 const attachmentAttr = "attachment"
 
@@ -44,7 +45,7 @@ func (l *Node) restoreReleased() {
 		if document.Get(state, attachmentAttr) != r.attachment || document.Get(state, "in_ccm") != "true" || l.heldElsewhere(name) {
 			continue
 		}
-		l.Log(step.Info, "recording again that a remote node was disconnected, because a merge has undone that", "node", name)
+		l.Log(step.Info, "recording a remote node as disconnected again because a CIB merge discarded that record", "node", name)
 		path := fmt.Sprintf("/cib/status/node_state[@id=%s and @%s=%s and @in_ccm='true']",
 			xpath.Literal(name), attachmentAttr, xpath.Literal(r.attachment))
 		l.ownWrite(cib.Request{Op: cib.OpReplace, XPath: path + "/lrm", Data: document.Compact(r.history)}, nil)

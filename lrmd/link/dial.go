@@ -151,7 +151,7 @@ func (d Dialer) askOnce(ctx context.Context, cfg *tls.Config, t Target, v Verb, 
 	keep := context.AfterFunc(ctx, func() { raw.Close() })
 	conn := tls.Client(raw, cfg)
 	var a answer
-	if err = conn.Handshake(); err == nil { // The age must not omit the time that the handshake takes.
+	if err = conn.Handshake(); err == nil { // Complete the handshake first, so that Age includes its duration.
 		err = send(conn, request{Verb: v, Hold: t.Hold, Age: time.Since(began)})
 	}
 	if err == nil {

@@ -6,7 +6,8 @@
 // request, the connection stays open and carries streams in both directions.
 //
 // Only one cluster node at a time, called the holder, may control a remote node. A cluster
-// node becomes the holder by sending a claim, which displaces the previous holder. Only
+// node becomes the holder by sending a claim, which displaces the previous holder unless it began before that holder's
+// claim. Only
 // the holder can attach to or release the remote node, so a former holder that reconnects
 // after a partition cannot regain control by accident. A remote node forgets its holder
 // when it boots, so a reboot is never mistaken for a brief network outage.

@@ -16,7 +16,7 @@ import (
 type Verb string
 
 // The request types. Any cluster node may send Claim. The other requests are accepted only from the cluster node
-// that sent the latest Claim.
+// whose Claim was accepted last.
 const (
 	// Claim asks for control of the remote node.
 	Claim Verb = "claim"

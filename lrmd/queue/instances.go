@@ -81,7 +81,8 @@ func isUnchecked(res lrmd.Result) bool {
 // needsSecondProbe reports whether a probe must be repeated with the agent and parameters that the resource
 // was last active with. That is necessary if the probe's result counts as "stopped" or "unpromoted" but the
 // configuration has changed, because the probe may then have missed the old instance or its role. The controller can also
-// ask for the repetition. If the configuration is unchanged, the role is checked with the parameters of a failed reload.
+// ask for the repetition. If the probe used the recorded parameters and found an unpromoted instance, it is repeated with
+// the parameters of a failed reload, if there was one.
 func (c *Core) needsSecondProbe(e *entry, res lrmd.Result) bool {
 	if e.op.Action != "monitor" || e.recurs() || e.firstRun != nil {
 		return false
@@ -138,9 +139,9 @@ func succeeded(res lrmd.Result) bool {
 	return res.Status == lrmd.StatusDone && res.ExitCode == outcome.OK
 }
 
-// opToRun returns the operation to pass to the agent for e. A second probe gets the agent and parameters that the
-// resource was last active with, unless the first had those. Any other second run gets the other parameters that may be in
-// effect. The first run's duration is subtracted from the timeout of both.
+// opToRun returns the operation to pass to the agent for e. A second probe gets the recorded agent and parameters, unless
+// the first probe already used them. In that case, and for a second stop or demotion, the run gets
+// [lrmd.Instance.OtherParams]. The first run's duration is subtracted from the second run's timeout.
 func (c *Core) opToRun(e *entry) lrmd.Op {
 	if e.firstRun == nil {
 		return e.op
@@ -182,7 +183,8 @@ func (c *Core) chooseResult(e *entry, res lrmd.Result) lrmd.Result {
 // so that the scheduler sees the change and restarts the resource. The first result is reported if the second probe
 // found the resource stopped, or if it failed after the cleanup of a failed probe or stop. Repeated failures
 // suggest that the old parameters are wrong, and an administrator must be able to recover by correcting them and
-// running a cleanup. For a running instance of a promotable clone, see [Core.chooseRole].
+// running a cleanup. For a running instance of a promotable clone, see [Core.chooseRole]. Its second probe may use the
+// parameters of a failed reload instead.
 func (c *Core) chooseProbe(e *entry, res lrmd.Result) lrmd.Result {
 	switch {
 	case res.ExitCode == outcome.NotRunning:

@@ -10,7 +10,7 @@ import (
 )
 
 // A failed reload may have applied its parameters, so a demotion with the old ones can miss the promoted instance.
-func TestDemotionUndoesFailedReload(t *testing.T) {
+func TestDemotionIsRepeatedWithParametersOfFailedReload(t *testing.T) {
 	for name, tt := range map[string]struct{ first, second, want lrmd.ExitCode }{
 		"the old parameters find the instance": {0, 7, 0},
 		"the new parameters find the instance": {7, 0, 7},

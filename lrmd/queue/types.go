@@ -50,8 +50,8 @@ type Start struct {
 	Run    Run
 	CallID int
 	Op     lrmd.Op
-	// Optional is set if a failure of this run does not fail the operation. If such a run outlasts the
-	// executor, the next executor must not report its outcome as that of the operation.
+	// Optional is set for the second run of a stop or demotion. If such a run outlasts the executor, the next executor must
+	// not report its outcome as that of the operation.
 	Optional bool
 }
 

@@ -81,8 +81,8 @@ func (e *Executor) runAfterHandover(ctx context.Context, c classes.Class, req ag
 	if req.Action != "stop" && req.Action != "demote" || !e.isHandedOver(req.Instance) {
 		return runAgain()
 	}
-	// The leftover processes of any earlier operation may have undone the saved outcome, and exited while no executor was
-	// watching them. Assume a promotion, because it can undo the most.
+	// Leftover processes of an earlier operation may have undone the saved outcome and then exited while no executor was
+	// running. That operation is unknown, so assume a promotion, whose processes can invalidate the most results.
 	saved := c.Run(ctx, req)
 	if !canOverturn("promote", req, saved) {
 		return saved

@@ -13,7 +13,7 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// restartingAgent promotes its service by restarting it as a daemon in the other role. The daemon never gets that far.
+// restartingAgent simulates a promotion or reload that fails and leaves a daemon running.
 const restartingAgent = `#!/bin/sh
 role=$OCF_RESKEY_dir/role
 case $1 in

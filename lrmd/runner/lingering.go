@@ -150,7 +150,7 @@ func canOverturn(failedAction string, req agents.Request, res agents.Result) boo
 		return req.Action == "stop" || mayPromote && (req.Action == "demote" || req.Probe())
 	case agents.NotRunning:
 		return req.Probe() || req.Action == "stop" || req.Action == "demote"
-	case agents.NotInstalled, agents.InvalidParam: // The scheduler can read these as "stopped", but not after a demotion.
+	case agents.NotInstalled, agents.InvalidParam: // The scheduler can read these as "stopped", except for a demotion.
 		return req.Probe() || req.Action == "stop"
 	default:
 		return false

@@ -149,8 +149,9 @@ type Info struct {
 	// most recently. The Tie field is the tie breaker node of that ring, or 0 if there was none.
 	Tie   messaging.NodeID
 	Epoch uint64
-	// The Base field is the number of the ring that last lowered the expected votes or replaced a voter, or 0 if none
-	// has. A node that was absent from that ring is not part of the expected total. Its votes are therefore ignored
+	// The Base field is the number of the ring that last lowered the expected votes, or admitted a new voter while they were
+	// lowered. It is 0 if there was none. A node that was absent from that ring is not part of the expected total. Its votes
+	// are therefore ignored
 	// until it has rejoined a quorate ring.
 	Base uint64
 	// The Memory field tells the other members which tie breaker and expected votes the sender has agreed to (see

@@ -96,9 +96,9 @@ func (c *Core) wantedVoters(expected uint32) map[messaging.NodeID]uint32 {
 	return c.withMemberVotes(nil)
 }
 
-// mayReplaceVoter reports whether a member that is not a voter may take the place of an absent one. Older releases do not
-// read the [Rule], so they must learn of that from [Info.Base]. They count a member as a voter once it has been quorate,
-// which is before the new rule is confirmed.
+// mayReplaceVoter reports whether a member that is not a voter may replace an absent voter. Older releases do not read
+// the [Rule], so [Info.Base] must announce the replacement. They count a member as a voter as soon as it has been
+// quorate, so Base must change before the new rule is confirmed.
 func (c *Core) mayReplaceVoter() bool {
 	isNew := func(id messaging.NodeID) bool {
 		_, isVoter := c.rule.Voters[id]

@@ -232,7 +232,7 @@ func TestUpgradedNodeAcceptsExpectedVotesLoweredByOlderRelease(t *testing.T) {
 }
 
 // Node 4 takes the place of node 3 as a voter. Release 70c3bf3 counts every node that has been quorate since the ring
-// that Base names. If node 3 ran that release, it must not count itself when it meets node 4.
+// that Base names. If node 3 ran that release, it must not count its own vote when it meets node 4.
 func TestReplacedVoterIsExcludedForOlderReleases(t *testing.T) {
 	b := newTestCluster()
 	all, first, second := nodeIDs{1, 2, 3, 4}, nodeIDs{1, 2, 3}, nodeIDs{1, 2, 4}

@@ -13,9 +13,9 @@ import (
 // changes nothing for a CIB that comes from Pacemaker.
 
 // withholdDependentsOfUnrecovered blocks the starts and promotions that depend on an unmanaged resource whose start,
-// promotion or demotion has failed. Such a resource counts as having its role, so that no second copy gets it, but it
-// may not really have it. The method reports whether it has blocked a new action, in which case the scheduler must run
-// another round.
+// promotion or demotion has failed. The scheduler assumes that such a resource is started or promoted, which prevents a
+// second copy, but the resource may not really be in that role. The method reports whether it has blocked a new action,
+// in which case the scheduler must run another round.
 func (s *scheduler) withholdDependentsOfUnrecovered() bool {
 	before := len(s.withheld)
 	for _, failure := range s.c.Failed {
@@ -55,8 +55,9 @@ func (s *scheduler) withholdDependentsOf(r *rsc, failure *status.FailedOp, hasSt
 	}
 }
 
-// replanAfterStopOfFailed requests another scheduler run after the stop of a failed resource that stays stopped. If the
-// failure has been cleared meanwhile, that stop overwrites its last record, and the resource can start again.
+// replanAfterStopOfFailed requests another scheduler run after the stop of a failed resource that the plan does not
+// restart. If the failure is cleared meanwhile, the stop's result replaces the last record of the failure, and the next
+// run can start the resource.
 func (s *scheduler) replanAfterStopOfFailed() {
 	for _, failure := range s.c.Failed {
 		r := s.of[failure.Rsc]

@@ -10,7 +10,7 @@ import "time"
 const CutOffAttr = "cut_off"
 
 // UnfencedAttr is the transient attribute that stores the time of a node's last unfencing. The value "0" means that
-// the node has been cut off since.
+// the node may have been cut off since, and must be unfenced again.
 const UnfencedAttr = "#node-unfenced"
 
 // An Entry summarizes what the status section of the CIB says about a node.

@@ -98,7 +98,7 @@ set resource=db at=31s
 			seen := map[*agentRun]bool{}
 			watchRoles(c.text, 2*time.Minute, func(o *orderWorld) {
 				for _, m := range o.nodes {
-					// The simulation tosses a coin for the effect of a failed action. Here it never has one.
+					// The simulation decides at random whether a failed action takes effect. In this test, it never does.
 					if s := m.services["db"]; s != nil && m.fencingStatus.inDoubt["db"] && len(m.agents) == 0 && o.now < 103*time.Second {
 						s.promoted, s.started = false, s.spec.kind == "promotable"
 					}
