@@ -191,6 +191,9 @@ func (c *Core) chooseProbe(e *entry, res lrmd.Result) lrmd.Result {
 		return *e.firstRun
 	case needsComparison(e.op, *e.firstRun) && res.Status == lrmd.StatusDone && res.ExitCode == e.firstRun.ExitCode:
 	case findsUnpromoted(e.op, *e.firstRun):
+		if isRecordedWith(c.instances[e.op.Resource], e.op) {
+			res.Op = e.firstRun.Op // The parameters of a failed reload must not replace the recorded ones.
+		}
 		return c.chooseRole(*e.firstRun, res)
 	case needsComparison(e.op, *e.firstRun):
 		return *e.firstRun // Only the new parameters describe the service correctly.

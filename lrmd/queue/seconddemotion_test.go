@@ -60,4 +60,7 @@ func TestProbeChecksRoleWithParametersOfFailedReload(t *testing.T) {
 	if got := out[len(out)-1].(Report).Result.ExitCode; got != 8 {
 		t.Errorf("the exit code is %d, want 8", got)
 	}
+	if i := c.instances["fs"]; i.Params["device"] != "old" || i.Reloaded["device"] != "new" {
+		t.Errorf("the record has lost a set of parameters that a stop needs: %+v", i)
+	}
 }

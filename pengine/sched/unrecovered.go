@@ -12,7 +12,7 @@ import (
 // This file handles failures that the plan does not repair by starting the resource again. For compatibility, it
 // changes nothing for a CIB that comes from Pacemaker.
 
-// withholdDependentsOfUnrecovered blocks the starts and promotions that depend on an unmanaged resource whose start,
+// withholdDependentsOfUnrecovered blocks the starts and promotions that depend on an unmanaged resource whose start, probe,
 // promotion or demotion has failed. The scheduler assumes that such a resource is started or promoted, which prevents a
 // second copy, but the resource may not really be in that role. The method reports whether it has blocked a new action,
 // in which case the scheduler must run another round.
@@ -20,28 +20,42 @@ func (s *scheduler) withholdDependentsOfUnrecovered() bool {
 	before := len(s.withheld)
 	for _, failure := range s.c.Failed {
 		r := s.of[failure.Rsc]
-		if r == nil || !r.Is(status.Failed) || r.Any(status.Managed|status.Blocked) || !s.c.IsRunByQuorate() {
+		if r == nil || !r.isUnrecovered() || r.Is(status.Blocked) || !s.c.IsRunByQuorate() {
 			continue
 		}
-		role := status.RoleStarted
-		switch {
-		case failure.Task == taskStart:
-		case (failure.Task == taskPromote || failure.Task == taskDemote) && r.isNeededPromoted():
-			role = status.RolePromoted
-		default:
-			continue
+		if role, ok := r.roleInDoubt(failure); ok {
+			s.withholdDependentsOf(r, failure, r.hasStandIns(role))
 		}
-		standsIn := func(k *rsc) bool {
-			return k.XMLID() == r.XMLID() && (k.Is(status.Managed) || !k.Is(status.Failed)) && k.NextRole >= role && k.canStart()
-		}
-		s.withholdDependentsOf(r, failure, slices.ContainsFunc(r.top().primitives(), standsIn))
 	}
 	return len(s.withheld) > before
 }
 
-// withholdDependentsOf blocks the starts and promotions that are ordered after a failed resource. If another instance
-// can stand in for that resource, only those on the node of the failure are blocked.
-func (s *scheduler) withholdDependentsOf(r *rsc, failure *status.FailedOp, hasStandIn bool) {
+func (r *rsc) isUnrecovered() bool { return r.Is(status.Failed) && !r.Is(status.Managed) }
+
+// roleInDoubt returns the role that r's dependents need, if a failure leaves it open whether r has that role.
+func (r *rsc) roleInDoubt(failure *status.FailedOp) (status.Role, bool) {
+	isProbe := status.IsProbe(failure.Task, failure.IntervalMS)
+	changesRole := failure.Task == taskPromote || failure.Task == taskDemote
+	if (changesRole || isProbe && r.Role == status.RolePromoted) && r.isNeededPromoted() {
+		return status.RolePromoted, true
+	}
+	return status.RoleStarted, failure.Task == taskStart || isProbe
+}
+
+// hasStandIns reports whether enough other instances of r will have a role to satisfy an order without r.
+func (r *rsc) hasStandIns(role status.Role) bool {
+	standIns := 0
+	for _, k := range r.top().primitives() {
+		if k.XMLID() == r.XMLID() && !k.isUnrecovered() && k.NextRole >= role && k.canStart() {
+			standIns++
+		}
+	}
+	return standIns >= max(1, r.top().cloneMin())
+}
+
+// withholdDependentsOf blocks the starts and promotions that are ordered after a failed resource. If other instances
+// can stand in for that resource, only the actions on the node of the failure are blocked.
+func (s *scheduler) withholdDependentsOf(r *rsc, failure *status.FailedOp, hasStandIns bool) {
 	warning := "resources that depend on " + r.PrintableID() + " are not started or promoted, because its " + failure.Task +
 		" has failed and it is unmanaged; repair it and clean it up, or manage it again"
 	needs := s.startRequirements()
@@ -49,7 +63,7 @@ func (s *scheduler) withholdDependentsOf(r *rsc, failure *status.FailedOp, hasSt
 		if a.task != taskStart && a.task != taskPromote || !a.is(inGraph) || !a.rsc.isVariant(status.Primitive) {
 			continue
 		}
-		if (!hasStandIn || a.node == failure.Node) && slices.Contains(needs.of(a.rsc), r) {
+		if (!hasStandIns || a.node == failure.Node) && slices.Contains(needs.of(a.rsc), r) {
 			s.withhold([]*action{a}, warning)
 		}
 	}

@@ -144,7 +144,8 @@ func (h *entry) isStillFailing() bool {
 func (h *entry) awaitsStopAfterDemotion() bool {
 	last := document.ChildWith(h.xml.Parent(), "lrm_rsc_op", "id", h.historyID()+"_last_0")
 	strategy, _ := h.failurePolicy()
-	return document.Get(last, "operation") == "demote" && strategy == OnFailRestart
+	isRecovered := Annotation(last, RecoveredAttr) == failureID(h.xml)
+	return document.Get(last, "operation") == "demote" && strategy == OnFailRestart && !isRecovered
 }
 
 // paramsChanged reports whether the resource's configured parameters differ from those recorded in

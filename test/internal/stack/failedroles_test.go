@@ -15,7 +15,8 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// applyPolicies adds the unit arguments "ACTION-fail" (an on-fail policy) and "expire" (a failure timeout) to the first CIB.
+// applyPolicies adds the unit arguments "ACTION-fail" (an on-fail policy), "expire" (a failure timeout) and "clone-min" to
+// the first CIB.
 func (o *orderWorld) applyPolicies() {
 	for p := range document.All(o.nodes[0].disk.stored, "primitive") {
 		id := document.ID(p)
@@ -27,6 +28,10 @@ func (o *orderWorld) applyPolicies() {
 			if policy := u.text(strings.TrimPrefix(document.ID(op), id+"-")+"-fail", ""); policy != "" {
 				document.Set(op, "on-fail", policy)
 			}
+		}
+		if u.has("clone-min") {
+			meta := document.Child(p.Parent(), "meta_attributes")
+			document.Add(meta, "nvpair", "id", id+"-minimum", "name", "clone-min", "value", u.text("clone-min", ""))
 		}
 		if u.has("expire") {
 			meta := document.Add(p, "meta_attributes", "id", id+"-meta")
@@ -225,5 +230,47 @@ unmanage node=node1 at=15s for=20m
 				})
 			}
 		})
+	}
+}
+
+// Too few instances of the unmanaged resource db are running, but a failure makes one more count as started.
+func TestFailedUnmanagedInstanceSatisfiesNoOrder(t *testing.T) {
+	const dependent = "cluster nodes=3\nunit name=app prefer=node3\norder first=db then=app\ndisable resource=db at=1s for=30s\n"
+	for name, text := range map[string]string{
+		"a probe fails": `unit name=db
+unmanage resource=db at=20s for=5m
+fail-action resource=db action=probe at=39s
+refresh resource=db at=40s`,
+		"a start fails below clone-min": `unit name=db kind=clone max=2 start=10s clone-min=2
+ban resource=db node=node3
+fail-action resource=db action=start at=30s
+unmanage resource=db at=35s for=5m`,
+	} {
+		t.Run(name, func(t *testing.T) {
+			hasStarted := false
+			watchRoles(dependent+text, 2*time.Minute, func(o *orderWorld) {
+				isStarting := func(m *machine) bool { return isRunningAction(m, "app", "start") }
+				hasStarted = hasStarted || o.now > time.Minute && slices.ContainsFunc(o.nodes, isStarting)
+			})
+			if hasStarted {
+				t.Error("app was started")
+			}
+		})
+	}
+}
+
+// The instance is restarted after its monitor has failed, and is demoted later for another reason.
+func TestRecoveredFailureExpiresAfterLaterDemotion(t *testing.T) {
+	o := watchRoles(`cluster nodes=3
+unit name=db kind=promotable expire=60s
+move resource=db to=node1 for=5s
+ban resource=db role=Promoted node=node2 for=45s
+ban resource=db role=Promoted node=node3 for=45s
+crash-service resource=db node=node1 sick=yes at=15s
+ban resource=db role=Promoted node=node1 at=50s`, 5*time.Minute, func(*orderWorld) {})
+	for pair := range document.All(document.Section(o.dc().cib.core.Root(), "status"), "nvpair") {
+		if strings.HasPrefix(document.Get(pair, "name"), "fail-count") && document.Get(pair, "value") != "" {
+			t.Errorf("%s has not expired", document.ID(pair))
+		}
 	}
 }
