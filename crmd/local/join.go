@@ -76,6 +76,7 @@ func (l *Node) Proceed() {
 	l.dropOutdatedBootID()
 	l.history.DropClearedFailures(l.NodeState(l.uuid)) // the executor's snapshot may have preceded the CIB
 	l.history.KeepMonitorFailures(l.NodeState(l.uuid))
+	l.recordContainersOfOlderHolders()
 	l.restoreReleased()
 	l.compareRemotes()
 	if l.watchdog.timerSet {

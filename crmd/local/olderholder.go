@@ -10,6 +10,7 @@ import (
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cib/xpath"
 	"github.com/quorate/quorate/crmd/history"
+	"github.com/quorate/quorate/crmd/peer"
 	"github.com/quorate/quorate/crmd/view"
 	"github.com/quorate/quorate/crmd/wire"
 	"github.com/quorate/quorate/messaging"
@@ -31,7 +32,7 @@ func (l *Node) recordMachineForOlderHolder(from messaging.MemberID, m *wire.Invo
 		return
 	}
 	name := a.Primitive.ID
-	if version := l.Speakers.NewestOf(holder.Member); version == 0 || version >= machineRecordsSince || l.Runs(name) {
+	if !l.isOlderHolder(holder) || l.Runs(name) {
 		return
 	}
 	params, state := history.Operation(a, m.Key).Params, l.NodeState(name)
@@ -54,6 +55,35 @@ func (l *Node) recordMachineForOlderHolder(from messaging.MemberID, m *wire.Invo
 			Data: document.Compact(document.New("nvpair", "id", document.ID(mark), "value", status.InUseValue(address))),
 		}, nil)
 	}
+}
+
+// recordContainersOfOlderHolders corrects the recorded container of each guest node whose connection runs on a node of an
+// older release. The container may have changed while no upgraded controller was present. The holder's own history shows
+// the right one, but is erased when the holder is upgraded. The scheduler would then take the guest for down, because
+// its former container is stopped.
+func (l *Node) recordContainersOfOlderHolders() {
+	for _, name := range l.Remotes() {
+		holders := l.Holders(name)
+		if len(holders) != 1 || !l.isOlderHolder(holders[0]) {
+			continue
+		}
+		recorded := document.Get(l.NodeState(name), status.ContainerAttr)
+		actual := document.Get(l.HistoryOf(holders[0].UUID(), name), "container")
+		if recorded != "" && actual != "" && recorded != actual {
+			l.ownWrite(cib.Request{
+				Op: cib.OpModify,
+				XPath: fmt.Sprintf("/cib/status/node_state[@id=%s and @%s=%s]",
+					xpath.Literal(name), status.ContainerAttr, xpath.Literal(recorded)),
+				Data: document.Compact(view.RemoteState(name, status.ContainerAttr, actual)),
+			}, nil)
+		}
+	}
+}
+
+// isOlderHolder reports whether a node is known to run a release that does not record the machine of a remote node.
+func (l *Node) isOlderHolder(n *peer.Node) bool {
+	version := l.Speakers.NewestOf(n.Member)
+	return version > 0 && version < machineRecordsSince
 }
 
 // clearCutOffsForOlderDC deletes the cut-off mark of each remote node that is connected and has been unfenced. A DC of an

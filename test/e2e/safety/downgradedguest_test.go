@@ -3,7 +3,10 @@
 
 package safety
 
-import "testing"
+import (
+	"strings"
+	"testing"
+)
 
 // This release connects the guest node4 in the container vm, and records that. The upgrade is rolled back. The guest is
 // stopped and moved to the container vm2, where it runs the service again. The cluster is later upgraded in maintenance
@@ -41,4 +44,7 @@ func TestContainerOfConnectionReplacedAfterRollbackSurvivesUpgrade(t *testing.T)
 		t.Run(title+" control", func(t *testing.T) { runMixedSteps(t, "nnnn", setUp+replace+rollBack+upgrade) })
 		t.Run(title, func(t *testing.T) { runMixedSteps(t, "nnnn", setUp+rollBack+replace+upgrade) })
 	}
+	t.Run("an upgraded DC probes the holder", func(t *testing.T) {
+		runMixedSteps(t, "nnnn", setUp+rollBack+replace+strings.Replace(inMaintenance, "new 2; new 3;", "new 3; pause 3; stop 2; pause 3; new 2;", 1))
+	})
 }
