@@ -16,42 +16,28 @@ import (
 )
 
 // Another file system appears at the CIB directory while cibd runs, as after a late mount. It has an older CIB, or is
-// empty in the control. cibd must store its document there within 10 s, and an acknowledged write must be on that disk.
+// empty in the control. cibd must store its document there, and an acknowledged write must be on that disk.
 func TestRemountedDirectoryWithAnOlderCIBIsRewritten(t *testing.T) {
 	for name, hasOlderCIB := range map[string]bool{"control": false, "older CIB": true} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				must := func(err error) {
-					t.Helper()
-					if err != nil {
-						t.Fatal(err)
-					}
-				}
 				dir := filepath.Join(t.TempDir(), "cib")
 				mounted := dir + ".mounted"
-				must(os.Mkdir(mounted, 0o750))
+				requireNoError(t, os.Mkdir(mounted, 0o750))
 				for _, id := range []string{"first", "second"} {
 					e := openLoneNode(t, dir, t.TempDir())
-					must(errors.Join(create(t.Context(), e, id), e.Close()))
+					requireNoError(t, errors.Join(create(t.Context(), e, id), e.Close()))
 					if id == "first" && hasOlderCIB {
-						must(os.CopyFS(mounted, os.DirFS(dir)))
+						requireNoError(t, os.CopyFS(mounted, os.DirFS(dir)))
 					}
 				}
 				e := openLoneNode(t, dir, t.TempDir())
 				settle()
-				must(errors.Join(os.Rename(dir, dir+".hidden"), os.Rename(mounted, dir)))
+				requireNoError(t, errors.Join(os.Rename(dir, dir+".hidden"), os.Rename(mounted, dir)))
 				settle()
-				wantOnDisk := func(id string) {
-					t.Helper()
-					root, err := disk.ReadLatest(dir)
-					must(err)
-					if document.ByID(root, "", id) == nil {
-						t.Errorf("the acknowledged resource %q would not survive a power failure", id)
-					}
-				}
-				wantOnDisk("second")
-				must(create(t.Context(), e, "third"))
-				wantOnDisk("third")
+				wantOnDisk(t, dir, "second")
+				requireNoError(t, create(t.Context(), e, "third"))
+				wantOnDisk(t, dir, "third")
 			})
 		})
 	}
@@ -62,35 +48,24 @@ func TestOverwrittenCIBFileIsRewritten(t *testing.T) {
 	for _, how := range []string{"mv", "cp"} {
 		t.Run(how, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				must := func(err error) {
-					t.Helper()
-					if err != nil {
-						t.Fatal(err)
-					}
-				}
 				dir := filepath.Join(t.TempDir(), "cib")
 				file := filepath.Join(dir, "cib.xml")
 				e := openLoneNode(t, dir, t.TempDir())
-				must(errors.Join(create(t.Context(), e, "first"), e.Close()))
+				requireNoError(t, errors.Join(create(t.Context(), e, "first"), e.Close()))
 				old, err := os.ReadFile(file)
-				must(err)
+				requireNoError(t, err)
 				e = openLoneNode(t, dir, t.TempDir())
-				must(create(t.Context(), e, "second"))
+				requireNoError(t, create(t.Context(), e, "second"))
 				settle()
 				if how == "mv" {
-					must(errors.Join(os.WriteFile(file+".old", old, 0o600), os.Rename(file+".old", file)))
+					requireNoError(t, errors.Join(os.WriteFile(file+".old", old, 0o600), os.Rename(file+".old", file)))
 				} else {
-					must(os.WriteFile(file, old, 0o600))
+					requireNoError(t, os.WriteFile(file, old, 0o600))
 				}
 				settle()
-				must(create(t.Context(), e, "third"))
-				root, err := disk.ReadLatest(dir)
-				must(err)
-				for _, id := range []string{"second", "third"} {
-					if document.ByID(root, "", id) == nil {
-						t.Errorf("the acknowledged resource %q would not survive a power failure", id)
-					}
-				}
+				requireNoError(t, create(t.Context(), e, "third"))
+				wantOnDisk(t, dir, "second")
+				wantOnDisk(t, dir, "third")
 			})
 		})
 	}
@@ -100,4 +75,21 @@ func TestOverwrittenCIBFileIsRewritten(t *testing.T) {
 func settle() {
 	time.Sleep(time.Minute)
 	synctest.Wait()
+}
+
+// wantOnDisk checks that a new daemon would load the resource with the given ID from a directory.
+func wantOnDisk(t *testing.T, dir, id string) {
+	t.Helper()
+	root, err := disk.ReadLatest(dir)
+	requireNoError(t, err)
+	if document.ByID(root, "", id) == nil {
+		t.Errorf("the acknowledged resource %q would not survive a power failure", id)
+	}
+}
+
+func requireNoError(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
 }
