@@ -13,9 +13,9 @@ import (
 // changes nothing for a CIB that comes from Pacemaker.
 
 // withholdDependentsOfUnrecovered blocks the starts and promotions that depend on an unmanaged resource whose start, probe,
-// promotion or demotion has failed. The scheduler assumes that such a resource is started or promoted, which prevents a
-// second copy, but the resource may not really be in that role. The method reports whether it has blocked a new action,
-// in which case the scheduler must run another round.
+// promotion or demotion has failed, or whose monitor has found it demoted. The scheduler assumes that such a resource is
+// started or promoted, which prevents a second copy, but the resource may not really be in that role. The method reports
+// whether it has blocked a new action, in which case the scheduler must run another round.
 func (s *scheduler) withholdDependentsOfUnrecovered() bool {
 	before := len(s.withheld)
 	for _, failure := range s.c.Failed {
@@ -36,7 +36,8 @@ func (r *rsc) isUnrecovered() bool { return r.Is(status.Failed) && !r.Is(status.
 func (r *rsc) roleInDoubt(failure *status.FailedOp) (status.Role, bool) {
 	isProbe := status.IsProbe(failure.Task, failure.IntervalMS)
 	changesRole := failure.Task == taskPromote || failure.Task == taskDemote
-	if (changesRole || isProbe && r.Role == status.RolePromoted) && r.isNeededPromoted() {
+	wasFoundDemoted := failure.IntervalMS > 0 && (failure.Exit == status.ExitOK || failure.Exit == status.ExitDegraded)
+	if (changesRole || (isProbe || wasFoundDemoted) && r.Role == status.RolePromoted) && r.isNeededPromoted() {
 		return status.RolePromoted, true
 	}
 	return status.RoleStarted, failure.Task == taskStart || isProbe

@@ -87,6 +87,8 @@ func (c *Cluster) unpackOp(r *Resource, n *Node, op *etree.Element, lastFailure 
 	}
 	if h.inheritsPromotedRole() {
 		r.Role = RolePromoted
+	} else if h.beganUnpromoted() {
+		r.Role = min(r.Role, RoleUnpromoted)
 	}
 	expired := h.checkExpiry()
 	old := h.exit
@@ -153,6 +155,17 @@ func (h *entry) inheritsPromotedRole() bool {
 	}
 	last := document.ChildWith(h.xml.Parent(), "lrm_rsc_op", "id", h.historyID()+"_last_0")
 	return last == nil || isPendingEntry(last) && isProbeEntry(last)
+}
+
+// beganUnpromoted reports whether the node has recorded that the instance was not promoted when this entry's operation
+// began. Older entries may still show that role, because a monitor's entry outlasts the demotion and the stop, whose
+// own entries are overwritten. Older releases and Pacemaker do not record the role.
+func (h *entry) beganUnpromoted() bool {
+	if h.intervalMS > 0 || Annotation(h.xml, SequenceAttr) == "" || Annotation(h.xml, RoleAttr) != "" {
+		return false
+	}
+	isReload := h.task == "monitor" && h.target == ExitOK
+	return isReload || h.task == "start" || h.task == "stop" || h.task == "asyncmon"
 }
 
 // failurePolicy returns the on-fail policy of the entry's operation, and the role that the

@@ -4,7 +4,6 @@
 package stack
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -29,8 +28,12 @@ func (o *orderWorld) applyPolicies() {
 				document.Set(op, "on-fail", policy)
 			}
 		}
-		if u.has("clone-min") {
-			meta := document.Child(p.Parent(), "meta_attributes")
+		if u.has("clone-min") && id == u.name {
+			clone := p.Parent()
+			if len(u.members) > 1 {
+				clone = clone.Parent()
+			}
+			meta := document.Child(clone, "meta_attributes")
 			document.Add(meta, "nvpair", "id", id+"-minimum", "name", "clone-min", "value", u.text("clone-min", ""))
 		}
 		if u.has("expire") {
@@ -40,17 +43,26 @@ func (o *orderWorld) applyPolicies() {
 	}
 }
 
-// roleStep is like [orderWorld.step], but can also make a unit unmanaged.
+// roleStep is like [orderWorld.step], but can also make the first member of a unit unmanaged. With the argument "whole",
+// that applies to all members.
 func (o *orderWorld) roleStep(l Line) {
-	if l.Verb == "unmanage" && l.has("resource") {
-		u := o.units[l.text("resource", "")]
-		o.configureFor(l, func(on bool) (string, string) {
-			return "", "<resources>" + u.wrap(fmt.Sprintf(`<primitive id="%s"><meta_attributes id="%[1]s-meta">`+
-				`<nvpair id="%[1]s-managed" name="is-managed" value="%t"/></meta_attributes></primitive>`, u.name, !on), "") + "</resources>"
-		})
+	if l.Verb != "unmanage" || !l.has("resource") {
+		o.step(l)
 		return
 	}
-	o.step(l)
+	u := o.units[l.text("resource", "")]
+	members := u.members
+	if !l.has("whole") {
+		members = members[:1]
+	}
+	o.configureFor(l, func(on bool) (string, string) {
+		var x xmlText
+		for _, name := range members {
+			x.add(`<primitive id="%s"><meta_attributes id="%[1]s-meta">`+
+				`<nvpair id="%[1]s-managed" name="is-managed" value="%t"/></meta_attributes></primitive>`, name, !on)
+		}
+		return "", "<resources>" + u.wrap(x.String(), "") + "</resources>"
+	})
 }
 
 // watchRoles plays a scenario for a time, and calls observe after each event. The steps begin after one minute.

@@ -74,9 +74,13 @@ func generateOrders(seed uint64) []Line {
 	return orderLines(x.String())
 }
 
+// An orderPlayer plays a scenario, and returns a description of the first problem, or "" if there is none. The description
+// begins with the kind of problem and a colon.
+type orderPlayer func(lines []Line, trace io.Writer) string
+
 // shrinkOrders removes the steps and arguments that a problem does not need.
-func shrinkOrders(lines []Line, kind string) []Line {
-	fails := func(c []Line) bool { return strings.HasPrefix(playOrders(c, nil), kind+":") }
+func shrinkOrders(lines []Line, kind string, play orderPlayer) []Line {
+	fails := func(c []Line) bool { return strings.HasPrefix(play(c, nil), kind+":") }
 	for i := len(lines) - 1; i > 0; i-- {
 		if c := slices.Delete(slices.Clone(lines), i, i+1); lines[i].Verb != "unit" && fails(c) {
 			lines = c
@@ -95,16 +99,21 @@ func shrinkOrders(lines []Line, kind string) []Line {
 }
 
 func TestRandomOrdersAreKept(t *testing.T) {
+	testOrderSeeds(t, generateOrders, playOrders)
+}
+
+func testOrderSeeds(t *testing.T, generate func(seed uint64) []Line, play orderPlayer) {
+	t.Helper()
 	var trace io.Writer
 	if *seedCount == 1 && testing.Verbose() {
 		trace = os.Stdout
 	}
 	for i := range uint64(cmp.Or(*seedCount, 10)) { //nolint:gosec // the count is not negative
-		lines := generateOrders(*firstSeed + i)
-		if problem := playOrders(lines, trace); problem != "" {
+		lines := generate(*firstSeed + i)
+		if problem := play(lines, trace); problem != "" {
 			kind, _, _ := strings.Cut(problem, ":")
-			lines = shrinkOrders(lines, kind)
-			t.Errorf("seed %d: %s\n%v", *firstSeed+i, playOrders(lines, nil), Scenario(lines))
+			lines = shrinkOrders(lines, kind, play)
+			t.Errorf("seed %d: %s\n%v", *firstSeed+i, play(lines, nil), Scenario(lines))
 		}
 	}
 }
