@@ -216,8 +216,8 @@ func (c *Core) escalateLongOutages() {
 	}
 	switch vital := d.failingNames(now, step.CIBDaemon, step.ExecutorDaemon); {
 	case vital != "" && c.canBeReplaced():
-		executor := d.outages[step.ExecutorDaemon]
-		if c.node.Withdraw(vital, executor.Length(now) < reportAfter || !executor.IsFailing(d.checkedAt)) {
+		// The executor gets its own time to return, even if the CIB daemon has failed first. Stops wait for it meanwhile.
+		if c.node.Withdraw(vital, d.failingNames(now, step.ExecutorDaemon) == "") {
 			c.requestOwnFencing(vital)
 		}
 	case c.dc != nil && d.unusableNames(now, withdrawAfter, step.SchedulerDaemon, step.TransitionDaemon) != "",

@@ -36,8 +36,9 @@ func (l *Node) Withdraw(daemons string, canStop bool) (needsFencing bool) {
 	settings := l.withdrawalSettings()
 	// If the CIB still shows an active resource here, the other nodes will have to fence this node, even if the
 	// resource has in fact stopped. Do not exit cleanly then, because that would disarm the watchdog or the SBD watcher
-	// that the fencing relies on.
-	needsReset := settings.Fencing && (l.watchdog.armed > 0 || l.isReliedOn(bySBD)) && l.Runs(l.uuid)
+	// that the fencing relies on, and retract its record. After a reboot, only the DC's CIB may show that resource.
+	resetsItself := l.watchdog.armed > 0 || l.isReliedOn(byWatchdog) || l.isReliedOn(bySBD)
+	needsReset := settings.Fencing && resetsItself && (l.Runs(l.uuid) || len(settings.Managed) > 0)
 	switch {
 	case l.mayHoldResources() || needsReset:
 	case !settings.AnyUnmanaged, l.withdrawing, l.isShuttingDown():

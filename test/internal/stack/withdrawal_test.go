@@ -79,3 +79,20 @@ maintenance for=6m
 kill node=node3 daemon=cibd for=5m`}
 	keepsGuarantees(t, v.without(" kind=vm"), v, reportReset)
 }
+
+// The executor is down when the node withdraws because of its CIB daemon, but returns before its own time is up. The test
+// examines the trace, because the general checkers allow a second start if fencing is disabled.
+func TestWithdrawalWaitsForExecutorThatFailedLater(t *testing.T) {
+	v := variant{text: `cluster fencing=none
+resource name=web prefer=node2
+kill node=node2 daemon=cibd for=4m
+kill node=node2 daemon=lrmd for=14s after=8s`}
+	keepsGuarantees(t, v.replacing("14s", "4s"), v, func(trace string) string {
+		_, outage, _ := strings.Cut(trace, "STEP kill")
+		before, _, hasStarted := strings.Cut(outage, "agent: start of web")
+		if !hasStarted || !strings.Contains(before, "result of web stop/0s: exit 0") {
+			return "web was not stopped on node2 and then started elsewhere"
+		}
+		return ""
+	})
+}
