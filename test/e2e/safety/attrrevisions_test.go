@@ -75,7 +75,10 @@ func TestLaggingReplicaDoesNotRestoreClearedFailCount(t *testing.T) {
 				c.signalProcesses(3, "messagingd", syscall.SIGKILL)
 			}
 			c.pause(2 * time.Second)
-			c.run(1, "crm_resource --cleanup -r svc -N node3")
+			// The command clears the fail count, and then fails because node3 cannot erase its record of the failure.
+			if out, _ := c.try(1, "crm_resource --cleanup -r svc -N node3"); !strings.Contains(out, "unusable on node3") {
+				t.Fatalf("the cleanup did not report the outage of node3:\n%s", out)
+			}
 			c.awaitText("actions.log", "start node3")
 			c.write("actions.log", 0o644, "")
 			c.signalProcesses(3, "cibd", syscall.SIGCONT)
