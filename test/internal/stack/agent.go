@@ -277,6 +277,8 @@ func (r *agentRun) completeAction() lrmd.ExitCode {
 		r.setScore(s)
 	case "demote":
 		s.promoted = false
+		// The policy on-fail=demote is meant for services that a demotion repairs.
+		s.sick = s.sick && r.spec.line.text("on-fail", "") != "demote"
 	case "migrate_from":
 		s.arriving = r.op.Params["size"] != s.size
 	case "migrate_to":

@@ -5,6 +5,7 @@ package stack
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 )
@@ -254,20 +255,30 @@ func (r *resource) write(x *xmlText) {
 }
 
 func (r *resource) writeOperations(x *xmlText) {
-	onFail := ""
-	if r.line.has("on-fail") {
-		onFail = fmt.Sprintf(` on-fail="%s"`, r.line.text("on-fail", ""))
-	}
-	x.add(`<op id="%s-monitor" name="monitor" interval="10s"%s/>`, r.name, onFail)
+	x.add(`<op id="%s-monitor" name="monitor" interval="10s"%s/>`, r.name, r.onFailAttr("monitor", false))
 	if r.kind == "promotable" {
-		x.add(`<op id="%s-promoted" name="monitor" interval="9s" role="Promoted"%s/>`, r.name, onFail)
+		x.add(`<op id="%s-promoted" name="monitor" interval="9s" role="Promoted"%s/>`, r.name, r.onFailAttr("monitor", true))
+	}
+	if interval := r.line.text("second-monitor", ""); interval != "" {
+		x.add(`<op id="%s-second" name="monitor" interval="%s"/>`, r.name, interval)
 	}
 	for _, action := range []string{"start", "stop", "promote", "demote", "migrate_to", "migrate_from"} {
-		if d := r.duration(action); d > 0 {
+		if d, onFail := r.duration(action), r.onFailAttr(action, action == "promote"); d > 0 || onFail != "" {
 			timeout := d + 20*time.Second
-			x.add(`<op id="%s-%s" name="%[2]s" interval="0" timeout="%dms"/>`, r.name, action, timeout.Milliseconds())
+			x.add(`<op id="%s-%s" name="%[2]s" interval="0" timeout="%dms"%s/>`, r.name, action, timeout.Milliseconds(), onFail)
 		}
 	}
+}
+
+// onFailAttr returns the on-fail attribute of an operation, or "" if it has none. The policy "demote" is valid only for
+// operations of the promoted role.
+func (r *resource) onFailAttr(action string, isPromoted bool) string {
+	policy := r.line.text("on-fail", "")
+	applies := action == "monitor" || slices.Contains(strings.Split(r.line.text("on-fail-of", ""), ","), action)
+	if policy == "" || !applies || policy == "demote" && !isPromoted {
+		return ""
+	}
+	return fmt.Sprintf(` on-fail="%s"`, policy)
 }
 
 func (c *config) writeConstraints(x *xmlText, r *resource) {

@@ -29,7 +29,8 @@
 // scenario that fails. [GenerateFencing] creates scenarios with fencing levels and storage fencing,
 // [GenerateLateAnswers] creates some whose fence devices answer long after they have acted,
 // [GenerateRemoteStorage] creates some with storage fencing of a remote node,
-// [GenerateUnmanaged] creates some with an unmanaged resource or a node in maintenance, and
+// [GenerateUnmanaged] creates some with an unmanaged resource or a node in maintenance,
+// [GenerateFailures] creates some in which several actions fail, and
 // [GenerateRoutine] creates long series of everyday commands. A scenario is written as text:
 //
 //	cluster nodes=3 token=3s
@@ -47,6 +48,7 @@
 //	remote    reconnect (the remote node is called "far")
 //	resource  name kind=primitive|vm|clone|unique|promotable copies group guest after beside
 //	          prefer max notify priority on-fail failure-timeout migration-threshold ticket,
+//	          on-fail-of=ACTIONS if on-fail applies to more than the monitors, second-monitor=INTERVAL,
 //	          pull=yes if migrate_from moves the service instead of migrate_to, and the name
 //	          of an action with the time that it takes
 //
@@ -137,6 +139,7 @@
 //	go test ./test/internal/stack -run Replay -replay late:1234      # a seed of GenerateLateAnswers
 //	go test ./test/internal/stack -run Replay -replay remote:1234    # a seed of GenerateRemoteStorage
 //	go test ./test/internal/stack -run Replay -replay unmanaged:1234 # a seed of GenerateUnmanaged
+//	go test ./test/internal/stack -run Replay -replay failures:1234  # a seed of GenerateFailures
 //	QUORATE_SIM_MUTANTS=1 go test ./test/internal/stack -run Mutants -timeout 0
 //
 // When many seeds are run, the test groups the failures by signature and prints a shrunk scenario for
