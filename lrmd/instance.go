@@ -189,12 +189,12 @@ func (res Result) leavesPromoted(before bool) bool {
 	case "promote":
 		return true
 	case "demote":
-		return res.Status != StatusDone || res.ExitCode != outcome.OK && res.ExitCode != outcome.NotRunning
+		return res.Status != StatusDone || !res.ExitCode.EndsPromotion()
 	case "start", "migrate_from":
 		return false
 	case "monitor":
 		if res.ShowsActive() {
-			return res.ExitCode != outcome.OK && res.ExitCode != outcome.Degraded
+			return res.ExitCode.ShowsPromoted()
 		}
 	}
 	return before
@@ -221,8 +221,7 @@ func (res Result) ShowsActive() bool {
 	case "reload", "reload-agent":
 		return done && res.ExitCode == outcome.OK
 	case "monitor":
-		running := []ExitCode{outcome.OK, outcome.RunningPromoted, outcome.FailedPromoted, outcome.Degraded, outcome.DegradedPromoted}
-		return done && slices.Contains(running, res.ExitCode)
+		return done && res.ExitCode.ShowsRunning()
 	}
 	return false
 }

@@ -135,12 +135,11 @@ func Runs(last *etree.Element) bool {
 // agent reported one of [stoppedExitCodes], if the agent is not installed, or if the probe is still pending.
 func showsNotRunning(probe *etree.Element) bool {
 	opStatus, _ := strconv.Atoi(document.Get(probe, "op-status"))
-	rc, _ := strconv.Atoi(document.Get(probe, "rc-code"))
 	switch outcome.Status(opStatus) {
 	case outcome.Pending, outcome.NoAgent:
 		return true
 	case outcome.Done:
-		return slices.Contains(stoppedExitCodes, outcome.ExitCode(rc))
+		return slices.Contains(stoppedExitCodes, exitCodeOf(probe))
 	}
 	return false
 }
@@ -276,7 +275,7 @@ func (r *Resource) markIfNeverActive(res lrmd.Result, records []*etree.Element) 
 func cannotRun(probe lrmd.Result) bool {
 	switch probe.Status {
 	case lrmd.StatusDone:
-		return !slices.Contains(conclusiveExitCodes, probe.ExitCode)
+		return !probe.ExitCode.ShowsRunning() && probe.ExitCode != outcome.NotRunning
 	case lrmd.StatusError:
 		return probe.ExitCode != outcome.GenericError
 	}
@@ -292,21 +291,24 @@ func MayBePromoted(last *etree.Element) bool {
 	if status.Annotation(last, status.RoleAttr) == status.RolePromoted.String() {
 		return true
 	}
-	rc := document.Get(last, "rc-code")
 	switch document.Get(last, "operation") {
 	case "promote":
 		return true
 	case "demote":
-		return rc != "0" && rc != "7"
+		return !exitCodeOf(last).EndsPromotion()
 	case "monitor":
-		return rc == "8" || rc == "9" || rc == "191"
+		return exitCodeOf(last).ShowsPromoted()
 	}
 	return false
 }
 
-// conclusiveExitCodes lists the exit codes of a probe that show whether the resource is active.
-var conclusiveExitCodes = []lrmd.ExitCode{
-	outcome.OK, outcome.NotRunning, outcome.RunningPromoted, outcome.FailedPromoted, outcome.Degraded, outcome.DegradedPromoted,
+// exitCodeOf returns the exit code of a record, or [outcome.NoExitCode] if it has none.
+func exitCodeOf(record *etree.Element) lrmd.ExitCode {
+	code, err := strconv.Atoi(document.Get(record, "rc-code"))
+	if err != nil {
+		return outcome.NoExitCode
+	}
+	return lrmd.ExitCode(code)
 }
 
 // Restore rebuilds the history from a snapshot of the executor. Operations that are still

@@ -16,11 +16,7 @@ import (
 
 // findsUnpromoted reports whether a probe has found an instance of a promotable clone running, but not promoted.
 func findsUnpromoted(probe lrmd.Op, res lrmd.Result) bool {
-	return probe.Params["CRM_meta_promoted_max"] != "" && (res.ExitCode == outcome.OK || res.ExitCode == outcome.Degraded)
-}
-
-func showsPromoted(res lrmd.Result) bool {
-	return res.ExitCode == outcome.RunningPromoted || res.ExitCode == outcome.FailedPromoted || res.ExitCode == outcome.DegradedPromoted
+	return probe.Params["CRM_meta_promoted_max"] != "" && res.ExitCode.ShowsUnpromoted()
 }
 
 // observeRole updates the set of instances that are known to be unpromoted.
@@ -28,7 +24,7 @@ func (c *Core) observeRole(res lrmd.Result) {
 	switch action := res.Op.Action; {
 	case (action == "start" || action == "demote") && res.Status == lrmd.StatusDone && findsUnpromoted(res.Op, res):
 		c.unpromoted[res.Op.Resource] = true
-	case showsPromoted(res), action != "monitor" && res.Op.ShowsState():
+	case res.ExitCode.ShowsPromoted(), action != "monitor" && res.Op.ShowsState():
 		delete(c.unpromoted, res.Op.Resource)
 	}
 }
@@ -40,7 +36,7 @@ func (c *Core) observeRole(res lrmd.Result) {
 func (c *Core) chooseRole(probe, check lrmd.Result) lrmd.Result {
 	check.Op.Timeout = probe.Op.Timeout
 	switch {
-	case showsPromoted(check):
+	case check.ExitCode.ShowsPromoted():
 	case findsUnpromoted(probe.Op, check), c.unpromoted[probe.Op.Resource]:
 		return probe
 	default:
@@ -53,7 +49,7 @@ func (c *Core) chooseRole(probe, check lrmd.Result) lrmd.Result {
 
 // endsPromotion reports whether the scheduler takes the result of a demotion to mean that the instance is not promoted.
 func endsPromotion(res lrmd.Result) bool {
-	return succeeded(resolveDegraded(res)) || res.Status == lrmd.StatusDone && res.ExitCode == outcome.NotRunning
+	return res.Status == lrmd.StatusDone && res.ExitCode.EndsPromotion()
 }
 
 // needsSecondDemotion reports whether a demotion must be repeated with other parameters; see [lrmd.Instance.OtherParams].

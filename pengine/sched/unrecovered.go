@@ -36,7 +36,7 @@ func (r *rsc) isUnrecovered() bool { return r.Is(status.Failed) && !r.Is(status.
 func (r *rsc) roleInDoubt(failure *status.FailedOp) (status.Role, bool) {
 	isProbe := status.IsProbe(failure.Task, failure.IntervalMS)
 	changesRole := failure.Task == taskPromote || failure.Task == taskDemote
-	wasFoundDemoted := failure.IntervalMS > 0 && (failure.Exit == status.ExitOK || failure.Exit == status.ExitDegraded)
+	wasFoundDemoted := failure.IntervalMS > 0 && failure.Exit.ShowsUnpromoted()
 	if (changesRole || (isProbe || wasFoundDemoted) && r.Role == status.RolePromoted) && r.isNeededPromoted() {
 		return status.RolePromoted, true
 	}

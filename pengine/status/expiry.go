@@ -219,7 +219,7 @@ func (h *entry) keepEffectOfExpired(lastFailure **etree.Element, onFail *OnFail)
 		*lastFailure = h.xml
 		*onFail = max(*onFail, min(strategy, OnFailRestart))
 		h.recordFailure()
-		if h.exit == ExitFailedPromoted || h.exit == ExitPromoted {
+		if h.exit.ShowsPromoted() {
 			h.r.Role = RolePromoted
 		}
 		h.applyFailedState(OnFailRestart)

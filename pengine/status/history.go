@@ -116,7 +116,7 @@ func showsFailedDemotion(ops []*etree.Element) bool {
 	for _, op := range slices.Backward(ops) {
 		switch document.Get(op, "operation") {
 		case "demote":
-			return !slices.Contains([]ExitCode{ExitOK, ExitNotRunning}, ExitCode(intAttr(op, "rc-code", 0))) &&
+			return !ExitCode(intAttr(op, "rc-code", 0)).EndsPromotion() &&
 				ExecStatus(intAttr(op, "op-status", 0)) != ExecPending
 		case "stop":
 			return Annotation(op, RoleAttr) == RolePromoted.String()

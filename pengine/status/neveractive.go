@@ -76,8 +76,7 @@ func mayHaveRun(op *etree.Element) bool {
 	case isProbeEntry(op) && ExecStatus(intAttr(op, "op-status", 0)) == ExecTimeout:
 		return true // the probe of an active resource can time out if its storage hangs
 	case isProbeEntry(op):
-		return rc == ExitOK || rc == ExitPromoted || rc == ExitFailedPromoted || rc == ExitDegraded ||
-			rc == ExitDegradedPromoted
+		return rc.ShowsRunning()
 	}
 	return true
 }

@@ -1,0 +1,21 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package outcome
+
+// This file says what an exit code shows about the role of a resource. The executor, the operation history and the
+// scheduler must agree on that, or a second instance could be promoted.
+
+// ShowsPromoted reports whether a monitor with this exit code has found the resource in the promoted role.
+func (c ExitCode) ShowsPromoted() bool {
+	return c == RunningPromoted || c == FailedPromoted || c == DegradedPromoted
+}
+
+// ShowsUnpromoted reports whether a monitor with this exit code has found the resource running, but not promoted.
+func (c ExitCode) ShowsUnpromoted() bool { return c == OK || c == Degraded }
+
+// ShowsRunning reports whether a monitor with this exit code has found the resource running in either role.
+func (c ExitCode) ShowsRunning() bool { return c.ShowsPromoted() || c.ShowsUnpromoted() }
+
+// EndsPromotion reports whether a demotion with this exit code has left the resource unpromoted or stopped.
+func (c ExitCode) EndsPromotion() bool { return c.ShowsUnpromoted() || c == NotRunning }
