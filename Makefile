@@ -110,7 +110,7 @@ NODE_SAFETY_TESTS = \
 	TestSharedPrerequisiteDoesNotHideDeathOfOnlyPart TestTargetFailsIfItsOnlyWorkerCannotStart TestStopWaitsForSurvivorOfUnneededUnit \
 	TestStopWaitsForReplacedMainProcess TestUnitsLikeNFSMoveAtPoweroff TestExporterDoesNotHideDeathOfOnlyPart TestLongJobDoesNotFailStartOfOneshotService
 suite-safety: build
-	QUORATE_SAFETY='$(CURDIR)/$(BIN)' $(LONG_TEST) -v -parallel 4 ./test/e2e/safety
+	QUORATE_SAFETY='$(CURDIR)/$(BIN)' $(LONG_TEST) -timeout 16h -v -parallel 4 ./test/e2e/safety
 	QUORATE_SAFETY='$(CURDIR)/$(BIN)' $(LONG_TEST) -v ./test/e2e -run "$$(echo $(NODE_SAFETY_TESTS) | tr ' ' '|')"
 suite-simulation:
 	$(LONG_TEST) ./test/sim

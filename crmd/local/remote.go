@@ -421,14 +421,16 @@ func (l *Node) stopConnection(name string) {
 	}
 }
 
-// onRemoteFenced detaches a remote node that was fenced. It deletes the remote node's
-// history again, because this node may have written more results after the DC erased the
-// history.
+// onRemoteFenced handles the result of a fencing, if its target is a remote node that is attached here.
 func (l *Node) onRemoteFenced(e fencing.Event) {
-	r := l.remotes[l.Remote(e.Target)]
-	if r == nil || e.State != fencing.StateSuccess || e.Action == "on" {
-		return
+	if r := l.remotes[l.Remote(e.Target)]; r != nil && e.State == fencing.StateSuccess && e.Action != "on" {
+		l.detachFenced(r)
 	}
+}
+
+// detachFenced detaches a remote node that was fenced. It deletes the remote node's history again, because this node may
+// have written more results after the DC erased the history.
+func (l *Node) detachFenced(r *remote) {
 	r.handedOver = true
 	if !r.leaving {
 		l.onConnectionLost(r, "the node was fenced", false)

@@ -109,6 +109,8 @@ func (l *Node) compareRemotes() {
 	for _, name := range slices.Sorted(maps.Keys(l.remotes)) {
 		r, state := l.remotes[name], l.NodeState(name)
 		switch {
+		case l.wasFencedUnseen(r):
+			l.detachFenced(r)
 		case !r.live:
 		case r.shown && document.Get(state, "in_ccm") == "true" && document.Get(state, "node_fenced") == "0" &&
 			history.Same(document.Child(state, "lrm"), r.history.LRM()):
@@ -120,6 +122,19 @@ func (l *Node) compareRemotes() {
 			l.writeRemoteState(r)
 		}
 	}
+}
+
+// wasFencedUnseen reports whether the CIB shows that a remote node was fenced after this node had recorded it as
+// connected. This node misses the result of such a fencing during a split, and its session may not have timed out yet.
+//
+// The record is not trusted while a member runs an older release, whose delayed write could concern an earlier fencing.
+func (l *Node) wasFencedUnseen(r *remote) bool {
+	if !r.shown || r.leaving || r.guest || l.Speakers.Version() < machineRecordsSince {
+		return false
+	}
+	state := l.NodeState(r.name)
+	isFenced := document.Get(state, "in_ccm") == "false" && !slices.Contains([]string{"", "0"}, document.Get(state, "node_fenced"))
+	return isFenced && document.Get(state, attachmentAttr) == r.id
 }
 
 // isContested reports whether another member claims the connection to a remote node, and has not
