@@ -36,7 +36,7 @@ func (r *Resource) annotate(res lrmd.Result, records []*etree.Element, erased *R
 		sequence = max(sequence, sequenceOf(e))
 	}
 	previous := r.lastRecord()
-	wasPromoted = wasPromoted || r.wasSeenPromotedAfter(previous)
+	wasPromoted = wasPromoted || status.WasSeenPromotedAfter(previous, maps.Values(r.Records))
 	recovered := status.RecoveredAfter(previous, r.Records[r.ID+"_last_failure_0"])
 	for _, e := range records {
 		if recovered != "" && document.ID(e) == r.ID+"_last_0" {
@@ -106,17 +106,6 @@ func staysPromoted(res lrmd.Result, previous *etree.Element, wasPromoted bool) b
 		return res.Op.Interval == 0 && isInconclusive(res) && wasPromoted
 	}
 	return wasPromoted || MayBePromoted(previous)
-}
-
-// wasSeenPromotedAfter reports whether a recurring monitor has found the instance promoted since the given record was
-// written. That is the only sign of a promotion that an administrator has made by hand.
-func (r *Resource) wasSeenPromotedAfter(record *etree.Element) bool {
-	for _, e := range r.Records { // any order: one match is enough
-		if status.HistoryInterval(e) > 0 && sequenceOf(e) > sequenceOf(record) && !IsPending(e) && MayBePromoted(e) {
-			return true
-		}
-	}
-	return false
 }
 
 // isInconclusive reports whether a probe has ended without showing whether the resource is running, promoted or

@@ -8,8 +8,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/internal/outcome"
 	"github.com/quorate/quorate/lrmd"
+	"github.com/quorate/quorate/pengine/status"
 )
 
 // The scheduler believes a record that lacks the promoted role, so a record must carry that role even if only a recurring
@@ -27,11 +29,7 @@ func TestRecordCarriesRoleThatOnlyAMonitorHasSeen(t *testing.T) {
 	} {
 		n := NewNode("1", "node1")
 		for i, action := range c.actions {
-			res := lrmd.Result{Op: lrmd.Op{Resource: "db", Action: action}, CallID: i + 1}
-			res.Op.UserData = fmt.Sprintf("%d:1:0:00000000-0000-0000-0000-000000000000", i)
-			if action == "monitor" {
-				res.Op.Interval, res.ExitCode = 10*time.Second, outcome.RunningPromoted
-			}
+			res := resultOf(i, action)
 			if i == len(c.actions)-1 {
 				res = Pending(res.Op, time.Time{})
 			}
@@ -41,4 +39,57 @@ func TestRecordCarriesRoleThatOnlyAMonitorHasSeen(t *testing.T) {
 			t.Errorf("after %v, MayBePromoted = %t, want %t", c.actions, got, c.isPromoted)
 		}
 	}
+}
+
+// The entry of a monitor can show the promoted role although later operations have ended it, and it can be the latest
+// result although it has a lower call ID. The scheduler must tell the two cases apart.
+func TestSchedulerReadsTheLatestRole(t *testing.T) {
+	const config = `<cib><configuration><crm_config/><nodes><node id="1" uname="node1"/></nodes><resources>
+<clone id="all"><meta_attributes id="m"><nvpair id="p" name="promotable" value="true"/></meta_attributes>
+<primitive id="db" class="ocf" provider="test" type="db"/></clone></resources><constraints/></configuration>
+<status><node_state id="1" uname="node1" in_ccm="true" crmd="online" join="member" expected="member"/></status></cib>`
+	for _, c := range []struct {
+		actions    []string // the last action fails, unless it is the monitor
+		isPromoted bool
+	}{
+		{[]string{"start", "promote", "monitor", "demote", "stop", "start"}, false},
+		{[]string{"start", "promote", "monitor", "demote", "stop"}, false},
+		{[]string{"start", "promote", "monitor", "demote", "stop", "start", "reload-agent"}, false},
+		{[]string{"start", "promote", "monitor", "demote", "stop", "start", "asyncmon"}, false},
+		{[]string{"start", "promote", "monitor", "asyncmon"}, true},
+		{[]string{"start", "asyncmon", "monitor"}, true},
+	} {
+		n := NewNode("1", "node1")
+		for i, action := range c.actions {
+			res := resultOf(i, action)
+			if i == len(c.actions)-1 && action == "monitor" {
+				res.CallID = 1 // The monitor was running all along.
+			} else if i == len(c.actions)-1 {
+				res.ExitCode = outcome.GenericError
+			}
+			n.Add(res, OriginUpdate, nil)
+		}
+		root, err := document.Parse([]byte(config))
+		if err != nil {
+			t.Fatal(err)
+		}
+		document.Child(document.Section(root, "status"), "node_state").AddChild(n.LRM())
+		cluster, err := status.Unpack(root, status.Settings{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if role := cluster.FindResource("db:0", status.MatchHistory).Role; (role == status.RolePromoted) != c.isPromoted {
+			t.Errorf("after %v, the role is %v", c.actions, role)
+		}
+	}
+}
+
+// resultOf returns the successful result of the action with the given index. A monitor finds the instance promoted.
+func resultOf(index int, action string) lrmd.Result {
+	res := lrmd.Result{Op: lrmd.Op{Resource: "db", Action: action}, CallID: index + 1}
+	if action == "monitor" {
+		res.Op.Interval, res.ExitCode = 10*time.Second, outcome.RunningPromoted
+	}
+	res.Op.UserData = fmt.Sprintf("%d:1:%d:00000000-0000-0000-0000-000000000000", index, int(res.ExitCode))
+	return res
 }

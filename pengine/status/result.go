@@ -87,8 +87,8 @@ func (c *Cluster) unpackOp(r *Resource, n *Node, op *etree.Element, lastFailure 
 	}
 	if h.inheritsPromotedRole() {
 		r.Role = RolePromoted
-	} else if h.beganUnpromoted() {
-		r.Role = min(r.Role, RoleUnpromoted)
+	} else if r.Role == RolePromoted && h.beganUnpromoted() {
+		r.Role = RoleUnpromoted
 	}
 	expired := h.checkExpiry()
 	old := h.exit
@@ -165,7 +165,9 @@ func (h *entry) beganUnpromoted() bool {
 		return false
 	}
 	isReload := h.task == "monitor" && h.target == ExitOK
-	return isReload || h.task == "start" || h.task == "stop" || h.task == "asyncmon"
+	recordsRole := isReload || h.task == "start" || h.task == "stop" || h.task == "asyncmon"
+	// A monitor keeps its call ID, so its later results are replayed before this entry.
+	return recordsRole && !WasSeenPromotedAfter(h.xml, document.Children(h.xml.Parent(), "lrm_rsc_op"))
 }
 
 // failurePolicy returns the on-fail policy of the entry's operation, and the role that the

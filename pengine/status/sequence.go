@@ -6,6 +6,7 @@ package status
 import (
 	"cmp"
 	"hash/crc32"
+	"iter"
 	"slices"
 	"strconv"
 	"strings"
@@ -134,6 +135,19 @@ func compareSequence(a, b *etree.Element) (order int, known bool) {
 	sa, _ := strconv.Atoi(Annotation(a, SequenceAttr))
 	sb, _ := strconv.Atoi(Annotation(b, SequenceAttr))
 	return cmp.Compare(sa, sb), sa > 0 && sb > 0 && sa != sb
+}
+
+// WasSeenPromotedAfter reports whether a recurring monitor has found an instance promoted since the given entry was
+// written. That is the only sign of a promotion that an administrator has made by hand. The history argument yields all
+// entries of the instance on one node.
+func WasSeenPromotedAfter(entry *etree.Element, history iter.Seq[*etree.Element]) bool {
+	for op := range history {
+		order, _ := compareSequence(op, entry)
+		if order > 0 && HistoryInterval(op) > 0 && ExitCode(intAttr(op, "rc-code", 0)).ShowsPromoted() {
+			return true
+		}
+	}
+	return false
 }
 
 // compareTransitions orders two history entries by the transitions that initiated them. The first
