@@ -18,7 +18,8 @@ const maxBatchSize = 64 << 10
 // returns the combined write and the tokens of the writes that it added.
 //
 // Batching helps a busy cluster, because every node has to apply every write. A batch has at most one result for each
-// resource, because a later record could overwrite that result before the DC has seen it.
+// resource, because a later record could overwrite that result before the DC has seen it. Writes with different
+// conditions are not combined.
 func batchWrites(first step.Action, waiting *queue[step.Action]) (step.Action, []step.Token) {
 	all, ok := first.(step.Write)
 	if !ok || all.History == "" {
@@ -29,7 +30,7 @@ func batchWrites(first step.Action, waiting *queue[step.Action]) (step.Action, [
 	var next step.Write
 	fits := func(a step.Action) bool {
 		next, ok = a.(step.Write)
-		return ok && next.History != "" && !hasResult[next.History]
+		return ok && next.History != "" && !hasResult[next.History] && next.Req.XPath == all.Req.XPath
 	}
 	for len(all.Req.Data) < maxBatchSize && waiting.popIf(fits) {
 		hasResult[next.History] = !next.Pending

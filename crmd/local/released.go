@@ -21,10 +21,6 @@ import (
 // would fence the remote node if no connection succeeds. This node therefore writes the remote node's final state again
 // after a merge.
 
-// attachmentAttr is the node_state attribute that holds the ID of the connection that last recorded the remote node as
-// connected. Nodes of older releases leave it unchanged.
-const attachmentAttr = "attachment"
-
 // A releasedRemote is the final state of a remote node that this node has disconnected cleanly, or while it was idle.
 type releasedRemote struct {
 	attachment string

@@ -79,7 +79,7 @@ func (l *Node) ensureAttached(name string) *remote {
 func (l *Node) attach(name string, params map[string]string) *remote {
 	r := &remote{machine: newMachine(l.Cluster, name, name), container: params["CRM_meta_container"]}
 	r.guest, r.address = r.container != "", status.ConnectionAddress(name, params)
-	r.id = l.Cfg.NewID()
+	r.id = l.newAttachmentID()
 	r.on, r.writes = step.Machine(l.NextToken()), l.writes
 	r.mayWriteHistory = func() bool { return r.live }
 	r.afterRecord = l.continueSelfStop
@@ -196,7 +196,7 @@ func (l *Node) onRemoteSnapshot(r *remote, snap lrmd.Snapshot) {
 		l.Log(step.Info, "remote node attached", "node", r.name, "resources", len(r.history.Resources()))
 		l.forgetArrivals(r)
 		if l.hasRebooted(r, snap) {
-			l.erase(r, "transient_attributes")
+			r.erase("transient_attributes")
 			l.Tell(alerts.NodeEvent(r.name, 0, "member"))
 		}
 	}
@@ -435,7 +435,7 @@ func (l *Node) detachFenced(r *remote) {
 	if !r.leaving {
 		l.onConnectionLost(r, "the node was fenced", false)
 	}
-	l.erase(r, "lrm")
+	r.erase("lrm")
 }
 
 // drainRemote asks the DC to move all resources off a remote node that wants to shut down. If the connection is

@@ -37,7 +37,7 @@ func (l *Node) writeRemoteState(r *remote) {
 		document.Set(state, status.StartFailedAttr, "false")
 	}
 	l.restoreRemoteAttrs(r)
-	l.ownWrite(statusUpdate(state), func(_ cib.Version, err error) { whole = err == nil })
+	r.ownWrite(statusUpdate(state), func(_ cib.Version, err error) { whole = err == nil })
 	r.writeHistory(func(_ cib.Version, err error) {
 		if !whole || err != nil {
 			l.Emit(step.SetTimer{Name: timerCompare, At: l.Now.Mono + compareAfter})
@@ -51,7 +51,7 @@ func (l *Node) writeRemoteState(r *remote) {
 		// Clear node_fenced last. The scheduler sees the connection's earlier failure until the new start has been
 		// recorded. If node_fenced were cleared before that, the scheduler would fence the remote node again.
 		if !r.leaving {
-			l.ownWrite(statusUpdate(view.RemoteState(r.name, "node_fenced", "0")), nil)
+			r.ownWrite(statusUpdate(view.RemoteState(r.name, "node_fenced", "0")), nil)
 		}
 	})
 }
@@ -152,8 +152,8 @@ func (l *Node) heldElsewhere(name string) bool {
 	return slices.ContainsFunc(l.Holders(name), func(n *peer.Node) bool { return n.ID != l.Cfg.Self })
 }
 
-func (l *Node) erase(r *remote, part string) {
-	l.ownWrite(cib.Request{Op: cib.OpDelete, XPath: view.StatePath(r.name, part)}, nil)
+func (r *remote) erase(part string) {
+	r.ownWrite(cib.Request{Op: cib.OpDelete, XPath: view.StatePath(r.name, part)}, nil)
 }
 
 // writeDisconnected records in the CIB that a remote node is disconnected. The clean argument is
@@ -180,12 +180,12 @@ func (l *Node) writeDisconnected(r *remote, clean, live bool) {
 	if idle && drained {
 		l.failBundleContainer(r)
 	}
-	l.ownWrite(statusUpdate(state), nil)
+	r.ownWrite(statusUpdate(state), nil)
 	// Keep the transient attributes after a clean disconnect if resources still run and depend on them, as during a
 	// guest's live migration. The attributes are erased later if the node is fenced or turns out to have rebooted.
 	// For a node that is shutting down, see [Node.eraseAttrsOfDrained].
 	if !drained && (idle || !clean) {
-		l.erase(r, "transient_attributes")
+		r.erase("transient_attributes")
 	}
 	l.Tell(alerts.NodeEvent(r.name, 0, "lost"))
 }
@@ -199,7 +199,7 @@ func (l *Node) eraseAttrsOfDrained(res lrmd.Result) {
 		return
 	}
 	if l.Seen.Attr(name, "shutdown") != "" && !l.heldElsewhere(name) {
-		l.ownWrite(cib.Request{Op: cib.OpDelete, XPath: view.StatePath(name, "transient_attributes")}, nil)
+		l.ownWrite(l.unlessTakenOver(name, cib.Request{Op: cib.OpDelete, XPath: view.StatePath(name, "transient_attributes")}), nil)
 	}
 }
 
@@ -226,7 +226,7 @@ func (l *Node) noteFailedConnect(name string) {
 	if clean == "true" || lostHolder {
 		state := view.RemoteState(name)
 		document.Add(state, "lrm", "id", name, status.CleanDisconnectAttr, "false")
-		l.ownWrite(statusUpdate(state), nil)
+		l.ownWrite(l.unlessTakenOver(name, statusUpdate(state)), nil)
 	}
 }
 

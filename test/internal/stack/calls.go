@@ -84,7 +84,7 @@ func (w *writer) batch(all *step.Write) []step.Token {
 	hasResult := map[string]bool{all.History: !all.Pending}
 	for all.History != "" && len(w.waiting) > 0 {
 		next, ok := w.waiting[0].(step.Write)
-		if !ok || next.History == "" || hasResult[next.History] {
+		if !ok || next.History == "" || hasResult[next.History] || next.Req.XPath != all.Req.XPath {
 			break
 		}
 		w.waiting = w.waiting[1:]

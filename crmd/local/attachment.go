@@ -1,0 +1,37 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package local
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cib/xpath"
+)
+
+// This file keeps the late writes of a connection's former holder from taking effect. A write is late if it has waited for
+// a CIB daemon that was down or hung. It could erase or replace the history that the next holder has written, and the
+// resources on the remote node would then start a second time.
+
+// attachmentAttr is the node_state attribute that holds the ID of the connection that last recorded the remote node as
+// connected. Nodes of older releases leave it unchanged.
+const attachmentAttr = "attachment"
+
+// newAttachmentID returns a value for [attachmentAttr]. All values of one controller process have the same prefix.
+func (l *machine) newAttachmentID() string { return l.Boot + "/" + l.Cfg.NewID() }
+
+// unlessTakenOver adds a condition to a write to the status of the named remote node. The write then applies only if no
+// other controller has connected to that node since this controller's copy of the CIB was current. The request must have
+// no XPath, or one that begins with "/cib/status".
+func (l *machine) unlessTakenOver(name string, req cib.Request) cib.Request {
+	const section = "/cib/status"
+	recorded := fmt.Sprintf("string(node_state[@id=%s]/@%s)", xpath.Literal(name), attachmentAttr)
+	seen := document.Get(l.NodeState(name), attachmentAttr)
+	condition := fmt.Sprintf("[%[1]s=%[2]s or starts-with(%[1]s,%[3]s)]", recorded, xpath.Literal(seen), xpath.Literal(l.Boot+"/"))
+	req.XPath = section + condition + strings.TrimPrefix(req.XPath, section)
+	req.CanCreate = false
+	return req
+}
