@@ -159,6 +159,10 @@ func (r *remote) erase(part string) {
 // writeDisconnected records in the CIB that a remote node is disconnected. The clean argument is
 // true if the connection was still working when it was closed, and live is true if it had a session.
 func (l *Node) writeDisconnected(r *remote, clean, live bool) {
+	drained := l.Seen.Attr(r.name, "shutdown") != ""
+	if r.ready && !drained { // The scheduler ends the migrations to a node that it drains.
+		r.suspectArrivals()
+	}
 	state := view.RemoteState(r.name, "in_ccm", "false")
 	if l.HasHistory(r.name) {
 		document.Add(state, "lrm", "id", r.name, status.CleanDisconnectAttr, strconv.FormatBool(clean),
@@ -168,7 +172,6 @@ func (l *Node) writeDisconnected(r *remote, clean, live bool) {
 	if r.ready {
 		document.Set(state, status.UnprobedAttr, strings.Join(unprobed, " "))
 	}
-	drained := l.Seen.Attr(r.name, "shutdown") != ""
 	idle := r.ready && len(unprobed) == 0 && !slices.ContainsFunc(r.history.Resources(), (*history.Resource).Active)
 	// A remote node that is known to run nothing needs no fencing if it cannot be connected again.
 	if idle && (drained || r.shutsDown || clean && live && !r.guest) {
@@ -188,6 +191,20 @@ func (l *Node) writeDisconnected(r *remote, clean, live bool) {
 		r.erase("transient_attributes")
 	}
 	l.Tell(alerts.NodeEvent(r.name, 0, "lost"))
+}
+
+// suspectArrivals treats each resource that an unfinished migration may have brought to the remote node as unprobed
+// there. Its history would otherwise show it as stopped, and the disconnected node would count as idle.
+func (r *remote) suspectArrivals() {
+	for _, id := range r.MigrationsTo(r.name) {
+		_, isOpen := r.history.Arrival(id)
+		if wasStopped := r.history.ExpectsArrival(id) && !isOpen; wasStopped || r.isActive(id) {
+			continue
+		}
+		r.history.Forget(id)
+		r.strays = append(r.strays, id)
+		r.ownWrite(cib.Request{Op: cib.OpDelete, XPath: view.HistoryPath(r.name, id)}, nil)
+	}
 }
 
 // eraseAttrsOfDrained erases the transient attributes of a remote node that has requested a shutdown, once the stop of

@@ -72,8 +72,8 @@ func (c *Cluster) IsReaddressed(n *Node) bool {
 // maintenance and left resources running. This lasts as long as the node named in [ReleasedByAttr]
 // stays in maintenance, and keeps the remote node from being fenced because of those resources.
 //
-// Maintenance is extended for a remote node only if the node has active resources. It is always extended for a guest
-// node, because the guest would be restarted if its connection failed to start.
+// Maintenance is extended for a remote node only if the node has active or unprobed resources. It is always extended for a
+// guest node, because the guest would be restarted if its connection failed to start.
 func (c *Cluster) extendHolderMaintenance() {
 	for state := range document.Children(c.statusXML, "node_state") {
 		name := document.Get(document.Child(state, "lrm"), ReleasedByAttr)
@@ -81,7 +81,10 @@ func (c *Cluster) extendHolderMaintenance() {
 			continue
 		}
 		n, holder := c.FindNode(document.Get(state, "uname")), c.FindNode(name)
-		if n == nil || n.Connection == nil || holder == nil || !n.IsGuest() && !n.hasActiveHistory(c) {
+		if n == nil || n.Connection == nil || holder == nil {
+			continue
+		}
+		if !n.IsGuest() && !n.hasActiveHistory(c) && len(c.unprobedOn(n, state)) == 0 {
 			continue
 		}
 		transient := map[string]string{}

@@ -229,12 +229,17 @@ func (c *Cluster) recoverFailedMigrations() {
 
 // fenceAbsentTarget fences an offline cluster node if a migration may have brought a resource to it. A
 // clean shutdown does not prove that the resource is stopped, because the node did not know about the
-// resource. A node without a history is skipped, because it has already been fenced.
+// resource. A node without a history is skipped, because it has already been fenced. If the node is in maintenance, the
+// resource becomes unmanaged instead, as it would if the node's own history showed it.
 func (c *Cluster) fenceAbsentTarget(r *Resource, target *Node) {
-	if target == nil || target.Remote || target.Online || target.Maintenance || !r.Is(Managed) || !c.Options.FencingEnabled {
+	if target == nil || target.Remote || target.Online || !r.Is(Managed) || !c.Options.FencingEnabled {
 		return
 	}
-	if document.Child(document.ChildWith(c.statusXML, "node_state", "uname", target.Name), "lrm") != nil {
+	switch {
+	case document.Child(document.ChildWith(c.statusXML, "node_state", "uname", target.Name), "lrm") == nil:
+	case target.Maintenance:
+		r.Clear(Managed)
+	default:
 		c.FenceNode(target, r.ID+" may have migrated there", false)
 	}
 }
