@@ -159,8 +159,7 @@ func (r *remote) erase(part string) {
 // writeDisconnected records in the CIB that a remote node is disconnected. The clean argument is
 // true if the connection was still working when it was closed, and live is true if it had a session.
 func (l *Node) writeDisconnected(r *remote, clean, live bool) {
-	drained := l.Seen.Attr(r.name, "shutdown") != ""
-	if r.ready && !drained { // The scheduler ends the migrations to a node that it drains.
+	if r.ready {
 		r.suspectArrivals()
 	}
 	state := view.RemoteState(r.name, "in_ccm", "false")
@@ -172,6 +171,7 @@ func (l *Node) writeDisconnected(r *remote, clean, live bool) {
 	if r.ready {
 		document.Set(state, status.UnprobedAttr, strings.Join(unprobed, " "))
 	}
+	drained := l.Seen.Attr(r.name, "shutdown") != ""
 	idle := r.ready && len(unprobed) == 0 && !slices.ContainsFunc(r.history.Resources(), (*history.Resource).Active)
 	// A remote node that is known to run nothing needs no fencing if it cannot be connected again.
 	if idle && (drained || r.shutsDown || clean && live && !r.guest) {

@@ -61,6 +61,7 @@ type Cluster struct {
 	noReconnect             []string // see Settings.NoReconnect
 	pendingMigrations       []pendingMigration
 	failedMigrations        []*Resource // the resources that a failed migrate_to may have left on its target
+	heldMigrations          []*Resource // resources whose migration target has left in maintenance
 	arrivals                []arrival
 	runByQuorate            *bool // caches the result of IsRunByQuorate
 	stopNeeded              []*Resource

@@ -227,32 +227,47 @@ func (c *Cluster) recoverFailedMigrations() {
 	}
 }
 
-// fenceAbsentTarget fences an offline cluster node if a migration may have brought a resource to it. A
-// clean shutdown does not prove that the resource is stopped, because the node did not know about the
-// resource. A node without a history is skipped, because it has already been fenced. If the node is in maintenance, the
-// resource becomes unmanaged instead, as it would if the node's own history showed it.
-func (c *Cluster) fenceAbsentTarget(r *Resource, target *Node) {
-	if target == nil || target.Remote || target.Online || !r.Is(Managed) || !c.Options.FencingEnabled {
-		return
+// isAbsentTarget reports whether the target of an unfinished migration is a cluster node that has left and may still run
+// the resource. A clean shutdown does not prove that the resource is stopped, because the node did not know about the
+// resource. A node without a history has already been fenced.
+func (c *Cluster) isAbsentTarget(target *Node) bool {
+	if target == nil || target.Remote || target.Online || !c.Options.FencingEnabled {
+		return false
 	}
+	return document.Child(document.ChildWith(c.statusXML, "node_state", "uname", target.Name), "lrm") != nil
+}
+
+// fenceAbsentTarget fences an offline cluster node if a migration may have brought a resource to it. If the node is in
+// maintenance, the resource counts as active there instead, which makes it unmanaged.
+func (c *Cluster) fenceAbsentTarget(r *Resource, target *Node) {
 	switch {
-	case document.Child(document.ChildWith(c.statusXML, "node_state", "uname", target.Name), "lrm") == nil:
+	case !c.isAbsentTarget(target):
 	case target.Maintenance:
-		r.Clear(Managed)
-	default:
+		c.addRunning(r, target, false)
+		c.heldMigrations = append(c.heldMigrations, r)
+	case r.Is(Managed):
 		c.FenceNode(target, r.ID+" may have migrated there", false)
 	}
 }
 
-// fenceUnprobedTargets fences the offline targets of interrupted migrations. It finds them in
+// fenceUnprobedTargets handles the offline targets of interrupted migrations. It finds them in
 // [UnprobedMigrationsAttr], because the source node's history of the migration has been erased.
 func (c *Cluster) fenceUnprobedTargets() {
 	for state := range document.Children(c.statusXML, "node_state") {
 		for pair := range strings.FieldsSeq(document.Get(state, UnprobedMigrationsAttr)) {
-			id, target, _ := strings.Cut(pair, "=")
-			if r := c.FindResource(StripInstance(id), MatchBasename); r != nil {
-				c.fenceAbsentTarget(r, c.FindNode(target))
+			id, name, _ := strings.Cut(pair, "=")
+			r, target := c.FindResource(StripInstance(id), MatchBasename), c.FindNode(name)
+			if r != nil && c.isAbsentTarget(target) && target.Maintenance {
+				r = c.resourceOfHistory(target, id) // Of a clone, only the instance that has migrated is held.
 			}
+			if r != nil {
+				c.fenceAbsentTarget(r, target)
+			}
+		}
+	}
+	for _, r := range c.heldMigrations {
+		if r.Role < RoleStarted {
+			r.setActive()
 		}
 	}
 }
