@@ -10,6 +10,7 @@ import (
 	"github.com/beevik/etree"
 
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/internal/activelist"
 )
 
 // UnprobedAttr is an attribute of a remote or guest node's node_state. Its value is a space-separated
@@ -63,8 +64,19 @@ func (c *Cluster) unpackRecordedGuests() {
 
 // unprobedOn returns the resources in a node's [UnprobedAttr] that still need a probe. It checks each
 // one against the history, because the list is not updated while an older release hosts the connection.
+//
+// The list is not updated either if the connection is stopped by a holder that could not reach the node. The resources
+// that a disconnected node last listed as active are therefore included, unless the node is known to be idle.
 func (c *Cluster) unprobedOn(n *Node, state *etree.Element) []string {
-	return slices.DeleteFunc(strings.Fields(document.Get(state, UnprobedAttr)), func(id string) bool {
+	ids := strings.Fields(document.Get(state, UnprobedAttr))
+	if document.Get(state, "in_ccm") == "false" && document.Get(state, "absent") == "false" {
+		for _, e := range activelist.Parse(document.Get(document.Child(state, "lrm"), activelist.Attr)) {
+			if !slices.Contains(ids, e.ID) {
+				ids = append(ids, e.ID)
+			}
+		}
+	}
+	return slices.DeleteFunc(ids, func(id string) bool {
 		return c.hasResult(n, id) || !c.IsConfigured(id, true)
 	})
 }

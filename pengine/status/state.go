@@ -141,7 +141,7 @@ func (c *Cluster) unpackNodeState(e *etree.Element) {
 		connected := value.True(document.Get(e, "in_ccm"))
 		if !n.RemoteFenced && !n.RemoteAbsent {
 			n.Unprobed = c.unprobedOn(n, e)
-			if connected { // for a disconnected node, UnprobedAttr is already up to date
+			if connected {
 				c.unpackActiveList(n, e)
 			}
 		}
