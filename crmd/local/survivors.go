@@ -48,11 +48,18 @@ func (l *Node) resourcesAfterCutOff(r *remote, snap lrmd.Snapshot) []string {
 	})
 }
 
-// forgetArrivals discards the history of each resource that was migrating to a remote node when the node was cut off, so
-// that the resource is probed before the node is unfenced. The remote executor has run no part of the migration, so it
+// forgetArrivals discards the history of each resource that was migrating to a remote node when the node was cut off or
+// its previous session ended, so that the resource is probed. The remote executor has run no part of the migration, so it
 // reports the resource as stopped even if the resource has arrived.
 func (l *Node) forgetArrivals(r *remote) {
-	for id := range strings.FieldsSeq(document.Get(l.NodeState(r.name), activelist.ArrivalsAttr)) {
+	state := l.NodeState(r.name)
+	ids := strings.Fields(document.Get(state, activelist.ArrivalsAttr))
+	for _, e := range activelist.Parse(document.Get(document.Child(state, "lrm"), activelist.Attr)) {
+		if e.Type == "" { // The list names an expected arrival without its agent.
+			ids = append(ids, e.ID)
+		}
+	}
+	for _, id := range ids {
 		if !r.isActive(id) {
 			r.history.Forget(id)
 		}

@@ -60,6 +60,8 @@ type Node struct {
 	// removedUnprobed lists the resources that may be active on the node, but have no history there and are no longer
 	// configured.
 	removedUnprobed []activelist.Entry
+	// unseenArrivals lists the resources that may have migrated to this remote node, whatever its history shows.
+	unseenArrivals []string
 	// Reconnecting is set if the connection to a remote or guest node is about to be
 	// started again. Such a node counts as online.
 	Reconnecting bool

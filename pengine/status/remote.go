@@ -178,6 +178,9 @@ func (c *Cluster) isOutdated(history *etree.Element, n *Node) bool {
 	if !n.RemoteInUse {
 		return false
 	}
+	if slices.Contains(n.unseenArrivals, document.ID(history)) {
+		return true
+	}
 	for state := range document.Children(c.statusXML, "node_state") {
 		list := document.Get(state, UnprobedMigrationsAttr)
 		if list != "" && slices.Contains(strings.Fields(list), document.ID(history)+"="+n.Name) {

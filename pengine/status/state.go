@@ -415,6 +415,7 @@ func (c *Cluster) unpackHistories(ready func(*Node) bool) bool {
 			c.determineRemoteOnline(n)
 			c.unpackRemoteAttrs(n, e)
 			c.unpackActiveListOfRemovedGuest(n, e)
+			c.unpackUnseenArrivals(n, e)
 		}
 		n.unpacked = true
 		c.unpackHistory(n, c.withAssumedHistories(n, e))
