@@ -23,12 +23,9 @@ func (t *Table) applyOld(root *etree.Element, up Update) (Effect, error) {
 	if up.Node == "" || up.NodeID == "" {
 		return Effect{}, fmt.Errorf("%w: %q", ErrNode, up.Node)
 	}
-	names := []string{up.Name}
-	if up.Pattern {
-		var err error
-		if names, err = t.matchingNames(root, up); err != nil {
-			return Effect{}, err
-		}
+	names, err := t.Names(root, up)
+	if err != nil {
+		return Effect{}, err
 	}
 	var eff Effect
 	for _, name := range names {

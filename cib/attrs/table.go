@@ -155,8 +155,12 @@ func (t *Table) forgetDeleted() {
 	}
 }
 
-// matchingNames returns the names of the node's attributes that match the pattern in up.Name.
-func (t *Table) matchingNames(root *etree.Element, up Update) ([]string, error) {
+// Names returns the names of the attributes that an update affects. For a pattern, those are the node's attributes that
+// match it.
+func (t *Table) Names(root *etree.Element, up Update) ([]string, error) {
+	if !up.Pattern {
+		return []string{up.Name}, nil
+	}
 	if len(up.Name) > MaxPattern {
 		return nil, fmt.Errorf("%w: pattern longer than %d bytes", ErrName, MaxPattern)
 	}

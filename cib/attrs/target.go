@@ -24,12 +24,9 @@ type Target struct {
 // Targets returns the attributes that an update affects, without applying the update.
 func (t *Table) Targets(root *etree.Element, up Update) ([]Target, error) {
 	t.init()
-	names := []string{up.Name}
-	if up.Pattern {
-		var err error
-		if names, err = t.matchingNames(root, up); err != nil {
-			return nil, err
-		}
+	names, err := t.Names(root, up)
+	if err != nil {
+		return nil, err
 	}
 	var targets []Target
 	for _, name := range names {

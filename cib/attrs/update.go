@@ -28,12 +28,9 @@ func (t *Table) Take(root *etree.Element, up Update) ([]Timer, error) {
 	if err := up.check(); err != nil {
 		return nil, err
 	}
-	names := []string{up.Name}
-	if up.Pattern {
-		var err error
-		if names, err = t.matchingNames(root, up); err != nil {
-			return nil, err
-		}
+	names, err := t.Names(root, up)
+	if err != nil {
+		return nil, err
 	}
 	t.init()
 	var timers []Timer

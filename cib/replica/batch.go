@@ -207,9 +207,12 @@ func (c *Core) applyToTable(from messaging.MemberID, up attrs.Update) error {
 	if up.IfDC != "" && c.hasTerms() && document.Get(c.root, "dc-uuid") != up.IfDC {
 		return &cib.Error{Code: cib.CodeOld, Op: cib.OpModify, Msg: "The update comes from a node that is not the DC"}
 	}
+	names, _ := c.table.Names(c.root, up) // Take returns the same error.
 	timers, err := c.table.Take(c.root, up)
 	if err == nil {
-		c.countUpdate(from, up)
+		for _, up.Name = range names {
+			c.countUpdate(from, up)
+		}
 	}
 	if from == c.self {
 		for _, t := range timers {

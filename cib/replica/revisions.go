@@ -57,9 +57,9 @@ func (r *revisions) set(node, name string, rev revision) {
 	(*r)[node][name] = rev
 }
 
-// countUpdate records an attribute update that the table has accepted.
+// countUpdate records an update of one attribute that the table has accepted.
 func (c *Core) countUpdate(from messaging.MemberID, up attrs.Update) {
-	if !c.hasTerms() || up.Pattern || up.DampenOnly || up.Private || isSetByCluster(up.Name) {
+	if !c.hasTerms() || up.DampenOnly || up.Private || isSetByCluster(up.Name) {
 		return
 	}
 	rev, known := c.revisions[up.NodeID][up.Name]

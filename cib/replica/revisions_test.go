@@ -7,6 +7,9 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/cib/attrs"
 )
 
 // An attribute is updated during a split, by its own node, from the majority, or both. An empty value is a deletion.
@@ -58,5 +61,27 @@ func TestRevisionsSurviveEncoding(t *testing.T) {
 	}
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Error(diff)
+	}
+}
+
+// A cleanup deletes fail counts by pattern. A node that has missed the deletion must not bring them back.
+func TestMergeKeepsDeletionByPattern(t *testing.T) {
+	w := newRunningCluster(t, 3, nil)
+	w.quiet = true
+	n, peer := w.nodes[2], w.nodes[0]
+	w.setAttrOf(peer, n, "fail-count-db", "1")
+	w.setAttrOf(peer, n, "site", "old")
+	w.drain()
+	w.isolate(n)
+	w.drain()
+	peer.next++
+	up := cib.AttrUpdate{Node: "node3", Name: "^fail-count-", Pattern: true, Delete: true}
+	w.handle(peer, &SetAttr{ID: peer.next, Up: attrs.Update{NodeID: "3", AttrUpdate: up}})
+	w.drain()
+	w.healAndDrain()
+	for _, reader := range w.nodes {
+		if count, site := attrOf(reader, n, "fail-count-db"), attrOf(reader, n, "site"); count != "" || site != "old" {
+			t.Errorf("node%d has the fail count %q and the site %q, want none and %q", reader.id, count, site, "old")
+		}
 	}
 }
