@@ -15,8 +15,8 @@ import (
 // start resources. The controller must therefore distrust its records of absent nodes whenever the other nodes may
 // have had quorum without it. This is called a missed quorum.
 //
-// A controller can miss a quorum without ever seeing quorum lost. For example, a paused machine goes from one quorate
-// ring straight to the next, although the other nodes may have formed their own ring in between.
+// A missed quorum can occur even if the controller is never told that it has lost quorum. For example, a paused machine
+// goes from one quorate ring straight to the next, although the other nodes may have formed their own ring in between.
 
 // keptQuorum reports whether this node had quorum throughout a change of the ring. It counts only the votes of nodes
 // that are known to have stayed in the same ring as this node. That knowledge comes from the controllers' process

@@ -216,7 +216,8 @@ func (c *Core) escalateLongOutages() {
 	}
 	switch vital := d.failingNames(now, step.CIBDaemon, step.ExecutorDaemon); {
 	case vital != "" && c.canBeReplaced():
-		// The executor gets its own time to return, even if the CIB daemon has failed first. Stops wait for it meanwhile.
+		// Wait withdrawAfter from the start of the executor's own outage, even if the CIB daemon failed earlier. The
+		// stops wait for the executor meanwhile.
 		if c.node.Withdraw(vital, d.failingNames(now, step.ExecutorDaemon) == "") {
 			c.requestOwnFencing(vital)
 		}

@@ -46,7 +46,8 @@ type op struct {
 	number      int // orders the operations by age
 	began       time.Duration
 	bootIDSetAt time.Duration // when req.BootID was last set
-	// runCondition says how long the command for the current device run stays valid.
+	// runCondition is the condition under which the command for the current device run stays valid, for example while
+	// the target is absent.
 	runCondition condition
 	// runIfNoQuorum is set if the command for the current device run is withdrawn when quorum returns.
 	runIfNoQuorum bool

@@ -14,8 +14,8 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// The scheduler believes a record that lacks the promoted role, so a record must carry that role even if only a recurring
-// monitor has seen it.
+// The scheduler treats a record without the promoted role as unpromoted. A record must therefore carry that role even
+// if only a recurring monitor has seen it.
 func TestRecordCarriesRoleThatOnlyAMonitorHasSeen(t *testing.T) {
 	for _, c := range []struct {
 		actions    []string
@@ -41,8 +41,8 @@ func TestRecordCarriesRoleThatOnlyAMonitorHasSeen(t *testing.T) {
 	}
 }
 
-// The entry of a monitor can show the promoted role although later operations have ended it, and it can be the latest
-// result although it has a lower call ID. The scheduler must tell the two cases apart.
+// A monitor's entry that shows the promoted role may be outdated, because later operations have ended that role. It may
+// also be the latest result despite its lower call ID. The scheduler must tell the two cases apart.
 func TestSchedulerReadsTheLatestRole(t *testing.T) {
 	const config = `<cib><configuration><crm_config/><nodes><node id="1" uname="node1"/></nodes><resources>
 <clone id="all"><meta_attributes id="m"><nvpair id="p" name="promotable" value="true"/></meta_attributes>

@@ -57,7 +57,7 @@ type remote struct {
 	shutsDown  bool           // the remote daemon has asked to shut down
 	live       bool           // a session is open
 	shown      bool           // the node's state has been written to the CIB
-	strays     []string       // resources that may be active although the last snapshot had no result for them
+	strays     []string       // resources that may be active although they have no history here
 	held       []lrmd.Result  // connection results that are held back until the node's state is in the CIB
 	lostAttrs  *etree.Element // see [Node.KeepRemoteAttrs]
 	waiting    []*wire.Invoke // actions that wait for the first snapshot

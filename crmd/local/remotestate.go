@@ -103,51 +103,6 @@ func (l *Node) isAnotherMachine(r *remote, snap lrmd.Snapshot) bool {
 	})
 }
 
-// compareRemotes rewrites the state of each remote node that is out of date in the CIB.
-func (l *Node) compareRemotes() {
-	l.restoreNodeEntries()
-	for _, name := range slices.Sorted(maps.Keys(l.remotes)) {
-		r, state := l.remotes[name], l.NodeState(name)
-		switch {
-		case l.wasFencedUnseen(r):
-			l.detachFenced(r)
-		case !r.live:
-		case r.shown && document.Get(state, "in_ccm") == "true" && document.Get(state, "node_fenced") == "0" &&
-			history.Same(document.Child(state, "lrm"), r.history.LRM()):
-		case len(r.held) == 0 && l.isContested(r):
-			// Check again later. After a partition, two cluster nodes may both claim the connection until one of them
-			// notices that it is no longer connected.
-			l.Emit(step.SetTimer{Name: timerCompare, At: l.Now.Mono + compareAfter})
-		default:
-			l.writeRemoteState(r)
-		}
-	}
-}
-
-// wasFencedUnseen reports whether the CIB shows that a remote node was fenced after this node had recorded it as
-// connected. This node misses the result of such a fencing during a split, and its session may not have timed out yet.
-//
-// The record is not trusted while a member runs an older release, whose delayed write could concern an earlier fencing.
-func (l *Node) wasFencedUnseen(r *remote) bool {
-	if !r.shown || r.leaving || r.guest || l.Speakers.Version() < machineRecordsSince {
-		return false
-	}
-	state := l.NodeState(r.name)
-	isFenced := document.Get(state, "in_ccm") == "false" && !slices.Contains([]string{"", "0"}, document.Get(state, "node_fenced"))
-	return isFenced && document.Get(state, attachmentAttr) == r.id
-}
-
-// isContested reports whether another member claims the connection to a remote node, and has not
-// recorded that it lost the connection.
-func (l *Node) isContested(r *remote) bool {
-	return slices.ContainsFunc(l.Holders(r.name), func(n *peer.Node) bool {
-		conn := l.HistoryOf(n.UUID(), r.name)
-		failure := document.ChildWith(conn, "lrm_rsc_op", "id", r.name+"_last_failure_0")
-		hasFailed := failure != nil && status.HistoryInterval(failure) > 0 && status.NewerOp(failure, history.Last(conn)) > 0
-		return n.ID != l.Cfg.Self && !hasFailed
-	})
-}
-
 func (l *Node) heldElsewhere(name string) bool {
 	return slices.ContainsFunc(l.Holders(name), func(n *peer.Node) bool { return n.ID != l.Cfg.Self })
 }

@@ -89,8 +89,9 @@ func (l *Node) warnOfUnguardedResources() {
 // self-fencing records prove nothing. Such a node may have left a service running and retracted its records without this
 // node's knowledge. It may also lack a stack or quorum, so that nothing guards a service that was started there by hand.
 //
-// A fencing that began before the maintenance may still complete. A node stays recorded if a merge ends the maintenance,
-// because the other CIB may have ended it during this cold start.
+// A node is not recorded while it is being fenced, because a fencing that began before the maintenance may still
+// complete. A node stays recorded even if a CIB merge turns maintenance mode off, because the other partition may have
+// turned it off during this cold start.
 func (l *Node) noteUnseenNodes() {
 	for _, n := range l.Peers.All() {
 		switch id := n.UUID(); {

@@ -17,9 +17,9 @@ import (
 // the controller, and the new one joins the cluster when the missing daemons are back.
 var errWithdrawn = errors.New("crmd: this node withdrew from the cluster because a daemon is unusable")
 
-// Withdraw takes this node out of the cluster because the named daemons are unusable. The
-// other nodes can then recover this node's resources. The canStop argument is true if the
-// executor works. Call Withdraw repeatedly for as long as the outage lasts.
+// Withdraw takes this node out of the cluster because the named daemons are unusable. The other nodes can then recover
+// this node's resources. The canStop argument is false if the executor has been unusable for too long to wait for it.
+// Call Withdraw repeatedly for as long as the outage lasts.
 //
 // A node that runs nothing leaves cleanly. If the node runs resources, Withdraw reports that the node must be fenced.
 // If fencing is disabled, the node first stops its resources if possible (ADR 27). A node that is in maintenance, or
@@ -35,8 +35,9 @@ func (l *Node) Withdraw(daemons string, canStop bool) (needsFencing bool) {
 	err := fmt.Errorf("%w: %s", errWithdrawn, daemons)
 	settings := l.withdrawalSettings()
 	// If the CIB still shows an active resource here, the other nodes will have to fence this node, even if the
-	// resource has in fact stopped. Do not exit cleanly then, because that would disarm the watchdog or the SBD watcher
-	// that the fencing relies on, and retract its record. After a reboot, only the DC's CIB may show that resource.
+	// resource has in fact stopped. Do not exit cleanly then. A clean exit would disarm the watchdog or the SBD watcher
+	// that the fencing relies on, and would retract this node's self-fencing record. After a reboot, the resource may
+	// appear only in the DC's copy of the CIB.
 	resetsItself := l.watchdog.armed > 0 || l.isReliedOn(byWatchdog) || l.isReliedOn(bySBD)
 	needsReset := settings.Fencing && resetsItself && (l.Runs(l.uuid) || len(settings.Managed) > 0)
 	switch {

@@ -104,8 +104,8 @@ func (r *rsc) mayNestIn(n *node) bool {
 // isDiscoverable reports whether a primitive may be probed on a node. The configuration decides that,
 // unless the node has reported that the resource may be active there.
 //
-// A surplus instance of a clone counts as removed too, but it must be probed. It stands for the clone on its node, and
-// some members of a cloned group may run there without a history.
+// A surplus instance of an anonymous clone also has the Removed flag, but it must be probed. No other instance is
+// probed on its node, and some members of a cloned group may run there without a history.
 func (r *rsc) isDiscoverable(n *node) bool {
 	isDeleted := r.Is(status.Removed) && (!r.top().IsAnonymousClone() || r.top().Is(status.Removed) || !r.s.c.IsRunByQuorate())
 	switch {

@@ -41,9 +41,10 @@ func (c *Cluster) unpackArrivals(n *Node, state *etree.Element) {
 	}
 }
 
-// unpackUnseenArrivals marks the resources that may have migrated to a remote node while no connection was working. The
-// node's list names such a resource without an agent, and its history may still show the resource as stopped. Call it
-// when it is known whether the node is online, and before the node's history is unpacked.
+// unpackUnseenArrivals marks the resources that may have migrated to a remote node while no connection was working.
+// Such a resource has an entry without an agent in [activelist.Attr], as does any resource that is only suspected to be
+// active. Its history may still show it as stopped. Call it when it is known whether the node is online, and before the
+// node's history is unpacked.
 func (c *Cluster) unpackUnseenArrivals(n *Node, state *etree.Element) {
 	if n.Online || !n.RemoteTracked || n.RemoteAbsent || n.RemoteFenced {
 		return

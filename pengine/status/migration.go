@@ -251,14 +251,15 @@ func (c *Cluster) fenceAbsentTarget(r *Resource, target *Node) {
 }
 
 // fenceUnprobedTargets handles the offline targets of interrupted migrations. It finds them in
-// [UnprobedMigrationsAttr], because the source node's history of the migration has been erased.
+// [UnprobedMigrationsAttr], because the source node's history of the migration has been erased. It also marks the
+// resources in heldMigrations as active, so call it after all histories have been read.
 func (c *Cluster) fenceUnprobedTargets() {
 	for state := range document.Children(c.statusXML, "node_state") {
 		for pair := range strings.FieldsSeq(document.Get(state, UnprobedMigrationsAttr)) {
 			id, name, _ := strings.Cut(pair, "=")
 			r, target := c.FindResource(StripInstance(id), MatchBasename), c.FindNode(name)
 			if r != nil && c.isAbsentTarget(target) && target.Maintenance {
-				r = c.resourceOfHistory(target, id) // Of a clone, only the instance that has migrated is held.
+				r = c.resourceOfHistory(target, id) // Only the clone instance that has migrated counts as active there.
 			}
 			if r != nil {
 				c.fenceAbsentTarget(r, target)

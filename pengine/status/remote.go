@@ -65,8 +65,8 @@ func (c *Cluster) unpackRecordedGuests() {
 // unprobedOn returns the resources in a node's [UnprobedAttr] that still need a probe. It checks each
 // one against the history, because the list is not updated while an older release hosts the connection.
 //
-// The list is not updated either if the connection is stopped by a holder that could not reach the node. The resources
-// that a disconnected node last listed as active are therefore included, unless the node is known to be idle.
+// UnprobedAttr is also not updated if a holder that could not reach the node stops the connection. For a disconnected
+// node that is not known to be idle, the resources in [activelist.Attr] are therefore included too.
 func (c *Cluster) unprobedOn(n *Node, state *etree.Element) []string {
 	ids := strings.Fields(document.Get(state, UnprobedAttr))
 	if document.Get(state, "in_ccm") == "false" && document.Get(state, "absent") == "false" {

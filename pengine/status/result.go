@@ -157,9 +157,10 @@ func (h *entry) inheritsPromotedRole() bool {
 	return last == nil || isPendingEntry(last) && isProbeEntry(last)
 }
 
-// beganUnpromoted reports whether the node has recorded that the instance was not promoted when this entry's operation
-// began. Older entries may still show that role, because a monitor's entry outlasts the demotion and the stop, whose
-// own entries are overwritten. Older releases and Pacemaker do not record the role.
+// beganUnpromoted reports whether this entry overrides a promoted role that older entries show. That role can be
+// outdated, because a monitor's entry remains after the entries of the demotion and the stop have been overwritten. A
+// start, stop, reload or simulated failure overrides it unless its entry has [RoleAttr]. Entries from older releases
+// and from Pacemaker never do.
 func (h *entry) beganUnpromoted() bool {
 	if h.intervalMS > 0 || Annotation(h.xml, SequenceAttr) == "" || Annotation(h.xml, RoleAttr) != "" {
 		return false

@@ -24,8 +24,8 @@ const (
 	// were written. Each resource has a separate sequence on each node.
 	SequenceAttr = "op-sequence"
 	// RoleAttr records the role that a clone instance may have had during an operation. It is used if the operation's
-	// result does not reveal the role: for a reload, a simulated failure, a failed probe, or a pending or failed
-	// stop.
+	// result does not reveal the role: for a reload, a simulated failure, a failed probe, or a pending or failed stop.
+	// Its absence can show that the instance was not promoted; see [entry.beganUnpromoted].
 	RoleAttr = "op-role"
 	// RecoveredAttr holds the ID of a failure that had already been recovered when the entry's operation began. It
 	// has a second use in the failure entry of a canceled monitor. There, the entry's own failure ID means that the

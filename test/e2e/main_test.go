@@ -31,8 +31,8 @@ func TestMain(m *testing.M) {
 	os.Exit(code)
 }
 
-// labs holds the test containers. Tests use one lab in turn, and those that call t.Parallel share as many labs as run at
-// once. A test that checks a duration must not call t.Parallel.
+// labs holds the test containers. Sequential tests reuse one lab. Each running test that calls t.Parallel reserves its
+// own lab. A test that checks a duration must not call t.Parallel.
 var labs = labPool{users: map[*lab.Lab]string{}}
 
 type labPool struct {

@@ -115,7 +115,8 @@ func (c *Config) apply(list []grammar.Object, add func(grammar.Object) error) er
 }
 
 // checkRepeated warns of each definition that a later one in the same input replaces. It refuses a second fencing
-// topology, because a node that loses its levels can count as fenced while it still has power.
+// topology, because that would replace the first. A node whose fencing levels were dropped could then count as fenced
+// while it still has power.
 func (c *Config) checkRepeated(list []grammar.Object) error {
 	seen := map[string]grammar.Object{}
 	var replaced []string

@@ -33,9 +33,10 @@ func TestServiceInGuestBootedByHandDoesNotStartTwice(t *testing.T) {
 	})
 }
 
-// Neither a guest nor its service can start during a storage outage. An administrator then puts the guest's host and the
-// service in maintenance, and starts both by hand. The refresh comes last, and the service's maintenance ends while the
-// container's probe is still running. In the control, the guest's start is never attempted.
+// Neither a guest nor its service can start during a storage outage. An administrator then puts the guest's host and
+// the service in maintenance, and starts both by hand. The administrator then refreshes all resources, and the
+// service's maintenance ends while the container's probe is still running. In the control, the guest's start is never
+// attempted.
 func TestServiceWaitsForProbeOfContainerThatFailedToStart(t *testing.T) {
 	const (
 		config = tracedGuest + "location only vm rule -inf: #uname ne node2\n" + tracedService + "location far svc 200: g\n"

@@ -47,8 +47,9 @@ func TestOtherSpellingDoesNotDisableFencingSilently(t *testing.T) {
 	}
 }
 
-// The cluster has taken over its CIB, and only the DC has written to it since. A replaced node gets a dump, and is
-// erased without quorum. In the control, an administrator has written to the cluster before the dump.
+// The cluster has inherited its CIB from Pacemaker, and only the DC has written to it since. A replacement node starts
+// in isolation from a dump of that CIB, and an administrator erases its CIB there. The erased CIB must not win the
+// merge. In the control, an administrator has written to the cluster before the dump.
 func TestErasedDumpDoesNotReplaceUneditedInheritedCIB(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := startedCluster(t, noFencing)

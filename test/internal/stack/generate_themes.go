@@ -11,7 +11,7 @@ import "strings"
 //
 // Each field is a list of words, and a word that is listed twice is drawn twice as often.
 type theme struct {
-	features string // one of these is added to the scenario's random features
+	features string // the features from which a scenario draws
 	daemons  string // the daemons to kill, hang or crash
 	// These three fields hold the verbs for the parts of an episode.
 	conditions, work, interferences string

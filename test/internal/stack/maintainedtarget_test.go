@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// The target of a live migration is put into maintenance while migrate_to runs, so migrate_from never does. Its stack
+// The target of a live migration is put into maintenance while migrate_to runs, so migrate_from never runs. Its stack
 // is then stopped, which leaves the machine running there. The machine must not be started on another node. In the
 // controls, the maintenance begins after the migration.
 func TestMachineIsNotRestartedAfterTargetLeavesInMaintenance(t *testing.T) {

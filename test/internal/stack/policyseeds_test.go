@@ -104,7 +104,7 @@ func playPolicies(lines []Line, trace io.Writer) string {
 		o.failure = nil
 		for _, m := range o.nodes {
 			if !m.on && o.now > settled {
-				return "" // A fencing ends resources out of order.
+				return "" // Fencing stops resources regardless of their order.
 			}
 			for _, r := range m.agents {
 				if r.op.Interval > 0 || seen[r] {

@@ -32,7 +32,8 @@ func TestUnreachableMigrationTargetIsFencedAfterItsHolderIsLost(t *testing.T) {
 	}
 }
 
-// The same two faults must not leave the machine's start refused for as long as the remote node is unreachable.
+// The migration target becomes unreachable, and its holder is lost. The cluster must fence the target instead of
+// retrying a refused start indefinitely.
 func TestStartIsNotRefusedForeverAfterMigrationTargetAndHolderAreLost(t *testing.T) {
 	v := variant{text: "cluster nodes=3\nremote reconnect=10s\n" + cutOffTarget + holderDies}
 	keepsGuarantees(t, v.without(holderDies), v, func(trace string) string {

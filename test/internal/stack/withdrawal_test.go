@@ -80,8 +80,8 @@ kill node=node3 daemon=cibd for=5m`}
 	keepsGuarantees(t, v.without(" kind=vm"), v, reportReset)
 }
 
-// The executor is down when the node withdraws because of its CIB daemon, but returns before its own time is up. The test
-// examines the trace, because the general checkers allow a second start if fencing is disabled.
+// The executor is down when the node withdraws because of its CIB daemon, but returns before its own outage has lasted
+// 18 s. The test examines the trace, because the general checkers allow a second start if fencing is disabled.
 func TestWithdrawalWaitsForExecutorThatFailedLater(t *testing.T) {
 	v := variant{text: `cluster fencing=none
 resource name=web prefer=node2
