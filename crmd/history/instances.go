@@ -50,6 +50,12 @@ func (n *Node) ExpectsArrival(id string) bool {
 	return ok
 }
 
+// WasArrivalStopped reports whether a migration to this node was ordered, and the resource has since been stopped here
+// without having been seen active.
+func (n *Node) WasArrivalStopped(id string) bool {
+	return n.ExpectsArrival(id) && !n.arriving[id].Known()
+}
+
 // ActiveList lists the resources that may be active on this node. The result has the format of [activelist.Attr]. The
 // arguments name resources to leave out. An entry has no agent if the resource is only suspected to be active, for
 // example because an older release has left it running.
@@ -68,6 +74,8 @@ func (n *Node) ActiveList(except ...string) string {
 		e := activelist.Entry{ID: id, Class: a.Class, Provider: a.Provider, Type: a.Type}
 		if i := n.instances[id]; i.Known() && i.Promoted {
 			e.Role = activelist.Promoted
+		} else if _, isListed := n.instances[id]; !isListed && n.WasArrivalStopped(id) {
+			e.Role = activelist.Stopped
 		}
 		for _, r := range []*Resource{n.resources[id], n.unconfirmed[id]} {
 			if r != nil && a.IsConnection() {

@@ -152,8 +152,7 @@ func (l *Node) writeDisconnected(r *remote, clean, live bool) {
 // there. Its history would otherwise show it as stopped, and the disconnected node would count as idle.
 func (r *remote) suspectArrivals() {
 	for _, id := range r.MigrationsTo(r.name) {
-		_, isOpen := r.history.Arrival(id)
-		if wasStopped := r.history.ExpectsArrival(id) && !isOpen; wasStopped || r.isActive(id) {
+		if r.history.WasArrivalStopped(id) || r.isActive(id) {
 			continue
 		}
 		r.history.Forget(id)

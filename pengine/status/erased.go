@@ -42,15 +42,14 @@ func (c *Cluster) unpackArrivals(n *Node, state *etree.Element) {
 }
 
 // unpackUnseenArrivals marks the resources that may have migrated to a remote node while no connection was working.
-// Such a resource has an entry without an agent in [activelist.Attr], as does any resource that is only suspected to be
-// active. Its history may still show it as stopped. Call it when it is known whether the node is online, and before the
-// node's history is unpacked.
+// Such a resource has an unconfirmed entry in [activelist.Attr], but its history may still show it as stopped. Call it
+// when it is known whether the node is online, and before the node's history is unpacked.
 func (c *Cluster) unpackUnseenArrivals(n *Node, state *etree.Element) {
 	if n.Online || !n.RemoteTracked || n.RemoteAbsent || n.RemoteFenced {
 		return
 	}
 	for _, e := range activelist.Parse(document.Get(document.Child(state, "lrm"), activelist.Attr)) {
-		if e.Type == "" && c.isProbedOn(e.ID, n) && showsStopped(c.History(n.Name, e.ID)) {
+		if e.IsUnconfirmed() && c.isProbedOn(e.ID, n) && showsStopped(c.History(n.Name, e.ID)) {
 			n.unseenArrivals, n.Unprobed = append(n.unseenArrivals, e.ID), append(n.Unprobed, e.ID)
 			n.RemoteInUse, n.isKnownIdle = true, false
 		}

@@ -43,3 +43,38 @@ func TestStartIsNotRefusedForeverAfterMigrationTargetAndHolderAreLost(t *testing
 		return ""
 	})
 }
+
+// A migration to a remote node is abandoned, and the machine is stopped there. Much later, the holder of the connection
+// loses power, and the connection is not started elsewhere. The remote node is healthy and idle, so it must not be
+// fenced. In the controls, the migration completes before the machine moves on.
+func TestIdleRemoteNodeIsNotFencedLongAfterAbandonedMigration(t *testing.T) {
+	const (
+		start = `cluster nodes=3
+remote
+resource name=web prefer=node2 kind=vm migrate_to=5s
+move resource=web to=far
+move resource=web to=node3 on=migrate_to after=1s
+write after=120s
+`
+		holderDies = "power-off node=host:far for=60s\n"
+		disable    = "connection do=disable after=300ms\n"
+		standby    = "disable resource=web for=600s\nstandby node=node2 for=300s after=20s\nstandby node=node3 for=300s after=20s\n"
+	)
+	for name, steps := range map[string]string{
+		"connection is disabled":     holderDies + disable,
+		"after a refresh":            "refresh\n" + holderDies + disable,
+		"other nodes are in standby": standby + "power-off node=host:far for=60s after=30s\n",
+	} {
+		t.Run(name, func(t *testing.T) {
+			v := variant{text: start + steps}
+			keepsGuarantees(t, v.without(" on=migrate_to after=1s"), v, func(trace string) string {
+				for line := range strings.Lines(trace) {
+					if strings.Contains(line, "Fence (reboot)  far") && strings.Contains(trace, "the fence agent starts: reboot far") {
+						return "the idle remote node was fenced: " + line
+					}
+				}
+				return ""
+			})
+		})
+	}
+}
