@@ -36,9 +36,16 @@ func TestPeersWaitForMessagingDaemonOnlyIfItWillRestart(t *testing.T) {
 
 	c.overrideMessaging(active, "Restart=no")
 	active.Signal("messagingd", syscall.SIGKILL)
-	next := c.awaitMove(active, settleTimeout)
-	if log := c.run(next, "journalctl", "-u", "quorate-messagingd"); !strings.Contains(log, "its kernel refuses packets") {
-		t.Errorf("%s did not notice the closed port of %s:\n%s", next.Name, active.Name, log)
+	c.awaitMove(active, settleTimeout)
+	// The peer that notices the closed port first forms the new ring, so the other one may never notice it.
+	var logs []string
+	for _, n := range c.members() {
+		if n != active {
+			logs = append(logs, c.run(n, "journalctl", "-u", "quorate-messagingd"))
+		}
+	}
+	if log := strings.Join(logs, "\n"); !strings.Contains(log, "its kernel refuses packets") {
+		t.Errorf("no peer noticed the closed port of %s:\n%s", active.Name, log)
 	}
 }
 
