@@ -67,7 +67,7 @@ func (c *Cluster) unpackStatus() {
 	c.stopOnMigrationTargets()
 	c.recoverFailedMigrations()
 	c.assignSourceStops()
-	c.fenceUnprobedTargets()
+	c.secureUnprobedTargets()
 }
 
 // isUnknownButUnused reports whether a remote node's state is unknown only because the node has never been connected.

@@ -90,7 +90,7 @@ var mutants = map[string][]edit{
 	"migration-target-shuts-down": {
 		{"pengine/status/migration.go", "target.MigrationPending = true", "$0 && !MUTANT"},
 		{"pengine/replan/next.go", `if target != "" && a.outcomeUnknown`, "$0 && !MUTANT"},
-		{"pengine/status/migration.go", "fenceAbsentTarget(r *Resource, target *Node) {", "$0\nif MUTANT { return }"},
+		{"pengine/status/migrationtarget.go", "secureAbsentTarget(r *Resource, target *Node) {", "$0\nif MUTANT { return }"},
 		overlookArrivals,
 	},
 	"journal-misses-a-start": {
@@ -130,7 +130,7 @@ var mutants = map[string][]edit{
 		{"crmd/local/evidence.go", "checkSelfFencing(m method, n *peer.Node) error {", "$0\nif MUTANT { return nil }"},
 	},
 	"migration-is-interrupted": {
-		{"pengine/status/migration.go", "if belongs, known := BelongsToMigration(", "if MUTANT { return from }\n$0"},
+		{"pengine/status/migrationorder.go", "if belongs, known := BelongsToMigration(", "if MUTANT { return from }\n$0"},
 		overlookArrivals,
 	},
 	"fencing-after-the-history-was-cleared": {

@@ -1,0 +1,113 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package status
+
+import (
+	"strings"
+
+	"github.com/quorate/quorate/cib/document"
+)
+
+// This file deals with the target of an unfinished migration. The resource may be active there although that node's
+// history does not show it.
+
+// A pendingMigration is an unfinished migration to a remote or guest node. It is saved for later
+// processing, because whether the target is online becomes known only after the source's
+// history has been read.
+type pendingMigration struct {
+	resource *Resource
+	target   *Node
+	// ifDeparting is set if the resource needs a stop on the target only in case that node is shutting down.
+	ifDeparting bool
+}
+
+func (h *entry) isUnreadRemote(target *Node) bool {
+	return target != nil && target.Remote && !target.unpacked && h.isRecordedByQuorate()
+}
+
+// stopOnMigrationTargets stops resources on the remote nodes that an unfinished migration may
+// have reached.
+func (c *Cluster) stopOnMigrationTargets() {
+	for _, a := range c.pendingMigrations {
+		if a.ifDeparting && (!a.target.Online || !a.target.Shutdown) {
+			continue
+		}
+		if a.target.Online || a.target.Unclean && !a.target.RemoteAbsent {
+			c.requestStop(a.resource, a.target)
+		}
+	}
+}
+
+// recoverFailedMigrations handles the resources whose migrate_to has failed. It marks each as failed until the
+// resource has been stopped on the migration's target. Call it after all histories have been read, because reading a
+// stop on the source would clear the mark. It leaves a resource alone if some node's own history shows it as active.
+func (c *Cluster) recoverFailedMigrations() {
+	for _, r := range c.failedMigrations {
+		if r.Role <= RoleStopped && c.IsRunByQuorate() {
+			r.setActive()
+			r.Set(Failed | StopIfFailed)
+		}
+	}
+}
+
+// isAbsentTarget reports whether the target of an unfinished migration is a cluster node that has left and may still run
+// the resource. A clean shutdown does not prove that the resource is stopped, because the node did not know about the
+// resource. A node without a history has already been fenced.
+func (c *Cluster) isAbsentTarget(target *Node) bool {
+	if target == nil || target.Remote || target.Online || !c.Options.FencingEnabled {
+		return false
+	}
+	return document.Child(document.ChildWith(c.statusXML, "node_state", "uname", target.Name), "lrm") != nil
+}
+
+// secureAbsentTarget fences an offline cluster node if a migration may have brought a resource to it. If the node is in
+// maintenance, the resource counts as active there instead, which makes it unmanaged.
+func (c *Cluster) secureAbsentTarget(r *Resource, target *Node) {
+	switch {
+	case !c.isAbsentTarget(target):
+	case target.Maintenance:
+		c.addRunning(r, target, false)
+		c.heldMigrations = append(c.heldMigrations, r)
+	case r.Is(Managed):
+		c.FenceNode(target, r.ID+" may have migrated there", false)
+	}
+}
+
+// secureUnprobedTargets handles the offline targets of interrupted migrations. It finds them in
+// [UnprobedMigrationsAttr], because the source node's history of the migration has been erased. It also marks the
+// resources in heldMigrations as active, so call it after all histories have been read.
+func (c *Cluster) secureUnprobedTargets() {
+	for state := range document.Children(c.statusXML, "node_state") {
+		for pair := range strings.FieldsSeq(document.Get(state, UnprobedMigrationsAttr)) {
+			id, name, _ := strings.Cut(pair, "=")
+			r, target := c.FindResource(StripInstance(id), MatchBasename), c.FindNode(name)
+			if r != nil && c.isAbsentTarget(target) && target.Maintenance {
+				r = c.resourceOfHistory(target, id) // Only the clone instance that has migrated counts as active there.
+			}
+			if r != nil {
+				c.secureAbsentTarget(r, target)
+			}
+		}
+	}
+	for _, r := range c.heldMigrations {
+		if r.Role < RoleStarted {
+			r.setActive()
+		}
+	}
+}
+
+// stopOnDepartingTarget stops the resource on the target of an unfinished migration if that node is shutting down. A probe
+// that finds nothing does not end the migration. Normally a later plan deals with the target, but this node would be gone
+// by then.
+func (h *entry) stopOnDepartingTarget(target *Node) {
+	switch {
+	case h.isUnreadRemote(target):
+		h.c.pendingMigrations = append(h.c.pendingMigrations, pendingMigration{resource: h.r, target: target, ifDeparting: true})
+	case target != nil && target.Online && target.Shutdown && h.isRecordedByQuorate():
+		h.c.requestStop(h.r, target)
+	default:
+		return
+	}
+	h.r.FailedSource, h.r.FailedTarget = h.n, target
+}
