@@ -74,8 +74,6 @@ func (n *Node) ActiveList(except ...string) string {
 		e := activelist.Entry{ID: id, Class: a.Class, Provider: a.Provider, Type: a.Type}
 		if i := n.instances[id]; i.Known() && i.Promoted {
 			e.Role = activelist.Promoted
-		} else if _, isListed := n.instances[id]; !isListed && n.WasArrivalStopped(id) {
-			e.Role = activelist.Stopped
 		}
 		for _, r := range []*Resource{n.resources[id], n.unconfirmed[id]} {
 			if r != nil && a.IsConnection() {
@@ -172,9 +170,8 @@ func (n *Node) hasUnrecoveredFault(r *Resource) bool {
 
 // showsFault is like [IsFailure], but ignores a probe that has found a working service, and a degraded result.
 func showsFault(record *etree.Element) bool {
-	rc := document.Get(record, "rc-code")
 	isProbe := document.Get(record, "operation") == "monitor" && status.HistoryInterval(record) == 0
-	isWorking := isProbe && slices.Contains([]string{"0", "8", "190", "191"}, rc) || status.IsDegraded(record)
+	isWorking := isProbe && status.ExitCodeOf(record).ShowsWorking() || status.IsDegraded(record)
 	return IsFailure(record) && !isWorking
 }
 

@@ -78,38 +78,12 @@ func (r *Resource) Probed() bool { return r != nil && r.probed }
 
 // Last returns the record of the last one-shot operation, or nil.
 func (r *Resource) Last() *etree.Element {
-	return newestRecord(r.Records[r.ID+"_last_0"], r.Records[r.ID+"_migrate_to_0"], r.Records[r.ID+"_migrate_from_0"])
+	return status.NewestOp(r.Records[r.ID+"_last_0"], r.Records[r.ID+"_migrate_to_0"], r.Records[r.ID+"_migrate_from_0"])
 }
 
 // Last returns the record of the last one-shot operation in an <lrm_resource> element, or
 // nil. See also [Resource.Last].
-func Last(rsc *etree.Element) *etree.Element {
-	var last *etree.Element
-	id := document.ID(rsc)
-	for o := range document.Children(rsc, "lrm_rsc_op") {
-		switch strings.TrimPrefix(document.ID(o), id) {
-		case "_last_0", "_migrate_to_0", "_migrate_from_0":
-			last = newestRecord(last, o)
-		}
-	}
-	return last
-}
-
-// newestRecord returns the record with the highest call ID. A pending record has no call ID and
-// is the newest.
-func newestRecord(records ...*etree.Element) (last *etree.Element) {
-	latest := 0
-	for _, e := range records {
-		call, _ := strconv.Atoi(document.Get(e, "call-id"))
-		if call < 0 {
-			return e
-		}
-		if e != nil && call >= latest {
-			last, latest = e, call
-		}
-	}
-	return last
-}
+func Last(rsc *etree.Element) *etree.Element { return status.LastOp(rsc) }
 
 // Runs reports whether a resource may be running, given the record of its last one-shot
 // operation. It returns false if there is no record, and true after an inconclusive probe. It also
@@ -139,7 +113,7 @@ func showsNotRunning(probe *etree.Element) bool {
 	case outcome.Pending, outcome.NoAgent:
 		return true
 	case outcome.Done:
-		return slices.Contains(stoppedExitCodes, exitCodeOf(probe))
+		return slices.Contains(stoppedExitCodes, status.ExitCodeOf(probe))
 	}
 	return false
 }
@@ -295,20 +269,11 @@ func MayBePromoted(last *etree.Element) bool {
 	case "promote":
 		return true
 	case "demote":
-		return !exitCodeOf(last).EndsPromotion()
+		return !status.ExitCodeOf(last).EndsPromotion()
 	case "monitor":
-		return exitCodeOf(last).ShowsPromoted()
+		return status.ExitCodeOf(last).ShowsPromoted()
 	}
 	return false
-}
-
-// exitCodeOf returns the exit code of a record, or [outcome.NoExitCode] if it has none.
-func exitCodeOf(record *etree.Element) lrmd.ExitCode {
-	code, err := strconv.Atoi(document.Get(record, "rc-code"))
-	if err != nil {
-		return outcome.NoExitCode
-	}
-	return lrmd.ExitCode(code)
 }
 
 // Restore rebuilds the history from a snapshot of the executor. Operations that are still

@@ -264,7 +264,7 @@ func (l *machine) writeResult(res lrmd.Result, meta *history.Metadata, then func
 			l.newFailures[res.Op.Resource] = true
 		}
 	}
-	wasExpected, wasStopped := l.history.ExpectsArrival(res.Op.Resource), l.history.WasArrivalStopped(res.Op.Resource)
+	wasExpected := l.history.ExpectsArrival(res.Op.Resource)
 	records := l.history.Add(res, history.OriginUpdate, meta)
 	for _, e := range records {
 		if history.IsPending(e) && res.Op.Interval == 0 {
@@ -279,8 +279,7 @@ func (l *machine) writeResult(res lrmd.Result, meta *history.Metadata, then func
 		Req:     statusUpdate(l.history.Update(res.Op.Resource, records, history.OriginUpdate)),
 		History: res.Op.Resource, Pending: res.Status == lrmd.StatusPending && then == nil,
 	}, then)
-	hasEnded := !l.history.ExpectsArrival(res.Op.Resource) || !wasStopped && l.history.WasArrivalStopped(res.Op.Resource)
-	if wasExpected && hasEnded && l.mayWriteHistory() {
+	if wasExpected && !l.history.ExpectsArrival(res.Op.Resource) && l.mayWriteHistory() {
 		l.listActive() // Otherwise a later DC would think that the migration is still in progress.
 	}
 }

@@ -55,7 +55,7 @@ func (l *Node) forgetArrivals(r *remote) {
 	state := l.NodeState(r.name)
 	ids := strings.Fields(document.Get(state, activelist.ArrivalsAttr))
 	for _, e := range activelist.Parse(document.Get(document.Child(state, "lrm"), activelist.Attr)) {
-		if e.IsUnconfirmed() {
+		if e.Type == "" { // The resource is an expected arrival, or is only suspected to be active.
 			ids = append(ids, e.ID)
 		}
 	}

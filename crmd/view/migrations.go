@@ -6,13 +6,9 @@ package view
 import (
 	"cmp"
 	"slices"
-	"strings"
-
-	"github.com/beevik/etree"
 
 	"github.com/quorate/quorate/cib/attrs"
 	"github.com/quorate/quorate/cib/document"
-	"github.com/quorate/quorate/crmd/history"
 	"github.com/quorate/quorate/crmd/wire"
 	"github.com/quorate/quorate/pengine/status"
 	"github.com/quorate/quorate/transition/graph"
@@ -77,37 +73,8 @@ func (c *Cluster) ForgetMigrationOrders() {
 // IsMigrationTarget reports whether [Cluster.MigrationsTo] lists any resource.
 func (c *Cluster) IsMigrationTarget(uuid string) bool { return len(c.MigrationsTo(uuid)) > 0 }
 
-// MigrationsTo returns the resources that a live migration may have brought to a node, or may still bring. It
-// reads the other nodes' histories, because the target has no record of the migration until migrate_from begins. It
-// returns nothing for a node without a history, such as a fenced one.
+// MigrationsTo returns the resources that a live migration may have brought to a node, or may still bring. See
+// [status.MigrationsTo].
 func (c *Cluster) MigrationsTo(uuid string) []string {
-	if !c.HasHistory(uuid) {
-		return nil
-	}
-	var ids []string
-	name := document.Get(c.NodeState(uuid), "uname")
-	for source := range document.Children(document.Section(c.Root, "status"), "node_state") {
-		for pair := range strings.FieldsSeq(document.Get(source, status.UnprobedMigrationsAttr)) {
-			if id, ok := strings.CutSuffix(pair, "="+name); ok {
-				ids = append(ids, id)
-			}
-		}
-		for rsc := range document.Children(document.At(source, "lrm", "lrm_resources"), "lrm_resource") {
-			record := document.ChildWith(rsc, "lrm_rsc_op", "operation", "migrate_to")
-			if record != nil && strings.EqualFold(document.Get(record, "migrate_target"), name) && c.isUnsettled(rsc, record, uuid) {
-				ids = append(ids, document.ID(rsc))
-			}
-		}
-	}
-	return ids
-}
-
-// isUnsettled reports whether a migration may be unfinished. That is the case if migrate_to is still the resource's
-// last operation on the source, or if its last operation on the target is older than the migrate_to.
-func (c *Cluster) isUnsettled(onSource, migrateTo *etree.Element, target string) bool {
-	if history.Last(onSource) == migrateTo {
-		return true
-	}
-	last := history.Last(c.HistoryOf(target, document.ID(onSource)))
-	return last != nil && status.NewerOp(last, migrateTo) < 0
+	return status.MigrationsTo(document.Section(c.Root, "status"), c.NodeState(uuid))
 }

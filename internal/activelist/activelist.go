@@ -22,20 +22,11 @@ type Entry struct {
 	ID                    string
 	Class, Provider, Type string
 	Container             string // the container of a guest node's connection, or ""
-	Role                  string // [Promoted], [Stopped] or ""
+	Role                  string // [Promoted] if the resource may be promoted, or ""
 }
 
-// The roles of an [Entry].
-const (
-	// Promoted marks a resource that may be promoted.
-	Promoted = "promoted"
-	// Stopped marks a resource that was migrating to the node, and has since been stopped there.
-	Stopped = "stopped"
-)
-
-// IsUnconfirmed reports whether the resource may be active although no operation on the node has shown that. It is then
-// migrating to the node, or is only suspected to be active.
-func (e *Entry) IsUnconfirmed() bool { return e.Type == "" && e.Role != Stopped }
+// Promoted is the role of an [Entry] whose resource may be promoted.
+const Promoted = "promoted"
 
 func (e *Entry) fields() []*string {
 	return []*string{&e.ID, &e.Class, &e.Provider, &e.Type, &e.Container, &e.Role}

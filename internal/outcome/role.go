@@ -17,5 +17,9 @@ func (c ExitCode) ShowsUnpromoted() bool { return c == OK || c == Degraded }
 // ShowsRunning reports whether a monitor with this exit code has found the resource running in either role.
 func (c ExitCode) ShowsRunning() bool { return c.ShowsPromoted() || c.ShowsUnpromoted() }
 
+// ShowsWorking reports whether a monitor with this exit code has found the resource running without a failure. A
+// degraded resource counts as working.
+func (c ExitCode) ShowsWorking() bool { return c.ShowsRunning() && c != FailedPromoted }
+
 // EndsPromotion reports whether a demotion with this exit code has left the resource unpromoted or stopped.
 func (c ExitCode) EndsPromotion() bool { return c.ShowsUnpromoted() || c == NotRunning }

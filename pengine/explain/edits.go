@@ -11,6 +11,7 @@ import (
 
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cib/rule"
+	"github.com/quorate/quorate/pengine/status"
 )
 
 // An EditKind identifies what an [Edit] does, such as setting an option or banning a resource.
@@ -295,8 +296,7 @@ func isFailedOp(op *etree.Element) bool {
 	if len(parts) == 4 && document.Get(op, "operation") != "monitor" {
 		return rc != parts[2]
 	}
-	switch rc {
-	case "0", "7", "8", "190", "191":
+	if code := status.ExitCodeOf(op); code.ShowsWorking() || code == status.ExitNotRunning {
 		return len(parts) == 4 && rc != parts[2] && document.Get(op, "interval") != "0"
 	}
 	return true

@@ -10,6 +10,7 @@ import (
 	"github.com/beevik/etree"
 
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/internal/outcome"
 	"github.com/quorate/quorate/transition/graph"
 )
 
@@ -37,6 +38,11 @@ func TargetRC(op *etree.Element) int {
 		return -1
 	}
 	return k.TargetRC
+}
+
+// ExitCodeOf returns the exit code of a history entry, or [outcome.NoExitCode] if it has none.
+func ExitCodeOf(op *etree.Element) ExitCode {
+	return ExitCode(intAttr(op, "rc-code", int(outcome.NoExitCode)))
 }
 
 // SortOps sorts history entries from oldest to newest.
@@ -92,6 +98,35 @@ func NewerOp(a, b *etree.Element) int {
 	return 1
 }
 
+// LastOp returns the entry of the last one-shot operation in an lrm_resource element, or nil.
+func LastOp(history *etree.Element) *etree.Element {
+	var last *etree.Element
+	id := document.ID(history)
+	for op := range document.Children(history, "lrm_rsc_op") {
+		switch strings.TrimPrefix(document.ID(op), id) {
+		case "_last_0", "_migrate_to_0", "_migrate_from_0":
+			last = NewestOp(last, op)
+		}
+	}
+	return last
+}
+
+// NewestOp returns the entry with the highest call ID among entries of one node, some of which may be nil. A pending
+// entry has no call ID and is the newest.
+func NewestOp(ops ...*etree.Element) (last *etree.Element) {
+	latest := 0
+	for _, op := range ops {
+		call := intAttr(op, "call-id", 0)
+		if call < 0 {
+			return op
+		}
+		if op != nil && call >= latest {
+			last, latest = op, call
+		}
+	}
+	return last
+}
+
 // findLastStartAndStop searches a sorted operation history. It returns the index of the entry that
 // last activated the resource, and the index of the last successful stop. An index is -1 if there
 // is no such entry.
@@ -106,7 +141,7 @@ func findLastStartAndStop(ops []*etree.Element) (start, stop int) {
 		case task == "start" || task == "migrate_from":
 			start = i
 		case monitor <= stop && task == "monitor":
-			if rc := document.Get(op, "rc-code"); rc == "0" || rc == "8" || rc == "190" || rc == "191" { // The last two mean degraded.
+			if ExitCodeOf(op).ShowsWorking() {
 				monitor = i
 			}
 		case task == "promote" || task == "demote":

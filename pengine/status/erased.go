@@ -41,21 +41,6 @@ func (c *Cluster) unpackArrivals(n *Node, state *etree.Element) {
 	}
 }
 
-// unpackUnseenArrivals marks the resources that may have migrated to a remote node while no connection was working.
-// Such a resource has an unconfirmed entry in [activelist.Attr], but its history may still show it as stopped. Call it
-// when it is known whether the node is online, and before the node's history is unpacked.
-func (c *Cluster) unpackUnseenArrivals(n *Node, state *etree.Element) {
-	if n.Online || !n.RemoteTracked || n.RemoteAbsent || n.RemoteFenced {
-		return
-	}
-	for _, e := range activelist.Parse(document.Get(document.Child(state, "lrm"), activelist.Attr)) {
-		if e.IsUnconfirmed() && c.isProbedOn(e.ID, n) && showsStopped(c.History(n.Name, e.ID)) {
-			n.unseenArrivals, n.Unprobed = append(n.unseenArrivals, e.ID), append(n.Unprobed, e.ID)
-			n.RemoteInUse, n.isKnownIdle = true, false
-		}
-	}
-}
-
 // unpackActiveListOfRemovedGuest finds the resources that cannot be probed on a guest node that is no longer configured.
 // Such a node is created from its connection's history, after the other nodes' lists have been read.
 func (c *Cluster) unpackActiveListOfRemovedGuest(n *Node, state *etree.Element) {

@@ -164,7 +164,7 @@ func endsMigration(op *etree.Element) bool {
 	case "stop":
 		return rc == ExitOK
 	case "monitor":
-		return rc == ExitOK || rc == ExitNotRunning || rc == ExitPromoted
+		return rc.ShowsRunning() || rc == ExitNotRunning
 	}
 	return false
 }
@@ -201,7 +201,7 @@ func (h *entry) isMigrationObsolete(source, target string, targetNewer bool) boo
 		// A start on the migration's target can only have happened after the resource stopped
 		// on the source.
 		return true
-	case h.isRecordedByQuorate() && document.Get(there, "operation") == "monitor" && document.Get(there, "rc-code") == "0":
+	case h.isRecordedByQuorate() && document.Get(there, "operation") == "monitor" && ExitCodeOf(there).ShowsRunning():
 		// The probe found the resource running on the target, so the probe must have run
 		// after the migration.
 		return true
@@ -214,6 +214,6 @@ func (h *entry) isMigrationObsolete(source, target string, targetNewer bool) boo
 // isKnownOnlyFromProbe reports whether a history shows a resource as running, but has no start, stop or migration.
 func isKnownOnlyFromProbe(history *etree.Element) bool {
 	ops := historyEntries(history)
-	isRunning := func(op *etree.Element) bool { return document.Get(op, "rc-code") == "0" }
+	isRunning := func(op *etree.Element) bool { return ExitCodeOf(op).ShowsRunning() }
 	return slices.ContainsFunc(ops, isRunning) && !slices.ContainsFunc(ops, changesState)
 }

@@ -4,13 +4,71 @@
 package status
 
 import (
+	"slices"
 	"strings"
+
+	"github.com/beevik/etree"
 
 	"github.com/quorate/quorate/cib/document"
 )
 
 // This file deals with the target of an unfinished migration. The resource may be active there although that node's
 // history does not show it.
+
+// MigrationsTo returns the resources that a live migration may have brought to a node, or may still bring. The
+// arguments are the status section and the node's node_state element. It reads the other nodes' histories, because the
+// target has no record of the migration until migrate_from begins. It returns nothing for a node without a history, such
+// as a fenced one.
+func MigrationsTo(section, target *etree.Element) []string {
+	if document.Child(target, "lrm") == nil {
+		return nil
+	}
+	var ids []string
+	name := document.Get(target, "uname")
+	for source := range document.Children(section, "node_state") {
+		for pair := range strings.FieldsSeq(document.Get(source, UnprobedMigrationsAttr)) {
+			if id, ok := strings.CutSuffix(pair, "="+name); ok {
+				ids = append(ids, id)
+			}
+		}
+		for history := range document.Children(document.At(source, "lrm", "lrm_resources"), "lrm_resource") {
+			to := document.ChildWith(history, "lrm_rsc_op", "operation", "migrate_to")
+			if to != nil && strings.EqualFold(document.Get(to, "migrate_target"), name) && isUnsettled(history, to, target) {
+				ids = append(ids, document.ID(history))
+			}
+		}
+	}
+	return ids
+}
+
+// isUnsettled reports whether a migration may be unfinished. That is the case if migrate_to is still the resource's
+// last operation on the source, or if its last operation on the target is older than the migrate_to.
+func isUnsettled(onSource, to, target *etree.Element) bool {
+	if LastOp(onSource) == to {
+		return true
+	}
+	last := LastOp(document.ChildWith(document.At(target, "lrm", "lrm_resources"), "lrm_resource", "id", document.ID(onSource)))
+	return last != nil && NewerOp(last, to) < 0
+}
+
+// unpackUnseenArrivals marks the resources that may have migrated to a remote node while no connection was working.
+// The node's own records cannot show that, because their writer may have been lost before it learned of the migration.
+// Call it when it is known whether the node is online, and before the node's history is unpacked.
+func (c *Cluster) unpackUnseenArrivals(n *Node, state *etree.Element) {
+	if n.Online || !n.RemoteTracked || n.RemoteAbsent || n.RemoteFenced {
+		return
+	}
+	for _, id := range MigrationsTo(c.statusXML, state) {
+		if !c.isProbedOn(id, n) || showsActive(c.History(n.Name, id)) {
+			continue
+		}
+		n.unseenArrivals = append(n.unseenArrivals, id)
+		if !slices.Contains(n.Unprobed, id) {
+			n.Unprobed = append(n.Unprobed, id)
+		}
+		n.RemoteInUse, n.isKnownIdle = true, false
+	}
+}
 
 // A pendingMigration is an unfinished migration to a remote or guest node. It is saved for later
 // processing, because whether the target is online becomes known only after the source's
