@@ -179,10 +179,11 @@ func (l *machine) isActive(rsc string) bool {
 // history were deleted, the remote or guest node would count as lost and be fenced.
 func (l *machine) keepsRemoteOnline(rsc string) bool {
 	r := l.history.Resource(rsc)
-	if r == nil || !r.Active() || document.Get(r.Last(), "rc-code") != "0" {
+	if r == nil || !r.Active() || !status.ExitCodeOf(r.Last()).ShowsUnpromoted() {
 		return false
 	}
-	if failure := r.Records[rsc+"_last_failure_0"]; failure != nil && status.NewerOp(failure, r.Last()) > 0 {
+	failure := r.Records[rsc+"_last_failure_0"]
+	if failure != nil && !status.IsDegraded(failure) && status.NewerOp(failure, r.Last()) > 0 {
 		return false
 	}
 	return r.Agent.IsConnection() || slices.ContainsFunc(l.Remotes(), func(guest string) bool {

@@ -333,8 +333,13 @@ func (r *agentRun) monitor(s *service) lrmd.ExitCode {
 	}
 	s.stopping = false
 	r.setScore(s)
-	if s.promoted {
+	switch degraded := r.spec.line.has("degraded"); {
+	case s.promoted && degraded:
+		return outcome.DegradedPromoted
+	case s.promoted:
 		return outcome.RunningPromoted
+	case degraded:
+		return outcome.Degraded
 	}
 	return outcome.OK
 }

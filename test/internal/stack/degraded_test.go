@@ -90,3 +90,38 @@ move resource=web to=node3 after=90s`
 		})
 	}
 }
+
+// A refresh has the target of a running migration probed, and the probe finds the instance degraded. That must count as
+// the arrival of the migrating instance, and not as a surplus one.
+func TestDegradedProbeShowsThatCloneInstanceHasMigrated(t *testing.T) {
+	v := variant{
+		text: `cluster nodes=3
+resource name=vm migrate_to=5s migrate_from=3s kind=clone max=1 degraded=yes
+resource name=app after=vm beside=1
+move resource=vm to=node2
+move resource=vm to=node3
+write on=migrate_to after=1s
+refresh resource=vm node=node3 after=10ms`,
+		meta: [][3]string{{"vm-meta", "allow-migrate", "true"}},
+	}
+	keepsGuarantees(t, v.without(" degraded=yes"), v, nil)
+}
+
+// The host of a guest restarts its stack in maintenance mode, and a probe finds the container degraded. A later refresh
+// must keep the container's history, as it does after a successful probe, or the guest would count as lost.
+func TestRefreshKeepsGuestWhoseContainerWasFoundDegraded(t *testing.T) {
+	v := variant{text: `cluster nodes=3
+resource name=box guest=inner prefer=node2 degraded=yes
+resource name=web prefer=inner
+maintenance for=60s
+shutdown node=node2 for=10s after=5s
+write after=120s
+refresh`}
+	keepsGuarantees(t, v.without(" degraded=yes"), v, func(trace string) string {
+		_, later, _ := strings.Cut(trace, "STEP refresh")
+		if strings.Contains(later, "Restart inner") {
+			return "the scheduler planned to restart the guest"
+		}
+		return ""
+	})
+}

@@ -30,7 +30,8 @@
 // [GenerateLateAnswers] creates some whose fence devices answer long after they have acted,
 // [GenerateRemoteStorage] creates some with storage fencing of a remote node,
 // [GenerateUnmanaged] creates some with an unmanaged resource or a node in maintenance,
-// [GenerateFailures] creates some in which several actions fail, and
+// [GenerateFailures] creates some in which several actions fail,
+// [GenerateDegraded] creates some whose monitors report "degraded" instead of success, and
 // [GenerateRoutine] creates long series of everyday commands. A scenario is written as text:
 //
 //	cluster nodes=3 token=3s
@@ -49,6 +50,7 @@
 //	resource  name kind=primitive|vm|clone|unique|promotable copies group guest after beside
 //	          prefer max notify priority on-fail failure-timeout migration-threshold ticket,
 //	          on-fail-of=ACTIONS if on-fail applies to more than the monitors, second-monitor=INTERVAL,
+//	          degraded=yes if every monitor reports the running service as degraded,
 //	          pull=yes if migrate_from moves the service instead of migrate_to, and the name
 //	          of an action with the time that it takes
 //
@@ -140,6 +142,7 @@
 //	go test ./test/internal/stack -run Replay -replay remote:1234    # a seed of GenerateRemoteStorage
 //	go test ./test/internal/stack -run Replay -replay unmanaged:1234 # a seed of GenerateUnmanaged
 //	go test ./test/internal/stack -run Replay -replay failures:1234  # a seed of GenerateFailures
+//	go test ./test/internal/stack -run Replay -replay degraded:1234  # a seed of GenerateDegraded
 //	QUORATE_SIM_MUTANTS=1 go test ./test/internal/stack -run Mutants -timeout 0
 //
 // When many seeds are run, the test groups the failures by signature and prints a shrunk scenario for

@@ -26,7 +26,8 @@ var (
 	toShrink  = flag.Int("shrink", 1, "how many failures of each signature to shrink")
 	only      = flag.String("only", "", "run only scenarios that match this `regexp`; a dot matches newlines too")
 	replay    = flag.String("replay", "", "a `seed or file` whose scenario TestReplay runs with a trace; "+
-		"fencing:SEED, routine:SEED, late:SEED, options:SEED, remote:SEED, unmanaged:SEED and failures:SEED name other generators")
+		"fencing:SEED, routine:SEED, late:SEED, options:SEED, remote:SEED, unmanaged:SEED, failures:SEED and degraded:SEED "+
+		"name other generators")
 )
 
 // A family is a generator of scenarios, with its default numbers of seeds without and with -short.
@@ -44,7 +45,7 @@ func TestRandomScenariosKeepTheGuarantees(t *testing.T) {
 	family{generate: Generate, quick: 450, short: 20}.test(t)
 }
 
-// The next seven names match "-run Random" on purpose, so that a long run covers all families of scenarios.
+// The next eight names match "-run Random" on purpose, so that a long run covers all families of scenarios.
 func TestRandomFencingScenariosKeepTheGuarantees(t *testing.T) {
 	family{generate: GenerateFencing, quick: 35, short: 4}.test(t)
 }
@@ -71,6 +72,10 @@ func TestRandomUnmanagedResourcesKeepTheGuarantees(t *testing.T) {
 
 func TestRandomFailuresKeepTheGuarantees(t *testing.T) {
 	family{generate: GenerateFailures, quick: 60, short: 4}.test(t)
+}
+
+func TestRandomDegradedServicesKeepTheGuarantees(t *testing.T) {
+	family{generate: GenerateDegraded, quick: 30, short: 4}.test(t)
 }
 
 func (fam family) test(t *testing.T) {
@@ -173,7 +178,7 @@ func TestReplay(t *testing.T) {
 	generators := map[string]func(uint64) Scenario{
 		"": Generate, "fencing:": GenerateFencing, "routine:": GenerateRoutine, "late:": GenerateLateAnswers,
 		"options:": GenerateOptions, "remote:": GenerateRemoteStorage, "unmanaged:": GenerateUnmanaged,
-		"failures:": GenerateFailures,
+		"failures:": GenerateFailures, "degraded:": GenerateDegraded,
 	}
 	var s Scenario
 	prefix := strings.TrimRight(*replay, "0123456789")
