@@ -42,13 +42,21 @@ func MigrationsTo(section, target *etree.Element) []string {
 }
 
 // isUnsettled reports whether a migration may be unfinished. That is the case if migrate_to is still the resource's
-// last operation on the source, or if its last operation on the target is older than the migrate_to.
+// last operation on the source, or if its last operation on the target is older than the migrate_to. The two nodes'
+// timestamps decide only if different DCs requested the operations, and no migrate_from names the migration.
 func isUnsettled(onSource, to, target *etree.Element) bool {
 	if LastOp(onSource) == to {
 		return true
 	}
-	last := LastOp(document.ChildWith(document.At(target, "lrm", "lrm_resources"), "lrm_resource", "id", document.ID(onSource)))
-	return last != nil && NewerOp(last, to) < 0
+	onTarget := document.ChildWith(document.At(target, "lrm", "lrm_resources"), "lrm_resource", "id", document.ID(onSource))
+	last, from := LastOp(onTarget), document.ChildWith(onTarget, "lrm_rsc_op", "operation", "migrate_from")
+	switch {
+	case last == nil, NamesMigration(from, document.Get(to, "transition-key")):
+		return false
+	case sameTransition(last, to):
+		return isProbeEntry(last) // A transition probes the target before it begins the migration.
+	}
+	return NewerOp(last, to) < 0
 }
 
 // unpackUnseenArrivals marks the resources that may have migrated to a remote node while no connection was working.
