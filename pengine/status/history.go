@@ -271,7 +271,9 @@ func (c *Cluster) applyState(r *Resource, n *Node, onFail OnFail) {
 			}
 		}
 	}
-	if active && !n.Online && !n.Maintenance && r.Is(Managed) {
+	// The source of a migration still needs a stop. A lost cluster node is fenced in any case, but a remote node is not.
+	needsStop := active || n.IsRemote() && slices.Contains(r.DanglingMigrations, n) && c.IsRunByQuorate()
+	if needsStop && !n.Online && !n.Maintenance && r.Is(Managed) {
 		c.fenceLostNode(r, n)
 	}
 	if active && n.Maintenance && c.IsRunByQuorate() {
