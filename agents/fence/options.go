@@ -214,10 +214,13 @@ func hostPrefix(s string) string {
 // spaces. A backslash escapes the next character. Node names are converted to lower case.
 // Malformed pairs are skipped, and a later pair replaces an earlier one for the same node.
 // The boolean result is false if a pair is malformed or contradicts an earlier one.
+//
+// A pair that is followed by stray numbers, as in "node1:1 2", is skipped too. Those are probably
+// further outlets, and a node with two power supplies would survive the loss of the first.
 func ParseHostMap(s string) (map[string]string, bool) {
 	m := map[string]string{}
 	good := true
-	var node string
+	var node, previous string
 	var cur []rune
 	inPort, quoted := false, false
 	end := func() {
@@ -225,9 +228,12 @@ func ParseHostMap(s string) (map[string]string, bool) {
 		case inPort && node != "" && len(cur) > 0:
 			key, port := strings.ToLower(node), string(cur)
 			good = good && (m[key] == "" || m[key] == port)
-			m[key] = port
-		case inPort || len(cur) > 0:
+			m[key], previous = port, key
+		case !inPort && len(cur) > 0 && strings.Trim(string(cur), "0123456789,") == "":
+			delete(m, previous)
 			good = false
+		case inPort || len(cur) > 0:
+			good, previous = false, ""
 		}
 		node, cur, inPort = "", cur[:0], false
 	}

@@ -1,0 +1,31 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package fence
+
+import "testing"
+
+// A separator inside a node's list of outlets makes the host map invalid. The device must not switch only the outlets
+// before that separator, because the node would keep running and count as fenced.
+func TestInvalidHostMapDoesNotSwitchOnlySomeOutlets(t *testing.T) {
+	for name, hostMap := range map[string]string{
+		"control":   "node1:1,2;node2:3,4",
+		"semicolon": "node1:1;2;node2:3;4",
+		"comma":     "node1:1, 2;node2:3,4",
+		"space":     "node1:1 2;node2:3 4",
+	} {
+		t.Run(name, func(t *testing.T) {
+			o, err := ParseOptions(map[string]string{"pcmk_host_map": hostMap})
+			if !o.Excludes("node1") && o.Port("node1") != "1,2" {
+				t.Errorf("the device fences node1 with the outlets %q; the map's error is: %v", o.Port("node1"), err)
+			}
+		})
+	}
+}
+
+// A node without an outlet must not keep the device from fencing the node before it.
+func TestHostMapKeepsEntryBeforeNodeWithoutOutlet(t *testing.T) {
+	if m, ok := ParseHostMap("node1:1;node2"); ok || m["node1"] != "1" {
+		t.Errorf("got %v and %t, want the outlet of node1 and false", m, ok)
+	}
+}
