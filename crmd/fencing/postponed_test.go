@@ -1,0 +1,95 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package fencing
+
+import (
+	"slices"
+	"testing"
+	"time"
+)
+
+// A twoSupplies value simulates a machine with the power strips "a" and "b", and the coordinator that fences it.
+type twoSupplies struct {
+	t       *testing.T
+	c       *Coordinator
+	now     time.Duration
+	isOff   map[string]bool // keyed by device
+	runs    []Run           // the runs that have not been answered
+	results []Event
+}
+
+var threeRunners = []Runner{{Name: "n2"}, {Name: "n3"}, {Name: "n4"}}
+
+func newTwoSupplies(t *testing.T) *twoSupplies {
+	return &twoSupplies{t: t, c: NewLog().Coordinator(ids("run")), isOff: map[string]bool{}}
+}
+
+func (s *twoSupplies) collect(out Output) {
+	s.runs = append(s.runs, out.Runs...)
+	s.results = append(s.results, slices.DeleteFunc(out.Events, func(e Event) bool { return e.State == StatePending })...)
+}
+
+func (s *twoSupplies) request(id, action, client, boot string) {
+	req := Request{ID: id, Target: "n1", Action: action, Client: client, Origin: "n2", BootID: boot, Timeout: time.Minute}
+	s.collect(s.c.Start(s.now, time.Time{}, req, [][]Device{{{ID: "a"}, {ID: "b"}}, {{ID: "ipmi"}}}, threeRunners))
+}
+
+// finish answers the runs of an operation until it has none. The function "answer" returns the result of each run.
+func (s *twoSupplies) finish(op string, answer func(Run) Answer) {
+	for s.answerNext(op, answer) {
+	}
+}
+
+// answerNext answers the current run of an operation, and reports whether there was one.
+func (s *twoSupplies) answerNext(op string, answer func(Run) Answer) bool {
+	at := slices.IndexFunc(s.runs, func(r Run) bool { return r.Op == op })
+	if at < 0 {
+		return false
+	}
+	run := s.runs[at]
+	s.runs = slices.Delete(s.runs, at, at+1)
+	a := answer(run)
+	if a.ID = run.ID; a.OK {
+		s.isOff[run.Device.ID] = run.Action == "off"
+	}
+	s.t.Logf("%s: %s %s from %s: ok=%t", op, run.Action, run.Device.ID, run.Node, a.OK)
+	s.now += time.Second
+	s.collect(s.c.Answered(s.now, time.Time{}, a, threeRunners))
+	return true
+}
+
+func succeeds(Run) Answer { return Answer{OK: true} }
+func timesOut(Run) Answer { return Answer{Why: "no answer", Cause: TimedOut} }
+
+// failsOn returns an answer function that fails the runs of one device.
+func failsOn(device string) func(Run) Answer {
+	return func(r Run) Answer { return Answer{OK: r.Device.ID != device, Why: "no route"} }
+}
+
+// A client's power-off is postponed after its first outlet. A reboot then switches that outlet on again, and the new boot
+// is lost. The power-off must not prove that the new boot is down by switching off only the second outlet.
+func TestPostponedLevelRepeatsAnOutletThatWasSwitchedOnAgain(t *testing.T) {
+	for name, isRebootedByClient := range map[string]bool{"control": false, "reboot by a client": true} {
+		t.Run(name, func(t *testing.T) {
+			s, target := newTwoSupplies(t), Target{BootID: "first"}
+			s.c.Observe = func(string) Target { return target }
+			s.request("off", "off", "stonith_admin", "first")
+			s.answerNext("off", succeeds)
+			s.answerNext("off", timesOut)
+			if isRebootedByClient {
+				s.request("reboot", "reboot", "stonith_admin", "first")
+				s.finish("reboot", succeeds)
+			}
+			target = Target{BootID: "second", BootedAt: s.now} // In the control, the machine has rebooted by itself.
+			s.answerNext("off", failsOn("ipmi"))
+			s.request("cluster", "reboot", Controller+".2", "second")
+			s.finish("off", failsOn("ipmi"))
+			for _, e := range s.results {
+				if e.ID == "cluster" && e.State == StateSuccess && !e.Back && (!s.isOff["a"] || !s.isOff["b"]) {
+					t.Errorf("the boot %q counts as fenced, but the outlets that are off are %v", e.BootID, s.isOff)
+				}
+			}
+		})
+	}
+}
