@@ -215,8 +215,8 @@ func hostPrefix(s string) string {
 // Malformed pairs are skipped, and a later pair replaces an earlier one for the same node.
 // The boolean result is false if a pair is malformed or contradicts an earlier one.
 //
-// A pair that is followed by stray numbers, as in "node1:1 2", is skipped too. Those are probably
-// further outlets, and a node with two power supplies would survive the loss of the first.
+// A pair that seems to be followed by more of its outlets, as in "node1:1 2", is skipped too. A node
+// with two power supplies would survive the loss of the first.
 func ParseHostMap(s string) (map[string]string, bool) {
 	m := map[string]string{}
 	good := true
@@ -229,7 +229,9 @@ func ParseHostMap(s string) (map[string]string, bool) {
 			key, port := strings.ToLower(node), string(cur)
 			good = good && (m[key] == "" || m[key] == port)
 			m[key], previous = port, key
-		case !inPort && len(cur) > 0 && strings.Trim(string(cur), "0123456789,") == "":
+		case !inPort && string(cur) == ",":
+			good = false
+		case !inPort && len(cur) > 0 && continuesOutlets(m[previous], string(cur)):
 			delete(m, previous)
 			good = false
 		case inPort || len(cur) > 0:
@@ -254,4 +256,10 @@ func ParseHostMap(s string) (map[string]string, bool) {
 	}
 	end()
 	return m, good && !quoted
+}
+
+// continuesOutlets reports whether a stray word in a host map is probably part of the list of outlets before it. That
+// is the case if a comma joins them, or if the word is a number and thus no node name.
+func continuesOutlets(outlets, word string) bool {
+	return strings.HasSuffix(outlets, ",") || strings.HasPrefix(word, ",") || strings.Trim(word, "0123456789.,") == ""
 }

@@ -29,3 +29,29 @@ func TestHostMapKeepsEntryBeforeNodeWithoutOutlet(t *testing.T) {
 		t.Errorf("got %v and %t, want the outlet of node1 and false", m, ok)
 	}
 }
+
+// A space inside a list of outlets must not leave the node with only some of them, whatever the outlets are called.
+func TestHostMapEntryWithStrayNamedOutletIsIgnored(t *testing.T) {
+	for name, text := range map[string]string{
+		"control":       "node1:1, 2",
+		"named outlets": "node1:AA1, AA2",
+		"chained strip": "node1:1.1, 1.2",
+	} {
+		t.Run(name, func(t *testing.T) {
+			if m, _ := ParseHostMap(text); m["node1"] != "" {
+				t.Errorf("%q maps node1 to %q", text, m["node1"])
+			}
+		})
+	}
+}
+
+// A comma between two complete entries names no outlet, so the first entry must stay.
+func TestHostMapEntryBeforeLoneCommaIsKept(t *testing.T) {
+	for name, text := range map[string]string{"control": "node1:1 ; node2:2", "comma": "node1:1 , node2:2"} {
+		t.Run(name, func(t *testing.T) {
+			if m, _ := ParseHostMap(text); m["node1"] != "1" {
+				t.Errorf("%q gives %v", text, m)
+			}
+		})
+	}
+}

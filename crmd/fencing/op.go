@@ -162,13 +162,6 @@ func (l *level) advance() {
 	l.tried = map[string]bool{}
 }
 
-// restart discards the progress of a level that has switched something, so that all of its steps run again.
-func (l *level) restart() {
-	if l.hasActed() {
-		l.at, l.tried, l.worked = 0, map[string]bool{}, false
-	}
-}
-
 // pickRunner chooses the node that runs a step. It prefers nodes on which the device is started, and otherwise
 // follows the order of runners.
 //

@@ -220,11 +220,8 @@ func (c *Coordinator) setConditions(m callContext, o *op, r *Run) {
 	first := !o.levels[0].hasActed()
 	if first && c.hasRebooted(m, o) {
 		// The target has rebooted. Only a client's power-off request is still valid after a reboot,
-		// and it now applies to the new boot. What the postponed levels have switched off may be on again.
+		// and it now applies to the new boot.
 		o.req.BootID, o.bootIDSetAt = c.target(m, o.req.Target).BootID, m.now
-		for _, l := range o.levels[1:] {
-			l.restart()
-		}
 	}
 	o.runCondition, o.runRecalled = always, false
 	if first {
