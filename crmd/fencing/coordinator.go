@@ -245,6 +245,7 @@ func (c *Coordinator) advance(m callContext, o *op) {
 		if changed := c.updateLevel(o) || c.updateDevices(o); changed {
 			continue
 		}
+		c.applyToNewBoot(m, o)
 		l := o.levels[0]
 		st := l.currentStep()
 		switch {

@@ -93,3 +93,30 @@ func TestPostponedLevelRepeatsAnOutletThatWasSwitchedOnAgain(t *testing.T) {
 		})
 	}
 }
+
+// A client's power-off is postponed after its first outlet, and a reboot switches that outlet on again. The new boot is
+// noticed while the last attempt of the second level runs. The power-off must not succeed with one outlet on. In the
+// control, the new boot is noticed before that attempt begins.
+func TestPostponedLevelRepeatsAnOutletIfTheRebootIsNoticedLate(t *testing.T) {
+	for name, failuresBefore := range map[string]int{"control": 1, "noticed during the last attempt": 2} {
+		t.Run(name, func(t *testing.T) {
+			s, target := newTwoSupplies(t), Target{BootID: "first"}
+			s.c.Observe = func(string) Target { return target }
+			s.request("off", "off", "stonith_admin", "first")
+			s.answerNext("off", succeeds)
+			s.answerNext("off", timesOut)
+			s.request("reboot", "reboot", "stonith_admin", "first")
+			s.finish("reboot", succeeds)
+			for range failuresBefore {
+				s.answerNext("off", failsOn("ipmi"))
+			}
+			target = Target{BootID: "second", BootedAt: s.now}
+			s.finish("off", failsOn("ipmi"))
+			for _, e := range s.results {
+				if e.ID == "off" && e.State == StateSuccess && (!s.isOff["a"] || !s.isOff["b"]) {
+					t.Errorf("the power-off succeeded (back: %t), but the outlets that are off are %v", e.Back, s.isOff)
+				}
+			}
+		})
+	}
+}
