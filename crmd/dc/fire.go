@@ -75,7 +75,8 @@ func (t *transitions) invoke(a *graph.Action, key string) {
 		t.abandonAction(a, "the node has no controller")
 		return
 	}
-	certified := t.certifier.withCertificate(withFencedMark(t.Cluster, withMigrateToKey(t.Cluster, *a)))
+	paired := withTargetLastKey(t.Cluster, withMigrateToKey(t.Cluster, *a))
+	certified := t.certifier.withCertificate(withFencedMark(t.Cluster, paired))
 	if err := checkCertificate(&certified, key); err != nil {
 		t.Log(step.Error, "certificate refused", "key", a.OperationKey, "error", err.Error())
 		t.abandonAction(a, err.Error())

@@ -240,8 +240,8 @@ func (s *nodeStates) targetHistorySuffices(m migration, record *etree.Element) b
 //
 //   - The operation is a probe that has not found the resource, and migrate_to has failed. The resource may have arrived
 //     after the probe.
-//   - Different DCs requested the two operations, and the target still expects the resource. The operations are then
-//     compared by timestamp, and a clock may have been set back.
+//   - Different DCs requested the two operations, so they are compared by timestamp, and the clocks may differ. This case
+//     applies if the target still expects the resource, or if migrate_to names the operation as older.
 //
 // The result is false for a target that has shut down. Such a node cannot be probed, so distrusting its history would
 // get it fenced.
@@ -258,7 +258,8 @@ func (s *nodeStates) targetHistoryMayMislead(m migration, record *etree.Element)
 	if isProbe && (document.Get(last, "rc-code") == "7" || history.IsPending(last)) && document.Get(record, "rc-code") != "0" {
 		return document.Get(s.NodeState(uuid), "absent") != "true"
 	}
-	return status.NewerOp(last, record) > 0 && !haveSameDC(last, record) && s.expectsArrival(uuid, m.resource)
+	mayBeOlder := s.expectsArrival(uuid, m.resource) || status.PrecedesMigration(last, record)
+	return status.NewerOp(last, record) > 0 && !haveSameDC(last, record) && mayBeOlder
 }
 
 // haveSameDC reports whether the same DC requested both operations.

@@ -34,6 +34,19 @@ func withMigrateToKey(c *view.Cluster, a graph.Action) graph.Action {
 	return a
 }
 
+// withTargetLastKey returns a migrate_to action with the transition key of the target's last operation attached. It
+// returns any other action unchanged.
+func withTargetLastKey(c *view.Cluster, a graph.Action) graph.Action {
+	if a.Operation != "migrate_to" || a.Primitive == nil {
+		return a
+	}
+	last := history.Last(historyByName(c, a.Attr("CRM_meta_migrate_target"), a.Primitive.ID))
+	if key := document.Get(last, "transition-key"); key != "" {
+		a.Attributes = append(slices.Clip(a.Attributes), graph.Attr{Name: history.TargetLastKeyParam, Value: key})
+	}
+	return a
+}
+
 // finishedMigrations returns the transition keys of the migrate_to records that the target's migrate_from record
 // proves to be finished. The next migrate_from replaces that record, so it must preserve the keys. There is at most
 // one key for each node.

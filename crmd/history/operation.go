@@ -51,6 +51,10 @@ const lockParam = "CRM_meta_shutdown_lock"
 // does not affect any digest. See [status.SetMigrateToKey] for the format.
 const MigrateToKeyParam = "CRM_meta_migrate_to_key"
 
+// TargetLastKeyParam is the parameter of a migrate_to that carries the transition key of the last operation on the
+// migration's target. It is handled like [MigrateToKeyParam]. See [status.SetTargetLastKey].
+const TargetLastKeyParam = "CRM_meta_target_last_key"
+
 // FencedParam is a parameter of a connection's start. The DC sets it if the remote node has been fenced, because the CIB
 // of the node that connects may not show that yet. Releases up to 70c3bf3 ignore it.
 const FencedParam = "CRM_meta_node_fenced"

@@ -142,6 +142,9 @@ func record(id, key, task, reason, node string, origin Origin, res lrmd.Result, 
 	if toKey := op.Params[MigrateToKeyParam]; toKey != "" && op.Action == "migrate_from" {
 		status.SetMigrateToKey(e, toKey)
 	}
+	if key := op.Params[TargetLastKeyParam]; key != "" && op.Action == "migrate_to" {
+		status.SetTargetLastKey(e, key)
+	}
 	if ms := op.Params[status.StopTimeoutParam]; ms != "" {
 		document.Set(e, status.StopTimeoutAttr, ms)
 	}

@@ -43,7 +43,7 @@ func MigrationsTo(section, target *etree.Element) []string {
 
 // isUnsettled reports whether a migration may be unfinished. That is the case if migrate_to is still the resource's
 // last operation on the source, or if its last operation on the target is older than the migrate_to. The two nodes'
-// timestamps decide only if different DCs requested the operations, and no migrate_from names the migration.
+// timestamps decide only if different DCs requested the operations, and neither entry names the other.
 func isUnsettled(onSource, to, target *etree.Element) bool {
 	if LastOp(onSource) == to {
 		return true
@@ -53,6 +53,8 @@ func isUnsettled(onSource, to, target *etree.Element) bool {
 	switch {
 	case last == nil, NamesMigration(from, document.Get(to, "transition-key")):
 		return false
+	case PrecedesMigration(last, to):
+		return true
 	case sameTransition(last, to):
 		return isProbeEntry(last) // A transition probes the target before it begins the migration.
 	}

@@ -53,6 +53,22 @@ func migrateToKeys(from *etree.Element) []string {
 	return strings.Fields(keys)
 }
 
+// targetLastAttr is an attribute of a migrate_to entry. It names the last operation on the resource that the target had
+// run when the migration was ordered. The value has the form CHECKSUM;KEY, like that of [migrateToAttr].
+const targetLastAttr = "op-target-last"
+
+// SetTargetLastKey records in a migrate_to entry the transition key of the last operation on the migration's target.
+// The entry must already have its own transition key.
+func SetTargetLastKey(to *etree.Element, key string) {
+	document.Set(to, targetLastAttr, runChecksum(to)+";"+key)
+}
+
+// PrecedesMigration reports whether a migrate_to entry names an entry on its target as older than the migration. Unlike
+// timestamps, that does not depend on the clocks of the two nodes. A false result proves nothing.
+func PrecedesMigration(onTarget, to *etree.Element) bool {
+	return document.Get(to, targetLastAttr) == runChecksum(to)+";"+document.Get(onTarget, "transition-key")
+}
+
 // isNamedOn reports whether the migrate_from entry on the target names this migrate_to. See [NamesMigration].
 func (h *entry) isNamedOn(target string) bool {
 	from := h.c.findUniqueOp(h.historyID(), "migrate_from", target, "", -1)

@@ -65,3 +65,30 @@ move resource=web to=node4
 		})
 	}
 }
+
+// The clock of a remote node is fast. A resource is probed there, the DC changes, and the resource then migrates to that
+// node. The holder of the connection loses power before it has listed the migration. The old probe must not count as
+// newer than the migration. In the controls, the clock is right.
+func TestRemoteTargetWithFastClockIsNotTakenForIdle(t *testing.T) {
+	const (
+		clock = "step-clock node=far by=2m\n"
+		steps = "remote\nresource name=web prefer=node3 kind=vm migrate_to=5s migrate_from=2s\n" + clock + `refresh
+shutdown node=dc for=10s
+write healed=yes
+standby node=host:far for=10s
+write healed=yes
+move resource=web to=far
+power-off node=host:far for=200s after=6ms
+connection do=disable after=100ms
+write on=stop after=1s`
+	)
+	for name, cluster := range map[string]string{
+		"fence delay":    "cluster nodes=5\ndevice kind=switch time=2s delay=30s\n",
+		"no fence delay": "cluster nodes=5 fence-time=3s\n",
+	} {
+		t.Run(name, func(t *testing.T) {
+			v := variant{text: cluster + steps}
+			keepsGuarantees(t, v.without(clock), v, nil)
+		})
+	}
+}
