@@ -29,12 +29,12 @@ type Instance struct {
 	// already been ordered.
 	Disowned bool
 	// Reloaded holds the parameters of the last reload, which a stop or demotion must undo too. They can differ from those
-	// of the stop
-	// if the reload has failed, or if the stop was ordered before the reload ended.
-	Reloaded map[string]string `json:",omitempty"`
+	// of the stop if the reload has failed, or if the stop was ordered before the reload ended. Here and in Probed, nil
+	// means that there was no such operation, and an empty map that it had no parameters.
+	Reloaded map[string]string `json:",omitzero"`
 	// Probed holds the parameters of the last probe if it could not tell whether they or Params are in effect; see
 	// [Op.PreferringRecordedParams]. A stop or demotion must undo them too.
-	Probed map[string]string `json:",omitempty"`
+	Probed map[string]string `json:",omitzero"`
 	// Promoted is set if the resource may be promoted. That is the case from the end of a promotion, even a failed one,
 	// until an operation shows that the resource is unpromoted or stopped.
 	Promoted bool `json:",omitempty"`
