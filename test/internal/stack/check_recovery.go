@@ -377,6 +377,8 @@ func (w *world) missingRecoveryOf(r *resource, root *etree.Element, able []*mach
 				return "a disabled resource is not stopped"
 			case !s.forgotten && s.size != rc.setting(r.name+"-size"):
 				return "a changed parameter does not take effect"
+			case s.healthy() && !m.monitors(s):
+				return "a running resource is not monitored"
 			}
 		}
 	}
@@ -395,6 +397,11 @@ func (w *world) missingRecoveryOf(r *resource, root *etree.Element, able []*mach
 		}
 	}
 	return ""
+}
+
+// monitors reports whether the machine's executor has a recurring monitor of the service.
+func (m *machine) monitors(s *service) bool {
+	return slices.ContainsFunc(m.executor.core.Snapshot().Recurring, func(op lrmd.Op) bool { return op.Resource == s.name })
 }
 
 // runsInCompetingHalf detects a special case of split brain in a two-node cluster without fencing. It reports whether

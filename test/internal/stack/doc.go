@@ -117,7 +117,8 @@
 //   - G4: whatever can be recovered is recovered within three minutes, plus the time that agents,
 //     devices and the ring's timeouts take. This must happen while the faults last, and without help
 //     from an administrator. A DC may wait longer if two conditions hold: its ring lacks a majority
-//     of CIB daemons, and the status warns that its CIB may be outdated.
+//     of CIB daemons, and the status warns that its CIB may be outdated. A running service without a
+//     recurring monitor counts as not recovered.
 //   - G5: no replica loses a write that a majority of replicas acknowledged.
 //
 // With storage fencing, a resource counts as active only while its machine can access the shared disks. G1 then has
