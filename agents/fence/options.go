@@ -222,16 +222,16 @@ func ParseHostMap(s string) (map[string]string, bool) {
 	good := true
 	var node, previous string
 	var cur []rune
-	inPort, quoted := false, false
+	inPort, quoted, afterComma := false, false, false
 	end := func() {
 		switch {
 		case inPort && node != "" && len(cur) > 0:
 			key, port := strings.ToLower(node), string(cur)
-			good = good && (m[key] == "" || m[key] == port)
-			m[key], previous = port, key
+			good = good && (m[key] == "" || m[key] == port) && !strings.HasSuffix(port, ",")
+			m[key], previous, afterComma = port, key, strings.HasSuffix(port, ",")
 		case !inPort && string(cur) == ",":
-			good = false
-		case !inPort && len(cur) > 0 && continuesOutlets(m[previous], string(cur)):
+			good, afterComma = false, true
+		case !inPort && len(cur) > 0 && (afterComma || looksLikeOutlets(string(cur))):
 			delete(m, previous)
 			good = false
 		case inPort || len(cur) > 0:
@@ -258,8 +258,7 @@ func ParseHostMap(s string) (map[string]string, bool) {
 	return m, good && !quoted
 }
 
-// continuesOutlets reports whether a stray word in a host map is probably part of the list of outlets before it. That
-// is the case if a comma joins them, or if the word is a number and thus no node name.
-func continuesOutlets(outlets, word string) bool {
-	return strings.HasSuffix(outlets, ",") || strings.HasPrefix(word, ",") || strings.Trim(word, "0123456789.,") == ""
+// looksLikeOutlets reports whether a stray word in a host map begins with a comma or is a number, and is thus no node name.
+func looksLikeOutlets(word string) bool {
+	return strings.HasPrefix(word, ",") || strings.Trim(word, "0123456789.,") == ""
 }

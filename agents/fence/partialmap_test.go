@@ -35,6 +35,7 @@ func TestHostMapEntryWithStrayNamedOutletIsIgnored(t *testing.T) {
 	for name, text := range map[string]string{
 		"control":       "node1:1, 2",
 		"named outlets": "node1:AA1, AA2",
+		"spaced comma":  "node1:AA1 , AA2",
 		"chained strip": "node1:1.1, 1.2",
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -53,5 +54,12 @@ func TestHostMapEntryBeforeLoneCommaIsKept(t *testing.T) {
 				t.Errorf("%q gives %v", text, m)
 			}
 		})
+	}
+}
+
+// The second word could be an outlet or an entry, so the map must at least draw a warning.
+func TestHostMapEntryThatEndsInCommaIsInvalid(t *testing.T) {
+	if m, ok := ParseHostMap("node1:1:1, 1:2"); ok {
+		t.Errorf("the map %v counts as valid", m)
 	}
 }
