@@ -245,10 +245,12 @@ func (c *Coordinator) advance(m callContext, o *op) {
 		if changed := c.updateLevel(o) || c.updateDevices(o); changed {
 			continue
 		}
-		c.applyToNewBoot(m, o)
 		l := o.levels[0]
 		st := l.currentStep()
 		switch {
+		case l.undone:
+			l.at, l.tried, l.worked, l.undone = 0, map[string]bool{}, false, false
+			continue
 		case st == nil && o.superseded:
 			c.withdraw(m, o, supersededWhy(o.req.Target)) // The target must not be recorded as unfenced.
 			return
@@ -331,7 +333,23 @@ func (c *Coordinator) run(m callContext, o *op, st *step, node string) {
 		// Record the "on" now, because a fencing may be requested before the group delivers this run to the log.
 		c.log.noteOpenRun(m.now, openRun{r.ID, r.Device.ID, r.Target, true, o.deadline - m.now, o.deadline})
 	}
+	if r.Action != "off" {
+		c.notePowerOn(r)
+	}
 	m.out.Runs = append(m.out.Runs, r)
+}
+
+// notePowerOn tells the fencings of a target that a run may switch it on. Otherwise a level could succeed although its
+// outlets were never off at the same time.
+func (c *Coordinator) notePowerOn(r Run) {
+	for _, o := range c.ops { // The order does not matter.
+		if !strings.EqualFold(o.req.Target, r.Target) {
+			continue
+		}
+		for _, l := range o.levels {
+			l.notePowerOn(r.Device.ID)
+		}
+	}
 }
 
 // deviceOn returns a device as it is configured for a node. Rules can give each node its own delays and timeouts.

@@ -36,6 +36,8 @@ type level struct {
 	// incomplete is set if the level may have more steps than are listed here, or has been replaced. The
 	// success of the listed steps then does not end the operation.
 	incomplete bool
+	// undone is set if a device that the level has switched off may be on again. The level must then begin again.
+	undone bool
 }
 
 func newLevel(steps []step) *level { return &level{steps: steps, tried: map[string]bool{}} }
@@ -160,6 +162,16 @@ func (l *level) hasActed() bool {
 func (l *level) advance() {
 	l.at++
 	l.tried = map[string]bool{}
+}
+
+// notePowerOn records that a device was told to switch the target on. That matters only to a level that has begun, and
+// has yet to switch the target off with all of its devices.
+func (l *level) notePowerOn(device string) {
+	st := l.currentStep()
+	if st == nil || st.lenient || !l.hasActed() {
+		return
+	}
+	l.undone = l.undone || slices.ContainsFunc(l.steps[:l.at+1], func(s step) bool { return s.device.ID == device && s.action == "off" })
 }
 
 // pickRunner chooses the node that runs a step. It prefers nodes on which the device is started, and otherwise

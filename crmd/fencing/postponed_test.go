@@ -4,6 +4,7 @@
 package fencing
 
 import (
+	"fmt"
 	"slices"
 	"testing"
 	"time"
@@ -116,6 +117,62 @@ func TestPostponedLevelRepeatsAnOutletIfTheRebootIsNoticedLate(t *testing.T) {
 				if e.ID == "off" && e.State == StateSuccess && (!s.isOff["a"] || !s.isOff["b"]) {
 					t.Errorf("the power-off succeeded (back: %t), but the outlets that are off are %v", e.Back, s.isOff)
 				}
+			}
+		})
+	}
+}
+
+// A client's power-off is postponed after its first outlet, and a reboot switches that outlet on again. The new boot is
+// noticed while the second outlet is being switched off. The power-off must not succeed with one outlet on. In the
+// control, the new boot is noticed before that run begins.
+func TestPowerOffRepeatsAnOutletIfTheRebootIsNoticedDuringItsLastStep(t *testing.T) {
+	for name, failuresBefore := range map[string]int{"control": 1, "noticed during the last step": 3} {
+		t.Run(name, func(t *testing.T) {
+			s, target := newTwoSupplies(t), Target{BootID: "first"}
+			s.c.Observe = func(string) Target { return target }
+			s.request("off", "off", "stonith_admin", "first")
+			s.answerNext("off", succeeds)
+			s.answerNext("off", timesOut)
+			s.request("reboot", "reboot", "stonith_admin", "first")
+			s.finish("reboot", succeeds)
+			for range failuresBefore {
+				s.answerNext("off", failsOn("ipmi"))
+			}
+			target = Target{BootID: "second", BootedAt: s.now}
+			s.finish("off", failsOn("ipmi"))
+			for _, e := range s.results {
+				if e.ID == "off" && e.State == StateSuccess && (!s.isOff["a"] || !s.isOff["b"]) {
+					t.Errorf("the power-off succeeded (back: %t), but the outlets that are off are %v", e.Back, s.isOff)
+				}
+			}
+		})
+	}
+}
+
+// The first device of a level resets the target, as with pcmk_off_action=reboot. The second device keeps failing, and
+// takes longer to do so than the target takes to boot. The power-off must end. In the control, the target does not boot.
+func TestPowerOffEndsIfItsFirstDeviceResetsTheTarget(t *testing.T) {
+	const maxRuns = 200
+	for name, boots := range map[string]bool{"control": false, "target boots": true} {
+		t.Run(name, func(t *testing.T) {
+			s, target, resets := newTwoSupplies(t), Target{BootID: "boot-0"}, 0
+			s.c.Observe = func(string) Target { return target }
+			s.request("off", "off", "stonith_admin", "boot-0")
+			answer := func(r Run) Answer {
+				if r.Device.ID == "a" {
+					resets++
+					return succeeds(r)
+				}
+				if id := fmt.Sprint("boot-", resets); boots && id != target.BootID {
+					target = Target{BootID: id, BootedAt: s.now}
+				}
+				return Answer{Why: "no route"}
+			}
+			for range maxRuns {
+				s.answerNext("off", answer)
+			}
+			if len(s.results) == 0 {
+				t.Errorf("the power-off has reset the target %d times and has not ended", resets)
 			}
 		})
 	}

@@ -168,20 +168,6 @@ func (c *Coordinator) hasRebooted(m callContext, o *op) bool {
 	return t.BootedAt > o.bootIDSetAt
 }
 
-// applyToNewBoot makes a client's power-off apply to the new boot if the target has rebooted and a device has yet to
-// switch it off. The levels begin again, because the outlets that they have switched off may be on again.
-func (c *Coordinator) applyToNewBoot(m callContext, o *op) {
-	if st := o.levels[0].currentStep(); st == nil || st.lenient || !o.isClientPowerOff() || !c.hasRebooted(m, o) {
-		return
-	}
-	o.req.BootID, o.bootIDSetAt = c.target(m, o.req.Target).BootID, m.now
-	for _, l := range o.levels {
-		if l.hasActed() {
-			l.at, l.tried, l.worked = 0, map[string]bool{}, false
-		}
-	}
-}
-
 // whyObsolete returns the reason to cancel the operation's current step, or "" if
 // the step may run.
 func (c *Coordinator) whyObsolete(m callContext, o *op) string {
@@ -232,6 +218,11 @@ func (c *Coordinator) withdraw(m callContext, o *op, why string) {
 // absent". The node that runs the device checks them.
 func (c *Coordinator) setConditions(m callContext, o *op, r *Run) {
 	first := !o.levels[0].hasActed()
+	if first && c.hasRebooted(m, o) {
+		// The target has rebooted. Only a client's power-off request is still valid after a reboot,
+		// and it now applies to the new boot.
+		o.req.BootID, o.bootIDSetAt = c.target(m, o.req.Target).BootID, m.now
+	}
 	o.runCondition, o.runRecalled = always, false
 	if first {
 		o.runCondition = o.longestCondition()

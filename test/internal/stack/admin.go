@@ -107,7 +107,7 @@ func (w *world) fenceByHand(l Line) {
 	}
 	check := w.onFencingRequested(w.adminNode(l, controllerDaemon), target)
 	w.command(l, func(t step.Token) step.Event {
-		return step.Fence{Token: t, Node: target.name, Action: "reboot"}
+		return step.Fence{Token: t, Node: target.name, Action: l.text("action", "reboot")}
 	}, check)
 }
 

@@ -81,7 +81,7 @@
 // These steps are administrator commands, which run on the node that "via" names:
 //
 //	write times             refresh, cleanup resource node    clear-history
-//	fence node              maintenance for                   standby node for
+//	fence node action       maintenance for                   standby node for
 //	move resource to        ban resource node for             disable resource for
 //	set resource reload     ticket revoke                     add-node, remove-node node
 //	unmanage resource node for                                connection do
