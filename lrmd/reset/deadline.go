@@ -100,7 +100,6 @@ func (g *Guard) inheritDeadline() (exit func()) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	due, old := g.recordedDeadline()
-	now := g.Clock.Now()
 	if due == 0 {
 		return g.closeWatchdog
 	}
@@ -111,16 +110,16 @@ func (g *Guard) inheritDeadline() (exit func()) {
 		return g.closeWatchdog
 	}
 	g.deadline, g.claims = due, old // The SBD deadline has no effect unless createWatcher resumes the watcher.
-	g.scheduleResetLocked(now)
+	g.scheduleResetLocked()
 	return g.closeWatchdog
 }
 
 // scheduleResetLocked starts the timer that resets the machine if the watchdog device has not done so by its deadline.
 // Linux stops most devices when a reboot begins, and all processes keep running if that reboot hangs on a disk.
-func (g *Guard) scheduleResetLocked(now time.Duration) {
+func (g *Guard) scheduleResetLocked() {
 	g.cancelResetLocked()
 	if due := g.deadline; due > 0 {
-		g.resetTimer = g.Clock.AfterFunc(max(due-now, 0)+deviceHeadStart, g.enforce)
+		g.resetTimer = g.Clock.AfterFunc(max(due-g.Clock.Now(), 0)+deviceHeadStart, g.enforce)
 	}
 }
 

@@ -32,7 +32,12 @@ const (
 	// diskStartTimeout is how long startup waits for the disks, in addition to the
 	// timeouts stored on them. It matches the default of sbd, which allows for a slow iSCSI login.
 	diskStartTimeout = 2 * time.Minute
+	// maxRequestWait is how long a request of the controller may wait for a slow watchdog driver. The controller has
+	// given up by then, and serving such requests would only make the queue longer.
+	maxRequestWait = time.Second
 )
+
+var errSlowDriver = fmt.Errorf("the watchdog driver is slow: %w", context.DeadlineExceeded)
 
 // A savedState is the state that a restarted executor takes over from its predecessor.
 type savedState struct {
@@ -87,15 +92,18 @@ type Guard struct {
 // Feed feeds the watchdog on behalf of the controller and returns the watchdog's name. A
 // timeout of 0 means that the controller no longer needs the watchdog.
 func (g *Guard) Feed(timeout time.Duration) (string, error) {
-	g.mu.Lock()
+	arrived, isLate := g.lockForRequest()
 	defer g.mu.Unlock()
+	if isLate && timeout != 0 {
+		return g.name, errSlowDriver
+	}
 	if g.refusal.err != nil && g.refusal.timeout == timeout {
 		// Do not try the rejected timeout again, because each attempt briefly disarms the device.
 		return g.name, g.refusal.err
 	}
 	g.refusal = refusal{}
 	was := g.claims[controllerUser]
-	err := g.feedLocked(controllerUser, timeout, g.Clock.Now())
+	err := g.feedLocked(controllerUser, timeout, arrived)
 	if err != nil && timeout != was.timeout {
 		// If a new timeout could not be set, drop it, so that SBD can still use the watchdog. If a feed
 		// with an unchanged timeout failed, the controller's deadline is kept, because the other nodes
@@ -109,6 +117,19 @@ func (g *Guard) Feed(timeout time.Duration) (string, error) {
 		err = errors.Join(err, g.saveLocked())
 	}
 	return g.name, err
+}
+
+// lockForRequest locks mu for a request of the controller. It returns the time at which the request arrived, and whether
+// the request has waited too long. Deadlines must count from that time, because mu is held while the driver runs, and
+// the other nodes do not allow for a slow driver. A late request proves nothing about the node's health, and gets the
+// current time instead, so that it does not shorten a deadline that was renewed meanwhile.
+func (g *Guard) lockForRequest() (arrived time.Duration, isLate bool) {
+	arrived = g.Clock.Now()
+	g.mu.Lock()
+	if now := g.Clock.Now(); now > arrived+maxRequestWait {
+		return now, true
+	}
+	return arrived, false
 }
 
 // feedLocked renews the deadline of one of the watchdog's two users, the controller or the SBD watcher. It
@@ -143,7 +164,7 @@ func (g *Guard) feedDeviceLocked(timeout, now time.Duration) (err error) {
 	case g.deadline > 0:
 		g.deadline = now + timeout
 	}
-	g.scheduleResetLocked(now)
+	g.scheduleResetLocked()
 	return err
 }
 
@@ -159,9 +180,11 @@ func (g *Guard) Vouch(s lrmd.Standing) (watcher string, err error) {
 }
 
 func (g *Guard) applyReport(s lrmd.Standing) (watcher string, err error) {
-	g.mu.Lock()
+	arrived, isLate := g.lockForRequest()
 	defer g.mu.Unlock()
 	switch {
+	case isLate && !s.Left:
+		return "", errSlowDriver
 	case g.watcher == nil && g.isSBDRunning():
 		return "sbd", nil
 	case g.watcher == nil:
@@ -171,10 +194,10 @@ func (g *Guard) applyReport(s lrmd.Standing) (watcher string, err error) {
 	case !g.reliedOn:
 		_ = os.Remove(g.Paths.Abs(detachedFile)) // The file exists only if the last controller left resources active.
 		if !g.becomeReliableLocked() {
-			return "", g.applyLocked(s.Sound)
+			return "", g.applyLocked(arrived, s.Sound)
 		}
 	}
-	feedErr := g.applyLocked(s.Sound)
+	feedErr := g.applyLocked(arrived, s.Sound && !isLate)
 	if feedErr != nil && !s.Left && g.Clock.Now() > g.lastDeadline {
 		// A working watchdog would have reset the machine by now. The controller ignores an answer that has an error,
 		// so the error is left for [Guard.step] to log.
@@ -363,7 +386,7 @@ func (g *Guard) step(ctx context.Context, turns <-chan disks.Turn, tick clock.Ch
 	if read != nil {
 		read.Then(g.watcher.Read(read.Reading), g.watcher.Pause())
 	}
-	err := g.applyLocked(false)
+	err := g.applyLocked(g.Clock.Now(), false)
 	if g.reliedOn && !slices.Equal(g.unchecked, g.watcher.Unchecked()) {
 		err = errors.Join(err, g.saveLocked())
 	}
@@ -377,8 +400,8 @@ func (g *Guard) step(ctx context.Context, turns <-chan disks.Turn, tick clock.Ch
 	return err
 }
 
-func (g *Guard) applyLocked(healthy bool) error {
-	now := g.Clock.Now()
+// applyLocked carries out the watcher's order. The argument now is the time at which the node was known to be healthy.
+func (g *Guard) applyLocked(now time.Duration, healthy bool) error {
 	switch o := g.watcher.Order(now, healthy); {
 	case o.End.Pill():
 		g.Log.Error("self-fencing this machine now", "how", o.End.String(), "why", o.Why)
