@@ -28,9 +28,9 @@ type Instance struct {
 	// resource then no longer counts as active. Its parameters are kept only for a stop or demotion that had
 	// already been ordered.
 	Disowned bool
-	// Reloaded holds the parameters of the last reload, which a stop or demotion must undo too. They can differ from those
-	// of the stop if the reload has failed, or if the stop was ordered before the reload ended. Here and in Probed, nil
-	// means that there was no such operation, and an empty map that it had no parameters.
+	// Reloaded holds the parameters of the last reload, which a stop or demotion must undo too. They can differ from
+	// those of the stop if the reload has failed, or if the stop was ordered before the reload ended. Here and in
+	// Probed, nil means that there was no such operation, and an empty map means that the operation had no parameters.
 	Reloaded map[string]string `json:",omitzero"`
 	// Probed holds the parameters of the last probe if it could not tell whether they or Params are in effect; see
 	// [Op.PreferringRecordedParams]. A stop or demotion must undo them too.

@@ -210,13 +210,13 @@ func hostPrefix(s string) string {
 	return s
 }
 
-// ParseHostMap parses node:port or node=port pairs that are separated by semicolons or
-// spaces. A backslash escapes the next character. Node names are converted to lower case.
-// Malformed pairs are skipped, and a later pair replaces an earlier one for the same node.
-// The boolean result is false if a pair is malformed or contradicts an earlier one.
+// ParseHostMap parses node:port or node=port pairs that are separated by semicolons or spaces. A backslash escapes the
+// next character. Node names are converted to lower case. Malformed pairs are skipped, and a later pair replaces an
+// earlier one for the same node. The boolean result is false if a pair is malformed, ends in a comma or contradicts an
+// earlier one.
 //
-// A pair that seems to be followed by more of its outlets, as in "node1:1 2", is skipped too. A node
-// with two power supplies would survive the loss of the first.
+// A pair that seems to be followed by more of its outlets, as in "node1:1 2", is skipped too. Otherwise only the first
+// outlet would be switched off, and a node with two power supplies would keep running but count as fenced.
 func ParseHostMap(s string) (map[string]string, bool) {
 	m := map[string]string{}
 	good := true
@@ -258,7 +258,8 @@ func ParseHostMap(s string) (map[string]string, bool) {
 	return m, good && !quoted
 }
 
-// looksLikeOutlets reports whether a stray word in a host map begins with a comma or is a number, and is thus no node name.
+// looksLikeOutlets reports whether a stray word in a host map begins with a comma, or consists only of digits, dots and
+// commas. Such a word is taken for a list of outlets, not a node name.
 func looksLikeOutlets(word string) bool {
 	return strings.HasPrefix(word, ",") || strings.Trim(word, "0123456789.,") == ""
 }

@@ -57,7 +57,8 @@ func TestHostMapEntryBeforeLoneCommaIsKept(t *testing.T) {
 	}
 }
 
-// The second word could be an outlet or an entry, so the map must at least draw a warning.
+// The word "1:2" could be another outlet of node1, or an entry for a node named "1". The map must therefore be reported
+// as invalid.
 func TestHostMapEntryThatEndsInCommaIsInvalid(t *testing.T) {
 	if m, ok := ParseHostMap("node1:1:1, 1:2"); ok {
 		t.Errorf("the map %v counts as valid", m)

@@ -241,7 +241,8 @@ func (s *nodeStates) targetHistorySuffices(m migration, record *etree.Element) b
 //   - The operation is a probe that has not found the resource, and migrate_to has failed. The resource may have arrived
 //     after the probe.
 //   - Different DCs requested the two operations, so they are compared by timestamp, and the clocks may differ. This case
-//     applies if the target still expects the resource, or if migrate_to names the operation as older.
+//     applies if the target still expects the resource, or if the migrate_to record shows that the operation came
+//     first; see [status.PrecedesMigration].
 //
 // The result is false for a target that has shut down. Such a node cannot be probed, so distrusting its history would
 // get it fenced.

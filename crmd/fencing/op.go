@@ -164,8 +164,8 @@ func (l *level) advance() {
 	l.tried = map[string]bool{}
 }
 
-// notePowerOn records that a device was told to switch the target on. That matters only to a level that has begun, and
-// has yet to switch the target off with all of its devices.
+// notePowerOn records that a device was told to switch the target on or to reboot it. The level must begin again if it
+// has already used that device, and has not yet switched the target off with all of its devices.
 func (l *level) notePowerOn(device string) {
 	st := l.currentStep()
 	if st == nil || st.lenient || !l.hasActed() {

@@ -68,8 +68,9 @@ func failsOn(device string) func(Run) Answer {
 	return func(r Run) Answer { return Answer{OK: r.Device.ID != device, Why: "no route"} }
 }
 
-// A client's power-off is postponed after its first outlet. A reboot then switches that outlet on again, and the new boot
-// is lost. The power-off must not prove that the new boot is down by switching off only the second outlet.
+// A client's power-off is postponed after its first outlet. A reboot then switches that outlet on again, and the
+// cluster then requests fencing of the rebooted node. The power-off must not satisfy that request by switching off only
+// the second outlet.
 func TestPostponedLevelRepeatsAnOutletThatWasSwitchedOnAgain(t *testing.T) {
 	for name, isRebootedByClient := range map[string]bool{"control": false, "reboot by a client": true} {
 		t.Run(name, func(t *testing.T) {

@@ -32,8 +32,9 @@ const (
 	// diskStartTimeout is how long startup waits for the disks, in addition to the
 	// timeouts stored on them. It matches the default of sbd, which allows for a slow iSCSI login.
 	diskStartTimeout = 2 * time.Minute
-	// maxRequestWait is how long a request of the controller may wait for a slow watchdog driver. The controller has
-	// given up by then, and serving such requests would only make the queue longer.
+	// maxRequestWait is how long a request of the controller may wait for a slow watchdog driver. After that time a
+	// feed or health report is refused, because the controller has given up on it. A request to disarm the watchdog or
+	// to leave is still served.
 	maxRequestWait = time.Second
 )
 
@@ -119,10 +120,12 @@ func (g *Guard) Feed(timeout time.Duration) (string, error) {
 	return g.name, err
 }
 
-// lockForRequest locks mu for a request of the controller. It returns the time at which the request arrived, and whether
-// the request has waited too long. Deadlines must count from that time, because mu is held while the driver runs, and
-// the other nodes do not allow for a slow driver. A late request proves nothing about the node's health, and gets the
-// current time instead, so that it does not shorten a deadline that was renewed meanwhile.
+// lockForRequest locks mu for a request of the controller. It returns the time from which the request's deadline counts,
+// and reports whether the request waited longer than maxRequestWait.
+//
+// That time is normally the request's arrival, because mu is held during calls to the driver, and the other nodes do not
+// wait longer for a slow driver. For a late request it is the current time, so that the request cannot shorten a deadline
+// that was renewed meanwhile. The caller must not treat a late request as proof of health.
 func (g *Guard) lockForRequest() (arrived time.Duration, isLate bool) {
 	arrived = g.Clock.Now()
 	g.mu.Lock()
@@ -400,7 +403,8 @@ func (g *Guard) step(ctx context.Context, turns <-chan disks.Turn, tick clock.Ch
 	return err
 }
 
-// applyLocked carries out the watcher's order. The argument now is the time at which the node was known to be healthy.
+// applyLocked executes the watcher's order. Deadlines count from the argument now, which for a health report is the
+// time that [Guard.lockForRequest] returned.
 func (g *Guard) applyLocked(now time.Duration, healthy bool) error {
 	switch o := g.watcher.Order(now, healthy); {
 	case o.End.Pill():

@@ -271,7 +271,8 @@ func (c *Cluster) applyState(r *Resource, n *Node, onFail OnFail) {
 			}
 		}
 	}
-	// The source of a migration still needs a stop. A lost cluster node is fenced in any case, but a remote node is not.
+	// After a migration, the resource is not active on the source but must still be stopped there. A lost cluster node
+	// is fenced in any case. A lost remote node would count as idle, and the stop could never run.
 	needsStop := active || n.IsRemote() && slices.Contains(r.DanglingMigrations, n) && c.IsRunByQuorate()
 	if needsStop && !n.Online && !n.Maintenance && r.Is(Managed) {
 		c.fenceLostNode(r, n)

@@ -43,7 +43,8 @@ func MigrationsTo(section, target *etree.Element) []string {
 
 // isUnsettled reports whether a migration may be unfinished. That is the case if migrate_to is still the resource's
 // last operation on the source, or if its last operation on the target is older than the migrate_to. The two nodes'
-// timestamps decide only if different DCs requested the operations, and neither entry names the other.
+// timestamps decide only if different DCs requested the operations, and the recorded transition keys do not give their
+// order; see [NamesMigration] and [PrecedesMigration].
 func isUnsettled(onSource, to, target *etree.Element) bool {
 	if LastOp(onSource) == to {
 		return true
@@ -61,9 +62,10 @@ func isUnsettled(onSource, to, target *etree.Element) bool {
 	return NewerOp(last, to) < 0
 }
 
-// unpackUnseenArrivals marks the resources that may have migrated to a remote node while no connection was working.
-// The node's own records cannot show that, because their writer may have been lost before it learned of the migration.
-// Call it when it is known whether the node is online, and before the node's history is unpacked.
+// unpackUnseenArrivals marks the resources that may have migrated to a remote node while no connection was working. The
+// node's own records cannot show that, because the cluster node that holds the connection writes them, and may have
+// been lost before it learned of the migration. Call it when it is known whether the node is online, and before the
+// node's history is unpacked.
 func (c *Cluster) unpackUnseenArrivals(n *Node, state *etree.Element) {
 	if n.Online || !n.RemoteTracked || n.RemoteAbsent || n.RemoteFenced {
 		return

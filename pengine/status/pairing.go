@@ -63,8 +63,9 @@ func SetTargetLastKey(to *etree.Element, key string) {
 	document.Set(to, targetLastAttr, runChecksum(to)+";"+key)
 }
 
-// PrecedesMigration reports whether a migrate_to entry names an entry on its target as older than the migration. Unlike
-// timestamps, that does not depend on the clocks of the two nodes. A false result proves nothing.
+// PrecedesMigration reports whether onTarget is the operation that the migrate_to entry recorded as the target's last
+// one; see [SetTargetLastKey]. If so, onTarget is older than the migration, whatever the timestamps say. A false result
+// proves nothing.
 func PrecedesMigration(onTarget, to *etree.Element) bool {
 	return document.Get(to, targetLastAttr) == runChecksum(to)+";"+document.Get(onTarget, "transition-key")
 }

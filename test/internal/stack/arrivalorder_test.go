@@ -8,9 +8,9 @@ import (
 	"testing"
 )
 
-// A remote node returns from a shutdown. One transition probes a machine there and then migrates the machine to it. The
-// holder of the connection loses power during the migration. The stop on the source must not end the suspicion that the
-// machine has arrived. In the controls, the probe belongs to an earlier transition.
+// A remote node returns from a shutdown. One transition probes a VM there and then migrates the VM to it. The
+// holder of the connection loses power during the migration. The stop on the source must not make the scheduler assume
+// that the VM never arrived. In the controls, the probe belongs to an earlier transition.
 func TestRemoteTargetIsNotTakenForIdleIfItWasProbedInTheTransitionOfTheMigration(t *testing.T) {
 	const (
 		steps = `remote
@@ -37,7 +37,7 @@ power-off node=host:far for=200s on=migrate_to after=1s
 	}
 }
 
-// The clock of a remote node is slow. A machine migrates there, the DC changes, and the machine leaves again. Both
+// The clock of a remote node is slow. A VM migrates there, the DC changes, and the VM leaves again. Both
 // migrations succeed, so the remote node is idle and must not be fenced when it is disconnected. In the controls, the
 // clock is right.
 func TestIdleRemoteNodeWithSlowClockIsNotFencedForFinishedMigration(t *testing.T) {

@@ -32,9 +32,9 @@ func playWithPolicy(t *testing.T, text, opID, policy string) (w *world, trace st
 	return w, out.String()
 }
 
-// A migrate_to with on-fail=ignore fails once, and the machine crashes two minutes later. Its monitor has the default
-// policy, so the cluster must restart the machine.
-func TestMachineIsMonitoredAfterIgnoredFailureOfMigration(t *testing.T) {
+// A migrate_to with on-fail=ignore fails once, and the VM crashes two minutes later. Its monitor has the default
+// policy, so the cluster must restart the VM.
+func TestVMIsMonitoredAfterMigrateToFailsWithOnFailIgnore(t *testing.T) {
 	const (
 		start = "cluster nodes=3 timing=%d\nresource name=vm kind=vm prefer=node1 migrate_to=3s\n"
 		fault = "fail-action resource=vm action=migrate_to how=error\n"

@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-// migrationWithLostHolder returns a scenario in which the holder of a remote node's connection is lost while a machine
+// migrationWithLostHolder returns a scenario in which the holder of a remote node's connection is lost while a VM
 // migrates to or from that node. The result also reports whether the migrations have ended by then, and left the node idle.
 func migrationWithLostHolder(seed uint64) (v variant, isIdle bool) {
 	r := rand.New(rand.NewPCG(seed, 78))
@@ -67,7 +67,7 @@ func TestMigrationsWithLostHolderKeepTheGuarantees(t *testing.T) {
 	}
 }
 
-// A machine migrates away from a remote node, which becomes unreachable before the final stop there. The holder of its
+// A VM migrates away from a remote node, which becomes unreachable before the final stop there. The holder of its
 // connection is lost too. The cluster must fence the remote node, or that stop would block every later move.
 func TestUnreachableRemoteSourceOfFinishedMigrationIsFenced(t *testing.T) {
 	const partition = "partition node=far for=600s after=10ms\n"

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// The holder of a connection is lost before it has listed an incoming migration in was_active. The machine arrives on the
+// The holder of a connection is lost before it has listed an incoming migration in was_active. The VM arrives on the
 // remote node, so it must not start elsewhere until that node has been fenced or has stopped it.
 func TestRemoteTargetIsNotTakenForIdleIfItsLostHolderNeverListedTheMigration(t *testing.T) {
 	const (
@@ -55,7 +55,7 @@ connection do=disable after=100ms`}
 	}
 }
 
-// The source of a migration to a remote node is fenced. A probe then shows that the machine has not arrived, and it
+// The source of a migration to a remote node is fenced. A probe then shows that the VM has not arrived, and it
 // starts on another node. Much later, the holder of the connection loses power, and the connection is not started
 // elsewhere. The remote node is healthy and idle, so it must not be fenced. In the controls, the migration completes
 // before the source is fenced.
