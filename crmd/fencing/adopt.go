@@ -134,6 +134,7 @@ func (o *op) resume(tries []attempt) {
 			o.recordAnswer(*t.answer)
 		}
 	}
+	o.noteUndoneRuns(tries)
 	o.waits = o.runID == ""
 }
 

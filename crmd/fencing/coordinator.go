@@ -339,19 +339,6 @@ func (c *Coordinator) run(m callContext, o *op, st *step, node string) {
 	m.out.Runs = append(m.out.Runs, r)
 }
 
-// notePowerOn tells the fencings of a target that a run may switch it on. Otherwise a level could succeed although its
-// outlets were never off at the same time.
-func (c *Coordinator) notePowerOn(r Run) {
-	for _, o := range c.ops { // The order does not matter.
-		if !strings.EqualFold(o.req.Target, r.Target) {
-			continue
-		}
-		for _, l := range o.levels {
-			l.notePowerOn(r.Device.ID)
-		}
-	}
-}
-
 // deviceOn returns a device as it is configured for a node. Rules can give each node its own delays and timeouts.
 func (c *Coordinator) deviceOn(node string, d Device) Device {
 	if c.DevicesOn == nil {

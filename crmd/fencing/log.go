@@ -89,6 +89,8 @@ type attempt struct {
 	isOutdated bool
 	// predatesGap is set if other nodes may have had quorum without this node at some time after the run was ordered.
 	predatesGap bool
+	// isUndone is set if this is an "off", and a later run of the same device may have switched the target on again.
+	isUndone bool
 }
 
 // earliest returns a time before which the device cannot have acted.
@@ -158,6 +160,9 @@ func (l *Log) Began(now time.Duration, a Attempt) {
 	l.noteOpenRun(now, openRun{a.ID, a.Device, a.Target, a.Action == "on", lasts, overdue})
 	if a.Action == "on" {
 		l.own = withoutSuccesses(l.own, a.Target)
+	}
+	if a.Action != "off" {
+		l.notePowerOn(a)
 	}
 	l.attempts = append(l.attempts, attempt{Attempt: a, began: now, overdue: overdue})
 	if over := len(l.attempts) - maxAttempts; over > 0 {

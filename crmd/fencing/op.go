@@ -164,16 +164,6 @@ func (l *level) advance() {
 	l.tried = map[string]bool{}
 }
 
-// notePowerOn records that a device was told to switch the target on or to reboot it. The level must begin again if it
-// has already used that device, and has not yet switched the target off with all of its devices.
-func (l *level) notePowerOn(device string) {
-	st := l.currentStep()
-	if st == nil || st.lenient || !l.hasActed() {
-		return
-	}
-	l.undone = l.undone || slices.ContainsFunc(l.steps[:l.at+1], func(s step) bool { return s.device.ID == device && s.action == "off" })
-}
-
 // pickRunner chooses the node that runs a step. It prefers nodes on which the device is started, and otherwise
 // follows the order of runners.
 //

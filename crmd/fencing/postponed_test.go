@@ -178,3 +178,48 @@ func TestPowerOffEndsIfItsFirstDeviceResetsTheTarget(t *testing.T) {
 		})
 	}
 }
+
+// The agent of a power-off has switched off the first outlet, but answers late. The devices allow concurrent actions, so
+// a reboot switches that outlet on again meanwhile. The power-off must not succeed with that outlet on. In the control,
+// the devices run one action at a time.
+func TestPowerOffRepeatsItsFirstOutletAfterAConcurrentReboot(t *testing.T) {
+	for name, limit := range map[string]int{"control": 1, "concurrent actions": -1} {
+		t.Run(name, func(t *testing.T) {
+			a, b := Device{ID: "a"}, Device{ID: "b"}
+			a.Options.ActionLimit, b.Options.ActionLimit = limit, limit
+			runners := []Runner{{Name: "n2"}, {Name: "n3"}}
+			c, isOff := NewLog().Coordinator(ids("run")), map[string]bool{}
+			var queue []Run
+			collect := func(out Output) {
+				for _, e := range out.Events {
+					if e.ID == "off" && e.State == StateSuccess && (!isOff["a"] || !isOff["b"]) {
+						t.Errorf("the power-off succeeded (back: %t), but the outlets that are off are %v", e.Back, isOff)
+					}
+				}
+				for _, r := range out.Runs {
+					t.Logf("%s: %s %s", r.Op, r.Action, r.Device.ID)
+					isOff[r.Device.ID] = r.Action == "off" // Each device acts at once.
+				}
+				queue = append(queue, out.Runs...)
+			}
+			start := func(action string) {
+				req := Request{ID: action, Target: "far", Action: action, Client: "stonith_admin", Origin: "n2", Timeout: time.Minute}
+				collect(c.Start(0, time.Time{}, req, [][]Device{{a, b}}, runners))
+			}
+			answerAll := func() {
+				for len(queue) > 0 {
+					r := queue[0]
+					queue = queue[1:]
+					collect(c.Answered(time.Second, time.Time{}, Answer{ID: r.ID, OK: true}, runners))
+				}
+			}
+			start("off")
+			late := queue
+			queue = nil
+			start("reboot")
+			answerAll()
+			queue = late
+			answerAll()
+		})
+	}
+}
