@@ -27,6 +27,7 @@ func TestStopWaitsForSurvivingDaemonOfUmbrella(t *testing.T) {
 		{"another scope", "PartOf", scope, noWait},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
+			// The start of the resource does not wait for a unit with BindsTo=, so the command waits for that unit's job.
 			fenced := moveAddressUnit(t, map[string]string{
 				"/usr/local/bin/vipd": "#!/bin/sh\ntrap \"trap '' TERM; sleep 9; " + deleteAddressCommand + "; exit 0\" TERM\n" +
 					addAddressCommand + "\necho $$ >/run/vipd.pid\nwhile :; do sleep 0.2; done\n",
@@ -35,7 +36,7 @@ func TestStopWaitsForSurvivingDaemonOfUmbrella(t *testing.T) {
 				"vip.service": "[Unit]\nWants=vipd.service\n[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=/bin/true\n",
 				"vipd.service": "[Unit]\n" + tc.tie + "=vip.service\n" +
 					"[Service]\nType=forking\nPIDFile=/run/vipd.pid\nExecStart=/usr/local/bin/vipctl\n" + tc.settings,
-			}, `[ "$(systemctl show --value -p MainPID vipd)" = "$(cat /run/vipd.pid)" ]`)
+			}, `systemctl start vipd && [ "$(systemctl show --value -p MainPID vipd)" = "$(cat /run/vipd.pid)" ]`)
 			t.Log("fenced:", fenced)
 		})
 	}
