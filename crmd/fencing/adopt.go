@@ -134,7 +134,11 @@ func (o *op) resume(tries []attempt) {
 			o.recordAnswer(*t.answer)
 		}
 	}
-	o.noteUndoneRuns(tries)
+	for _, t := range tries {
+		if t.isUndone { // Even if the former DC has repeated the run, because that repetition may have failed.
+			o.notePowerOn(t.Device)
+		}
+	}
 	o.waits = o.runID == ""
 }
 

@@ -29,16 +29,6 @@ func (l *Log) notePowerOn(on Attempt) {
 	}
 }
 
-// noteUndoneRuns marks the levels of an adopted operation, given its logged runs. Only the last run of each device counts.
-func (o *op) noteUndoneRuns(tries []attempt) {
-	for i, t := range tries {
-		isRepeated := slices.ContainsFunc(tries[i+1:], func(later attempt) bool { return later.Device == t.Device && later.Action == "off" })
-		if t.isUndone && !isRepeated {
-			o.notePowerOn(t.Device)
-		}
-	}
-}
-
 // notePowerOn marks each level that has told a device to switch the target off, unless the level is already restoring
 // the power.
 func (o *op) notePowerOn(device string) {

@@ -28,7 +28,7 @@ var (
 type device struct {
 	name    string
 	circuit *circuit
-	fault   string // "fails", "hangs", "slow", "lies" or "denies"
+	fault   string // "fails", "hangs", "slow", "late", "lies" or "denies"
 	until   time.Duration
 	// outlets holds the position of each outlet that the device has switched, with true for on. A
 	// device of the kind "switch" presses a machine's power button, and has no outlets.
@@ -135,6 +135,8 @@ func (c *controller) runFence(a step.RunFence) {
 func (w *world) whenAgentEnds(run agentStart, f func()) {
 	switch {
 	case run.timesOut:
+	case run.fault == "late":
+		w.after(slowDeviceTime, run.by.untilPowerLoss(f))
 	case w.cfg.fenceLag == 0:
 		f()
 	default:

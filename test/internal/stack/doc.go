@@ -45,7 +45,7 @@
 //	          start-spread compute-time latency small=NODE unplugged=MACHINE timing=SEED,
 //	          auto-tie-breaker=yes, and the cluster
 //	          options no-quorum-policy, batch-limit, node-action-limit and stonith-action
-//	device    kind=switch|strips|fabric|reservation level time delay, and paths=2 for a fabric
+//	device    kind=switch|strips|fabric|reservation level time delay action-limit, and paths=2 for a fabric
 //	remote    reconnect (the remote node is called "far")
 //	resource  name kind=primitive|vm|clone|unique|promotable copies group guest after beside
 //	          prefer max notify priority on-fail failure-timeout migration-threshold ticket,
@@ -63,7 +63,7 @@
 // another. Devices are named after their kind, with the suffixes "-a" and "-b" if there are two.
 //
 // A device acts after "fence-time", and its agent ends "fence-lag" later. A device that "lies" reports a success without
-// acting, and one that "denies" acts but reports a failure.
+// acting, and one that "denies" acts but reports a failure. A "late" one acts in time, but answers late.
 //
 // These steps are faults:
 //
@@ -76,7 +76,7 @@
 //	fill-disk               node for of=journal|cib
 //	crash-service           resource sick
 //	fail-action             resource action how=error|timeout|unkillable times
-//	break-device            device for how=fails|hangs|slow|lies|denies
+//	break-device            device for how=fails|hangs|slow|late|lies|denies
 //
 // These steps are administrator commands, which run on the node that "via" names:
 //
