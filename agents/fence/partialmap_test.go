@@ -9,14 +9,17 @@ import "testing"
 // before that separator, because the node would keep running and count as fenced.
 func TestInvalidHostMapDoesNotSwitchOnlySomeOutlets(t *testing.T) {
 	for name, hostMap := range map[string]string{
-		"control":   "node1:1,2;node2:3,4",
-		"semicolon": "node1:1;2;node2:3;4",
-		"comma":     "node1:1, 2;node2:3,4",
-		"space":     "node1:1 2;node2:3 4",
+		"control":       "node1:1,2;node2:3,4",
+		"named outlets": "node1:AA1, AA2",
+		"spaced comma":  "node1:AA1 , AA2",
+		"chained strip": "node1:1.1, 1.2",
+		"semicolon":     "node1:1;2;node2:3;4",
+		"comma":         "node1:1, 2;node2:3,4",
+		"space":         "node1:1 2;node2:3 4",
 	} {
 		t.Run(name, func(t *testing.T) {
 			o, err := ParseOptions(map[string]string{"pcmk_host_map": hostMap})
-			if !o.Excludes("node1") && o.Port("node1") != "1,2" {
+			if name == "control" && o.Port("node1") != "1,2" || name != "control" && (err == nil || !o.Excludes("node1")) {
 				t.Errorf("the device fences node1 with the outlets %q; the map's error is: %v", o.Port("node1"), err)
 			}
 		})
@@ -27,22 +30,6 @@ func TestInvalidHostMapDoesNotSwitchOnlySomeOutlets(t *testing.T) {
 func TestHostMapKeepsEntryBeforeNodeWithoutOutlet(t *testing.T) {
 	if m, ok := ParseHostMap("node1:1;node2"); ok || m["node1"] != "1" {
 		t.Errorf("got %v and %t, want the outlet of node1 and false", m, ok)
-	}
-}
-
-// A space inside a list of outlets must not leave the node with only some of them, whatever the outlets are called.
-func TestHostMapEntryWithStrayNamedOutletIsIgnored(t *testing.T) {
-	for name, text := range map[string]string{
-		"control":       "node1:1, 2",
-		"named outlets": "node1:AA1, AA2",
-		"spaced comma":  "node1:AA1 , AA2",
-		"chained strip": "node1:1.1, 1.2",
-	} {
-		t.Run(name, func(t *testing.T) {
-			if m, _ := ParseHostMap(text); m["node1"] != "" {
-				t.Errorf("%q maps node1 to %q", text, m["node1"])
-			}
-		})
 	}
 }
 
