@@ -369,17 +369,6 @@ func TestTailBufferKeepsLastBytes(t *testing.T) {
 	}
 }
 
-func FuzzParseStat(f *testing.F) {
-	b, _ := os.ReadFile("/proc/self/stat")
-	f.Add(b)
-	f.Add([]byte("1 (a) b) c) S 1 1 1"))
-	f.Fuzz(func(t *testing.T, b []byte) {
-		if s, ok := parseStat(b); ok && s.state == 0 {
-			t.Errorf("no process state was found in %q", b)
-		}
-	})
-}
-
 func BenchmarkRun(b *testing.B) {
 	c := Command{Path: "/bin/true"}
 	for b.Loop() {

@@ -4,7 +4,6 @@
 package exec
 
 import (
-	"bytes"
 	"errors"
 	"os"
 	"slices"
@@ -23,53 +22,11 @@ import (
 // the PID, it identifies the process uniquely. It returns 0 if the process does not exist
 // or has exited.
 func StartTime(pid int) uint64 {
-	b, err := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/stat")
-	if err != nil {
+	st, err := procstate.ReadStat(pid)
+	if err != nil || !st.IsAlive() {
 		return 0
 	}
-	st, ok := parseStat(b)
-	if !ok || !st.alive() {
-		return 0
-	}
-	return st.start
-}
-
-type stat struct {
-	state            byte
-	ppid, pgrp, sess int
-	threads          int
-	start            uint64
-}
-
-// alive reports whether any thread of the process still exists. The state field alone is not enough, because it
-// describes only the main thread. That thread can be a zombie while another thread is still blocked in the kernel.
-func (s stat) alive() bool { return s.state != 'Z' && s.state != 'X' || s.threads > 1 }
-
-// parseStat parses /proc/PID/stat. The second field is the program name in parentheses
-// and can contain any character, so fields are counted from the last closing parenthesis.
-func parseStat(b []byte) (stat, bool) {
-	i := bytes.LastIndexByte(b, ')')
-	if i < 0 {
-		return stat{}, false
-	}
-	f := bytes.Fields(b[i+1:])
-	if len(f) < 20 || len(f[0]) != 1 {
-		return stat{}, false
-	}
-	var s stat
-	s.state = f[0][0]
-	var errs [5]error
-	s.ppid, errs[0] = strconv.Atoi(string(f[1]))
-	s.pgrp, errs[1] = strconv.Atoi(string(f[2]))
-	s.sess, errs[2] = strconv.Atoi(string(f[3]))
-	s.start, errs[3] = strconv.ParseUint(string(f[19]), 10, 64)
-	s.threads, errs[4] = strconv.Atoi(string(f[17]))
-	for _, err := range errs {
-		if err != nil {
-			return stat{}, false
-		}
-	}
-	return s, true
+	return st.Start
 }
 
 // killWait limits how long KillLeftOver waits for a killed process to exit.
@@ -144,17 +101,13 @@ func FindMarked(mark string, match func(args, env []string) bool) []agents.Proce
 		if err != nil || pid <= 1 {
 			continue
 		}
-		b, err := os.ReadFile("/proc/" + n.Name() + "/stat")
-		if err != nil {
-			continue
-		}
-		st, ok := parseStat(b)
-		if !ok || st.sess != pid || st.state == 'Z' {
+		st, err := procstate.ReadStat(pid)
+		if err != nil || st.Session != pid || st.State == 'Z' {
 			continue
 		}
 		env := readNULSeparated("/proc/" + n.Name() + "/environ")
 		if slices.Contains(env, mark) && match(readNULSeparated("/proc/"+n.Name()+"/cmdline"), env) {
-			found = append(found, agents.Process{PID: pid, Start: st.start})
+			found = append(found, agents.Process{PID: pid, Start: st.Start})
 		}
 	}
 	return found
@@ -207,7 +160,7 @@ func hasMember(p agents.Process, match func(pid int) bool) bool {
 		return false
 	}
 	for pid, st := range readProcesses() {
-		if (st.pgrp == p.PID || st.sess == p.PID) && st.alive() && match(pid) {
+		if (st.Group == p.PID || st.Session == p.PID) && st.IsAlive() && match(pid) {
 			return true
 		}
 	}

@@ -12,6 +12,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/quorate/quorate/internal/procstate"
 )
 
 // An agent's commands can leave its process group: timeout(1) creates a new group, and "su -c" creates a
@@ -56,16 +58,16 @@ func pollUntil(t *testing.T, what string, holds func() bool) {
 }
 
 func TestKillingAgentSparesUnrelatedProcessGroups(t *testing.T) {
-	got := groupsOf(10, map[int]stat{
-		1:  {pgrp: 1, sess: 1},
-		5:  {ppid: 1, pgrp: 5, sess: 5},    // the executor
-		10: {ppid: 5, pgrp: 10, sess: 10},  // the agent
-		11: {ppid: 1, pgrp: 11, sess: 10},  // an orphan in the agent's session
-		12: {ppid: 10, pgrp: 12, sess: 12}, // a command in a new session
-		13: {ppid: 12, pgrp: 13, sess: 13}, // its child in yet another session
-		14: {ppid: 1, pgrp: 14, sess: 13},  // an orphan in that session
-		20: {ppid: 5, pgrp: 20, sess: 20},  // another agent
-		30: {ppid: 1, pgrp: 30, sess: 30},  // a daemon
+	got := groupsOf(10, map[int]procstate.Stat{
+		1:  {Group: 1, Session: 1},
+		5:  {Parent: 1, Group: 5, Session: 5},    // the executor
+		10: {Parent: 5, Group: 10, Session: 10},  // the agent
+		11: {Parent: 1, Group: 11, Session: 10},  // an orphan in the agent's session
+		12: {Parent: 10, Group: 12, Session: 12}, // a command in a new session
+		13: {Parent: 12, Group: 13, Session: 13}, // its child in yet another session
+		14: {Parent: 1, Group: 14, Session: 13},  // an orphan in that session
+		20: {Parent: 5, Group: 20, Session: 20},  // another agent
+		30: {Parent: 1, Group: 30, Session: 30},  // a daemon
 	})
 	if slices.Sort(got); !slices.Equal(got, []int{10, 11, 12, 13, 14}) {
 		t.Errorf("the groups are %v", got)

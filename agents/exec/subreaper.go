@@ -18,6 +18,7 @@ import (
 
 	"github.com/quorate/quorate/agents"
 	"github.com/quorate/quorate/internal/clock"
+	"github.com/quorate/quorate/internal/procstate"
 	"github.com/quorate/quorate/internal/realtime"
 )
 
@@ -234,12 +235,11 @@ func sendSignal(p agents.Process, sig syscall.Signal) {
 // IsAlive reports whether a process is still running. It errs toward true if /proc cannot be read,
 // for example for lack of file descriptors.
 func IsAlive(p agents.Process) bool {
-	b, err := os.ReadFile("/proc/" + strconv.Itoa(p.PID) + "/stat")
+	st, err := procstate.ReadStat(p.PID)
 	if err != nil {
-		return p.PID > 1 && !Absent(err) && !errors.Is(err, syscall.ESRCH)
+		return p.PID > 1 && !procstate.IsGone(err)
 	}
-	st, ok := parseStat(b)
-	return ok && st.alive() && st.start == p.Start
+	return st.IsAlive() && st.Start == p.Start
 }
 
 // KillDescendants makes a lingering subreaper kill all of its descendants. The subreaper exits

@@ -180,7 +180,7 @@ func (s *supervisor) linger() {
 func children() (pids []int) {
 	self := os.Getpid()
 	for pid, st := range readProcesses() {
-		if st.ppid == self {
+		if st.Parent == self {
 			pids = append(pids, pid)
 		}
 	}

@@ -6,7 +6,6 @@ package exec
 import (
 	"context"
 	"os"
-	"strconv"
 	"strings"
 	"syscall"
 	"testing"
@@ -15,6 +14,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/quorate/quorate/agents"
+	"github.com/quorate/quorate/internal/procstate"
 )
 
 func TestMain(m *testing.M) {
@@ -78,9 +78,8 @@ func TestProgramIsKilledIfItsSubreaperDies(t *testing.T) {
 	c := belowSubreaper(script("sleep 1000"))
 	c.Started = func(p agents.Process) {
 		program = p
-		b, _ := os.ReadFile("/proc/" + strconv.Itoa(p.PID) + "/stat")
-		if st, ok := parseStat(b); ok && st.ppid != os.Getpid() && st.ppid > 1 {
-			_ = syscall.Kill(st.ppid, syscall.SIGKILL)
+		if st, err := procstate.ReadStat(p.PID); err == nil && st.Parent != os.Getpid() && st.Parent > 1 {
+			_ = syscall.Kill(st.Parent, syscall.SIGKILL)
 		}
 	}
 	out := Runner{}.Run(t.Context(), c)

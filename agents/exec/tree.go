@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strconv"
 	"syscall"
+
+	"github.com/quorate/quorate/internal/procstate"
 )
 
 // killTree kills the process group of a session leader, and the groups that the leader's commands
@@ -26,7 +28,7 @@ func killSession(leader int) bool { return len(killGroupsOfSession(leader)) > 0 
 // killGroupsOfSession kills every process group of a session, and returns those groups.
 func killGroupsOfSession(leader int) []int {
 	processes := readProcesses()
-	maps.DeleteFunc(processes, func(_ int, p stat) bool { return p.sess != leader })
+	maps.DeleteFunc(processes, func(_ int, p procstate.Stat) bool { return p.Session != leader })
 	return killGroups(groupsOf(leader, processes))
 }
 
@@ -43,17 +45,17 @@ func killGroups(groups []int) (killed []int) {
 // groupsOf returns the process groups that belong to the leader and its descendants, starting with the
 // leader's own group. It searches the leader's session and, recursively, the sessions that its members have
 // created. It does not find a daemon that has its own session and whose parent has exited.
-func groupsOf(leader int, processes map[int]stat) []int {
+func groupsOf(leader int, processes map[int]procstate.Stat) []int {
 	groups, sessions := []int{leader}, map[int]bool{leader: true}
 	for before := 0; len(sessions) > before; {
 		before = len(sessions)
 		for _, p := range processes {
-			if p.sess <= 1 || p.pgrp <= 1 || !sessions[p.sess] && !sessions[processes[p.ppid].sess] {
+			if p.Session <= 1 || p.Group <= 1 || !sessions[p.Session] && !sessions[processes[p.Parent].Session] {
 				continue
 			}
-			sessions[p.sess] = true
-			if !slices.Contains(groups, p.pgrp) {
-				groups = append(groups, p.pgrp)
+			sessions[p.Session] = true
+			if !slices.Contains(groups, p.Group) {
+				groups = append(groups, p.Group)
 			}
 		}
 	}
@@ -61,16 +63,15 @@ func groupsOf(leader int, processes map[int]stat) []int {
 }
 
 // readProcesses returns the state of all processes by PID.
-func readProcesses() map[int]stat {
-	processes := map[int]stat{}
+func readProcesses() map[int]procstate.Stat {
+	processes := map[int]procstate.Stat{}
 	names, _ := os.ReadDir("/proc")
 	for _, n := range names {
 		pid, err := strconv.Atoi(n.Name())
 		if err != nil {
 			continue
 		}
-		b, _ := os.ReadFile("/proc/" + n.Name() + "/stat")
-		if st, ok := parseStat(b); ok {
+		if st, err := procstate.ReadStat(pid); err == nil {
 			processes[pid] = st
 		}
 	}

@@ -13,6 +13,8 @@ import (
 
 	"github.com/moby/sys/mountinfo"
 	"golang.org/x/sys/unix"
+
+	"github.com/quorate/quorate/internal/procstate"
 )
 
 // A mount is an entry in the mount table.
@@ -198,16 +200,11 @@ func ancestors(pid int) map[int]bool {
 			break
 		}
 		m[pid] = true
-		b, err := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/stat")
+		st, err := procstate.ReadStat(pid)
 		if err != nil {
 			break
 		}
-		s := string(b)
-		f := strings.Fields(s[strings.LastIndexByte(s, ')')+1:])
-		if len(f) < 2 {
-			break
-		}
-		pid, _ = strconv.Atoi(f[1])
+		pid = st.Parent
 	}
 	return m
 }

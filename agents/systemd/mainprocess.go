@@ -5,14 +5,14 @@ package systemd
 
 import (
 	"errors"
-	"io/fs"
 	"os"
 	"strconv"
 	"strings"
 	"time"
 
-	"github.com/prometheus/procfs"
 	"golang.org/x/sys/unix"
+
+	"github.com/quorate/quorate/internal/procstate"
 )
 
 // A mainProcess identifies the main process of a service. It may run outside the unit's control group, as it does after
@@ -61,19 +61,14 @@ func (m mainProcess) isRunning() bool {
 	if m.pid == 0 {
 		return false
 	}
-	var stat procfs.ProcStat
-	process, err := procfs.NewProc(int(m.pid))
-	if err == nil {
-		stat, err = process.Stat()
-	}
+	stat, err := procstate.ReadStat(int(m.pid))
 	if err != nil {
-		return !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, unix.ESRCH)
+		return !procstate.IsGone(err)
 	}
 	var uptime unix.Timespec
-	_ = unix.ClockGettime(unix.CLOCK_BOOTTIME, &uptime)                      // cannot fail
-	age := time.Duration(uptime.Nano()) - time.Duration(stat.Starttime)*tick //nolint:gosec // The time is below the uptime.
-	isZombie := stat.State == "Z" && stat.NumThreads <= 1
-	return !isZombie && age+slack >= timeSince(m.knownAt)
+	_ = unix.ClockGettime(unix.CLOCK_BOOTTIME, &uptime)                  // cannot fail
+	age := time.Duration(uptime.Nano()) - time.Duration(stat.Start)*tick //nolint:gosec // The time is below the uptime.
+	return stat.IsAlive() && age+slack >= timeSince(m.knownAt)
 }
 
 // hasLostMainProcess reports whether the main process of a running service has ended without systemd noticing it. A daemon may
