@@ -53,6 +53,7 @@ func Check(root *etree.Element, lines document.Lines, now time.Time) []Hint {
 	c.checkColocations()
 	c.checkOrders()
 	c.checkOperations()
+	c.checkIgnoredFailures()
 	c.checkFencing()
 	c.checkMountPoints()
 	slices.SortStableFunc(c.hints, func(a, b Hint) int { return a.Line - b.Line })
