@@ -45,11 +45,11 @@ const (
 // clients.
 const OpDeleteAttrs Op = "cib_delete_attrs"
 
-// OpModifyIfCurrent is [OpModify] for a change that was computed from a query without a preceding
-// [OpSync]. It takes effect only if the configuration still has the version [Request.Base], and is
-// known to contain every acknowledged write. Otherwise it is refused with CodeOld, or with CodeUsage by
-// an older release. After a refusal, the client must send OpSync, read again and use OpModify.
-// The operation does not exist in Pacemaker.
+// OpModifyIfCurrent is a conditional [OpModify]. It lets a client read the CIB and write a change without first
+// sending [OpSync]. The change takes effect only if the configuration still has the version [Request.Base] and is
+// known to contain every acknowledged write. Otherwise the request fails with CodeOld. An older release refuses
+// the operation with CodeUsage. After either error, the client must send OpSync, read the CIB again and use
+// OpModify. The operation does not exist in Pacemaker.
 const OpModifyIfCurrent Op = "cib_modify_if_current"
 
 // A Request asks for one operation on the CIB. It is applied by every replica
@@ -88,9 +88,10 @@ type Request struct {
 	// HeldOnly makes a write return without waiting for any disk. The write is acknowledged as soon as a
 	// majority of the replicas have applied it in memory.
 	//
-	// An [OpSync] request normally also waits for replicas that have not joined yet, because they may have
-	// writes that this node lacks. With HeldOnly, it fails with CodeOld instead of waiting. If the
-	// request's Data is <ring seq="N"/>, the request also fails until the daemon has seen ring N.
+	// HeldOnly also affects [OpSync]. That request normally waits for replicas that have not joined yet, because
+	// those replicas might have writes that this node lacks. With HeldOnly, the request fails with CodeOld instead
+	// of waiting. If the request's Data is <ring seq="N"/>, the request also fails if the daemon has not yet seen
+	// the ring with sequence number N.
 	HeldOnly bool
 	// Base is the version from which an [OpModifyIfCurrent] request was computed. Its NumUpdates is
 	// ignored, so the request must not depend on the status section. Other operations ignore Base.
@@ -117,9 +118,10 @@ type Change struct {
 	// the first change that a watch delivers, and when the document was replaced because
 	// this node joined the cluster or partitions merged.
 	Snapshot []byte
-	// Line is an opaque token that [WatchAfter] needs to resume a watch from this change. It is "" if resuming is
-	// impossible. The version alone is not enough, because version numbers can be reused. All changes with the same
-	// token belong to one uninterrupted sequence, in which each version number is unique.
+	// Line is an opaque token that [WatchAfter] needs in order to resume a watch from this change. Line is "" if
+	// the watch cannot be resumed. The version alone does not identify a change, because version numbers can be
+	// reused. All changes with the same token belong to one uninterrupted sequence, in which each version number
+	// is unique.
 	Line string
 }
 
@@ -203,8 +205,8 @@ type AttrUpdate struct {
 	SetDampen bool
 	// DampenOnly changes the attribute's dampening delay and leaves its value unchanged.
 	DampenOnly bool
-	// Flush immediately writes the values of the attribute that are waiting for their dampening delay. If
-	// Name is "", it flushes all attributes.
+	// Flush writes the attribute's pending values immediately, without waiting for the dampening delay to expire.
+	// If Name is "", the pending values of all attributes are written.
 	Flush bool
 	// The Everywhere flag delays the acknowledgement until all nodes have applied the update.
 	// Normally a majority is enough.
@@ -213,9 +215,9 @@ type AttrUpdate struct {
 	Groups     []string // see Request.Groups
 	// ID deduplicates retries like Request.ID, so that "value++" increments only once.
 	ID string
-	// IfDC, if set, is the ID of the node that must be the DC. If dc-uuid has another value, the update of
-	// a transient attribute fails with CodeOld. The field is ignored while any node runs a release that
-	// does not support it.
+	// IfDC makes the update of a transient attribute conditional on which node is the DC. If IfDC is set and
+	// differs from the node ID in dc-uuid, the update fails with CodeOld. The field is ignored while any node runs
+	// a release that does not support it.
 	IfDC string
 }
 
@@ -223,14 +225,14 @@ type AttrUpdate struct {
 // reason: "disk full", "read-only", "hangs" or "failed".
 const AttrStorage = "cib-not-stored"
 
-// AttrBootID is the transient attribute that holds a node's boot ID. It shows during which boot the node's other
-// transient attributes were set. The DC writes it.
+// AttrBootID is the name of the transient attribute that holds a node's boot ID. The DC writes this attribute. Its
+// value identifies the boot during which the node's other transient attributes were set.
 const AttrBootID = "#boot-id"
 
-// AttrDiscarded is the transient attribute that reports configuration changes lost in a merge of
-// partitions. A node sets it after saving a copy of the losing configuration. The value is the serial
-// number and the version of the latest copy, such as "3 0.42". The attribute is removed once an
-// administrator has restored or dismissed all copies.
+// AttrDiscarded is the name of the transient attribute that reports that a merge of partitions has discarded
+// configuration changes. A node sets the attribute after saving a copy of the discarded configuration. The value
+// consists of the serial number and the version of the latest copy, such as "3 0.42". The attribute is removed
+// once an administrator has restored or dismissed all copies.
 const AttrDiscarded = "cib-discarded"
 
 // An Attr is one transient node attribute.

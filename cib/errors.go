@@ -80,7 +80,7 @@ type Error struct {
 	Msg  string // uses Pacemaker's wording if there is one, such as "File exists"
 	// Output is the <failed> element as XML text, or nil.
 	Output []byte
-	// What is the outcome of the request, as returned by [Error.Outcome].
+	// The field What holds the outcome of the request, which [Error.Outcome] returns.
 	What Outcome
 }
 

@@ -10,8 +10,8 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// Two nodes have an nvpair with the same ID. Deleting the nvpair of one node must leave the other
-// node's in place.
+// This test checks that deleting an attribute affects only the given node. Both node1 and node2 have an nvpair
+// with the same ID. Deleting the nvpair of node2 must not remove the nvpair of node1.
 func TestDeletionKeepsNvpairWithSameIDOnAnotherNode(t *testing.T) {
 	for _, name := range []string{"link", "it's", `'both" kinds'`} {
 		root := document.Empty("")
@@ -29,8 +29,9 @@ func TestDeletionKeepsNvpairWithSameIDOnAnotherNode(t *testing.T) {
 	}
 }
 
-// Older releases find the nvpair to delete by its ID and name, regardless of the node. While any
-// replica runs such a release, all replicas must search in the same way.
+// This test checks that AsOlderRelease removes the node_state elements from a request to delete attributes. Older
+// releases find the nvpair to delete by its ID and name, regardless of the node. While any replica runs an older
+// release, all replicas must search in that way.
 func TestNodeIsOmittedFromDeletionForOlderRelease(t *testing.T) {
 	got := AsOlderRelease(cib.Request{
 		Op: cib.OpDeleteAttrs, Section: "status",

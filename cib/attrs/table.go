@@ -221,7 +221,8 @@ func (t *Table) ForgetPrivate(nodeID string) {
 	}
 }
 
-// Restore adds entries from another table until this table is full.
+// Restore copies the given entries, which come from another table, into t. An entry that t does not have yet is
+// skipped if t is full.
 func (t *Table) Restore(entries []Entry) {
 	t.init()
 	for _, e := range entries {

@@ -121,8 +121,9 @@ func (t *Table) updateOne(root *etree.Element, up Update, name string) (Timer, e
 	case !had && nv != nil && !next.Deleted && next.Value == old:
 		return Timer{}, nil // the document already has this value
 	case wait > 0 && nv == nil && next.Deleted && !e.Pending && (had || t.hasRoom()):
-		// Nothing has to be deleted, and a timer would shorten the delay of the next update. The entry keeps the table
-		// equal to that of an older release.
+		// The document does not have the attribute, so there is nothing to delete. Start no timer, because a
+		// running timer would shorten the dampening delay of the next update. Store the entry anyway, because
+		// older releases store it and all replicas must have the same table.
 		next.Pending = true
 		t.put(next)
 		return Timer{}, nil
@@ -155,8 +156,8 @@ func (t *Table) existsOnAnyNode(root *etree.Element, name string) bool {
 	return false
 }
 
-// setDampening changes an attribute's dampening delay. It flushes the values that are waiting under the old
-// delay, because repeated changes could otherwise postpone them forever.
+// setDampening changes an attribute's dampening delay. Values that are still waiting for the old delay to expire
+// become due at once. Otherwise, repeated changes of the delay could postpone writing those values forever.
 func (t *Table) setDampening(name string, up Update) error {
 	before, kept := t.dampen[name]
 	switch {
@@ -195,8 +196,9 @@ func (t *Table) Expire(name string) {
 	}
 }
 
-// Timers returns a timer with the full dampening delay for each attribute that has a pending value. If the attribute
-// has no stored delay because the delay came with the update, the timer is that of a typical ping resource.
+// Timers returns one timer for each attribute that has a pending value. Each timer runs for the attribute's full
+// dampening delay. The table does not store a delay that applied to a single update only, so an attribute without
+// a stored delay gets 5 seconds, which is typical of a ping resource.
 func (t *Table) Timers(root *etree.Element) (timers []Timer) {
 	const typicalDelay = 5 * time.Second
 	seen := map[string]bool{}
@@ -209,7 +211,8 @@ func (t *Table) Timers(root *etree.Element) (timers []Timer) {
 	return timers
 }
 
-// Unwritten returns the pending values, except for deletions of attributes that the document does not have.
+// Unwritten returns the pending entries that still have to be written to the document. It omits a pending deletion
+// if the document does not contain the attribute.
 func (t *Table) Unwritten(root *etree.Element) []Entry {
 	t.init()
 	return slices.DeleteFunc(t.Waiting(""), func(e Entry) bool {
@@ -265,8 +268,8 @@ func (t *Table) Writes(root *etree.Element, list []Entry) []cib.Request {
 	return t.writes(root, list, false)
 }
 
-// WritesAsOlderRelease is like [Table.Writes], but gives a new nvpair its default ID even if that ID is
-// in use. All replicas must do so while one of them runs an older release.
+// WritesAsOlderRelease is like [Table.Writes], but gives a new nvpair its default ID even if that ID is already in
+// use, as older releases do. While any replica runs an older release, all replicas must use this method.
 func (t *Table) WritesAsOlderRelease(root *etree.Element, list []Entry) []cib.Request {
 	return t.writes(root, list, true)
 }

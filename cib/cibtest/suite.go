@@ -221,8 +221,9 @@ func testDampenedAttributes(ctx context.Context, t *testing.T, s cib.Store) {
 		t.Fatal(err)
 	}
 	defer w.Close()
-	// A remote watch may start after Watch has returned. Read its snapshot first, so that the value arrives in a
-	// patchset.
+	// If the store is accessed over a socket, the watch might not have started yet when Watch returns. Read the
+	// initial snapshot before setting the attribute, so that the new value arrives in a patchset and not in the
+	// snapshot.
 	if _, err := w.Next(ctx); err != nil {
 		t.Fatal(err)
 	}

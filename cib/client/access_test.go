@@ -77,7 +77,8 @@ func TestUserNotListedInACLsHasNoAccess(t *testing.T) {
 	}
 }
 
-// The watch starts before ACLs are enabled, and continues while they are switched on and off.
+// This test checks that a watch never delivers a password that the ACLs hide from the user. The watch starts while
+// ACLs are disabled, and stays open while the test enables and disables them.
 func TestWatchShowsOnlyReadableContent(t *testing.T) {
 	c := serveWithACLs(t)
 	user := c.As("watcher")

@@ -48,9 +48,9 @@ func Dial(path string, options ...ipc.DialOption) (*Client, error) {
 		errs:    wire.Errors(),
 		batcher: &updateBatcher{},
 		reads:   newCallStream(api.Queries),
-		// Keep the write stream on the regular gRPC connection; passing any call option has that effect. Without an
-		// option, the ipc package would use its faster "direct" transport. With that transport, the daemon would not
-		// notice if the client closed the stream while a write was waiting.
+		// Pass a call option, so that the write stream uses the regular gRPC connection. Any option has this
+		// effect. Without an option, the ipc package would use its faster "direct" transport, on which the daemon
+		// would not notice if the client closed the stream while a write was waiting.
 		writes: newCallStream(api.Writes, grpc.WaitForReady(false)),
 	}, nil
 }

@@ -123,8 +123,8 @@ func TestRequestLimitsMatchTheDocumentation(t *testing.T) {
 	}
 }
 
-// A replace or modify request can change many elements at once and must still be fast. A
-// patchset that would take minutes to apply is refused.
+// This test checks that replace and modify requests are fast even if they change 50,000 elements at once. It also
+// checks that the daemon refuses a patchset that would take minutes to apply.
 func TestBulkChangesAreFast(t *testing.T) {
 	limitResources(t, 1<<30, 20*time.Second)
 	c, _ := serve(t)

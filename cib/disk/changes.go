@@ -181,9 +181,9 @@ func Changes(dir string) iter.Seq2[Change, error] {
 // changesSince returns the changes that were logged after a particular cib.xml was written, oldest
 // first. The digest identifies that file.
 //
-// The argument isCurrentFile is true for cib.xml and false for a backup. For cib.xml, no changes are returned if the
-// log shows that a newer cib.xml once existed. An administrator may have restored the older file on purpose, and
-// replaying the log would undo that.
+// The argument isCurrentFile is true if the digest belongs to cib.xml, and false if it belongs to a backup. If the
+// log shows that cib.xml has been replaced with an older file, changesSince returns no changes for cib.xml. An
+// administrator might have restored the older file on purpose, and replaying the log would undo the restore.
 func changesSince(dir, digest string, isCurrentFile bool) ([]Change, error) {
 	var list []Change
 	if digest == "" {

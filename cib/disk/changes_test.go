@@ -82,7 +82,7 @@ func TestLoadReplaysLoggedChanges(t *testing.T) {
 	checkLoads(t, copyDir(t, s.dir), v[6])
 	add(t, s, v[7])
 
-	// A new process continues from the same state.
+	// A newly opened store must load the latest version and be able to add to it.
 	next := open(t, s.dir)
 	if root, _ := next.Load(); !document.Equal(root, withoutStatus(v[7])) || next.Ahead() == 0 {
 		t.Errorf("epoch %d, %d bytes are missing in cib.xml", epoch(t, root), next.Ahead())
@@ -91,7 +91,8 @@ func TestLoadReplaysLoggedChanges(t *testing.T) {
 	checkLoads(t, s.dir, v[8])
 }
 
-// After a power loss, any subset of the unsynced data may be on disk.
+// This test checks that Load ignores a partly written record at the end of the log. After a power loss, any subset
+// of the unsynced data might be on disk, so the test removes either the beginning or the end of the record.
 func TestLoadIgnoresIncompleteLogRecord(t *testing.T) {
 	s, v := open(t, t.TempDir()), growingVersions(4)
 	for _, root := range v[:3] {
@@ -198,7 +199,8 @@ func TestChangesSurviveDamagedCIBFiles(t *testing.T) {
 	}
 }
 
-// If an administrator replaces cib.xml with an older file, the logged changes must not be replayed on it.
+// This test checks that Load does not replay the change log after an administrator has replaced cib.xml with an
+// older backup.
 func TestRestoredBackupOverridesChangeLog(t *testing.T) {
 	s, v := open(t, t.TempDir()), growingVersions(5)
 	for _, root := range v[:4] {

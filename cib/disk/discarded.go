@@ -44,10 +44,10 @@ func (d Discarded) name(state string) string {
 	return fmt.Sprintf(discardedName, d.Number, d.AdminEpoch, d.Epoch, state)
 }
 
-// Discard durably saves a document that lost its changes in a merge, with the same
-// protection as cib.xml. If the directory then has more than [MaxDiscarded] such
-// documents, Discard removes the oldest closed document, or the oldest document if none is
-// closed.
+// Discard durably saves a document whose changes were lost in a merge of partitions. The file has the same
+// permissions and the same kind of digest as cib.xml. If the directory then holds more than [MaxDiscarded]
+// discarded documents, Discard removes one. It chooses the oldest document that is marked [Discarded.Closed], or
+// the oldest of all if none is marked.
 func (s *Store) Discard(root *etree.Element) (Discarded, error) {
 	dir := filepath.Join(s.dir, discardedDir)
 	if err := os.MkdirAll(dir, 0o700); err != nil {

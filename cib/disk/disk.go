@@ -81,8 +81,8 @@ func Open(dir string, backups int) (*Store, error) {
 	return &Store{dir: dir, backups: backups, statfs: unix.Statfs, log: newChangeLog(dir)}, nil
 }
 
-// Lost reports whether cib.xml is missing, or is not the file that the store last read or wrote. The latter happens if
-// somebody overwrites it, or mounts another file system on the directory.
+// Lost reports whether cib.xml is missing or differs from the file that the store last read or wrote. The file can
+// differ because somebody has overwritten it or has mounted another file system on the directory.
 func (s *Store) Lost() bool {
 	info, err := os.Lstat(s.path())
 	if err != nil || s.file == nil {
@@ -178,8 +178,8 @@ func ReadLatest(dir string) (*etree.Element, error) {
 	return root, nil
 }
 
-// Ahead returns the size in bytes of the changes that are in the log but not yet in cib.xml. The result also includes
-// the size of the whole document if cib.xml has no digest, or if the document was loaded from another file.
+// Ahead returns how many bytes of changes are in the log but not yet in cib.xml. The size of the whole document is
+// added to the result if cib.xml has no digest, or if the document was not loaded from cib.xml.
 func (s *Store) Ahead() int { return s.pendingBytes }
 
 // Size returns the approximate size of the document in bytes.
@@ -223,13 +223,15 @@ func (s *Store) listBackups() []backup {
 	return list
 }
 
-// keepBackupsInOrder makes backup n newer than the one before it, even if the clock has been set back. The numbers of
-// the backups wrap around, so their modification times serve as the sequence.
+// keepBackupsInOrder ensures that backup n does not have an earlier modification time than the previous backup,
+// even if the clock has been set back. Backup numbers wrap around, so the store relies on modification times to
+// find the newest backup.
 func (s *Store) keepBackupsInOrder(n int) {
 	previous, err1 := os.Lstat(s.backupPath((n + s.backups - 1) % s.backups))
 	current, err2 := os.Lstat(s.backupPath(n))
 	if err1 == nil && err2 == nil && current.ModTime().Before(previous.ModTime()) {
-		// A failure matters only if cib.xml is damaged later, and an older backup is then loaded.
+		// Ignore the error. At worst, if cib.xml is damaged later, Load falls back to a backup that is not the
+		// newest.
 		_ = os.Chtimes(s.backupPath(n), time.Time{}, previous.ModTime().Add(time.Millisecond))
 	}
 }
@@ -318,8 +320,9 @@ func (s *Store) AddMarked(versions ...Marked) error {
 	}
 	s.pendingBytes += len(records)
 	if mark != newest.Mark {
-		// In the last version, only the metadata (the [Mark]) changed. Store it by rewriting cib.xml, because older
-		// releases cannot read a log record that leaves the document unchanged.
+		// The newest version differs from the previous one only in its metadata (the [Mark]). Store that version
+		// by rewriting cib.xml, because older releases cannot read a log record that leaves the document
+		// unchanged.
 		return s.save(newest)
 	}
 	if s.log.size >= s.log.maxSize && s.Settle() == nil { // a failure is not urgent, because the changes are in the log
@@ -358,8 +361,8 @@ func (s *Store) save(v Marked) error {
 		old := s.backupPath(s.next)
 		_ = os.Remove(old)
 		removeSignature(old)
-		// Keep the old file as a backup. If the hard link cannot be created, only that
-		// backup is lost.
+		// Keep the old cib.xml as a backup by creating a hard link to it. If that fails, continue without this
+		// backup.
 		if os.Link(s.path(), old) == nil {
 			s.keepBackupsInOrder(next)
 			next = (next + 1) % s.backups

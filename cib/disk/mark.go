@@ -11,11 +11,12 @@ import (
 	"github.com/beevik/etree"
 )
 
-// A Mark is text that the caller stores atomically with a document. The mark is kept in a comment in
-// cib.xml and in attributes of the log records. Older releases and Pacemaker ignore it. A document
-// loses its mark when one of those programs changes it, or when it is edited by hand.
+// A Mark is metadata, in the form of text, that the caller stores atomically with a document. The mark is kept in
+// an XML comment in cib.xml and in attributes of the log records. Older releases and Pacemaker ignore the mark. A
+// document loses its mark when an older release or Pacemaker changes the document, or when the document is edited
+// by hand.
 //
-// Base and Head must be single lines without "--". Either both are empty or neither is.
+// Base and Head must each be a single line and must not contain "--". They must be both empty or both non-empty.
 type Mark struct {
 	Base string // logged when it changes, and with the first change after cib.xml is written
 	Head string // logged with every change; contains no spaces
@@ -56,8 +57,8 @@ func parseMark(data []byte) Mark {
 	return Mark{Base: base, Head: head}
 }
 
-// withoutTrailer removes the comments with the mark and the digest, so that they do not count toward the
-// size limit of the document.
+// withoutTrailer removes the two XML comments at the end of a file that hold the mark and the digest, so that
+// these comments do not count toward the size limit of the document.
 func withoutTrailer(data []byte) []byte {
 	data = data[:bytes.LastIndex(data, []byte(digestBegin))]
 	line := bytes.LastIndexByte(bytes.TrimSuffix(data, []byte("\n")), '\n') + 1

@@ -59,8 +59,9 @@ func TestDiscardedDocumentsArePrunedAndKeptPrivate(t *testing.T) {
 	}
 }
 
-// The latest replication metadata (the Mark) must be recovered from the change log if cib.xml is damaged. The backups
-// may lack it, because a change to the metadata alone replaces cib.xml without making a backup.
+// This test checks that Load recovers the latest replication metadata (the Mark) from the change log if cib.xml is
+// damaged. The backups might lack the latest metadata, because the store makes no backup when it rewrites cib.xml
+// for a change of the metadata alone.
 func TestReplicationMetadataSurvivesFileDamage(t *testing.T) {
 	dir := t.TempDir()
 	s, err := Open(dir, 0)

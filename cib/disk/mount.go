@@ -14,9 +14,10 @@ import (
 // Stale reports whether dir is mounted read-only for this process even though its file
 // system is writable. The argument table is the content of /proc/self/mountinfo.
 //
-// A sandboxed systemd service has private mounts that are fixed when the service starts. A directory stays
-// read-only if its file system was read-only at that time, and loses its writable mount if it is removed
-// and recreated. Only restarting the service fixes this.
+// A sandboxed systemd service has private mounts, which are set up once, when the service starts. If a directory's
+// file system was read-only at that time, the directory stays read-only for the service. A directory also becomes
+// read-only for the service if it is removed and recreated. In both cases, the only remedy is to restart the
+// service.
 func Stale(table, dir string) bool {
 	mounts, err := mountinfo.GetMountsFromReader(strings.NewReader(table), nil)
 	if err != nil {

@@ -20,10 +20,11 @@ import (
 //	change 1a2b3c4d 512
 //	<change base="…"><diff format="2">…</diff><diff format="2">…</diff></change>
 //
-// The first line holds the checksum and the length of the body. The first patchset applies the change and
-// the second reverts it. The base attribute is the digest of the cib.xml that the change applies to.
-// Without base, the change applies to the result of the previous record. The head and mark attributes hold
-// the document's [Mark] after the change. The combined attribute is present if [Marked.Combined] was set.
+// The first line holds the checksum and the length of the body. The body contains two patchsets: the first applies
+// the change, and the second reverts it. The attribute "base" is the digest of the cib.xml that the change applies
+// to. If "base" is absent, the change applies to the result of the previous record. The attributes "head" and
+// "mark" hold the document's [Mark] after the change. The attribute "combined" is present if [Marked.Combined] was
+// set.
 const recordHead = "change %08x %d\n"
 
 // maxHead is the maximum length of the first line of a record.
@@ -81,7 +82,8 @@ func cutRecord(data []byte) (body, rest []byte, ok bool) {
 type Change struct {
 	// Forward is the patchset that applies the change, and Back the one that reverts it. Both include versions.
 	Forward, Back *etree.Element
-	// Combined is set if the change may be the result of several writes. Its author is that of the last one.
+	// Combined is set if the change might be the result of several writes. The change then names only the author
+	// of the last write.
 	Combined bool
 	base     string
 	mark     Mark // mark.Base is empty if the change did not alter it
@@ -98,8 +100,8 @@ func recordLimits() document.Limits {
 }
 
 // isReadable reports whether a log record is certain to be within the XML parser's limits. A record can exceed the
-// limits even if the old and new documents do not. The record needs several XML elements to describe each change, and
-// the path of a changed element contains the IDs of all its ancestors.
+// limits even if the old and new documents do not, for two reasons: the record needs several XML elements to
+// describe each change, and the path of a changed element contains the IDs of all the element's ancestors.
 func isReadable(record []byte) bool {
 	lim := recordLimits()
 	if len(record) <= lim.Value {

@@ -9,8 +9,9 @@ import (
 	"testing"
 )
 
-// After its directory was removed, a store must log changes again. Otherwise the backups lack the latest change, and
-// the history stays empty.
+// This test checks that a store resumes logging changes after its directory has been removed. Without a change
+// log, the latest change could not be recovered if cib.xml were damaged, and the history of changes would stay
+// empty. In the control case, the directory is not removed.
 func TestLoggingResumesAfterDirectoryWasRemoved(t *testing.T) {
 	for title, removed := range map[string]bool{"control": false, "removed": true} {
 		t.Run(title, func(t *testing.T) {

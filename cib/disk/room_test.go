@@ -139,8 +139,9 @@ func TestOutdatedReadOnlyMountIsDetected(t *testing.T) {
 	}
 }
 
-// Repeated failures to save must not delete the backups one after another. A save can keep failing even though the
-// disk has free space, for example because of a quota, and the daemon retries forever.
+// This test checks that repeated failures to save the CIB do not delete the backups one after another. Saving can
+// keep failing even though the disk has free space, for example because of a quota, and the daemon retries
+// forever.
 func TestRepeatedSaveFailuresKeepOlderBackups(t *testing.T) {
 	testkit.InOwnProcess(t, saveUnderFileSizeLimit)
 }

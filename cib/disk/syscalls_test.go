@@ -48,7 +48,9 @@ func storeAll(dir string) {
 	_ = s.Settle() // the test checks only the resulting files
 }
 
-// For each system call, the test injects a single failure, a permanent failure, and a kill of the process.
+// This test checks that every acknowledged version can be loaded, no matter which system call fails. It uses
+// strace to inject three faults at each system call in turn: the call fails once, the call fails from then on, or
+// the process is killed.
 func TestFailingSystemCallsLoseNoAcknowledgedChange(t *testing.T) {
 	if testing.Short() || exec.Command("strace", "-o", os.DevNull, "true").Run() != nil {
 		t.Skip("needs strace, and is skipped in short mode")

@@ -45,8 +45,8 @@ func (e *SyntaxError) Error() string {
 	return fmt.Sprintf("document: line %d, column %d: %s", e.Line, e.Col, e.Msg)
 }
 
-// Check returns an error if a tree exceeds the limits. The text of such a tree could not
-// be parsed again.
+// Check returns an error if a tree exceeds the limits. If such a tree were written out as text, the parser would
+// refuse to read it back.
 func Check(root *etree.Element, lim Limits) error {
 	_, err := Weigh(root, lim)
 	return err

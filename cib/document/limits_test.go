@@ -9,8 +9,8 @@ import (
 	"pgregory.net/rapid"
 )
 
-// A document that is within the limits must be parsable again after it is written. Its
-// formatted text must therefore never be longer than the size in its Weight.
+// This test checks that the size in a document's Weight is never less than the length of the formatted text.
+// Otherwise a document could pass the limit checks and yet be too large to parse after it has been written.
 func TestSizeEstimateIsAnUpperBound(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		a, b := drawTree(t, 4), drawTree(t, 4)

@@ -22,11 +22,13 @@ func ResolveReferences(config, e *etree.Element) {
 	}
 }
 
-// A refTarget identifies what an id-ref refers to. The ID alone does not, because a node may have the same one.
+// A refTarget identifies the element that an id-ref refers to. It includes the tag as well as the ID, because a
+// cluster node can have the same ID as another element.
 type refTarget struct{ tag, id string }
 
-// Resolved is like [ResolveReferences] for a part of the CIB root, but modifies nothing. It returns a copy of e if e
-// contains references, and otherwise e itself, which may be nil.
+// Resolved returns e with its id-ref references resolved, where e is an element of the CIB root. Unlike
+// [ResolveReferences], it modifies nothing: if e contains references, the result is a copy. Otherwise the result
+// is e itself, which may be nil.
 func Resolved(root, e *etree.Element) *etree.Element {
 	if hasRefs(e) {
 		e = Clone(e)
@@ -77,8 +79,9 @@ func resolveRefs(e *etree.Element, index map[refTarget]*etree.Element, refs *int
 	}
 }
 
-// AgentOf returns the element that names a primitive's agent: its template in the resources section if it refers to
-// one, or else the primitive itself. It returns nil if the template is missing.
+// AgentOf returns the element that names a primitive's agent. If the primitive refers to a template, the result is
+// that template from the resources section, or nil if the template does not exist. Otherwise the result is the
+// primitive itself.
 func AgentOf(resources, primitive *etree.Element) *etree.Element {
 	if id := Get(primitive, "template"); id != "" {
 		return ChildWith(resources, "template", "id", id)

@@ -276,9 +276,9 @@ func (r *reader) ncName(what string, at int) (string, error) {
 	return intern(r.s[from:r.i]), nil
 }
 
-// intern returns a shared string constant for the XML names that searches compare most often, and
-// returns other names unchanged. Go compares two copies of one constant by pointer, which avoids
-// reading text that is scattered in memory.
+// intern returns a string constant that is equal to name if name is one of the XML names that searches compare
+// most often. It returns other names unchanged. When two strings point to the same constant, Go sees that they are
+// equal without reading their bytes, which would otherwise be scattered in memory.
 func intern(name string) string {
 	switch name {
 	case "id":

@@ -27,8 +27,8 @@ func CheckChanges(old, next *etree.Element, lim Limits) error {
 	return err
 }
 
-// checkStartTag checks the name and the attributes of e. To save time, it does not rescan a name or value that is
-// unchanged from the element's old version, which is the first argument. The old version must be valid.
+// checkStartTag checks the name and the attributes of e. The first argument is the old version of e, which must be
+// valid. To save time, checkStartTag skips the names and values that are the same as in the old version.
 func (lim Limits) checkStartTag(before, e *etree.Element) error {
 	if (e.Tag != before.Tag || e.Space != before.Space) && !lim.isName(e.Space, e.Tag) {
 		return fmt.Errorf("document: %.60q is not a valid element name", e.FullTag())

@@ -24,8 +24,8 @@ func mustSetAttr(t *testing.T, e *Engine, up cib.AttrUpdate) {
 	synctest.Wait()
 }
 
-// Each node runs "attrd_updater --set NAME", so the attribute sets of all nodes have the same ID.
-// Deleting an attribute of node 2 must not affect node 1.
+// This test checks that deleting an attribute of node2 does not affect node1, even if the attribute sets of both
+// nodes have the same ID. The IDs are the same when each node runs "attrd_updater --set NAME".
 func TestDeletingAttributeAffectsOnlyItsNode(t *testing.T) {
 	for name, updates := range map[string][]cib.AttrUpdate{
 		"control":             {{Name: "link", Value: "1"}},
@@ -57,9 +57,10 @@ func TestDeletingAttributeAffectsOnlyItsNode(t *testing.T) {
 	}
 }
 
-// If a node acknowledges the deletion of an attribute, the deletion must last even if the node's CIB was outdated.
-// Here, node 1 misses the creation of a permanent attribute, and the cluster restarts. A client then deletes the
-// attribute on node 1, while the ring has quorum but no other cibd runs yet.
+// This test checks that a node with an outdated CIB does not acknowledge the deletion of an attribute unless the
+// deletion takes effect. First, node2 creates a permanent attribute while cibd is stopped on node1. Then cibd
+// stops on the other two nodes, and starts only on node1. The ring still has quorum. A client now asks node1 to
+// delete the attribute. If that request succeeds, the attribute must be gone after the other nodes have rejoined.
 func TestAcknowledgedDeletionOfPermanentAttributeIsNotLost(t *testing.T) {
 	t.Run("by name", func(t *testing.T) { deleteOnOutdatedNode(t, false) })
 	t.Run("by pattern", func(t *testing.T) { deleteOnOutdatedNode(t, true) })

@@ -123,8 +123,9 @@ func (e *Engine) setPermanentAttr(ctx context.Context, up cib.AttrUpdate, nodeID
 			document.Add(nodes, "nvpair", "id", document.ID(nv), "name", place.Name)
 		}
 	}
-	// Send the request even if the attributes already have the requested values. The caller will rely on those
-	// values, and a later merge of partitions could replace them unless an acknowledged write has confirmed them.
+	// Send the request even if the attributes already have the requested values, because the caller will rely on
+	// those values. Until an acknowledged write has confirmed the values, a later merge of partitions could
+	// replace them.
 	req.Data = document.Compact(nodes)
 	if entries := nodes.ChildElements(); !up.Delete && len(entries) > 0 && !place.NeedsCreate(root) {
 		// Address the node's entry instead of the section, so that the write fails if the node has been removed.
@@ -137,9 +138,9 @@ func (e *Engine) setPermanentAttr(ctx context.Context, up cib.AttrUpdate, nodeID
 	return err
 }
 
-// notAttempted returns the error for an attribute update that was never sent because the preceding cib_sync request
-// failed with err. That error may claim that a change took effect or may have. In that case, notAttempted replaces it
-// with an error that says that nothing changed.
+// notAttempted returns the error for an attribute update that was never sent because the preceding cib_sync
+// request failed with err. If err says that a change took effect or might have taken effect, notAttempted returns
+// a new error that says that nothing changed. Otherwise it returns err.
 func notAttempted(err error) error {
 	if failed, ok := errors.AsType[*cib.Error](err); ok && (failed.What == cib.OutcomeOpen || failed.What == cib.OutcomeMade) {
 		return &cib.Error{

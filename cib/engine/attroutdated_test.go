@@ -13,9 +13,9 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// Node 1 must not update a permanent attribute while its CIB may be outdated. The other nodes may already have an
-// nvpair for the attribute, and node 1 would create a second one with another ID. In this test, the ring has quorum
-// but cibd runs only on node 1.
+// This test checks that a node refuses to update a permanent attribute while the node's CIB might be outdated. The
+// ring has quorum, but cibd runs only on node1. The other nodes might already have an nvpair for the attribute, in
+// which case node1 would create a second nvpair with a different ID.
 func TestPermanentAttributeIsNotUpdatedFromOutdatedCopy(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		net := cibtest.NewNet()

@@ -227,8 +227,9 @@ func (e *Engine) load() (replica.Config, error) {
 	return stored, nil
 }
 
-// checkWritable returns an error if a document is too invalid for a controller to become its DC. Such a document must
-// not join the cluster, because it could win the merge and block all recovery.
+// checkWritable returns an error if a document is so invalid that a controller could not write dc-uuid to it, and
+// therefore could not become the DC. A replica must not join the cluster with such a document, because the
+// document could replace the CIB of the other nodes and block all recovery.
 func checkWritable(root *etree.Element) error {
 	req := cib.Request{Op: cib.OpModify, Data: []byte(`<cib dc-uuid="check"/>`), DryRun: true}
 	_, err := operation.Apply(root, req, operation.Meta{File: true})

@@ -108,7 +108,8 @@ func TestThreeNodesConvergeAfterFailures(t *testing.T) {
 		}
 		same("at first")
 
-		// Both sides of a partition write. The majority's changes win.
+		// The network splits, and both partitions accept writes. After the merge, only the changes of the majority
+		// partition must remain.
 		net.Split([]messaging.NodeID{1}, []messaging.NodeID{2, 3})
 		synctest.Wait()
 		if err := create(ctx, es[0], "lost"); err != nil {

@@ -30,7 +30,7 @@ const (
 type changeHistory struct {
 	run   string // identifies this process
 	lines int
-	// before is the state of the document before the oldest recorded change.
+	// The field before describes the document as it was before the oldest recorded change.
 	before queuedChange
 	list   []queuedChange
 	bytes  int
@@ -75,9 +75,9 @@ func (p *changeHistory) add(ch queuedChange) string {
 	return ch.Line
 }
 
-// changesAfter returns the changes that follow the last one that a client received. The second result
-// describes the document that the client has. The third result is false if the client's last change is
-// not in the history.
+// changesAfter returns the recorded changes that follow last, which is the latest change that a client has
+// received. The result state describes the document that the client has. The result known is false if the client's
+// latest change is not in the history.
 func (p *changeHistory) changesAfter(last cib.Change) (changes []queuedChange, state queuedChange, known bool) {
 	if last.Line == "" || last.Line != p.before.Line {
 		return nil, queuedChange{}, false

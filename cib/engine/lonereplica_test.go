@@ -17,7 +17,7 @@ import (
 	"github.com/quorate/quorate/internal/clock"
 )
 
-// startAlone starts the only replica of a new cluster. All such clusters have the same ring ID.
+// startAlone starts the only replica of a new one-node cluster. The ring ID is the same on every call.
 func startAlone(t testing.TB, runDir string) *Engine {
 	t.Helper()
 	e, err := Open(Config{Bus: cibtest.NewNet().Bus(1, "node1"), RunDir: runDir, Clock: clock.Runtime(), Log: slog.New(slog.DiscardHandler)})

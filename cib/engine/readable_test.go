@@ -152,9 +152,10 @@ func TestEveryAcceptedWriteCanBeReadBack(t *testing.T) {
 	})
 }
 
-// The stored CIB must remain readable after any accepted deletion. Even a deletion can exceed the XML parser's
-// limits, in two ways. The text before and after the deleted element is joined into one longer value. The deletion's
-// log record also contains the IDs of all the element's ancestors in a single path.
+// This test checks that the stored CIB remains readable after any deletion that is accepted. A deletion can exceed
+// the XML parser's limits in two ways. First, the text before the deleted element and the text after it are joined
+// into one longer text. Second, the log record of the deletion contains one path with the IDs of all the element's
+// ancestors.
 func TestDocumentIsReadableAfterDeletion(t *testing.T) {
 	deleted := 0
 	for _, operand := range awkwardOperands() {

@@ -17,8 +17,9 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// A replica that has recovered from a damaged cib.xml may have lost writes, so it stops being a voter: it no longer
-// counts toward a majority of up-to-date replicas. This must remain so if cibd restarts before it has connected to
+// This test checks that a replica is still not a voter after it has recovered from a damaged cib.xml and then
+// restarted. A voter is a replica that counts toward a majority of up-to-date replicas. A recovered replica must
+// not count, because it might have lost writes. In this test, cibd stops again before it has connected to
 // messagingd.
 func TestRecoveredReplicaRemainsNonVoterAfterRestart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

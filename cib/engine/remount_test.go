@@ -15,8 +15,10 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// Another file system appears at the CIB directory while cibd runs, as after a late mount. It has an older CIB, or is
-// empty in the control. cibd must store its document there, and an acknowledged write must be on that disk.
+// This test checks that cibd rewrites its CIB if another file system is mounted on the CIB directory while cibd is
+// running. The new file system holds an older CIB; in the control case, it is empty. In both cases, cibd must
+// store its current document on the new file system, and a write that cibd acknowledges afterward must be stored
+// there too.
 func TestRemountedDirectoryWithAnOlderCIBIsRewritten(t *testing.T) {
 	for name, hasOlderCIB := range map[string]bool{"control": false, "older CIB": true} {
 		t.Run(name, func(t *testing.T) {
@@ -43,7 +45,8 @@ func TestRemountedDirectoryWithAnOlderCIBIsRewritten(t *testing.T) {
 	}
 }
 
-// An older cib.xml is put back while cibd runs: by "mv", or by "cp", which keeps the inode.
+// This test checks that cibd stores its current document again if cib.xml is replaced with an older copy while
+// cibd is running. The file is replaced either as "mv" does, or as "cp" does, which keeps the inode.
 func TestOverwrittenCIBFileIsRewritten(t *testing.T) {
 	for _, how := range []string{"mv", "cp"} {
 		t.Run(how, func(t *testing.T) {
@@ -71,7 +74,8 @@ func TestOverwrittenCIBFileIsRewritten(t *testing.T) {
 	}
 }
 
-// settle lets the simulated clock advance by a minute, and waits until the periodic check of the disk is not running.
+// settle advances the simulated clock by a minute, and then waits for any periodic disk check that is in progress
+// to finish.
 func settle() {
 	time.Sleep(time.Minute)
 	synctest.Wait()

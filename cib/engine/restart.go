@@ -11,12 +11,13 @@ import (
 	"github.com/quorate/quorate/cib"
 )
 
-// maxReadDelay is how long after a restart reads wait for the first synchronization. It is below the default timeout of
-// a monitor.
+// maxReadDelay is the maximum time for which a restarted daemon delays read requests while it waits for its first
+// synchronization. This time is shorter than the default timeout of a monitor operation.
 const maxReadDelay = 10 * time.Second
 
-// A readGate holds back reads after the daemon has restarted in a running stack. Until the replica has synchronized, it
-// has no status section, and agents would conclude that their attributes are unset and that no resource is running.
+// A readGate delays read requests after the daemon has restarted while the rest of the cluster stack kept running.
+// The replica has no status section until it has synchronized. If it answered reads before then, agents would
+// conclude that their attributes are unset and that no resource is running.
 type readGate struct {
 	opened chan struct{}
 	once   sync.Once
@@ -24,7 +25,8 @@ type readGate struct {
 
 func (g *readGate) open() { g.once.Do(func() { close(g.opened) }) }
 
-// initReadGate closes the gate for a limited time if the daemon has restarted, and opens it otherwise.
+// initReadGate initializes the [readGate]. If the daemon has restarted, reads are delayed for at most
+// maxReadDelay. Otherwise they are answered from the start.
 func (e *Engine) initReadGate(hasRestarted bool) {
 	e.reads.opened = make(chan struct{})
 	if !hasRestarted {

@@ -25,7 +25,8 @@ const (
 	// snapshotHead is the format of the first line of each record in the snapshot file: the kernel's boot ID,
 	// the uptime in nanoseconds, and the checksum and length of the body.
 	snapshotHead = "%s %d %08x %d\n"
-	// The file is rewritten when the appended changes exceed both the snapshot's size and minSnapshotRoom bytes.
+	// Changes are appended to the snapshot file until their total size exceeds both the size of the snapshot and
+	// minSnapshotRoom bytes. The whole file is then rewritten.
 	minSnapshotRoom = 256 << 10
 	// These are the intervals between snapshots: snapshotEvery while the replica's state keeps changing,
 	// and snapshotRefresh while it does not.
@@ -67,7 +68,8 @@ func (f *snapshotFile) open(runDir string) ([]byte, time.Duration) {
 		snapshot []byte
 		savedAt  time.Duration
 	)
-	// An incomplete record at the end is ignored. The daemon died while writing it, and so never acknowledged it.
+	// Ignore an incomplete record at the end of the file. The daemon died while writing that record, and therefore
+	// never acknowledged the change in it.
 	for {
 		head, rest, complete := bytes.Cut(data, []byte("\n"))
 		var (
@@ -122,8 +124,8 @@ func (f *snapshotFile) extend(number uint64, s *replica.Snapshot) bool {
 // snapshot.
 func (f *snapshotFile) nextNumber() uint64 { return f.taken.Add(1) }
 
-// write replaces the snapshot file. If writing fails, the file is removed, so that the
-// daemon never resumes from an outdated snapshot.
+// write replaces the snapshot file. If that fails, write removes the old file, so that the daemon never resumes
+// from an outdated snapshot, and then tries once more.
 func (f *snapshotFile) write(body []byte) error {
 	data := f.record(body)
 	if f.replace(data) == nil {

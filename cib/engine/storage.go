@@ -38,8 +38,8 @@ var ErrRestart = errors.New("engine: the daemon must restart to store the CIB, b
 // storage is the state of the goroutine that writes to disk.
 type storage struct {
 	store *disk.Store
-	// startedStale is set if the mount of the CIB directory was already stale (see
-	// [disk.Stale]) when the daemon started. Another restart would then not help.
+	// startedStale is set if the mount of the CIB directory was already stale (see [disk.Stale]) when the daemon
+	// started. In that case, restarting the daemon would not make the directory writable.
 	startedStale bool
 	unsaved      []*replica.Persist // versions of the document that are not stored yet
 	mark         replica.Mark       // mark of the latest version
@@ -272,8 +272,9 @@ func (e *Engine) saveAndRequestRestart() error {
 	if err := e.copyToRunDir(e.current.Load().root, e.disk.mark); err != nil {
 		return err
 	}
-	// After the restart, the CIB directory may be on another file system and be empty. Remove the marker file, so
-	// that the daemon uses the temporary copy even then.
+	// After the restart, the CIB directory might be on another file system and be empty. Remove the marker file
+	// (see [Engine.needsStoredFile]), so that the restarted daemon loads the temporary copy of the CIB even in
+	// that case.
 	if err := os.RemoveAll(e.needsStoredFile()); err != nil {
 		return err
 	}
@@ -334,9 +335,10 @@ func (e *Engine) removeCopy() {
 	}
 }
 
-// finalizeCopy runs after the engine's goroutines have ended. If the whole cluster stack is stopping, it marks the
-// temporary copy of the CIB in RunDir, so that the next start ignores the copy if the CIB directory is empty. The
-// node may join another cluster next, and must not bring the old CIB with it.
+// finalizeCopy creates the marker file (see [Engine.needsStoredFile]) if RunDir holds a temporary copy of the CIB
+// and the whole cluster stack is stopping. The next daemon then ignores the copy if the CIB directory is empty,
+// because the node might be joining another cluster and must not bring the old CIB with it. finalizeCopy runs
+// after the engine's goroutines have ended.
 func (e *Engine) finalizeCopy() {
 	if e.disk.rescued && !e.isRestarting() && e.core.StackStopping() && os.WriteFile(e.needsStoredFile(), nil, 0o600) != nil {
 		e.removeCopy()
@@ -355,9 +357,9 @@ func (e *Engine) rescueDir() string { return e.cfg.RunDir + "/cib-unsaved" }
 // the CIB by emptying the CIB directory while the daemon is stopped.
 func (e *Engine) needsStoredFile() string { return e.rescueDir() + "/needs-stored" }
 
-// recoverUnsaved looks in RunDir for a document that a previous run of the daemon could not store. It compares
-// that document with the one that the caller loaded from the CIB directory, and returns the newer of the two.
-// The argument empty is set if the directory has no CIB, not even one that is damaged or unreadable.
+// recoverUnsaved looks in RunDir for a document that a previous run of the daemon could not store. It returns the
+// newer of that document and root, which the caller has loaded from the CIB directory. The argument empty is true
+// if the CIB directory has no CIB file at all, not even a damaged or unreadable one.
 func (e *Engine) recoverUnsaved(root *etree.Element, empty bool) *etree.Element {
 	if e.cfg.RunDir == "" {
 		return root
@@ -416,7 +418,8 @@ func (e *Engine) checkRoom(req cib.Request, p *publishedDoc, meta operation.Meta
 	if err == nil {
 		return nil
 	}
-	// Only a dry run shows whether an XPath or whole-document request changes the configuration.
+	// The disk cannot store the change. Use a dry run to find out whether the request changes the configuration,
+	// because an XPath or whole-document request might affect only the status section.
 	if out, refused := operation.Apply(p.root, req, meta); refused != nil || !out.Config {
 		return nil
 	}

@@ -51,8 +51,8 @@ func TestUnwritableDiskBlocksOnlyConfigurationChanges(t *testing.T) {
 		if !strings.Contains(log.String(), "cannot write the CIB to disk") {
 			t.Errorf("a change was refused, and the log does not say why:\n%s", log)
 		}
-		// The controllers write the status through XPath expressions or through the root
-		// element. Those writes must still succeed.
+		// The controllers address some status updates by an XPath expression or to the root element, without
+		// naming the status section. Such writes must still succeed.
 		must(cib.Request{Op: cib.OpDelete, XPath: "//node_state[@id='1']/lrm/lrm_resources/lrm_resource[@id='gone']"})
 		must(cib.Request{Op: cib.OpModify, Data: []byte(`<cib dc-uuid="1"/>`)})
 		reported := func() string {

@@ -14,9 +14,9 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// The stored replication metadata must remain readable if a ticket's name contains "--". The metadata lists the
-// granted tickets and is stored in an XML comment, where "--" is not allowed. Without its metadata, the document
-// would rank lower in a merge.
+// This test checks that the stored replication metadata remains readable if a ticket's name contains "--". The
+// metadata lists the granted tickets and is stored in an XML comment, where "--" is not allowed. A document that
+// lost its metadata would rank lower when partitions merge.
 func TestTicketNameDoesNotAffectStoredTerm(t *testing.T) {
 	for _, ticket := range []string{"site-a", "site--a", "site---a"} {
 		t.Run(ticket, func(t *testing.T) {

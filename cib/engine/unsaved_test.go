@@ -31,9 +31,10 @@ func openLoneNode(t *testing.T, dir, run string) *Engine {
 	return e
 }
 
-// stopWithUnsavedChange runs a daemon and breaks its CIB directory. The daemon then fails to store a new resource
-// named "unsaved" and a discarded document. The function returns the repaired CIB directory and a copy of the run
-// directory. The copy is taken while the daemon runs, to simulate a kill.
+// stopWithUnsavedChange simulates a daemon that is killed while it has a change that it cannot store. It starts a
+// daemon and makes the CIB directory unusable. The daemon then fails to store two things: a new resource named
+// "unsaved", and a discarded document. To simulate the kill, the function copies the run directory while the
+// daemon is still running. It returns the CIB directory, which it has repaired, and the copy of the run directory.
 func stopWithUnsavedChange(t *testing.T) (dir, killed string) {
 	t.Helper()
 	dir, run, killed := filepath.Join(t.TempDir(), "cib"), t.TempDir(), t.TempDir()
@@ -46,7 +47,8 @@ func stopWithUnsavedChange(t *testing.T) (dir, killed string) {
 		t.Fatal(err)
 	}
 	e.discards.put(e.current.Load().root)
-	// Like a write from another node, a HeldOnly write is applied although this disk has failed.
+	// Use HeldOnly to simulate a write from another node. Both kinds of write are applied even if the local disk
+	// has failed.
 	if _, err := e.Do(t.Context(), cib.Request{
 		Op: cib.OpCreate, Section: "resources", HeldOnly: true,
 		Data: []byte(`<primitive id="unsaved" class="ocf" provider="pacemaker" type="Dummy"/>`),
@@ -61,8 +63,9 @@ func stopWithUnsavedChange(t *testing.T) (dir, killed string) {
 	return dir, killed
 }
 
-// A change that could not be written to disk must survive if the daemon is killed. The restarted daemon cannot count
-// on getting the change from the other replicas, because they may have stopped in the meantime.
+// This test checks that a change that could not be written to disk survives when the daemon is killed and
+// restarted. The restarted daemon cannot count on getting the change from the other replicas, because they might
+// have stopped in the meantime.
 func TestChangeThatCannotBeStoredSurvivesKill(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir, run := stopWithUnsavedChange(t)
@@ -90,9 +93,10 @@ func TestEmptyingCIBDirectoryDiscardsUnsavedChanges(t *testing.T) {
 	})
 }
 
-// After the cluster stack has stopped, a daemon with an empty CIB directory must not load the temporary copy of the
-// CIB, because the node may be joining another cluster. This applies even if the directory had no CIB before the
-// stop, since the daemon cannot tell whether an administrator meant to reset it.
+// This test checks that a daemon ignores the temporary copy of the CIB in the run directory if the whole cluster
+// stack was stopped and the CIB directory is empty. The node might be about to join another cluster. The copy is
+// ignored even if cib.xml was already missing before the stop, because the daemon cannot tell whether an
+// administrator meant to reset the CIB. If only the daemon was killed, the copy must still be loaded.
 func TestUnsavedCIBIsDiscardedAfterStackStopIfDirectoryIsEmpty(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir, run := t.TempDir(), t.TempDir()

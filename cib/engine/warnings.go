@@ -17,8 +17,9 @@ import (
 	"github.com/quorate/quorate/cib/replica"
 )
 
-// joinWait is how many seconds this node waits for a DC before it reports that a merge discarded its configuration.
-// Only the DC sends alerts, so without a DC the report would appear in crm_mon but trigger no alert.
+// joinWait is the maximum number of seconds for which this node delays reporting that a merge has discarded its
+// configuration. During this time, the node waits to join a DC. Only the DC sends alerts, so an earlier report
+// would appear in crm_mon but trigger no alert.
 const joinWait = 10
 
 // reportStorage keeps this node's attributes cib.AttrStorage and cib.AttrDiscarded up to date.

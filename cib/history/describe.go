@@ -63,8 +63,8 @@ func Words(ch disk.Change) []string {
 	return lines
 }
 
-// oldValues holds the attributes and elements as they were before a change. It has only those that the
-// change affected, because it is built from the patchset that reverts the change.
+// oldValues holds attributes and elements as they were before a change. It is built from the patchset that reverts
+// the change, and therefore contains only the attributes and elements that the change affected.
 type oldValues struct {
 	attributes map[string]*etree.Element // by path
 	removed    []*etree.Element

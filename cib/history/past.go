@@ -30,8 +30,9 @@ var (
 // Changes iterates over configuration changes, newest first, as disk.Changes does.
 type Changes = iter.Seq2[disk.Change, error]
 
-// Edits filters out the records that changed neither the epochs nor the configuration. A replica logs such a record
-// when it stores its own metadata, as it does after each change of the membership.
+// Edits returns the changes that edited the configuration or its epochs, and skips all other log records. A
+// replica logs a record without an edit when it stores its replication metadata, which it does after each
+// membership change.
 func Edits(changes Changes) Changes {
 	return func(yield func(disk.Change, error) bool) {
 		for ch, err := range changes {
@@ -107,8 +108,8 @@ func Around(now *etree.Element, changes Changes, version cib.Version) (before, a
 	return before, after, err
 }
 
-// revertUntil reverts changes, newest first, up to and including the first one that satisfies the
-// predicate. It returns the document with that change and the document without it.
+// revertUntil reverts changes, newest first, until it has reverted one that satisfies the predicate. It returns
+// the documents from just after and just before that change.
 //
 // If alreadyThere is true, nothing is reverted, and both results are the current configuration.
 func revertUntil(

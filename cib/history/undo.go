@@ -50,7 +50,8 @@ func (u *undoer) revertElement(now, before, after *etree.Element) {
 	if document.Equal(before, after) {
 		return
 	}
-	// Shells number fencing levels, resource sets and rules by position, so a later edit may have reassigned their IDs.
+	// Cluster shells such as crm derive the IDs of fencing levels, resource sets and rules from their positions.
+	// After a later edit, the same ID might therefore belong to a different element.
 	isPositional := now.Tag == "fencing-level" || document.Child(now, "resource_set") != nil || document.Child(now, "rule") != nil
 	if isPositional && !document.Equal(now, after) && !document.Equal(now, before) {
 		u.recordConflict(now, "was modified again")
@@ -113,13 +114,14 @@ func (u *undoer) revertAttributes(now, before, after *etree.Element, names ...st
 	}
 }
 
-// restoresInPlace reports whether an undo knows where the members that it restores to a group belong. It does not
-// know that if a later change has added members.
+// restoresInPlace reports whether an undo can determine the positions of the members that it has to restore to a
+// group. The positions are unknown if a later change has added other members to the group.
 func restoresInPlace(was, is, here childList) bool {
 	return !hasOwnMember(was, is, here) || !hasOwnMember(here, was, is)
 }
 
-// hasOwnMember reports whether the first version of a group has a member that neither of the others has.
+// hasOwnMember reports whether the list l contains a primitive that is in neither a nor b. The three lists are
+// versions of one group's children.
 func hasOwnMember(l, a, b childList) bool {
 	return slices.ContainsFunc(l.keys, func(k childKey) bool { return k.tag == "primitive" && a.at[k] == nil && b.at[k] == nil })
 }

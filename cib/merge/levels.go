@@ -12,8 +12,9 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// Shells number fencing levels by position, so one ID can name the levels of different nodes in two versions of a
-// configuration. Matching them by ID would move devices from one node's level to another's.
+// Cluster shells such as crm derive the IDs of fencing levels from their positions. In two versions of a
+// configuration, the same ID can therefore belong to levels of different nodes. Matching the levels by ID would
+// move fence devices from one node to another.
 
 // levelName identifies a fencing level by its target and index. It returns "" for other elements.
 func levelName(level *etree.Element) string {
@@ -26,8 +27,9 @@ func levelName(level *etree.Element) string {
 	return strings.Join(parts, " ")
 }
 
-// keyLevelsByName changes the keys in several versions of a fencing topology from IDs to the result of [levelName]. If a
-// level has several elements in any version, its keys also include the IDs.
+// keyLevelsByName changes the keys of the fencing levels in several versions of a fencing topology, so that levels
+// are matched by [levelName] instead of by ID. If any version has several elements with the same levelName, the
+// keys of the elements with that name include the ID as well.
 func keyLevelsByName(versions ...*siblings) {
 	isShared := map[string]bool{"": true}
 	for _, s := range versions {

@@ -11,9 +11,10 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// The members of a group or resource set start in the order in which they are listed. Renaming or grouping a resource
-// replaces one member with another, and the new one must keep its place among the members that the other side added.
-// Positions alone do not prove which member replaces which, so such a merge also counts as a conflict.
+// The members of a group or resource set start in the order in which they are listed, so a merge must preserve
+// that order. When one side of a merge renames a resource or wraps it in a group, a new member replaces an old
+// one. The new member must take the old member's position relative to any members that the other side has added.
+// Positions alone do not prove which member replaces which, so such a merge is also reported as a conflict.
 
 func hasOrderedMembers(e *etree.Element) bool { return e.Tag == "group" || e.Tag == "resource_set" }
 
@@ -32,7 +33,8 @@ func replacements(was, is siblings) map[childKey][]childKey {
 			rest = rest[slices.Index(rest, k)+1:]
 			continue
 		}
-		// The last of several adjacent removed members gets all remaining new ones.
+		// If several adjacent members were removed, each is paired with one new member, and the last removed
+		// member is paired with all new members that are left over.
 		isLast := i+1 == len(old) || is.at[old[i+1]] != nil
 		for isNextNew() && (isLast || len(out[k]) == 0) {
 			out[k], rest = append(out[k], rest[0]), rest[1:]
@@ -41,8 +43,10 @@ func replacements(was, is siblings) map[childKey][]childKey {
 	return out
 }
 
-// mergeReplacements renames the members that the change has replaced, and updates here accordingly. For each member that
-// the other side has replaced, it returns the last of the replacing elements.
+// mergeReplacements handles the members of a group or resource set that were replaced on either side of the merge.
+// If the change has replaced a member, mergeReplacements renames that member in the target document and updates
+// the sibling list named here. If the target document has replaced a member, the returned map has an entry from
+// the old member to the last of the elements that replaced it.
 func (m *merger) mergeReplacements(now *etree.Element, was, is, here siblings) map[childKey]*etree.Element {
 	if !hasOrderedMembers(now) {
 		return nil
@@ -71,7 +75,7 @@ func (m *merger) mergeReplacements(now *etree.Element, was, is, here siblings) m
 	return theirs
 }
 
-// precedence returns a function that reports whether a list of siblings has both members, in the given order.
+// precedence returns a function that reports whether the list s contains both a and b, with a before b.
 func precedence(s siblings) func(a, b childKey) bool {
 	place := map[childKey]int{}
 	for i, k := range s.keys {
@@ -80,8 +84,10 @@ func precedence(s siblings) func(a, b childKey) bool {
 	return func(a, b childKey) bool { return place[a] > 0 && place[a] < place[b] }
 }
 
-// sortMembers orders the merged members so that each pair keeps the order that it has on either side, unless the other
-// side has swapped that pair. If there is no such order, it records a conflict and moves nothing.
+// sortMembers sorts the members of a merged group or resource set. If the change or the target document has
+// swapped two members, the swapped order applies. Any other two members keep the order that they have in the
+// change or in the target document. If no order satisfies all pairs, sortMembers records a conflict and moves
+// nothing.
 func (m *merger) sortMembers(now *etree.Element, was, is, here siblings) {
 	if !hasOrderedMembers(now) {
 		return

@@ -33,7 +33,9 @@ func startOrder(root *etree.Element) string {
 	return out.String()
 }
 
-// inventedOrder returns two members whose merged order contradicts one side, although the other side did not ask for it.
+// inventedOrder looks for two members that the merge has put in the wrong order, and returns their IDs, or "" if
+// there are none. An order is wrong if ours or theirs has the two members the other way around, unless the other
+// of these two versions has swapped them relative to base.
 func inventedOrder(base, ours, theirs, merged string) string {
 	for i, x := range merged {
 		for _, y := range merged[i+1:] {

@@ -57,8 +57,8 @@ func (c Change) Bytes() []byte {
 // Empty reports whether the change has no effect.
 func (c Change) Empty() bool { return document.Equal(c.before, c.after) }
 
-// Apply applies the change to a copy of the document, and returns the copy and any conflicts. The
-// change wins each conflict, except that deleted objects stay deleted.
+// Apply applies the change to a copy of the document, and returns the copy and any conflicts. Conflicts are
+// resolved in favor of the change, except that a deleted object stays deleted.
 func (c Change) Apply(root *etree.Element) (*etree.Element, []Conflict) {
 	m := merger{added: map[*etree.Element]bool{}}
 	flat := flatten(root)

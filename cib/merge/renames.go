@@ -11,14 +11,16 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// RenamedTwice returns the former IDs of the primitives that the change and the document seem to have renamed in
-// different ways. [Change.Apply] reports a conflict for each, but keeps both new names, which may run a service twice.
+// RenamedTwice returns the former IDs of the primitives that seem to have been renamed to one ID by the change and
+// to another ID in the document. [Change.Apply] reports a conflict for each such primitive, but keeps it under
+// both new IDs, so the cluster might run the service twice.
 func (c Change) RenamedTwice(root *etree.Element) []string {
 	return c.renamedTwice(flatten(root))
 }
 
-// renamedTwice takes a flat configuration. A rename is not recorded as such, so any replacement of a primitive with
-// one that has the same agent counts as a rename.
+// renamedTwice implements [Change.RenamedTwice] for a configuration in flat form (see [flatten]). A change does
+// not record renames. A primitive therefore counts as renamed if it was removed and a new primitive with the same
+// agent was added.
 func (c Change) renamedTwice(flat *etree.Element) (ids []string) {
 	resources := func(e *etree.Element) siblings { return childrenOf(document.Child(e, tagPool)) }
 	was, is, here := resources(c.before), resources(c.after), resources(flat)

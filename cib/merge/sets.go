@@ -11,12 +11,14 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// Shells number resource sets by position, so one ID can name different sets in two versions of a constraint. Merging
-// them by ID could produce an order that neither side wrote, so a constraint with several sets is replaced as a whole.
-// Rules are numbered too, so the same applies if both sides have changed a constraint's existing rules.
+// Cluster shells such as crm derive the IDs of resource sets from their positions. In two versions of a
+// constraint, the same ID can therefore belong to different sets. Merging the sets by ID could produce an order
+// that neither side wrote, so a constraint with several sets is replaced as a whole. The IDs of rules also depend
+// on position, so a constraint is also replaced as a whole if both sides have changed its existing rules.
 
-// attrWhole marks both versions of a constraint that a change holds in full. The changes that older releases stored
-// hold only the modified parts. Those releases ignore the attribute, because it is the same in both versions.
+// attrWhole is the name of an attribute that marks a constraint that a [Change] contains in full. Changes that
+// were stored by older releases contain only the modified parts of a constraint. The attribute is set on both the
+// old and the new version of the constraint, so older releases see no difference and ignore it.
 const attrWhole = "merge-whole"
 
 func countSets(e *etree.Element) int { return len(e.SelectElements("resource_set")) }
@@ -36,8 +38,9 @@ func (m *merger) mergeConstraint(now, before, after *etree.Element) {
 	m.mergeElement(now, document.Clone(now), after)
 }
 
-// canMergeRules reports whether the rules of a constraint can be matched by ID. They can if only one side has changed
-// them, if both sides agree, or if the target document has merely appended rules and the change adds none.
+// canMergeRules reports whether the rules of a constraint can be matched by ID. That is possible in three cases:
+// only one side has changed the rules; both sides have made the same changes; or the target document has only
+// appended rules and the change adds no rules.
 func canMergeRules(now, before, after *etree.Element) bool {
 	was, is, here := before.SelectElements("rule"), after.SelectElements("rule"), now.SelectElements("rule")
 	same := func(a, b []*etree.Element) bool { return slices.EqualFunc(a, b, document.Equal) }

@@ -194,7 +194,7 @@ func execute(root *etree.Element, req cib.Request) (*etree.Element, string) {
 	return out.Root, formatAnswer(out.Result, nil)
 }
 
-// rights returns user u's right to each element, by id.
+// rights returns a map from the id of each element to the access right that the user "u" has for that element.
 func rights(root *etree.Element) map[string]acl.Right {
 	access := acl.List(root, acl.User{Name: "u"}).On(root)
 	m := map[string]acl.Right{}

@@ -20,9 +20,9 @@ import (
 // CheckAgents refuses a write that introduces an invalid agent type or provider name. Invalid names
 // that are already in the document remain allowed.
 //
-// The check runs only on the node that receives the write from the client. It cannot run when the
-// replicas apply the write: older releases accept any name, as the schemas do, so the replicas could
-// disagree.
+// The check runs only on the node that receives the write from the client. It must not run when the replicas apply
+// the write, because older releases accept any name, as the schemas do. Some replicas would then apply a write
+// that others refuse.
 func CheckAgents(root *etree.Element, req cib.Request) error {
 	if req.Op == cib.OpDelete || !bytes.Contains(req.Data, []byte("<primitive")) && !bytes.Contains(req.Data, []byte("<template")) {
 		return nil
@@ -35,7 +35,8 @@ func CheckAgents(root *etree.Element, req cib.Request) error {
 	if len(brought) == 0 {
 		return nil
 	}
-	// Use only what the user may read, so that the result cannot reveal hidden resources.
+	// Compare the names only with the resources that the user may read, so that the result cannot reveal hidden
+	// resources.
 	seen, err := View(root, acl.User{Name: req.User, Groups: req.Groups})
 	if err != nil {
 		return err

@@ -100,9 +100,9 @@ func (w *writer) modify() error {
 	return nil
 }
 
-// The search method returns the trail to the element that a request refers to. It looks for the first
-// element that has the tag of the request's data and satisfies the predicate. As a shortcut, it tries
-// the section's direct children first if the schema guarantees that the id is unique.
+// The search method finds the element that a request refers to, and returns the trail to that element. The match
+// is the first element that satisfies the predicate and has the same tag as the request's data. If the schema
+// guarantees that the id is unique, the method saves time by looking among the section's direct children first.
 func (w *writer) search(from document.Trail, in *etree.Element, fits func(e, in *etree.Element) bool) document.Trail {
 	if len(from) > 2 && from[1].Tag == "configuration" && w.series != nil && w.series.validator.Unique(in) {
 		if e := w.series.find(from.End(), in); e != nil && fits(e, in) {
@@ -373,7 +373,8 @@ func (w *writer) deleteAttrs() error {
 	return nil
 }
 
-// deleteBelow deletes the first match of each item among the descendants of the trail's last element.
+// deleteBelow searches the descendants of the last element of the trail parent. For each item, it deletes the
+// first descendant that matches.
 func (w *writer) deleteBelow(parent document.Trail, items []*etree.Element) {
 	for _, item := range items {
 		fits := withSameTag(item, matchesAttrs)

@@ -32,8 +32,9 @@ type Meta struct {
 	// without checking them. It is set while any node runs an older release that does not check ACLs when
 	// it applies a write.
 	Decided bool
-	// OlderRelease is set while any replica runs a release that lacks patch.CheckEpochs. The other replicas
-	// then apply patchsets and match references as that release does, so that all of them get the same result.
+	// OlderRelease is set while any replica runs a release that lacks patch.CheckEpochs. The newer replicas then
+	// apply patchsets and match id-ref references in the same way as that release, so that all replicas get the
+	// same result.
 	OlderRelease bool `codec:"-"`
 }
 
@@ -63,8 +64,8 @@ type writer struct {
 	versioned bool
 	// guard enforces the user's ACLs. It is nil if none apply.
 	guard *acl.Guard
-	// The series field is the [Series] that the write belongs to, or nil. The next two fields are used to
-	// update that Series after the write.
+	// The series field is the [Series] that the write belongs to, or nil. After a successful write, the fields
+	// weight and commit are used to update that Series.
 	series *Series
 	weight document.Weight
 	commit func()
@@ -158,9 +159,9 @@ func (w *writer) run() error {
 	return w.refuse(cib.CodeUsage, fmt.Sprintf("Operation %q is not supported", w.req.Op))
 }
 
-// isLegacyMode reports whether the cluster includes replicas of the earliest releases, in which
-// case all replicas must behave as those releases do. Those releases never add
-// validate-with, always set the update-* attributes, and cannot upgrade beyond
+// isLegacyMode reports whether any replica runs one of the earliest releases, which do not check ACLs when they
+// apply a write (see [Meta.Decided]). All replicas must then behave as those releases do: they never add
+// validate-with, they always set the update-* attributes, and they cannot upgrade the schema beyond
 // [schema.Latest].
 func (w *writer) isLegacyMode() bool { return w.meta.Decided }
 

@@ -13,9 +13,9 @@ import (
 // instead of an id.
 type referenceKey struct{ tag, target, name string }
 
-// referenceKeyOf returns the key of a reference (an element with an id-ref but no id). The second result is false if
-// e is not a reference. An nvpair that has a name is identified by the name instead of the id-ref, so that a request
-// can change its id-ref.
+// referenceKeyOf returns the key of a reference, which is an element that has an id-ref but no id. The second
+// result is false if e is not a reference. If the reference is an nvpair with a name, the key contains the name
+// instead of the id-ref, so that a request can change the nvpair's id-ref.
 func referenceKeyOf(e *etree.Element) (referenceKey, bool) {
 	target, refers := document.Lookup(e, "id-ref")
 	if _, hasID := document.Lookup(e, "id"); hasID || !refers {
@@ -28,7 +28,8 @@ func referenceKeyOf(e *etree.Element) (referenceKey, bool) {
 }
 
 // matchesByReference reports whether an element from a request must be looked up in the document by its
-// [referenceKey]. If the result is false and the element has no id, it matches the first element with the same tag.
+// [referenceKey]. If the result is false, an element without an id matches the first element in the document that
+// has the same tag.
 func (w *writer) matchesByReference(item *etree.Element) bool {
 	_, ok := referenceKeyOf(item)
 	return ok && !w.meta.OlderRelease

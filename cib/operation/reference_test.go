@@ -31,7 +31,8 @@ func TestModifyDistinguishesElementsByIDRef(t *testing.T) {
 		{have: own, data: a, want: own + a},
 		{have: alias + other, data: alias + other + a, want: alias + other + a},
 		{have: own + alias + a, data: own + alias + a + b + other, want: own + alias + a + b + other}, // uses the index
-		// same result as older releases
+		// In a cluster with an older release, both references must match the first element, as they do in that
+		// release.
 		{have: a + b, data: a + b, want: b + b, older: true},
 	} {
 		root, err := document.Parse([]byte(`<cib validate-with="none"><configuration>` + set(tc.have) + `</configuration></cib>`))

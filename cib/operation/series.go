@@ -60,8 +60,9 @@ func (w *writer) validationError(faults []schema.Fault) error {
 	return w.refuse(cib.CodeConfig, msgSchema+formatFaults(w.visibleFaults(faults)))
 }
 
-// checkReadable refuses a write if the resulting document could not be parsed again from disk or from the
-// network. Every change to a CIB passes this check, wherever its names and values came from.
+// checkReadable refuses a write if the resulting document could not be parsed again after being stored or sent to
+// another node. Every change to a CIB goes through this check, no matter where the names and values in the change
+// came from.
 func (w *writer) checkReadable() error {
 	var err error
 	lim := document.DefaultLimits()

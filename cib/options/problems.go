@@ -113,8 +113,8 @@ func (f *problemFinder) checkResources(parent *etree.Element) {
 	}
 }
 
-// checkAgentName checks the agent name of a primitive or template. The schema accepts any
-// text, and the cluster would merely report an invalid name as not installed.
+// checkAgentName checks the agent name of a primitive or template. The schema accepts any text as a name. Without
+// this check, the only sign of an invalid name would be that the cluster reports the agent as not installed.
 func (f *problemFinder) checkAgentName(id string, e *etree.Element) {
 	class, classed := document.Lookup(e, "class")
 	if !classed {
@@ -127,7 +127,8 @@ func (f *problemFinder) checkAgentName(id string, e *etree.Element) {
 		name, has := document.Lookup(e, key)
 		plain := name
 		if key == "type" && (class == "systemd" || class == "service") {
-			// Unit names may contain backslash escapes, and systemd encodes '/' as '-'.
+			// Allow backslashes and leading dashes in a unit name, because systemd uses backslash escapes and
+			// encodes '/' as '-'.
 			plain = strings.TrimLeft(strings.ReplaceAll(name, `\`, "_"), "-")
 		}
 		if key == "type" && class == "stonith" {

@@ -63,7 +63,8 @@ func Lookup(kind Kind, name string) (*Option, bool) {
 // the type is wrong, because that is a bug in the caller.
 func mustLookup(name string, types ...Type) *Option {
 	o, ok := Lookup(OfCluster, name)
-	// invariant.Check would allocate its arguments on every call, and this function is hot.
+	// Use a switch instead of invariant.Check. This function is called very often, and the arguments of
+	// invariant.Check would be allocated on every call.
 	switch {
 	case !ok:
 		invariant.Unreachable("%q is not a known cluster option", name)

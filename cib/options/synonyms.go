@@ -22,7 +22,8 @@ func newerNames(name string) []string {
 	return o.allSpellings[:max(slices.Index(o.allSpellings, name), 0)]
 }
 
-// Overriding returns an nvpair of a set of cluster options that sets the named option under a newer name, or nil.
+// Overriding is like [Synonym], but returns the nvpair only if it uses a newer name than the given one, and
+// therefore takes precedence. Otherwise it returns nil.
 func Overriding(set *etree.Element, name string) *etree.Element {
 	if pair := Synonym(set, name); slices.Contains(newerNames(name), document.Get(pair, "name")) {
 		return pair
@@ -30,8 +31,9 @@ func Overriding(set *etree.Element, name string) *etree.Element {
 	return nil
 }
 
-// Synonym returns an nvpair of a set of cluster options that sets the named option under any other name, or nil. If
-// there are several, it returns the one that takes precedence.
+// Synonym searches a cluster_property_set for an nvpair that sets the named option under one of the option's other
+// names. If there are several such nvpairs, Synonym returns the one that takes precedence. If there is none, it
+// returns nil.
 func Synonym(set *etree.Element, name string) *etree.Element {
 	o, known := Lookup(OfCluster, name)
 	if !known {

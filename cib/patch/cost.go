@@ -14,7 +14,8 @@ import (
 // multiplied by the total number of children.
 const maxComparisons = 20_000_000
 
-// tooManyChanges reports whether so many children of an element change that recreating the element is faster.
+// tooManyChanges reports whether a and b differ in so many children that deleting and recreating the whole element
+// is faster than changing the children one by one.
 func tooManyChanges(a, b *etree.Element) bool {
 	most := max(len(a.Child), len(b.Child))
 	if most*most <= maxComparisons {

@@ -55,9 +55,9 @@ func WithoutVersions(diff *etree.Element) {
 	}
 }
 
-// IgnoreStatusVersion makes a patchset valid for as long as the configuration of root is current,
-// regardless of status changes. It does so by replacing the patchset's versions with the admin_epoch
-// and epoch of root. Only [CheckEpochs] checks these numbers; [Apply] and older releases ignore them.
+// IgnoreStatusVersion changes a patchset so that it stays valid when the status section changes, but not when the
+// configuration changes. It replaces the patchset's versions with the admin_epoch and epoch of root. Only
+// [CheckEpochs] checks these two numbers; [Apply] and older releases ignore them.
 func IgnoreStatusVersion(diff, root *etree.Element) {
 	WithoutVersions(diff)
 	admin, epoch, _ := document.Versions(root)
@@ -404,8 +404,8 @@ func (m *diffBuilder) create(at int, t etree.Token) {
 	}
 }
 
-// The move method places a child directly after the one at index at-1, and records the move. The
-// recorded position is an index into the list without the moved child.
+// The move method moves a child so that it directly follows the child that is at index at-1, and records the move
+// in the patchset. The recorded position is the index in the list after the moved child has been taken out.
 func (m *diffBuilder) move(now []etree.Token, at int, match etree.Token) []etree.Token {
 	from := slices.Index(now, match)
 	if from < at {

@@ -55,8 +55,9 @@ func isDenied(err error) bool {
 	return errors.As(err, &ce) && ce.Code == cib.CodeNoPriv && ce.Msg == "Permission denied"
 }
 
-// A user's permission is revoked while the user's write is in flight. Every node must accept the write if it is
-// delivered before the revocation, and deny it otherwise.
+// This test checks that every replica evaluates the ACLs at the time when a write is delivered. A user's write
+// that is delivered before the user's permission is revoked must be accepted. A write that is sent before the
+// revocation but delivered after it must be denied on every node.
 func TestEveryReplicaChecksACLs(t *testing.T) {
 	r := newGroupOfThree(t)
 	all := []messaging.NodeID{1, 2, 3}
@@ -85,8 +86,9 @@ func TestEveryReplicaChecksACLs(t *testing.T) {
 	}
 }
 
-// While the group includes the first release, only the sender of a write must check the ACLs, because that release
-// applies every write that it receives.
+// This test checks that the sender of a write enforces the ACLs when the group includes the first Quorate release.
+// The receivers must not check the ACLs in such a group, because the first release applies every write that it
+// receives.
 func TestOldProtocolChecksACLsOnlyOnSender(t *testing.T) {
 	r, all := newGroupWithVersions(t, protocol.Range{Oldest: Oldest, Newest: Newest}, protocol.Range{Oldest: Oldest, Newest: Newest}, protocol.Range{Oldest: 1, Newest: 1})
 	r.step(1, &Write{ID: 1, Req: enableACLs("write")})

@@ -17,7 +17,9 @@ import (
 // Limits and timeouts of the replication state machine.
 const (
 	PartSize = 512 << 10 // maximum size of one chunk of a document, in bytes
-	// minPartSize is the size of a chunk unless the document would have too many. Only a whole chunk counts as progress.
+	// minPartSize is the normal size of a chunk, in bytes. Larger chunks are used only if the document would
+	// otherwise need more than maxParts chunks. Small chunks are preferred because a transfer counts as making
+	// progress only when a whole chunk arrives.
 	minPartSize = 32 << 10
 	maxParts    = 1024
 	maxHeld     = 100_000   // maximum number of requests held during a synchronization
@@ -33,9 +35,9 @@ const (
 	skipAfter        = 4
 	restartSyncAfter = 8
 	maxSyncBackoff   = 3 // how often restarts may double restartSyncAfter
-	// ticketWaitTicks applies to a replica that restarts from a snapshot with a granted ticket. It is how long the
-	// replica waits for the other members of its former group. The wait must end before the controller stops waiting
-	// for the CIB.
+	// ticketWaitTicks is the number of ticks for which a restarted replica waits for the other members of its
+	// former group if its snapshot contains a granted ticket. This wait must end before the controller stops
+	// waiting for the CIB.
 	ticketWaitTicks = 20
 	// compareAfter is the number of ticks without a configuration write after which the
 	// members compare the digests of their documents.

@@ -35,9 +35,9 @@ func (c *Core) deliver(ev *Deliver) {
 		}
 		c.apply(from, m)
 	case kindAck, kindAsk, kindRing, kindPromise, kindConfirm, kindCompare:
-		// Ignore these messages during a transitional configuration. They identify writes by their position in the
-		// message order, and the members may disagree on positions because earlier messages may have been lost. A new
-		// membership is about to follow anyway.
+		// Ignore these messages while the messaging layer is in a transitional configuration. The messages
+		// identify writes by their position in the message order. Earlier messages might have been lost, so the
+		// members might disagree on the positions. A new membership is about to follow anyway.
 		if c.mode == ModeReady && m.Tag == c.tag && !ev.Transitional {
 			c.deliverInGroup(from, m)
 		}
@@ -127,9 +127,9 @@ func (c *Core) apply(from messaging.MemberID, m message) {
 	c.answerCompletedWrites()
 }
 
-// applyOnce executes a message, unless it is a retry with a known request ID. For a retry, it returns
-// the result of the first attempt. If this replica sent the message, o is the pending write, and
-// receives the error of each attribute update in a batch. Otherwise o is nil.
+// applyOnce executes a message, unless the message is a retry with a known request ID. For a retry, applyOnce
+// returns the result of the first attempt. The argument o is the pending write if this replica sent the message,
+// and nil otherwise. If the message is a batch of attribute updates, the error of each update is stored in o.
 func (c *Core) applyOnce(from messaging.MemberID, m *message, o *pendingWrite) (cib.Result, effect, error) {
 	if c.negotiated.version >= versionBatchedAttrs && (m.Kind == kindAttr || m.Kind == kindAttrs) {
 		errs := c.applyBatch(from, m.updates())
@@ -194,8 +194,10 @@ func (c *Core) flush(name string) {
 	}
 }
 
-// restoreTimers starts a timer for each dampened value when a new group forms. The original timer may have been lost
-// with its daemon, or may have fired while its replica was in no group. If it still runs, it fires first.
+// restoreTimers starts a dampening timer for each attribute that has a pending value. It is called when a new
+// group forms. The attribute's original timer might have been lost when a daemon exited, or might have fired while
+// its replica was in no group. If the original timer is still running, the new timer does no harm, because the
+// original one fires first.
 func (c *Core) restoreTimers() {
 	for _, t := range c.table.Timers(c.root) {
 		c.act(&StartTimer{Name: t.Name, After: t.After})

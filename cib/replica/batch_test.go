@@ -62,8 +62,8 @@ func TestConcurrentAttributeUpdatesAreBatched(t *testing.T) {
 	}
 }
 
-// If a node that runs the first release joins while updates are in flight, each update is
-// still applied exactly once.
+// This test checks that each attribute update is applied exactly once if a node that runs the first Quorate
+// release joins while the updates are in flight.
 func TestPendingUpdatesApplyOnceWhenOldReplicaJoins(t *testing.T) {
 	r := newGroupOfThree(t)
 	for i := range uint64(10) {
@@ -155,9 +155,9 @@ func TestRetriedUpdateIsAppliedAfterTemporaryFailure(t *testing.T) {
 	}
 }
 
-// When the first release updates an attribute, it changes nothing else in the document. In
-// particular, it does not add validate-with. This release must do the same in a cluster
-// that includes the first release.
+// This test checks that an attribute update does not add validate-with to the document while the group uses
+// protocol version 1. The first Quorate release changes nothing but the attribute, and newer releases must do the
+// same in a cluster that includes the first release.
 func TestAttributeUpdateHasNoSideEffectsUnderOldProtocol(t *testing.T) {
 	root := document.Empty("")
 	document.Unset(root, "validate-with")

@@ -98,8 +98,8 @@ func (c *Core) noteOutcome(from messaging.MemberID, m *message, err error) {
 	}
 	switch {
 	case !c.hasTerms() && (err != nil || m.Req.XPath != ""):
-		// Older releases may handle a failed write or an XPath write differently, and send no checksums that
-		// would reveal it. Compare the documents now.
+		// Older releases might handle a failed write or an XPath write differently, and they send no checksums
+		// that would reveal the difference. Therefore compare the members' documents now.
 		c.resync()
 	case m.Req.Section != "status" && (from == c.self || !c.hasTerms()):
 		c.compareIn = compareAfter

@@ -78,7 +78,9 @@ func TestConditionalWriteNeedsUnchangedConfiguration(t *testing.T) {
 	}
 }
 
-// Without a term, an unchanged version proves nothing, because absent replicas may have a newer configuration.
+// This test checks that a conditional write is refused while the group has no established term (see [term]). In
+// that state, a matching version does not prove that the configuration is current, because an absent replica might
+// have a newer one.
 func TestConditionalWriteIsRefusedWithoutTerm(t *testing.T) {
 	for name, fault := range map[string]func(w *simCluster){
 		"no quorum": func(w *simCluster) { w.isolate(w.nodes[0]) },
@@ -99,7 +101,7 @@ func TestConditionalWriteIsRefusedWithoutTerm(t *testing.T) {
 				if inFlight {
 					w.modifyIfCurrent(n, "x", n.version())
 				}
-				// Delay the message until the group has settled.
+				// Hold back any write that is in flight until the group has finished reacting to the fault.
 				delayed := w.sent[n.id]
 				w.sent[n.id] = nil
 				fault(w)
@@ -130,8 +132,9 @@ func TestConditionalWriteIsRefusedIfOriginCannotStoreIt(t *testing.T) {
 	w.wantConditionalWrite(false)
 }
 
-// All members must accept or refuse a conditional write alike, whatever the timing of crashes and partitions. The
-// simulation fails if a replica detects a difference.
+// This test checks that all members make the same decision to accept or refuse a conditional write, whatever the
+// timing of crashes and partitions. The simulation fails if a replica detects that its state differs from another
+// replica's.
 func TestReplicasAgreeOnConditionalWrites(t *testing.T) {
 	applied := 0
 	for seed := range seedCount() {

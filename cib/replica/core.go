@@ -31,9 +31,9 @@ type Core struct {
 	grants  grants
 	doubts  doubts
 	record  record
-	// The section field is the unique ID of the status section. Each process starts with an empty section and a
-	// new ID. A synchronization gives all members the ID of the section that it chooses. Older releases have no
-	// such ID.
+	// The section field is a unique ID for the status section. Each process starts with an empty status section
+	// and a new ID. When a synchronization chooses one member's status section, all members adopt the ID of that
+	// section. Older releases have no such ID.
 	section        string
 	sectionHadTerm bool // see [statement.SectionHadTerm]
 
@@ -75,13 +75,13 @@ type membership struct {
 	// The minority flag is set if the group split and this replica is in the smaller part. The next
 	// synchronization clears the flag.
 	minority bool
-	// presentVoters lists the group's nodes that are voters. A node becomes a voter by storing the document
-	// during a [term] that a majority established (see record.Voter).
+	// presentVoters lists the nodes in the group that are voters. A node becomes a voter when it stores the
+	// document during a [term] that was established by a majority of the replicas (see record.Voter).
 	presentVoters []messaging.NodeID
 	auth          quorumState
 	reports       map[messaging.MemberID]*ringReport // each member's latest report in this group
-	// The hadQuorum flag is set if this member's writes have quorum. While the quorum state is unknown, the flag
-	// keeps its last value.
+	// The hadQuorum flag is set if this member has quorum for the writes that it sends. While the quorum state is
+	// unknown, the flag keeps its previous value.
 	hadQuorum  bool
 	fresh      freshness
 	lostQuorum bool // see [statement.LostQuorum]
@@ -393,13 +393,14 @@ func (c *Core) onViewChange(ch *messaging.ConfigChange) {
 		c.enterRing(ch.Ring)
 	}
 	if c.resume != nil && c.resume.Ring != ch.Ring {
-		// Do not resume from the snapshot. Since it was taken, the ring has changed or this node's cluster
-		// stack was restarted.
+		// Do not resume from the snapshot, because the ring has changed or this node's cluster stack has restarted
+		// after the snapshot was taken.
 		c.resume, c.former.reason = nil, ringChanged
 	}
 	if len(ch.Joined) > 0 || len(c.withoutExcluded(ch.Members)) == 0 {
-		// Readmit the members that were excluded for their protocol version. If a node is joining, it may have been
-		// upgraded. If only excluded members remain, the group would otherwise be empty.
+		// Readmit the members that were excluded because of their protocol version. There are two reasons to do
+		// so: a node that is joining might have been upgraded, or only excluded members remain and the group would
+		// otherwise be empty.
 		c.negotiated.refused = nil
 	}
 	c.members = c.withoutExcluded(ch.Members)
@@ -454,9 +455,8 @@ func (c *Core) newGroup(tag string) {
 	c.checkpoint()
 }
 
-// tagOf returns a tag that identifies a group by its ring and members. Each
-// synchronization gets a different tag, because either the ring or one of the members is
-// new.
+// tagOf returns a tag that identifies a group by its ring and its members. The tag is different for each
+// synchronization, because each synchronization has a new ring or at least one new member.
 func tagOf(ch *messaging.ConfigChange) string {
 	return fmt.Sprintf("%s %v", ch.Ring, ch.Members)
 }

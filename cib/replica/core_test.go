@@ -320,8 +320,8 @@ func TestWriteQueueIsBoundedDuringSync(t *testing.T) {
 
 func TestHungMemberDoesNotBlockWrites(t *testing.T) {
 	r := newGroupOfThree(t)
-	// Node 2 would normally acknowledge the writes of node 1, but node 2 hangs. Node 3
-	// acknowledges them once node 1 asks all members.
+	// Node 2 would normally acknowledge the writes of node 1, but node 2 hangs. After a timeout, node 1 must ask
+	// all members for an acknowledgement, and node 3 must then send one.
 	r.write(1, 7, "a")
 	var behind []Deliver
 	deliver := func() {

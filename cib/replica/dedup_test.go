@@ -36,7 +36,8 @@ func TestRetryOnAnyNodeIsAppliedOnce(t *testing.T) {
 	r.deliverAll(1, 2, 3)
 	r.incrementFailCount(2, 3, "a")
 	r.deliverAll(1, 2, 3)
-	// A new member receives the remembered results even though its document is already identical.
+	// Node 4 joins with a document that is already identical to the group's. It must still receive the remembered
+	// results, so that it recognizes a retry.
 	r.add(4, document.Clone(r.cores[1].Root()))
 	all := []messaging.NodeID{1, 2, 3, 4}
 	r.changeMembership(all, all[3:], nil)
@@ -58,8 +59,8 @@ func TestRetryOnAnyNodeIsAppliedOnce(t *testing.T) {
 	}
 }
 
-// The first release does not remember request IDs. In a group that includes that release,
-// the other members must not remember them either.
+// This test checks that no member deduplicates requests by ID once a node that runs the first Quorate release has
+// joined. That release does not remember request IDs, and all members must apply a retry in the same way.
 func TestOldProtocolIgnoresRequestIDs(t *testing.T) {
 	this := protocol.Range{Oldest: Oldest, Newest: Newest}
 	r, all := newGroupWithVersions(t, this, this)

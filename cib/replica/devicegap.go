@@ -13,23 +13,24 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// The code in this file drops granted tickets that may have been revoked in another partition. A quorum device can
-// vote first for one partition, and later for a second partition that has no node in common with the first. The
-// second partition then has quorum, but cannot know which tickets the first one revoked, so it must drop all of its
-// grants.
+// The code in this file drops ticket grants that might have been revoked in another partition. A quorum device can
+// vote first for partition A, and later for a partition B that has no node in common with A. Partition B then has
+// quorum but cannot know which tickets A has revoked, so B must drop all of its own grants.
 
 // A continuity records whether this replica's status section may have missed a ticket revocation because a quorum
 // device voted for another partition.
 type continuity uint8
 
 const (
-	// interrupted means that the status section may have missed a revocation. A replica starts in this state, and
-	// returns to it when it drops out of its group, or has neither quorum nor the device's vote.
+	// The state interrupted means that the status section might have missed a ticket revocation. A replica starts
+	// in this state. It returns to this state when it drops out of its group, and also when it has neither quorum
+	// nor the quorum device's vote.
 	interrupted continuity = iota
-	// inherited means that this node has no quorum yet, but has received the status section from a member that
-	// kept quorum. A node that has just booted is in this state until it has connected to the quorum device.
+	// The state inherited means that this node has no quorum yet, but has received the status section from a
+	// member that has kept quorum. A node that has just booted is in this state until it has connected to the
+	// quorum device.
 	inherited
-	// continuous means that the status section has missed no revocation.
+	// The state continuous means that the status section has not missed any ticket revocation.
 	continuous
 )
 
@@ -52,8 +53,9 @@ func needsDevice(view messaging.QuorumView) bool {
 // votes for quorum. It counts only the votes of nodes that run a replica, so it can return true even if the whole
 // ring does not need the device.
 //
-// This matters with the device's lms (last man standing) algorithm, which lets a single node have quorum and revoke a
-// ticket. Until that node's replica runs, the other replicas cannot learn of the revocation.
+// The distinction matters with the quorum device's lms (last man standing) algorithm, which lets a single node
+// have quorum and revoke a ticket. The other replicas cannot learn of the revocation until a replica is running on
+// that node again, even if the node has already rejoined the ring.
 func (c *Core) replicasNeedDevice() bool {
 	view, present := c.ring.view, nodesOf(c.members)
 	view.Nodes = slices.DeleteFunc(slices.Clone(view.Nodes), func(n messaging.Node) bool { return !slices.Contains(present, n.ID) })
@@ -73,9 +75,9 @@ func (c *Core) setContinuity(next continuity) {
 	}
 }
 
-// trackContinuity uses a new quorum view to decide whether this replica may have missed a ticket revocation. Losing
-// quorum does not imply that if the node still has the quorum device's vote, as it does when only its quorum lease
-// expires.
+// trackContinuity uses a new quorum view to decide whether this replica might have missed a ticket revocation. A
+// node that loses quorum but keeps the quorum device's vote has not missed one. That is the case, for example,
+// when only the node's quorum lease has expired.
 func (c *Core) trackContinuity(view messaging.QuorumView) {
 	switch {
 	case c.continuity == inherited:
@@ -85,18 +87,19 @@ func (c *Core) trackContinuity(view messaging.QuorumView) {
 	}
 }
 
-// dropInherited records that this replica may have missed a ticket revocation, if it was relying on another member's
-// quorum (the state "inherited"). It is called when that member may have left or lost quorum.
+// dropInherited changes the state from [inherited] to [interrupted], and leaves any other state unchanged. In the
+// state inherited, this replica relies on another member's quorum to rule out a missed ticket revocation. The
+// method is called when that member might have left or lost quorum.
 func (c *Core) dropInherited() {
 	if c.continuity == inherited {
 		c.setContinuity(interrupted)
 	}
 }
 
-// adoptContinuity decides whether the status section that a synchronization chose may have missed a ticket
-// revocation. The argument is the member that supplies the section. The section is trusted if at least one of the
-// members that were using it has kept quorum. It is also trusted if the group includes an older release, because
-// those releases do not report whether they kept quorum.
+// adoptContinuity decides whether the status section that a synchronization has chosen might have missed a ticket
+// revocation. The argument is the member that supplies the section. The section is trusted if at least one member
+// that was using the section has kept quorum. The section is also trusted if the group includes an older release,
+// because older releases do not report whether they have kept quorum.
 func (c *Core) adoptContinuity(source messaging.MemberID) {
 	states := c.sync.states
 	hadSection := func(m messaging.MemberID) bool {
@@ -111,9 +114,9 @@ func (c *Core) adoptContinuity(source messaging.MemberID) {
 	}
 }
 
-// checkContinuity drops all ticket grants if a member reports that it has regained quorum through the quorum device,
-// because another partition may have revoked the tickets in the meantime. All members drop the grants when that
-// report is delivered, before any of them tells a controller that the CIB is up to date.
+// checkContinuity drops all ticket grants if a member reports that it has regained quorum through the quorum
+// device, because another partition might have revoked the tickets in the meantime. Every member drops the grants
+// when the report is delivered. This happens before any member tells its controller that the CIB is up to date.
 //
 // No grants are dropped if the replicas have quorum without the device. Such a group shares a node with every
 // earlier partition that had quorum, so the merge has already applied all revocations.

@@ -102,7 +102,8 @@ func TestGrantIsDroppedWhenDeviceRestoresQuorum(t *testing.T) {
 	}
 }
 
-// A ticket stays granted if the quorum device cannot have voted for another partition.
+// This test checks that a ticket stays granted through changes of quorum during which the quorum device cannot
+// have voted for another partition.
 func TestTicketSurvivesHarmlessQuorumChanges(t *testing.T) {
 	for name, fault := range map[string]func(w *simCluster, survivor *node){
 		"the other nodes fail": func(*simCluster, *node) {},
@@ -141,8 +142,10 @@ func TestTicketSurvivesHarmlessQuorumChanges(t *testing.T) {
 	}
 }
 
-// Node 2 must keep the ticket that it receives from node 1, unless node 1 fails or loses quorum before node 2 has
-// quorum itself. Node 2 has just booted, so it has no quorum until it connects to the quorum device.
+// This test checks when a joining node keeps a granted ticket. Node 1 has quorum and holds the ticket. Node 2
+// boots and receives the ticket from node 1, but has no quorum until it connects to the quorum device. Node 2 must
+// keep the ticket if node 1 stays quorate until then. It must drop the ticket if node 1 fails or loses quorum
+// first.
 func TestJoiningNodeKeepsTicketOfQuoratePeer(t *testing.T) {
 	for name, tc := range map[string]struct {
 		fault   func(w *simCluster, first *node)

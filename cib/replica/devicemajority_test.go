@@ -5,10 +5,11 @@ package replica
 
 import "testing"
 
-// A majority of the replicas must drop a ticket if an absent replica may have revoked it alone, as the quorum
-// device's lms (last man standing) algorithm allows. Here, node 1 revokes the ticket alone, reboots, and joins the
-// ring before its cibd starts. The ring then has quorum without the device, but no running replica knows of the
-// revocation.
+// This test checks that even a majority of the replicas drops a ticket if an absent replica might have revoked the
+// ticket. The quorum device's lms (last man standing) algorithm gives node 1 quorum on its own, and node 1 revokes
+// the ticket. Node 1 then reboots and rejoins the ring, but its cibd does not start yet. The ring now has quorum
+// without the device, but no running replica knows of the revocation. Nodes 2 and 3 must therefore drop the
+// ticket.
 func TestTicketIsDroppedAfterOnlyQuorateNodeReboots(t *testing.T) {
 	w := newDeviceCluster(t, 3)
 	w.revokeAloneAndCrash()
@@ -22,8 +23,9 @@ func TestTicketIsDroppedAfterOnlyQuorateNodeReboots(t *testing.T) {
 	}
 }
 
-// Node 1 reboots while the others keep quorum, so they cannot have missed a ticket revocation. They must keep the
-// ticket when node 1 joins the ring before its cibd starts.
+// This test checks that a ticket stays granted when one of three nodes reboots. Node 1 crashes, and rejoins the
+// ring before its cibd starts. Nodes 2 and 3 have quorum throughout, so they cannot have missed a ticket
+// revocation and must keep the ticket.
 func TestTicketSurvivesRebootOfOneNode(t *testing.T) {
 	w := newDeviceCluster(t, 3)
 	w.crash(w.nodes[0])

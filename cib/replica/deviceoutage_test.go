@@ -5,10 +5,11 @@ package replica
 
 import "testing"
 
-// Three nodes use a quorum device with the lms algorithm. The device is unreachable when node 3 fails, and returns
-// afterward. Nodes 1 and 2 are a majority and have their disks, so they must tell their controllers that the CIB is
-// current. Otherwise the controllers would not trust any watchdog or SBD fencing. In the control, the device fails just
-// after the node.
+// This test checks that a majority of the replicas report their CIB as current after an outage of the quorum
+// device. Three nodes use a quorum device with the lms algorithm. The device becomes unreachable, node 3 fails,
+// and the device returns. Nodes 1 and 2 are a majority and still have their stored CIBs, so they must tell their
+// controllers that the CIB is current. Otherwise the controllers would not trust any watchdog or SBD fencing. In
+// the control case, the device becomes unreachable just after node 3 fails.
 func TestMajorityTrustsItsCIBAfterADeviceOutage(t *testing.T) {
 	withControl(t, "the device fails first", func(t *testing.T, deviceFirst bool) {
 		w := newDeviceCluster(t, 3)
@@ -33,7 +34,8 @@ func TestMajorityTrustsItsCIBAfterADeviceOutage(t *testing.T) {
 	})
 }
 
-// A quorum device comes and goes during partitions and crashes. It votes only for a majority.
+// This test checks that no acknowledged write is lost if the quorum device repeatedly fails and returns while the
+// network splits and nodes crash. The device votes only for a partition that has a majority of the nodes.
 func TestWritesSurviveUnstableQuorumDevice(t *testing.T) {
 	for seed := range uint64(40) {
 		size := 3 + int(seed%2)

@@ -35,8 +35,8 @@ func (c *Core) losesChanges(chosen statement, root *etree.Element) bool {
 	case own.Last.Count > 0:
 		return true // this document has changes that the chosen one is not known to include
 	}
-	// An older release wrote one of the two documents, so they have no recorded history
-	// that could be compared.
+	// One of the two documents was written by an older release, which records no history of writes. Decide by the
+	// version numbers instead.
 	return notBehind || c.lineage != "" && compareEpochs(version, c.splitAt) > 0
 }
 
@@ -88,9 +88,9 @@ func describeChanges(from, to *etree.Element) string {
 }
 
 // failWaiting fails all writes that are waiting to be stored on enough disks. It is called after this replica has
-// adopted another member's configuration or ticket grants, which may lack those writes. A write's position in the
-// message order cannot show whether the other member has the write: just before a split, each side may apply a
-// different write at the same position.
+// adopted another member's configuration or ticket grants, which might not include those writes. The replica
+// cannot tell from a write's position in the message order whether the other member has applied the write. Just
+// before a split, the two partitions might each have applied a different write at the same position.
 func (c *Core) failWaiting() {
 	for _, o := range c.waits {
 		if o.durable() && o.err == nil {

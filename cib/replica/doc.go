@@ -16,9 +16,10 @@
 // disks. An echo is a small cumulative acknowledgement. Normally only the members that follow the origin in
 // the member list send one.
 //
-// When the group shrinks, the remaining members have received the same messages (virtual synchrony). If at least
-// half of the group remains, the members give the unacknowledged writes a new [stamp] (a write number, see below)
-// and store them again. Otherwise those writes fail with an error that says they may be lost.
+// When the group shrinks, the remaining members have all received the same messages (virtual synchrony). If at
+// least half of the members remain, they give each unacknowledged write a new [stamp] (a write number, see below)
+// and store it again. If fewer remain, each unacknowledged write fails with an error that says that the write
+// might be lost.
 //
 // # Synchronization
 //
@@ -33,16 +34,17 @@
 // restarts and each member resends its own held writes. A member whose configuration is replaced
 // logs the difference. It also saves its old document if the replacement loses changes.
 //
-// An unresponsive member does not block the others. After a timeout, the members that shared an
-// earlier group with it tell the new group to synchronize without it. Likewise, if a write stalls,
-// its sender asks all members to acknowledge it instead of only the usual few.
+// An unresponsive member does not block the others. After a timeout, the members that were in an earlier group
+// with the unresponsive member tell the new group to synchronize without that member. Likewise, if a write is not
+// acknowledged in time, its origin asks all members for an echo, and not only the members that normally send one.
 //
 // # Terms and stamps
 //
-// A [term] numbers a period in which one group of replicas had quorum, much like a term in Raft. A group with a
-// majority of the replicas starts a major term. A group with quorum but no majority, as with two_node, starts a
-// minor term. A [stamp] numbers a configuration write within its term. When partitions merge, the terms and stamps
-// show which document has the acknowledged writes.
+// A [term] numbers a period in which one group of replicas had quorum, much like a term in Raft. There are two
+// kinds of term. A group that contains a majority of the replicas starts a major term. A group that has quorum
+// without such a majority, as the option two_node allows, starts a minor term. A [stamp] numbers a configuration
+// write within its term. When partitions merge, the terms and stamps show which document has the acknowledged
+// writes.
 //
 // # Protocol versions
 //

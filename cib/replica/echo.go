@@ -169,8 +169,8 @@ func (c *Core) onEcho(from messaging.MemberID, m message) {
 	c.answerCompletedWrites()
 }
 
-// requestEchoFromAll asks every member to acknowledge this member's writes. It is used when
-// one of the members that normally do so hangs or cannot store the writes.
+// requestEchoFromAll asks every member to acknowledge this member's writes. Normally only some members acknowledge
+// them (see [Core.mustEcho]). The method is used when one of those members hangs or cannot store the writes.
 func (c *Core) requestEchoFromAll() {
 	c.echoAll = true
 	c.send(message{Kind: kindAsk, Tag: c.tag})
@@ -200,7 +200,8 @@ func (c *Core) answerCompletedWrites() {
 	c.requestConfirmation()
 }
 
-// appliedByEnough reports whether a majority of the group has applied a write, or all members if o.all is set.
+// appliedByEnough reports whether enough members have applied a write. A majority of the group is enough, unless
+// o.all is set, in which case all members are required.
 func (c *Core) appliedByEnough(o *pendingWrite) bool {
 	needed := len(c.members) / 2
 	if o.all {
@@ -262,9 +263,9 @@ func (c *Core) requireNewStamps() {
 	}
 }
 
-// requestConfirmation asks the members to number this replica's unconfirmed writes (see [stamp]) and to store them,
-// so that the writes can be acknowledged. A write is unconfirmed if the group applied it before knowing whether it
-// had quorum, or while it had quorum but no established [term].
+// requestConfirmation asks the members to give this replica's unconfirmed writes a write number (a [stamp]) and to
+// store them, so that the writes can be acknowledged. A write is unconfirmed if the group applied it before the
+// group knew whether it had quorum, or while the group had quorum but had not yet established a [term].
 func (c *Core) requestConfirmation() {
 	if c.confirming || len(c.waits) == 0 || !c.mayAcknowledge() {
 		return
@@ -298,8 +299,9 @@ func (c *Core) onConfirm(from messaging.MemberID, m message) {
 	c.outcomes.add(c.applied, c.root, nil)
 	switch {
 	case m.Stamp:
-		// Count the change again, although it was counted when it was applied. After a split, the other side may have
-		// reached the first count with a different change, and a merge must be able to tell the two apart.
+		// Give the change a new write number, even though it received one when it was applied. After a split, the
+		// other partition might have given the earlier number to a different change, and a merge must be able to
+		// tell the two changes apart.
 		c.stampWrite(from)
 	case m.Repeat:
 		c.stampUnchanged(from)
@@ -321,10 +323,9 @@ func (c *Core) onConfirm(from messaging.MemberID, m message) {
 	c.answerCompletedWrites()
 }
 
-// onMembersLeft decides what happens to the unacknowledged writes after members have left the group.
-// The members that stayed have all applied those writes (virtual synchrony), but may not have stored
-// them yet. A member that left and rejoined in one membership change may have missed them, so it counts
-// as having left.
+// onMembersLeft decides what happens to the unacknowledged writes after members have left the group. All remaining
+// members have applied those writes (virtual synchrony), but might not have stored them yet. A member that left
+// and rejoined within one membership change might have missed the writes, so it counts as having left.
 func (c *Core) onMembersLeft(before []messaging.MemberID, left []messaging.MemberChange) {
 	continuing := 0
 	for _, m := range before {
