@@ -16,9 +16,10 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// The controller regularly tells the SBD watcher whether the node may keep running without its SBD disks. An
-// outdated report could keep a node alive that should reset, so each report has a delivery deadline. The deadline
-// must count from when the controller made the decision, even if the report is sent later.
+// This test checks that the delivery deadline of a report to the SBD watcher counts from the controller's
+// decision, even if the report is sent later. The controller regularly reports whether the node may keep running
+// without its SBD disks. Each report has a deadline because an outdated report could prevent a necessary reset of
+// the node.
 func TestSBDReportDeadlineCountsFromDecisionTime(t *testing.T) {
 	for age, want := range map[time.Duration]time.Duration{0: feedLimit, feedLimit / 4: feedLimit * 3 / 4, 2 * feedLimit: 0} {
 		synctest.Test(t, func(t *testing.T) {

@@ -32,8 +32,9 @@ func (e *Engine) feed(x step.Feed) {
 	ctx, cancel := context.WithTimeout(e.ctx, left)
 	defer cancel()
 	if x.IfQuorate {
-		// A messaging daemon that has no ring yet does not count as quorate, even under a valid lease. A DC of an older
-		// release does not wait for leases.
+		// A messaging daemon that has not formed a ring yet does not count as quorate, even if this node's
+		// watchdog lease is still valid. The DC might run an older release, which does not wait for a lease to
+		// expire.
 		if st, err := e.cfg.Bus.Status(ctx); err != nil || !st.View.Quorate {
 			e.cfg.Log.Error("not feeding the watchdog because this node may be running resources without quorum",
 				"resets_within", x.Timeout)

@@ -28,8 +28,9 @@ type executorConn struct {
 	lrmd.Executor
 	ctx context.Context //nolint:containedctx // ends when the remote node is detached
 	end context.CancelFunc
-	// The turn channel is used as a lock. It is held while a snapshot is fetched and passed to the core. Otherwise the
-	// core could get the answer to a request, and then an older snapshot that does not show the request's effect.
+	// The turn channel is used as a lock. The lock is held while a snapshot of the executor is fetched and passed
+	// to the core. Without the lock, the core could first receive the answer to a request, and then receive an
+	// older snapshot in which the request has not taken effect.
 	turn chan struct{}
 }
 
@@ -127,8 +128,9 @@ type targetChecker interface {
 
 var _ targetChecker = (*fencer.Fencer)(nil)
 
-// queryFenceTarget runs during a fencing delay. It ignores errors of the device, because the device is asked again
-// when the delay ends.
+// queryFenceTarget asks a fence device during a fencing delay whether the device controls the target, and tells
+// the core if the answer is no. All other errors are ignored, because the device is asked again when the delay
+// ends.
 func (e *Engine) queryFenceTarget(x step.QueryFenceTarget) {
 	checker, ok := e.cfg.Fencer.(targetChecker)
 	if !ok {
@@ -208,8 +210,8 @@ func (h *runHandle) reset() *queue[step.Action] {
 	return h.q
 }
 
-// beginTransition starts a transition. One goroutine reads its steps, and another sends it results
-// and aborts.
+// beginTransition starts a transition. One goroutine reads the steps of the transition, and a second goroutine
+// forwards action results and abort requests to the transition.
 //
 // An earlier transition may still be running if this node gave up the DC role and then won
 // it again. That transition is canceled, and its remaining events are dropped.

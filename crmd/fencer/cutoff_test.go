@@ -12,8 +12,8 @@ import (
 	"github.com/quorate/quorate/internal/clock"
 )
 
-// An unfencing device must run "off" instead of "reboot". A reboot ends with "on", so a node that
-// is still running would regain access to its disks.
+// This test checks that a device that provides unfencing runs "off" when it is asked for a "reboot". A reboot ends
+// with "on", which would restore the disk access of a node that is still running.
 func TestUnfencingDeviceTurnsRebootIntoOff(t *testing.T) {
 	for name, c := range map[string]struct {
 		provides, automatic bool

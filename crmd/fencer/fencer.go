@@ -132,8 +132,9 @@ func (f *Fencer) prepare(ctx context.Context, d fencing.Device, action, target s
 		}
 	}
 	if action == "on" && info.OnAutomatic && !info.OnTarget && !d.Unfences {
-		// The controller lacks the agent's metadata and treats the device as a power switch. This "on" may therefore be
-		// the last step of a reboot, not an unfencing.
+		// The agent provides unfencing, but the controller has not read the agent's metadata and therefore treats
+		// the device as a power switch. This "on" might be the last step of a reboot instead of an intended
+		// unfencing.
 		return nil, fmt.Errorf("device %s: refusing to unfence %s before the controller has read the metadata of %s; "+
 			"add meta provides=unfencing", d.ID, target, d.Agent)
 	}
@@ -159,8 +160,8 @@ func (f *Fencer) runAction(ctx context.Context, j *job, action string, timeout t
 	})
 }
 
-// retry retries the given function until it succeeds, the timeout expires,
-// all tries are used up or the check of [WithCheck] fails.
+// retry calls the function do until one call succeeds. It gives up when the timeout expires, when the number of
+// tries is reached, or when the function that was passed to [WithCheck] returns an error.
 func (f *Fencer) retry(ctx context.Context, tries int, timeout time.Duration, do func(left time.Duration) agents.Result) agents.Result {
 	began := f.Clock.Now()
 	for tried, left := 1, timeout; ; tried++ {

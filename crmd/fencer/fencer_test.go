@@ -204,7 +204,8 @@ func scsiFencer(t *testing.T, node string) (f *Fencer, log func() string) {
 	}
 }
 
-// The agent unfences whichever machine runs it, by registering that machine's key. It must therefore run on the target.
+// This test checks that an unfencing with fence_scsi runs only on the target node. The agent registers the key of
+// the machine on which it runs, so it cannot unfence any other machine.
 func TestSCSIUnfencingRunsOnlyOnTheTarget(t *testing.T) {
 	params := map[string]string{"pcmk_host_list": "node1 node2", "devices": "/dev/sdz", "passwd": "lrm://"}
 	opts, _ := fence.ParseOptions(params)
@@ -220,7 +221,7 @@ func TestSCSIUnfencingRunsOnlyOnTheTarget(t *testing.T) {
 	if err := f.Fence(t.Context(), d, "off", "node2", time.Minute); err != nil {
 		t.Error(err)
 	}
-	// The agent receives the stored secret, as it does for a monitor.
+	// The placeholder in the passwd parameter is replaced with the stored secret, just as for a monitor action.
 	want := "action=on nodename=NODE1 devices=/dev/sdz passwd=geheim\naction=off nodename=node2 devices=/dev/sdz passwd=geheim"
 	if log() != want {
 		t.Errorf("it ran\n%s\nwant\n%s", log(), want)

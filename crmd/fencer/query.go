@@ -33,8 +33,9 @@ func (f *Fencer) Monitor(ctx context.Context, d fencing.Device, timeout time.Dur
 // Knows checks that the device knows the target and can be used to fence it. It returns
 // the error with which [Fencer.Fence] would refuse the device.
 func (f *Fencer) Knows(ctx context.Context, d fencing.Device, target string, timeout time.Duration) error {
-	// Bypass the cache of host lists. A query during a fencing delay would otherwise let the delayed node skip a slow
-	// list action, and so reduce the lead that the delay gives its peer.
+	// Bypass the cache of host lists. This query runs during a fencing delay, whose purpose is to give the peer
+	// node a head start. If the query filled the cache, the delayed node could later skip a slow list action,
+	// which would shorten that head start.
 	uncached := &Fencer{Class: f.Class, Clock: f.Clock, Node: f.Node}
 	_, err := uncached.prepare(ctx, d, "off", target, timeout)
 	return err

@@ -11,8 +11,9 @@ import (
 	"github.com/quorate/quorate/internal/clock"
 )
 
-// A controller that lacks an agent's metadata treats the device as a power switch, and ends a reboot with "on". With a
-// storage fencing agent, that action would restore the disk access of a node that is still running.
+// This test checks that a storage fencing agent runs "on" only if the controller knows that the device provides
+// unfencing. A controller that lacks the agent's metadata treats the device as a power switch, and ends a reboot
+// with "on". That "on" would restore the disk access of a node that is still running.
 func TestRebootDoesNotRestoreStorageAccess(t *testing.T) {
 	for _, known := range []bool{true, false} {
 		a := &fakeAgents{info: fence.Info{Actions: []string{"on", "off"}, OnAutomatic: true}}

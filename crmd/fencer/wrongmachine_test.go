@@ -14,8 +14,9 @@ import (
 	"github.com/quorate/quorate/internal/clock"
 )
 
-// Some devices always switch the same machine, whichever target they are given. Only the agent's "list" action tells
-// which machine that is, so such a device must not run if that action fails.
+// This test checks that a device that controls a single machine does not fence if its "list" action fails. Such a
+// device always switches the same machine, whichever target it is given, and only the "list" action tells which
+// machine that is.
 func TestSingleMachineDeviceDoesNotRunIfListActionFails(t *testing.T) {
 	all := []string{"list", "status", "off", "reboot"}
 	for name, c := range map[string]struct {

@@ -8,8 +8,9 @@ import (
 	"time"
 )
 
-// A former DC left a fencing operation unfinished, and its device then succeeds. The new DC accepts that success only
-// if the device is the only one in its level, and the target is known not to have rebooted before the device acted.
+// This test checks when a new DC accepts the success of a fence device that a former DC started for an unfinished
+// operation. The device must be the only one in its fencing level. The new DC must also know that the target did
+// not reboot before the device acted.
 func TestNewDCAcceptsOnlyConclusiveAbandonedFencing(t *testing.T) {
 	a, b := Device{ID: "a"}, Device{ID: "b"}
 	tests := []struct {

@@ -10,8 +10,8 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// Old configurations set the device parameter action=off to keep a fenced machine off. The parameter is ignored, so
-// it must cause a warning that recommends pcmk_reboot_action.
+// This test checks that the device parameter action=off causes a warning that recommends pcmk_reboot_action. Old
+// configurations set action=off to keep a fenced machine switched off, but the cluster ignores that parameter.
 func TestIgnoredActionParameterCausesWarning(t *testing.T) {
 	for action, want := range map[string]bool{"off": true, "reboot": false, "": false} {
 		root, err := document.Parse([]byte(`<cib><configuration><crm_config/><nodes/><resources>

@@ -9,12 +9,13 @@ import (
 	"time"
 )
 
-// inheritedOpTimeout is how long a new DC keeps an unstarted operation of the former DC open, so that the requester has
-// time to repeat the request.
+// inheritedOpTimeout is how long a new DC keeps a fencing operation open that the former DC accepted but did not
+// start. The requester can repeat the request during that time.
 const inheritedOpTimeout = 5 * time.Second
 
-// unknownLag backdates a fence device run whose real time is unknown. The run then appears older than any boot of the
-// target, so only a matching boot ID can prove that the target has not rebooted since the run.
+// unknownLag is subtracted from the start time of a fence device run if the real start time is unknown. The run
+// then appears to be older than any boot of the target. As a result, only a matching boot ID can prove that the
+// target has not rebooted after the run began.
 const unknownLag = 100 * 365 * 24 * time.Hour
 
 // An inheritedOp is a former DC's unfinished fencing operation for which no device is running.
@@ -41,9 +42,9 @@ func (c *Coordinator) Adopt(
 			req.joinedAt = now
 		}
 		if o := c.findEquivalent(m, req); o != nil {
-			// The former DC's reason for this request is unknown, so copy the conditions for withdrawing it from the
-			// operation that it joins. If the request is withdrawn wrongly, the next scheduler run requests the
-			// fencing again.
+			// The reason for this request was known only to the former DC. The request shares operation o, so it
+			// takes over the conditions under which o is withdrawn. If these conditions withdraw the request
+			// wrongly, the next scheduler run requests the fencing again.
 			req.IfAbsent = req.isFromCluster() && !req.isForOutage() && o.longestCondition() != always
 			req.IfNoQuorum = req.isFromCluster() && !req.isForOutage() && o.endsWithQuorum()
 			o.join(m, req)
@@ -65,9 +66,10 @@ func (c *Coordinator) Adopt(
 	return out
 }
 
-// awaitAbandoned waits for the last known device run of an abandoned operation. An operation is abandoned when two
-// partitions merge and its DC steps down. Runs that a node reports with a boot ID are handled by adoptReported; this
-// method covers the others. It skips operations that a client requested, because clients repeat their requests.
+// awaitAbandoned waits for the last known device run of an abandoned operation. An operation is abandoned if the
+// DC that was executing it steps down because two partitions merge. This method covers the runs that adoptReported
+// does not handle, namely those that no node has reported with a boot ID. It skips operations that a client
+// requested, because clients repeat their requests.
 func (c *Coordinator) awaitAbandoned(m callContext, e Event, levels func(action, target string) [][]Device, timeout time.Duration) {
 	req := requestOf(e, timeout)
 	tries := c.log.attemptsOf(e.ID)
@@ -123,7 +125,8 @@ func requestOf(e Event, timeout time.Duration) Request {
 func (o *op) resume(tries []attempt) {
 	o.began, o.bootIDSetAt = tries[0].began, tries[0].earliest()
 	if tries[0].Action == "on" && o.req.Action != "on" {
-		// This node saw only the final "on" of a reboot, and missed the "off". The target may have booted since.
+		// This node saw only the final "on" of a reboot, and missed the "off". The target might have booted after
+		// that "off".
 		o.bootIDSetAt -= unknownLag
 	}
 	for _, t := range tries {

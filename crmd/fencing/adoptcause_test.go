@@ -8,8 +8,9 @@ import (
 	"time"
 )
 
-// A new DC takes over a fencing operation whose only cause was a loss of quorum. If the device fails after quorum has
-// returned, the DC must not retry it from another node.
+// This test checks that a new DC stops retrying a fencing when the reason for the fencing has ended. The new DC
+// takes over an operation that was requested only because quorum was lost. The fence device then fails on n2. If
+// quorum has returned by then, the DC must not retry the device on n3.
 func TestNewDCStopsRetryingFencingWhenQuorumReturns(t *testing.T) {
 	for _, quorate := range []bool{false, true} {
 		log := NewLog()

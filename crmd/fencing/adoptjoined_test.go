@@ -22,7 +22,7 @@ func TestFencingResultDuringElectionAnswersAllRequests(t *testing.T) {
 
 			s.c = log.Coordinator(ids("new"))
 			s.show(s.c.Adopt(time.Second, wall, levels, time.Minute, runners))
-			// A client's node repeats its request to a new DC.
+			// The node of the second client repeats the client's request to the new DC.
 			if out := s.c.Start(time.Second, wall, req, levels("", ""), runners); len(out.Runs) > 0 {
 				t.Errorf("the target is rebooted a second time: %+v", out.Runs)
 			}

@@ -8,8 +8,9 @@ import (
 	"time"
 )
 
-// A client's request shares the cluster's reboot before any device has answered. A later change of the DC must neither
-// fail that request nor reboot the target a second time.
+// This test checks that a change of the DC neither fails a client's request nor reboots the target a second time.
+// The cluster requests a reboot of the target. Before any device has answered, a client requests the same reboot,
+// so the two requests share one operation. A new DC then takes over that operation.
 func TestSharedRequestSurvivesChangeOfDC(t *testing.T) {
 	for _, tc := range []struct {
 		title, level string

@@ -19,7 +19,8 @@ type Agents struct {
 	info map[string]*fence.Info // an entry is nil while its metadata is being fetched
 }
 
-// Track forgets the agents that are no longer configured, and returns those whose metadata has to be fetched.
+// Track removes the agents that are no longer configured from the cache. It returns the names of the agents whose
+// metadata has to be fetched.
 func (a *Agents) Track(root *etree.Element) (ask []string) {
 	info := map[string]*fence.Info{}
 	for e := range document.All(document.Section(root, "resources"), "") {

@@ -8,10 +8,10 @@ import (
 	"strings"
 )
 
-// An administrator's confirmation that a node is down is true only at the moment it is given. The DC turns the
-// confirmation into a fencing result, but a DC that was paused may do so much later. Every node therefore records when
-// the administrator's message arrives, and accepts the DC's result only if the target cannot have returned since; see
-// [Log.Outdate].
+// An administrator's confirmation that a node is down is true only at the moment when it is given. The DC turns
+// the confirmation into a fencing result, but a DC that was paused might do so much later. Every node therefore
+// records the confirmation as soon as the administrator's message arrives. The node accepts the DC's result only
+// if the target cannot have returned in the meantime; see [Log.Outdate].
 
 // NoteConfirmation records that an administrator has just confirmed that a node is down.
 func (l *Log) NoteConfirmation(target string) {

@@ -36,9 +36,10 @@ type Request struct {
 	// IfNoQuorum is set if a partition without quorum made the request. Such a request is
 	// withdrawn when quorum returns.
 	IfNoQuorum bool
-	// Epoch is the value of [Log.Epoch] when the caller checked that the request was safe. Zero means the value at
-	// the start of the operation. If the epoch changes, another partition may have fenced the target, so an
-	// unfencing starts no more devices. Only a client may still switch the power on.
+	// Epoch is the value that [Log.Epoch] had when the caller checked that the request was safe. If Epoch is zero,
+	// the value at the start of the operation is used. A change of the epoch means that another partition might
+	// have fenced the target, so an unfencing then starts no more devices. As an exception, a client's request may
+	// still switch the power on.
 	Epoch int
 
 	// The dropped field says why the requester has stopped waiting, or is "" while it still waits. Once a request is
@@ -54,9 +55,9 @@ func (r Request) isFromCluster() bool { return strings.HasPrefix(r.Client, Contr
 // isClientPowerOff reports whether a client has asked for the machine to be switched off.
 func (r Request) isClientPowerOff() bool { return r.Action == "off" && !r.isFromCluster() }
 
-// isForOutage reports whether a controller has asked for its own node to be fenced, which it does only when a local
-// daemon is unusable. Such a request is recognized by its client name, which is exactly [Controller]. In a DC's
-// requests, that name is followed by a node ID.
+// isForOutage reports whether a controller has asked for its own node to be fenced. A controller does that only
+// when a local daemon is unusable. The client name of such a request is exactly [Controller], whereas the client
+// name of a DC's request is [Controller] followed by a node ID.
 func (r Request) isForOutage() bool {
 	return r.Client == Controller && strings.EqualFold(r.Origin, r.Target)
 }
@@ -67,7 +68,8 @@ type Runner struct {
 	// Born is the time when the node's latest reboot was noticed, or 0. The field is used only if
 	// [Coordinator.Observe] is nil.
 	Born time.Duration
-	// SkipsRecords is set if the node may run an older release, which does not check that a target fences itself.
+	// SkipsRecords is set if the node might run an older release. Older releases do not check the self-fencing
+	// records, which show whether a target is able to reset itself.
 	SkipsRecords bool
 }
 
@@ -103,7 +105,8 @@ type Coordinator struct {
 	Observe func(target string) Target
 	// The Standing function, if set, returns whether this partition may act for the whole cluster.
 	Standing func() Standing
-	// DevicesOn, if set, returns the devices with their parameters evaluated for the node that is about to run one.
+	// DevicesOn, if set, returns the fence devices with their parameters evaluated for the given node. The
+	// argument is the node that is about to run a device.
 	DevicesOn func(node string) []Device
 	// LevelsOf, if set, returns the levels that are now configured for a target, and whether the configuration is known.
 	LevelsOf func(target string) (levels [][]Device, known bool)
@@ -140,7 +143,8 @@ func (c *Coordinator) Start(now time.Duration, wall time.Time, req Request, leve
 	m := callContext{now, wall, runners, &out}
 	delete(c.left, req.ID)
 	if e, ended := c.log.endOf(req.ID); ended {
-		// The sender has missed the result, so repeat it. The result may be old, so the nodes must not act on it.
+		// The requester has missed the result of this operation, so send the result again. The result might be
+		// old, so set Back to prevent the nodes from treating the target as fenced.
 		e.Back = e.State == StateSuccess
 		m.event(e)
 		return out
@@ -183,8 +187,9 @@ func Refuse(req Request, why string, wall time.Time) Output {
 	return Output{Events: []Event{failure(req, why, wall)}}
 }
 
-// unknownEpoch differs from every [Log.Epoch]. It marks a client's unfencing that a former DC began, so that no further
-// unfencing device runs. The target may have been fenced since the client decided that it was safe.
+// unknownEpoch is a value that [Log.Epoch] never returns. It is assigned to an unfencing that a client requested
+// and a former DC began, and it prevents any further unfencing device from running. The target might have been
+// fenced after the client decided that the unfencing was safe.
 const unknownEpoch = -1
 
 func (c *Coordinator) begin(m callContext, req Request, levels [][]Device) *op {
@@ -217,9 +222,9 @@ func (c *Coordinator) findRequest(id string) *Request {
 	return nil
 }
 
-// recentSuccess returns a successful result for a request whose target has just been fenced. The cluster can make such
-// a redundant request before the process group has delivered the earlier result. Requests from clients never reuse a
-// result.
+// recentSuccess returns a successful result for a request whose target has just been fenced. The cluster can
+// request the same fencing again while the process group has not yet delivered the first result. A request from a
+// client never reuses an earlier result.
 func (c *Coordinator) recentSuccess(req Request) (Event, bool) {
 	if !req.isFromCluster() || req.Action == "on" {
 		return Event{}, false
@@ -330,7 +335,8 @@ func (c *Coordinator) run(m callContext, o *op, st *step, node string) {
 	}
 	o.recordRun(node, r.ID, m.now+r.DelayLimit+r.Timeout+AnswerGrace)
 	if r.Action == "on" {
-		// Record the "on" now, because a fencing may be requested before the group delivers this run to the log.
+		// Record the "on" in the log at once, because a fencing might be requested before the process group
+		// delivers the message about this run.
 		c.log.noteOpenRun(m.now, openRun{r.ID, r.Device.ID, r.Target, true, o.deadline - m.now, o.deadline})
 	}
 	if r.Action != "off" {
@@ -366,8 +372,9 @@ func (c *Coordinator) Answered(now time.Duration, wall time.Time, a Answer, runn
 func (c *Coordinator) answer(m callContext, o *op, a Answer) {
 	if a.Cause == TimedOut {
 		for _, other := range c.sortedOps() {
-			// Another operation that is waiting for the same device would probably time out too, so let it try its
-			// next level first. The exception is a step that restores power, because no other device can do that.
+			// Any other operation that is waiting for the same device would probably time out too, so make that
+			// operation try its next level first. A step that restores the power keeps waiting, because no other
+			// device can perform that step.
 			if !other.waits {
 				continue
 			}
@@ -520,11 +527,12 @@ func (c *Coordinator) sortedOps() []*op {
 	return slices.SortedFunc(maps.Values(c.ops), func(a, b *op) int { return cmp.Compare(a.number, b.number) })
 }
 
-// IsClientPowerOff reports whether a client has asked for the machine to be switched off, whichever boot it is in.
+// IsClientPowerOff reports whether a client has asked for the machine to be switched off. Such a request stays
+// valid even if the machine reboots.
 func (e Event) IsClientPowerOff() bool { return requestOf(e, 0).isClientPowerOff() }
 
-// Manual reports whether the event is an administrator's confirmation that a node is down. A real device may have the
-// same ID, but its delegate is a node.
+// Manual reports whether the event is an administrator's confirmation that a node is down. A real fence device
+// could also be named "manual_ack", but the Delegate field of its events holds a node name.
 func (e Event) Manual() bool {
 	return e.Device == "manual_ack" && (e.Delegate == "" || e.Delegate == "a human")
 }

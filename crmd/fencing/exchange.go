@@ -10,10 +10,10 @@ import (
 	"strings"
 )
 
-// Nodes that were partitioned or started at different times have seen different fencing operations. They exchange those
-// operations so that all nodes show the same history. An operation learned this way is for display, and is never taken
-// as proof that a node is down. Its only other effect is that a node may reset itself when it learns that a device has
-// cut off its storage access.
+// Nodes that were partitioned, or that started at different times, have seen different fencing operations. The
+// nodes exchange those operations so that they all show the same history. An operation that a node learns of in
+// this way is used for display, and is never taken as proof that the target is down. The exchange has one other
+// effect: a node might reset itself when it learns that a device has revoked its storage access.
 
 // Hear records finished operations that another node has reported.
 func (l *Log) Hear(events []Event) {

@@ -17,9 +17,10 @@ import (
 
 // A script simulates the cluster around a coordinator. Whatever the DC sends reaches the log at once.
 //
-// The command cib sets the configuration, and devices and levels print it. The commands fence, ran, lost and tick
-// drive the coordinator, and successor replaces it with that of a new DC. The command merge adds the history of
-// another DC, and history prints the log.
+// A test file can use the following commands. "cib" sets the configuration, and "devices" and "levels" print parts
+// of the configuration. "fence", "ran", "lost" and "tick" call the coordinator. "successor" replaces the
+// coordinator with the coordinator of a new DC. "merge" adds the history of another DC to the log, and "history"
+// prints the log.
 type script struct {
 	log     *Log
 	c       *Coordinator

@@ -8,8 +8,9 @@ import (
 	"time"
 )
 
-// An unfencing must wait for a fence agent that may still be running "off" on a lost node. Otherwise the agent could
-// revoke the target's storage access after the unfencing, and leave a cluster member without its disks.
+// This test checks that an unfencing waits for a fence agent that might still be running "off" on a lost node.
+// Otherwise the agent could revoke the target's storage access after the unfencing, and a cluster member would
+// lose its disks.
 func TestUnfencingWaitsForFencingAgentOnLostNode(t *testing.T) {
 	for _, answers := range []bool{false, true} {
 		log, runners := NewLog(), []Runner{{Name: "node1"}, {Name: "node2"}}

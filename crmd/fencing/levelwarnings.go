@@ -67,7 +67,8 @@ func missingLevelProblems(c *status.Cluster, devices []Device) []string {
 	return list
 }
 
-// ignoredLevelProblems warns about the fencing levels that are never used, or not for all the nodes that they match.
+// ignoredLevelProblems warns about each fencing level that is ignored, either entirely or for some of the nodes
+// that the level matches.
 func ignoredLevelProblems(c *status.Cluster, devices []Device) []string {
 	var list []string
 	for _, n := range c.Nodes {
@@ -97,7 +98,8 @@ func ignoredLevelProblems(c *status.Cluster, devices []Device) []string {
 	return slices.Compact(list)
 }
 
-// rebootInLevelProblems warns about each device that restores the power before the rest of its level has cut it.
+// rebootInLevelProblems warns about each device that switches its outlet on again before the later devices of the
+// same level have switched their outlets off.
 func rebootInLevelProblems(c *status.Cluster, devices []Device) []string {
 	var list []string
 	for _, n := range c.Nodes {

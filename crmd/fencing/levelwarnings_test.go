@@ -11,8 +11,9 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// warningsForLevels returns the warnings for a cluster whose nodes all have the given fencing levels. The available devices
-// are "disk" for storage fencing, "power", "cycle", which can only reboot, and "slow", which has a delay.
+// warningsForLevels returns the warnings for a cluster whose nodes all have the given fencing levels. The levels
+// can use four devices: "disk" is a storage fencing device, "power" is a power switch, "cycle" can only reboot,
+// and "slow" has a delay.
 func warningsForLevels(t *testing.T, nodes int, levels ...string) string {
 	t.Helper()
 	var b strings.Builder

@@ -39,9 +39,9 @@ type Event struct {
 	//
 	// Joined is set if the request shares the operation of an earlier request.
 	//
-	// Back is set if the operation succeeded, but the target rebooted and returned before
-	// the device answered. The target may therefore be running. Back is also set if a success is
-	// repeated for its requester, because the target may have returned since.
+	// Back is set if the operation succeeded, but the target rebooted and returned before the device answered. The
+	// target might therefore be running. Back is also set if the DC sends an earlier success again because the
+	// requester missed it. In that case the target might have returned in the meantime.
 	Abandoned, Joined, Back bool
 	// Cause is the [Cause] of a failure: TimedOut, NoDevice, Withdrawn or none.
 	Cause string
@@ -57,7 +57,8 @@ type Attempt struct {
 	Timeout, Delay               time.Duration
 	IfAbsent, IfUnusable         bool // see [Run]
 	IfNoQuorum                   bool // see [Run]
-	// Lag is an upper bound on how long the DC's message about this run waited before this node read it.
+	// Lag is an upper bound on the time for which the DC's message about this run was queued before this node read
+	// the message.
 	Lag time.Duration
 	// Outsider is set if this node was not a member of a partition with quorum when it read that message.
 	// [Log.NoteTargetAlive] can clear it.
@@ -81,8 +82,8 @@ type attempt struct {
 	answer  *Answer
 	// isLost is set if the run was recorded as failed because its node left without answering.
 	isLost bool
-	// doubtUntil is the time by which the run's node must have a controller again and report this run. It is 0 unless
-	// the node's controller has left; see [Log.Interrupted].
+	// doubtUntil is set when the controller of the node that runs the device leaves, and is otherwise 0. By this
+	// time, a controller of that node must have returned and reported the run; see [Log.Interrupted].
 	doubtUntil time.Duration
 	// isOutdated is set if the target may have been alive since the device
 	// answered.
@@ -150,7 +151,7 @@ func NewLog() *Log {
 	return &Log{failures: map[backoffKey]failureStreak{}, assumed: map[string]bool{}, firstRuns: map[string]attempt{}, epoch: 1}
 }
 
-// Began records the DC's command to a node to run a fence device.
+// Began records that the DC has ordered a node to run a fence device.
 func (l *Log) Began(now time.Duration, a Attempt) {
 	if slices.ContainsFunc(l.attempts, func(b attempt) bool { return b.ID == a.ID }) {
 		return
@@ -341,8 +342,8 @@ func (l *Log) resultOf(id string) (Event, bool) {
 	return Event{}, false
 }
 
-// endOf is like resultOf, but also returns an operation that the history shows as abandoned. The requester of such an
-// operation sees it as failed, so the DC must not run it later.
+// endOf is like resultOf, but also returns an operation that the history shows as abandoned. The requester regards
+// an abandoned operation as failed, so the DC must not execute the operation later.
 func (l *Log) endOf(id string) (Event, bool) {
 	if e, ok := l.resultOf(id); ok {
 		return e, true
@@ -413,8 +414,9 @@ func (l *Log) History(target string) []Event {
 	return list
 }
 
-// Announced is like [Log.History] for all nodes, but includes the operations whose announcement is still in transit.
-// The DC must send this list, because the members read it after those announcements; see [Log.Merge].
+// Announced is like [Log.History] for all nodes, but also includes the operations whose announcement the process
+// group has not delivered yet. The DC must use this list when it sends its history, because the members receive
+// those announcements before they receive the history; see [Log.Merge].
 func (l *Log) Announced() []Event { return slices.Concat(l.announcing, l.History("")) }
 
 // Clear deletes the finished operations against a target from the history.

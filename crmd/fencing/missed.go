@@ -8,11 +8,13 @@ import (
 	"strings"
 )
 
-// NoteMissedQuorum records that other nodes may have had quorum without this node until now. A node that was fenced
-// earlier may have rejoined them unnoticed, so all device runs ordered so far are marked as unreliable.
+// NoteMissedQuorum records that, until now, other nodes might have formed a partition with quorum that excluded
+// this node. A node that was fenced earlier might have rejoined that partition without this node's knowledge. All
+// device runs that have been ordered so far are therefore marked as unreliable.
 //
-// The runs that members have reported stay valid, because a [RunReport] relies only on what its own node has seen. It
-// therefore does not matter whether a vote arrives before or after the quorum view of a merged ring.
+// The runs that members have reported in their election votes stay valid, because a [RunReport] relies only on
+// what the reporting node has seen. After two rings merge, it therefore does not matter whether a vote or the new
+// quorum view arrives first.
 func (l *Log) NoteMissedQuorum() {
 	l.outdateObserved("")
 	for i := range l.attempts {
@@ -22,19 +24,20 @@ func (l *Log) NoteMissedQuorum() {
 
 // PredatesMissedQuorum reports whether a successful fencing was ordered before the last call of [Log.NoteMissedQuorum].
 //
-// Call it for every result, in order, before passing the result to [Log.Record]. The order matters if several
-// requests share one operation. Only the first request has device runs, so the later ones reuse the answer for the
-// first.
+// Call this method for every result, in order, before passing the result to [Log.Record]. The order matters if
+// several requests share one operation. Only the first request has device runs, so for the later requests the
+// method returns the same value as for the first.
 func (l *Log) PredatesMissedQuorum(e Event) bool { return l.firstRunOf(e).predatesGap }
 
 // OrderedAsOutsider reports whether a successful fencing was ordered while this node was not a member of a partition
 // with quorum. Call it after [Log.PredatesMissedQuorum].
 func (l *Log) OrderedAsOutsider(e Event) bool { return l.firstRunOf(e).Outsider }
 
-// NoteTargetAlive records that a node has sent a message while both it and this node were members of a partition with
-// quorum. This node then knows the node's present boot, and no other partition can start resources without fencing this
-// node. The unanswered device runs against that node are therefore as reliable as if this node had been a member when
-// they were ordered. Whether the target has rebooted since the order is a separate question; see [Event.Back].
+// NoteTargetAlive records that the target has sent a message while the target and this node were both members of a
+// partition with quorum. From then on, this node knows the target's current boot, and no other partition can start
+// resources without first fencing this node. The unanswered device runs against the target are therefore as
+// reliable as if this node had been a member when the runs were ordered. Whether the target has rebooted after a
+// run was ordered is a separate question; see [Event.Back].
 func (l *Log) NoteTargetAlive(target string) {
 	for i := range l.attempts {
 		if a := &l.attempts[i]; a.answer == nil && strings.EqualFold(a.Target, target) {

@@ -5,8 +5,9 @@ package fencing
 
 import "testing"
 
-// A fencing result is unreliable if other nodes may have had quorum without this node since the fencing began. That
-// must apply to all requests that share the result, but not to a fencing that began afterward.
+// This test checks which fencing results [Log.NoteMissedQuorum] makes unreliable. A result is unreliable if, after
+// the fencing began, other nodes might have had quorum without this node. This applies to all requests that share
+// the result. A fencing that begins after the call is not affected.
 func TestQuorumLossMakesEarlierFencingsUnreliable(t *testing.T) {
 	log := NewLog()
 	log.Began(0, Attempt{ID: "run 1", Op: "old", Target: "n1", Action: "off"})

@@ -33,10 +33,11 @@ type level struct {
 	at     int             // the index of the current step
 	tried  map[string]bool // the nodes that have tried the current step
 	worked bool            // a step has succeeded
-	// incomplete is set if the level may have more steps than are listed here, or has been replaced. The
-	// success of the listed steps then does not end the operation.
+	// incomplete is set if the configured level might have more steps than are listed here, or if the level has
+	// been replaced in the configuration. The operation then continues even if all of the listed steps succeed.
 	incomplete bool
-	// undone is set if a device that the level has switched off may be on again. The level must then begin again.
+	// undone is set if an outlet that this level has switched off might have been switched on again. The level
+	// must then restart from its first step.
 	undone bool
 }
 
@@ -55,7 +56,8 @@ type op struct {
 	runIfNoQuorum bool
 	// runRecalled is set if the current device run has been recalled.
 	runRecalled bool
-	// wasRefused is set if the node that received the last device run found its order obsolete.
+	// wasRefused is set if the node that was ordered to perform the last device run refused because the order had
+	// become obsolete.
 	wasRefused bool
 	// delayEnd is when the request's own delay ends. It is set by the first device run.
 	delayEnd time.Duration
@@ -73,7 +75,8 @@ type op struct {
 	waits     bool      // the operation is waiting for a busy device, or for another action on its target
 	deadline  time.Duration
 	recheckAt time.Duration // when an operation that waits for an "on" action is resumed, or 0
-	// heldUntil is when an operation that waits for the current configuration fails. It is 0 if there is no such wait.
+	// heldUntil is the time at which the operation fails if it is still waiting for an up-to-date configuration.
+	// It is 0 if the operation is not waiting for the configuration.
 	heldUntil time.Duration
 	lastWhy   string
 	cause     Cause // the cause of the failure that lastWhy describes
@@ -81,8 +84,8 @@ type op struct {
 
 func newOp(number int, req Request, levels [][]Device, runners []Runner) *op {
 	o := &op{number: number, req: req, cause: NoDevice}
-	// Decide whether the target is running. It is if it is one of the runners, or if the cluster itself asks to unfence
-	// it. The second test is needed for remote nodes, which are never runners.
+	// The target counts as running if it is one of the runners, or if the cluster itself asks to unfence the
+	// target. The second condition is needed for remote nodes, which are never runners.
 	up := req.isFromCluster() || slices.ContainsFunc(runners, func(r Runner) bool { return strings.EqualFold(r.Name, req.Target) })
 	if req.Action == "on" && up {
 		levels = unfencingLevel(levels)
@@ -170,8 +173,8 @@ func (l *level) advance() {
 // For watchdog and SBD fencing, it avoids nodes of older releases, which do not check that the target is able to
 // reset itself. If that check fails on a newer node, the step is not tried elsewhere.
 //
-// The target itself is chosen only for unfencing, or if no other runner could try. It never runs the "on" step that
-// would undo its own fencing.
+// The target itself is chosen only for an unfencing, or if no other runner is eligible for the step. The target
+// never runs the "on" step that would undo its own fencing.
 func (l *level) pickRunner(st *step, target string, runners []Runner) (string, bool) {
 	const self = 3
 	rank := func(r Runner) int {
@@ -199,9 +202,11 @@ func (l *level) pickRunner(st *step, target string, runners []Runner) (string, b
 	return "", false
 }
 
-// delayOf returns the range of the delay before a device runs. A device's delay applies only to its own targets. The
-// request's delay applies once, so a device that is rejected early leaves the rest of it to the next one. The device's
-// delay begins when the request's delay ends. It applies once per step, even if several nodes try that step.
+// delayOf returns the minimum and the maximum delay before a device runs. The delay has two consecutive parts. The
+// first part is the delay of the request, which applies once per operation: if a device is rejected during that
+// delay, the next device waits only for the remaining time. The second part is the delay of the device, which
+// applies once per step, even if several nodes try the step. There is no delay if the device is not configured for
+// the target.
 func (o *op) delayOf(now time.Duration, d Device, st *step) (base, limit time.Duration) {
 	o.delayEnd, o.req.Delay = max(o.delayEnd, now+o.req.Delay), 0
 	if st.delayStart == 0 || len(o.levels[0].tried) == 0 {
@@ -264,8 +269,9 @@ func (o *op) recordFailure(a Answer) {
 	}
 }
 
-// postponeLevel moves the current level to the end of the queue after its device has timed out, or has not
-// recognized the target. The device will probably do the same on another node, whereas the next level may work at once.
+// postponeLevel moves the current level to the end of the queue. It is called after the current device has timed
+// out or has not recognized the target. The device would probably fail in the same way on another node, whereas
+// the next level might succeed at once.
 func (o *op) postponeLevel() {
 	l := o.levels[0]
 	if l.currentStep().lenient {
@@ -275,8 +281,8 @@ func (o *op) postponeLevel() {
 	o.levels = append(o.levels[1:], l)
 }
 
-// skipStep abandons a step that no remaining node can try. Unless the step is optional, that
-// fails the level.
+// skipStep abandons a step that none of the remaining nodes can try. The whole level then fails, unless the step
+// is optional.
 func (o *op) skipStep() {
 	if l := o.levels[0]; l.currentStep().lenient {
 		l.advance()
@@ -285,9 +291,9 @@ func (o *op) skipStep() {
 	o.levels = o.levels[1:]
 }
 
-// seekStep advances the operation to a step that a former DC tried. It never skips a required step, because it cannot
-// assume that the former DC completed that step. The same device can appear in several levels, so the former DC may
-// have been running a different level.
+// seekStep advances the operation to a step that a former DC tried. It never skips a required step, because the
+// former DC might not have completed the skipped step. The same device can appear in several levels, so the former
+// DC might have been running a different level.
 func (o *op) seekStep(device, action string) {
 	// The "on" steps of a reboot begin only after all devices of a level have switched the target off.
 	restores := action == "on" && o.req.Action != "on"
@@ -311,8 +317,9 @@ func (o *op) seekStep(device, action string) {
 	o.levels = slices.Insert(o.levels, 0, l)
 }
 
-// decisiveDevice returns the ID of the device that a level's result names. That device decides whether the target has
-// to leave the ring. It is the first one, apart from heuristics, which only check a condition and switch nothing.
+// decisiveDevice returns the ID of the device to name in the result of a level. The kind of that device determines
+// whether the target has to leave the ring. It is the first device of the level that is not a heuristic, because a
+// heuristic only checks a condition and switches nothing.
 func (l *level) decisiveDevice() string {
 	at := slices.IndexFunc(l.steps, func(st step) bool { return !st.device.IsHeuristic() })
 	return l.steps[max(at, 0)].device.ID

@@ -67,23 +67,24 @@ func (l *Log) ClientAsks(target string, isHere func(node string) bool) bool {
 	})
 }
 
-// AwaitsFirstDevice reports whether an operation is pending and none of its devices has succeeded yet, apart from
-// heuristics. It returns false if the operation has not been announced. That can happen under a DC of an older release,
-// which starts the first device before the announcement.
+// AwaitsFirstDevice reports whether an operation is pending and none of its devices has succeeded yet. The success
+// of a heuristic is ignored. The result is false if the operation has not been announced. That can happen under a
+// DC of an older release, which starts the first device before it announces the operation.
 func (l *Log) AwaitsFirstDevice(op string, isHeuristic func(device string) bool) bool {
 	return slices.ContainsFunc(l.pendingOps(), func(e Event) bool { return e.ID == op }) &&
 		!slices.ContainsFunc(l.attemptsOf(op), func(a attempt) bool { return a.answer != nil && a.answer.OK && !isHeuristic(a.Device) })
 }
 
-// quorumWait is how long a partition without quorum holds a client's request to fence an absent node from storage
-// before failing it. The majority may be completing the same request. If the split is short, the client then gets the
-// majority's result.
+// quorumWait is how long a partition without quorum waits before it fails a client's request to revoke the storage
+// access of an absent node. The partition with quorum might be completing the same request. If the partitions
+// merge within this time, the client receives that partition's result.
 const quorumWait = 30 * time.Second
 
-// standingFor decides whether this partition may continue a fencing operation; see [Standing]. The partition needs
-// quorum, unless it is partway through a fencing level or one of its own nodes made the request. However, a local
-// client's request still needs quorum to begin fencing an absent node from storage or the network. The cluster's own
-// requests are further limited by [Target.OutOfReach].
+// standingFor decides whether this partition may continue a fencing operation; see [Standing]. In general, the
+// partition needs quorum. It needs no quorum if it is partway through a fencing level, or if one of its own nodes
+// made the request. However, a request from a client in this partition does need quorum to begin revoking the
+// storage or network access of an absent node. The cluster's own requests are further limited by
+// [Target.OutOfReach].
 func (c *Coordinator) standingFor(m callContext, o *op) Standing {
 	here := slices.DeleteFunc(o.requests(), func(req Request) bool { return !m.hasRunner(req.Origin) })
 	switch {

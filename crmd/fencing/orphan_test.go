@@ -8,7 +8,8 @@ import (
 	"time"
 )
 
-// A partition retries an interrupted fencing only if it has quorum or contains the node that requested the fencing.
+// This test checks that a partition retries an interrupted fencing only if the partition has quorum or contains
+// the node that requested the fencing.
 func TestMinorityRetriesOnlyItsOwnFencing(t *testing.T) {
 	for _, tc := range []struct {
 		name, origin string
@@ -43,8 +44,9 @@ func TestMinorityRetriesOnlyItsOwnFencing(t *testing.T) {
 	}
 }
 
-// A client's fencing request must not be retried after the client's node has left, unless that node returns and asks
-// again. The client may already have been told that the request failed.
+// This test checks that a client's fencing request is not retried after the client's node has left, because the
+// client might already have been told that the request failed. The request is retried if the client's node returns
+// and repeats the request.
 func TestClientRequestContinuesOnlyWhileItsNodeWaits(t *testing.T) {
 	req := Request{ID: "op", Target: "n3", Action: "reboot", Client: "stonith_admin", Origin: "n1"}
 	levels, without, with := parseLevels("a"), []Runner{{Name: "n2"}, {Name: "n4"}}, []Runner{{Name: "n2"}, {Name: "n1"}}
@@ -88,8 +90,9 @@ func TestAbandonedFencingRequestIsNotRunLater(t *testing.T) {
 	}
 }
 
-// A partition without quorum must not fence an absent node from storage for a client. The majority would not know of
-// that fencing, and would keep using a node that has lost its disks.
+// This test checks that a partition without quorum refuses a client's request to revoke the storage access of an
+// absent node. The partition with quorum would not know of that fencing, and would keep using a node that has lost
+// its disks.
 func TestClientNeedsQuorumToCutOffAnAbsentNode(t *testing.T) {
 	for _, tc := range []struct {
 		name, target, action string
@@ -139,8 +142,9 @@ func TestQuorumLossCancelsClientStorageFencingOfAbsentNode(t *testing.T) {
 	}
 }
 
-// A new DC must not run another unfencing device for a client, because another partition may have fenced the target.
-// It may still switch the power on.
+// This test checks how a new DC continues an "on" operation that a client requested from the former DC. The new DC
+// may run a power switch. It must not run an unfencing device, because another partition might have fenced the
+// target in the meantime.
 func TestInheritedManualUnfencingRunsNoUnfencingDevice(t *testing.T) {
 	req := Request{ID: "op", Target: "n3", Action: "on", Client: "stonith_admin", Origin: "n3", Timeout: time.Minute}
 	for _, unfences := range []bool{false, true} {

@@ -92,7 +92,7 @@ func (s *outletModel) request(id, action, client string) {
 	s.deliver(s.c.Start(s.now, wall, req, s.levels, threeRunners))
 }
 
-// act makes the device of a run switch the power.
+// act applies the action of a device run to the simulated power supplies.
 func (s *outletModel) act(r Run) {
 	if s.acted[r.ID] {
 		return
@@ -134,7 +134,8 @@ func (s *outletModel) noticeBoot() {
 	}
 }
 
-// randomOverlap runs up to four requests with up to two faults. A broken device counts as one fault.
+// randomOverlap runs up to four overlapping fencing requests, and injects up to two faults. A device that keeps
+// failing counts as one fault.
 func randomOverlap(seed int) (s *outletModel) {
 	rnd := rand.New(rand.NewSource(int64(seed)))
 	a, b, ipmi := Device{ID: "a"}, Device{ID: "b"}, Device{ID: "ipmi"}

@@ -10,7 +10,8 @@ import (
 	"time"
 )
 
-// A twoSupplies value simulates a machine with the power strips "a" and "b", and the coordinator that fences it.
+// A twoSupplies value simulates a machine with two power supplies, and the coordinator that fences the machine.
+// The first fencing level consists of the power strips "a" and "b". The second level is the device "ipmi".
 type twoSupplies struct {
 	t       *testing.T
 	c       *Coordinator
@@ -36,7 +37,8 @@ func (s *twoSupplies) request(id, action, client, boot string) {
 	s.collect(s.c.Start(s.now, time.Time{}, req, [][]Device{{{ID: "a"}, {ID: "b"}}, {{ID: "ipmi"}}}, threeRunners))
 }
 
-// finish answers the runs of an operation until it has none. The function "answer" returns the result of each run.
+// finish keeps answering the device runs of an operation until no run is left. The function "answer" returns the
+// result of each run.
 func (s *twoSupplies) finish(op string, answer func(Run) Answer) {
 	for s.answerNext(op, answer) {
 	}
@@ -68,9 +70,10 @@ func failsOn(device string) func(Run) Answer {
 	return func(r Run) Answer { return Answer{OK: r.Device.ID != device, Why: "no route"} }
 }
 
-// A client's power-off is postponed after its first outlet. A reboot then switches that outlet on again, and the
-// cluster then requests fencing of the rebooted node. The power-off must not satisfy that request by switching off only
-// the second outlet.
+// This test checks that a postponed fencing level does not rely on an outlet that was switched on again meanwhile.
+// A client requests a power-off. Outlet a is switched off, but outlet b times out, so the level is postponed. A
+// client's reboot then switches outlet a on again. Finally the cluster requests a fencing of the rebooted node,
+// which can share the pending power-off. The cluster's request must not succeed unless both outlets are off.
 func TestPostponedLevelRepeatsAnOutletThatWasSwitchedOnAgain(t *testing.T) {
 	for name, isRebootedByClient := range map[string]bool{"control": false, "reboot by a client": true} {
 		t.Run(name, func(t *testing.T) {
@@ -96,9 +99,10 @@ func TestPostponedLevelRepeatsAnOutletThatWasSwitchedOnAgain(t *testing.T) {
 	}
 }
 
-// A client's power-off is postponed after its first outlet, and a reboot switches that outlet on again. The new boot is
-// noticed while the last attempt of the second level runs. The power-off must not succeed with one outlet on. In the
-// control, the new boot is noticed before that attempt begins.
+// This test checks that a power-off does not succeed with one outlet on, even if the coordinator notices a reboot
+// late. A client requests a power-off. Outlet a is switched off, but outlet b times out, so the level is postponed
+// and ipmi is tried. A reboot then switches outlet a on again. The coordinator notices the new boot while the last
+// node is trying ipmi. In the control case, the coordinator notices the new boot before that last attempt begins.
 func TestPostponedLevelRepeatsAnOutletIfTheRebootIsNoticedLate(t *testing.T) {
 	for name, failuresBefore := range map[string]int{"control": 1, "noticed during the last attempt": 2} {
 		t.Run(name, func(t *testing.T) {
@@ -123,9 +127,11 @@ func TestPostponedLevelRepeatsAnOutletIfTheRebootIsNoticedLate(t *testing.T) {
 	}
 }
 
-// A client's power-off is postponed after its first outlet, and a reboot switches that outlet on again. The new boot is
-// noticed while the second outlet is being switched off. The power-off must not succeed with one outlet on. In the
-// control, the new boot is noticed before that run begins.
+// This test checks that a power-off does not succeed with one outlet on, even if the coordinator notices a reboot
+// only during the last step. A client requests a power-off. Outlet a is switched off, but outlet b times out, so
+// the level is postponed. A reboot then switches outlet a on again. After ipmi has failed on all nodes, the
+// power-off retries outlet b, and the coordinator notices the new boot during that retry. In the control case, the
+// coordinator notices the new boot before the retry begins.
 func TestPowerOffRepeatsAnOutletIfTheRebootIsNoticedDuringItsLastStep(t *testing.T) {
 	for name, failuresBefore := range map[string]int{"control": 1, "noticed during the last step": 3} {
 		t.Run(name, func(t *testing.T) {
@@ -150,8 +156,9 @@ func TestPowerOffRepeatsAnOutletIfTheRebootIsNoticedDuringItsLastStep(t *testing
 	}
 }
 
-// The first device of a level resets the target, as with pcmk_off_action=reboot. The second device keeps failing, and
-// takes longer to do so than the target takes to boot. The power-off must end. In the control, the target does not boot.
+// This test checks that a power-off does not restart its level forever. Device a resets the target instead of
+// switching it off, as with pcmk_off_action=reboot. All other devices keep failing, and the target boots again
+// before each failure is reported. In the control case, the target does not boot again.
 func TestPowerOffEndsIfItsFirstDeviceResetsTheTarget(t *testing.T) {
 	const maxRuns = 200
 	for name, boots := range map[string]bool{"control": false, "target boots": true} {
@@ -179,9 +186,10 @@ func TestPowerOffEndsIfItsFirstDeviceResetsTheTarget(t *testing.T) {
 	}
 }
 
-// The agent of a power-off has switched off the first outlet, but answers late. The devices allow concurrent actions, so
-// a reboot switches that outlet on again meanwhile. The power-off must not succeed with that outlet on. In the control,
-// the devices run one action at a time.
+// This test checks that a power-off does not succeed while a concurrent reboot has left an outlet on. The agent of
+// the power-off switches outlet a off, but answers late. The devices allow concurrent actions, so a reboot
+// switches outlet a on again before that answer arrives. In the control case, each device runs only one action at
+// a time.
 func TestPowerOffRepeatsItsFirstOutletAfterAConcurrentReboot(t *testing.T) {
 	for name, limit := range map[string]int{"control": 1, "concurrent actions": -1} {
 		t.Run(name, func(t *testing.T) {

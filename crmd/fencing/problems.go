@@ -64,7 +64,8 @@ func (d *Device) problems(c *status.Cluster) []string {
 	return list
 }
 
-// warnIgnoredHosts returns a warning if a host list does not have the effect that it suggests.
+// warnIgnoredHosts returns a warning if the nodes for which a device is used differ from the nodes in its host
+// list.
 func (d *Device) warnIgnoredHosts(c *status.Cluster) []string {
 	if check := d.Options.HostCheck; len(d.Options.HostList) > 0 && (check == fence.NoCheck || check == fence.DynamicList) {
 		return []string{fmt.Sprintf("%s: pcmk_host_list is ignored with pcmk_host_check=%s, so the device may be used for "+
@@ -77,7 +78,8 @@ func (d *Device) warnIgnoredHosts(c *status.Cluster) []string {
 				"name the same nodes in both parameters", d.ID, name)}
 		}
 	}
-	// The DC selects devices before it knows which node will run them, so it applies no rules about nodes.
+	// The DC selects the devices before it knows which node will run them. It therefore ignores parameters that
+	// depend on a rule with a node attribute expression.
 	r := c.FindResource(d.ID, status.MatchBasename)
 	if r == nil {
 		return nil
@@ -141,7 +143,8 @@ func describeNodes(c *status.Cluster) string {
 }
 
 // Hint explains why the configuration makes it impossible to fence a node, or returns "". If no node has the given
-// name, the hint lists the nodes. If every topology level for the node lacks a device, it lists those devices.
+// name, the hint lists the known nodes. If every topology level of the node refers to a missing device, the hint
+// lists the missing devices.
 func Hint(root *etree.Element, name string) string {
 	c, err := status.Unpack(root, status.Settings{})
 	switch {

@@ -77,7 +77,8 @@ func TestHintNamesTheMissingDevice(t *testing.T) {
 	}
 }
 
-// The cluster uses the parser of package fence, so it must accept every spelling that the package accepts.
+// This test checks that the cluster accepts the common formats of pcmk_host_map and pcmk_host_list. The cluster
+// parses both parameters with package fence, so it must accept every format that package fence accepts.
 func TestCommonHostMapFormatsAreAccepted(t *testing.T) {
 	for _, params := range []string{
 		`<nvpair id="a" name="pcmk_host_map" value="node1=1;node2=2"/>`,

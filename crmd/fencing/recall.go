@@ -3,9 +3,9 @@
 
 package fencing
 
-// A node that is waiting to run a fence device cannot tell whether the fencing is still needed. If a new transition
-// no longer includes the fencing, the DC therefore "recalls" the run, which tells the node not to start the agent.
-// The operation stays open until the node answers, because the agent may have started already.
+// A node that is waiting to run a fence device cannot tell whether the fencing is still needed. If a new
+// transition does not include the fencing, the DC therefore sends the node a "recall", which is an order not to
+// start the agent. The operation stays open until the node answers, because the agent might have started already.
 
 // A Recall tells a node not to start the agent of a [Run].
 type Recall struct{ ID, Why string }

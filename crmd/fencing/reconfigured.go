@@ -12,15 +12,18 @@ import (
 	"time"
 )
 
-// An operation gets its levels when it begins, but each device runs with its current parameters. If the topology
-// changes in between, an old level could switch off only one of two power supplies and still count as a success.
+// This file handles changes of the fencing configuration during an operation. The levels of an operation are
+// determined when the operation begins, but each device runs with the parameters that are configured when the
+// device starts. If the topology changes in between, an outdated level could switch off only one of two power
+// supplies and still count as a success.
 
-// maxConfigWait limits how long an operation waits for the current configuration. It is longer than the time after
-// which a DC hands over its role, or its hung CIB daemon is restarted.
+// maxConfigWait limits how long an operation waits for an up-to-date configuration. The limit is long enough for a
+// DC with a hung CIB daemon to hand over the DC role, or for the hung daemon to be restarted.
 const maxConfigWait = 20 * time.Second
 
-// holdIfOutdated keeps a fencing from running a device or succeeding while the configuration is known to be outdated.
-// It reports whether it has done so. Steps that restore the power are not held.
+// holdIfOutdated suspends a fencing operation while the DC's configuration is known to be outdated, and reports
+// whether the operation must not proceed. A suspended operation neither runs a device nor succeeds, and it fails
+// after maxConfigWait. Steps that restore the power are never suspended.
 func (c *Coordinator) holdIfOutdated(m callContext, o *op) bool {
 	st := o.levels[0].currentStep()
 	if c.IsOutdated == nil || !c.IsOutdated() || o.req.Action == "on" || st != nil && st.lenient {
@@ -36,10 +39,11 @@ func (c *Coordinator) holdIfOutdated(m callContext, o *op) bool {
 	return true
 }
 
-// updateLevel compares the current level of a fencing with the configuration, and reports whether it has changed the
-// operation. If the configuration has added devices to the level, the level begins again with all of them. If the
-// level is no longer configured and has not begun, it is dropped. If it is replaced or disabled after it has begun, it
-// runs to its end to restore the power, but its success is ignored.
+// updateLevel compares the current level of a fencing operation with the configuration, and reports whether it had
+// to change the operation. If devices were added to the configured level, the level restarts with all of its
+// devices. If the level was removed from the configuration before any of its devices acted, the level is dropped.
+// If the level was replaced or disabled after a device had acted, the level runs to its end in order to restore
+// the power, but its success is ignored.
 func (c *Coordinator) updateLevel(o *op) bool {
 	l := o.levels[0]
 	devices := l.requiredDevices()
@@ -83,9 +87,10 @@ func (d *Device) Digest() string {
 	return fmt.Sprintf("%x", sha256.Sum256(fmt.Appendf(nil, "%q %q", d.Agent, d.Params)))
 }
 
-// updateDevices begins the current level again if one of its devices has been changed, and reports whether it has done
-// so. The change may have corrected an outlet. Steps that use different versions of the configuration could also switch
-// off one outlet twice, and never the other.
+// updateDevices restarts the current level if the configuration of one of its devices has changed, and reports
+// whether it restarted the level. The restart is needed because the change might have corrected a wrong outlet
+// number. Also, if the steps used different versions of the configuration, they could switch off one outlet twice
+// and leave the second outlet on.
 func (c *Coordinator) updateDevices(o *op) bool {
 	l, planned := o.levels[0], map[string]Device{}
 	for _, d := range l.requiredDevices() {
@@ -111,8 +116,9 @@ func (c *Coordinator) updateDevices(o *op) bool {
 	return false
 }
 
-// withParameters returns each required device of the level once, in its version from the given list if it is there. The
-// level keeps the other devices, because it may have to restore their power.
+// withParameters returns the required devices of the level, without duplicates. Each device that also appears in
+// the list named changed is replaced with the version from that list. Devices that are missing from that list are
+// kept, because the level might have to switch their outlets on again.
 func (l *level) withParameters(changed []Device) (devices []Device) {
 	for _, d := range slices.Concat(l.requiredDevices(), changed) {
 		if at := slices.IndexFunc(devices, func(o Device) bool { return o.ID == d.ID }); at >= 0 {
@@ -130,8 +136,8 @@ func (l *level) isRestoringPower() bool {
 	return l.at > 0 && l.steps[l.at-1].lenient || st != nil && st.lenient && len(l.tried) > 0
 }
 
-// restartWith replaces the steps that remain. A level that is half done keeps its completed steps, so that it is not
-// withdrawn before it has restored the power.
+// restartWith replaces the remaining steps of the level with the given steps. A level that is partly done keeps
+// its completed steps. Otherwise the operation could be withdrawn before the level has restored the power.
 func (l *level) restartWith(steps []step) {
 	if l.currentStep() == nil {
 		l.at = 0

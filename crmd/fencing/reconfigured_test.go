@@ -10,7 +10,8 @@ import (
 	"time"
 )
 
-// The levels change while the first device runs. Every device except "broken" succeeds.
+// This test checks which devices run if the fencing levels are reconfigured while the first device is running. The
+// device named "broken" fails, and all other devices succeed.
 func TestFencingFollowsChangedLevels(t *testing.T) {
 	parse := func(text string) (levels [][]Device) {
 		for level := range strings.FieldsSeq(text) {

@@ -21,9 +21,9 @@ type RunReport struct {
 	// Client, Origin and Requested are the client, the origin and the action of the operation. They are empty if the
 	// DC started the device before it announced the operation.
 	Client, Origin, Requested string
-	// BootID identifies a boot of the target that began before the run was ordered. The reporting node sets it only if
-	// the target cannot have started resources in a later boot. If BootID is empty, the report shows only that the
-	// device is still running, and never proves that the target is fenced.
+	// BootID identifies a boot of the target that began before the run was ordered. The reporting node sets BootID
+	// only if the target cannot have started resources in a later boot. A report with an empty BootID shows only
+	// that the device is still running. It never proves that the target is fenced.
 	BootID    string
 	Left      time.Duration // the time until the run's timeout
 	Succeeded bool
@@ -172,8 +172,9 @@ func (c *Coordinator) Reconcile(
 	return out
 }
 
-// adoptReported waits for the reported runs that none of this coordinator's operations waits for. The node that
-// reported a run need not be among the runners, because its vote can arrive before the quorum view that lists it.
+// adoptReported makes the coordinator wait for each device run that a node has reported, unless one of the
+// coordinator's operations is already waiting for that run. The reporting node need not be among the runners,
+// because the node's vote can arrive before the quorum view that lists the node.
 //
 // A run is adopted even if this coordinator is fencing the same target. The coordinator's own run may have been ordered
 // without quorum, and then only the reported run can prove that the target is down.
@@ -204,8 +205,8 @@ func (c *Coordinator) adoptReported(m callContext, levels func(action, target st
 	}
 }
 
-// mayAdopt reports whether a reported run can be adopted beside the operations in progress. It cannot if one of them
-// already covers the run, or is switching the run's target on.
+// mayAdopt reports whether the coordinator may take over a reported device run in addition to the operations in
+// progress. It may not if one of those operations already covers the run, or is switching the run's target on.
 func (c *Coordinator) mayAdopt(r RunReport) bool {
 	return c.findRequest(r.ID) == nil && !slices.ContainsFunc(c.sortedOps(), func(o *op) bool {
 		return o.runID == r.ID || o.req.Action == "on" && strings.EqualFold(o.req.Target, r.Target)

@@ -104,6 +104,9 @@ func TestDCAcceptsOnlyConclusiveReportedRuns(t *testing.T) {
 	}
 }
 
+// This test checks that the DC accepts the success of a device run that n2 has reported, even while the DC is
+// waiting for its own device run against the same target. The DC must not accept the success if the reported run
+// applies to an earlier boot of the target, or if the DC is switching the target on.
 func TestReportedRunIsAdoptedBesideAnotherOperation(t *testing.T) {
 	for _, tt := range []struct {
 		name, id, action string // the ID and the action belong to the DC's operation
@@ -140,8 +143,8 @@ func TestReportedRunIsAdoptedBesideAnotherOperation(t *testing.T) {
 	}
 }
 
-// Another node reports that it is running a fence device, and that run fails. It is retried only if the fencing is
-// still requested.
+// This test checks that a reported device run is retried only if the fencing is still requested. Node n2 reports
+// to the DC that it is running a fence device, and that run then fails.
 func TestFenceDeviceIsRetriedOnlyIfStillRequested(t *testing.T) {
 	for _, asked := range []bool{false, true} {
 		r := newReportCase()
@@ -160,6 +163,9 @@ func TestFenceDeviceIsRetriedOnlyIfStillRequested(t *testing.T) {
 	}
 }
 
+// This test checks what the DC does if the controller of n2 leaves while n2 is running a fence device. The DC
+// first waits for a grace period. It runs the device again unless n2 returns and reports either that the agent is
+// still running or that the agent has conclusively succeeded.
 func TestDeviceIsRerunUnlessReturningNodeReportsItsRun(t *testing.T) {
 	const grace = 3 * time.Second
 	for _, tt := range []struct {

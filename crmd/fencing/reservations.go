@@ -23,7 +23,8 @@ func (d *Device) ReservedDisks() []string {
 	return []string{"*"}
 }
 
-// reservationProblems warns about the configurations in which a fencing succeeds although its target keeps a disk.
+// reservationProblems warns about the configurations in which a fencing succeeds although the target can still
+// access one of the disks.
 func reservationProblems(c *status.Cluster, devices []Device) []string {
 	var list []string
 	for _, d := range devices {
@@ -49,8 +50,9 @@ func (d *Device) warnNoUnfencing() string {
 	return d.ID + ": " + d.Agent + " has to unfence each node before the node runs resources: add meta provides=unfencing"
 }
 
-// findOtherDisk returns a device with a disk that the target of a level would keep. It ignores a level that does more
-// than revoke reservations.
+// findOtherDisk returns a device that protects a disk to which the target would still have access after the given
+// level has succeeded. It returns false if there is no such device, or if the level does more than revoke disk
+// reservations.
 func findOtherDisk(level, devices []Device) (Device, bool) {
 	var revoked []string
 	for _, d := range level {

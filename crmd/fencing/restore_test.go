@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// A reboot must restore a node's power even if the power strip has just timed out while switching another node's
-// outlet.
+// This test checks that a reboot restores the power of node2 even if the same power strip has just timed out while
+// switching the outlet of node3.
 func TestRebootRestoresPowerDespiteSharedDeviceTimeout(t *testing.T) {
 	runners := []Runner{{Name: "node1"}}
 	c := NewLog().Coordinator(ids("run"))
@@ -25,7 +25,8 @@ func TestRebootRestoresPowerDespiteSharedDeviceTimeout(t *testing.T) {
 	}
 }
 
-// The machine may boot as soon as its power returns, so a client's request is then about the new boot.
+// This test checks that a client's request does not share a reboot that is already switching the power on again.
+// The machine might boot as soon as its power returns, and the client's request then applies to the new boot.
 func TestClientDoesNotShareRebootThatRestoresPower(t *testing.T) {
 	runners := []Runner{{Name: "node1"}}
 	c := NewLog().Coordinator(ids("run"))

@@ -34,8 +34,9 @@ func (c *Coordinator) findEquivalent(m callContext, req Request) (found *op) {
 	return found
 }
 
-// satisfies reports whether executing r also fulfills another request for the same target. A client's "on" request does
-// not fulfill the cluster's request to unfence a node, because it might only turn on the power.
+// satisfies reports whether executing r also fulfills another request for the same target. A client's "on" request
+// does not fulfill the cluster's request to unfence a node, because the client's request might only switch the
+// power on.
 func (r Request) satisfies(other Request) bool {
 	switch {
 	case !other.isFromCluster():
@@ -46,11 +47,14 @@ func (r Request) satisfies(other Request) bool {
 	return r.Action != "on"
 }
 
-// isTooLateToShare reports whether a client's request may be about a later boot than the one that an operation ends. A
-// machine can boot before its fence agent answers, and its new boot ID is unknown until its controller has started.
+// isTooLateToShare reports whether a client's request must not share operation o, because the target might already
+// have booted again. The request would then apply to the new boot, whereas the operation fences the previous boot.
+// A machine can boot before the fence agent answers, and the new boot ID is unknown until the machine's controller
+// has started.
 //
-// The cluster's own requests can still share the operation. They are about resources, which need a controller. So can
-// a request that was already sharing it under a former DC.
+// The restriction does not apply to two kinds of request. The first kind is the cluster's own requests, whose
+// purpose is to stop resources; a machine cannot start resources without a controller. The second kind is requests
+// that were already sharing the operation under a former DC.
 func (c *Coordinator) isTooLateToShare(m callContext, o *op, req Request) bool {
 	if req.isFromCluster() || req.joinedAt > 0 || o.spansBoots() || len(o.levels) == 0 {
 		return false
@@ -62,8 +66,8 @@ func (c *Coordinator) isTooLateToShare(m callContext, o *op, req Request) bool {
 	return len(runs) > 0 && c.target(m, o.req.Target).EnteredAt > runs[0].began
 }
 
-// hasMissedItsBoot reports whether a client's request has joined an operation after the target had already rebooted. That
-// can turn out later, when the target's controller reports its uptime.
+// hasMissedItsBoot reports whether a client's request began to share an operation after the target had already
+// rebooted. The DC might learn this only later, when the target's controller reports its uptime.
 func (c *Coordinator) hasMissedItsBoot(m callContext, o *op, req Request) bool {
 	return !req.isFromCluster() && req.joinedAt > 0 && c.hasEscaped(m, o) && c.target(m, req.Target).wasUpAt(req.joinedAt)
 }

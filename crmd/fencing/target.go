@@ -35,8 +35,9 @@ type Target struct {
 	// OutOfReach says why this partition must not fence the node on its own initiative. It is "" if
 	// the partition may.
 	OutOfReach string
-	// Planned is set if the scheduler's latest transition fences the node. An unfencing of the node that the cluster
-	// requested then starts no more devices, because they would delay the fencing.
+	// Planned is set if the scheduler's latest transition fences the node. A pending unfencing of the node then
+	// starts no more devices, because those devices would delay the fencing. As an exception, a client's request
+	// may still switch the power on.
 	Planned bool
 }
 
@@ -58,9 +59,9 @@ func (c *Coordinator) target(m callContext, name string) Target {
 	return Target{}
 }
 
-// spansBoots reports whether the operation's effect lasts through a reboot of the target. That is true of unfencing
-// and storage fencing, but not of power fencing. Whether the fencing is still needed is a separate question: after a
-// reboot, it never is.
+// spansBoots reports whether the effect of the operation lasts through a reboot of the target. The effects of
+// unfencing and of storage fencing do, but the effect of power fencing does not. The result says nothing about
+// whether the fencing is still needed; a fencing is never needed after the target has rebooted.
 func (o *op) spansBoots() bool {
 	if o.req.Action == "on" {
 		return true
@@ -85,9 +86,9 @@ func (c *Coordinator) requestedBoot(m callContext, o *op) string {
 	return o.req.BootID
 }
 
-// A condition says how long a command to run a fence device stays valid. Smaller values stay valid longer. For example,
-// whileUnusable is smaller than whileAbsent, because a node has to return before its daemons can count as working
-// again.
+// A condition says how long a command to run a fence device stays valid. The smaller the value, the longer the
+// command stays valid. For example, whileUnusable is smaller than whileAbsent, because an absent node first has to
+// return, and only later can its daemons count as usable again.
 type condition int
 
 const (
@@ -140,8 +141,8 @@ func (r Request) whyUnneeded(t Target) string {
 	return ""
 }
 
-// isClientPowerOff reports whether a client has asked for the machine to be switched off. Such a
-// request applies to any boot.
+// isClientPowerOff reports whether a client has asked for the machine to be switched off. Such a request stays
+// valid even if the machine reboots.
 func (o *op) isClientPowerOff() bool {
 	return slices.ContainsFunc(o.requests(), Request.isClientPowerOff)
 }

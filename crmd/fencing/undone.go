@@ -8,10 +8,12 @@ import (
 	"strings"
 )
 
-// A level with several outlets proves that its target is down only if they were all off at the same time. This file
-// makes a level begin again if another request may have switched one of them on meanwhile.
+// A fencing level with several outlets proves that the target is down only if all of the outlets were off at the
+// same time. The code in this file restarts a level if another request might have switched one of the outlets on
+// in the meantime.
 
-// notePowerOn marks the levels that a run may undo. The run switches its target on or reboots it.
+// notePowerOn marks the levels whose "off" steps might be undone by run r, which switches the target on or reboots
+// the target.
 func (c *Coordinator) notePowerOn(r Run) {
 	for _, o := range c.ops { // The order does not matter.
 		if strings.EqualFold(o.req.Target, r.Target) {
@@ -20,7 +22,8 @@ func (c *Coordinator) notePowerOn(r Run) {
 	}
 }
 
-// notePowerOn marks the logged runs that a new run may undo, so that a later DC knows of it.
+// notePowerOn marks the "off" runs in the log that a new "on" or "reboot" run might undo. A later DC reads the
+// mark when it takes over the operation.
 func (l *Log) notePowerOn(on Attempt) {
 	for i := range l.attempts {
 		if a := &l.attempts[i]; a.Action == "off" && a.Device == on.Device && strings.EqualFold(a.Target, on.Target) {
@@ -29,8 +32,8 @@ func (l *Log) notePowerOn(on Attempt) {
 	}
 }
 
-// notePowerOn marks each level that has told a device to switch the target off, unless the level is already restoring
-// the power.
+// notePowerOn marks a level as undone if the level has already ordered the given device to switch the target off.
+// It skips levels that are already restoring the power.
 func (o *op) notePowerOn(device string) {
 	for _, l := range o.levels {
 		if st := l.currentStep(); st != nil && st.lenient {

@@ -33,9 +33,10 @@ func (l *Log) noteOpenRun(now time.Duration, s openRun) {
 	l.openRuns = append(l.openRuns, s)
 }
 
-// Acknowledged restarts this log's timeout for an "on" action when a controller acknowledges that action. The node
-// that runs the agent starts its own timeout only when it reads the DC's command, which may be much later than this
-// node did. That node requests acknowledgments at the same moment, so they mark the real start of the timeout.
+// Acknowledged restarts the timeout that this log keeps for an "on" action. It is called when a controller
+// acknowledges the action. The node that runs the agent starts the agent's timeout only when it reads the DC's
+// command, and it might read the command much later than the local node. At that moment it also asks the
+// controllers for their acknowledgments, so an acknowledgment shows when the agent's timeout really started.
 func (l *Log) Acknowledged(now time.Duration, id string) {
 	for i := range l.openRuns {
 		if s := &l.openRuns[i]; s.id == id {
@@ -97,7 +98,7 @@ func (c *Coordinator) supersedeUnfencings(target string) {
 	}
 }
 
-// keepOff stops the operations in progress against a target from restoring its power.
+// keepOff prevents the operations in progress against a target from switching the target on again.
 func (c *Coordinator) keepOff(target string) {
 	for _, o := range c.ops {
 		o.keepsOff = o.keepsOff || strings.EqualFold(o.req.Target, target)

@@ -16,8 +16,8 @@ import (
 	"github.com/quorate/quorate/cib/options"
 )
 
-// WatchdogAgent is the type of the device that fences by waiting. It relies on the target to stop feeding its
-// watchdog when it has no quorum.
+// WatchdogAgent is the agent name of the watchdog fence device, which only waits for the target's watchdog to
+// expire. The device relies on the target to stop feeding the watchdog when the target has no quorum.
 const WatchdogAgent = "fence_watchdog"
 
 // The attributes of node_state that describe the node's watchdog.
@@ -45,7 +45,7 @@ func WatchdogWait(o options.Cluster) time.Duration {
 	}
 }
 
-// withWatchdog adds the watchdog as the last device.
+// withWatchdog returns the list with the watchdog device at its end. If wait is 0, the list is returned unchanged.
 func withWatchdog(list []Device, wait time.Duration) []Device {
 	if wait == 0 {
 		return list
@@ -58,8 +58,8 @@ func withWatchdog(list []Device, wait time.Duration) []Device {
 	return append(list, WatchdogFor(d, wait, 0))
 }
 
-// WatchdogFor returns the watchdog device d with timeouts that are long enough for the
-// ring. The reform argument is how long the ring may need to install a new membership.
+// WatchdogFor returns a copy of the watchdog device d whose action timeouts are long enough for a watchdog
+// fencing. The reform argument is how long the ring might need to install a new membership.
 //
 // The timeouts cover two phases. First the target stops feeding its watchdog, is reset and
 // leaves the ring. Then the cluster waits for the target's [WatchdogLease] and watchdog
@@ -87,8 +87,8 @@ func Lease(state *etree.Element) time.Duration {
 	return time.Duration(millis) * time.Millisecond
 }
 
-// These constants are the name and a value of the node_state attribute that describes the
-// node's SBD watcher. The attribute is set only if a device uses SBD disks.
+// These constants describe the node_state attribute that names a node's SBD watcher. The attribute is set only if
+// a fence device uses SBD disks.
 const (
 	// MailboxWatcher names the program that watches the node's slots on the SBD disks. Earlier releases do not set
 	// it.

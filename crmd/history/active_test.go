@@ -11,8 +11,8 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// The record of a failed stop is marked with known-active=false if the resource was never
-// seen active. This happens when the probe was inconclusive and no start was attempted.
+// This test checks that the record of a failed stop gets the attribute known-active=false if the resource was
+// never seen active. That is the case if the probe was inconclusive and no start was attempted.
 func TestFailedStopIsMarkedIfResourceWasNeverSeenActive(t *testing.T) {
 	probe, start, stop := op("monitor", 0, "1:1:7:"+uuid), op("start", 0, "2:1:0:"+uuid), op("stop", 0, "3:1:0:"+uuid)
 	monitor := op("monitor", 10*time.Second, "4:1:0:"+uuid)
@@ -45,8 +45,8 @@ func TestFailedStopIsMarkedIfResourceWasNeverSeenActive(t *testing.T) {
 	}
 }
 
-// A resource that was started must still count as active after a refresh, even if the following probe and stop both
-// fail.
+// This test checks that a resource that was started still counts as active after a refresh, even if the probe and
+// the stop that follow the refresh both fail.
 func TestRefreshDoesNotForgetThatResourceWasActive(t *testing.T) {
 	n := NewNode("1", "node1")
 	n.Add(result(op("start", 0, "1:1:0:"+uuid), 1, 0, 0), OriginUpdate, nil)
@@ -58,7 +58,7 @@ func TestRefreshDoesNotForgetThatResourceWasActive(t *testing.T) {
 	}
 }
 
-// A probe that could not run does not show that the resource is stopped.
+// This test checks that a resource does not count as stopped if its probe could not run.
 func TestResourceMayBeRunningAfterFailedProbe(t *testing.T) {
 	probe, stop := op("monitor", 0, "1:1:7:"+uuid), op("stop", 0, "3:1:0:"+uuid)
 	for name, tc := range map[string]struct {

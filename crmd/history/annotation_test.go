@@ -12,9 +12,10 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// Annotations, the extra attributes that this release adds to an operation record, must be ignored once an older
-// release has updated the record. The older release leaves them unchanged, so they describe an earlier operation. If
-// the scheduler trusted them, it would see changed parameters and restart the instance forever.
+// This test checks that the annotations of an operation record are ignored after an older release has updated the
+// record. Annotations are extra attributes that older releases do not know. An older release leaves them
+// unchanged, so they then describe an earlier operation. If the scheduler trusted such annotations, it would see
+// changed parameters and would restart the instance forever.
 func TestStaleAnnotationsAreIgnored(t *testing.T) {
 	n := NewNode("1", "node1")
 	result := func(call int, action string) lrmd.Result {

@@ -11,8 +11,9 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// The history of a promoted instance is erased at each possible moment while its demotion, its stop, a probe and
-// another stop fail. The instance must count as promoted until an operation shows otherwise.
+// This test checks that an instance counts as promoted until an operation shows that it is not, even if its
+// history is erased. The instance is started and promoted. Then a demotion, a stop, a probe and a second stop all
+// fail. The test repeats this sequence, and erases the history at a different step each time.
 func TestErasingHistoryKeepsPromotedRole(t *testing.T) {
 	var results []lrmd.Result
 	for i, action := range []string{"start", "promote", "demote", "stop", "monitor", "stop"} {
@@ -50,7 +51,9 @@ func TestErasingHistoryKeepsPromotedRole(t *testing.T) {
 	}
 }
 
-// The history is erased in the executor and the CIB, and the controller restarts before the probe.
+// This test checks that a restarted controller learns from the executor whether an instance is promoted. The
+// operation history was erased from both the executor and the CIB before the restart, and the first probe after
+// the restart fails.
 func TestNewControllerLearnsPromotedRoleFromExecutor(t *testing.T) {
 	op := lrmd.Op{Resource: "db", Agent: lrmd.Agent{Class: "ocf", Provider: "test", Type: "db"}}
 	for last, want := range map[string]bool{"promote": true, "reload-agent": true, "demote": false, "start": false} {
@@ -68,7 +71,9 @@ func TestNewControllerLearnsPromotedRoleFromExecutor(t *testing.T) {
 	}
 }
 
-// A probe with a new agent could find the service, and the old agent's stop would then never run.
+// This test checks that a managed service is probed with the agent that started it, even if another agent has been
+// configured in the meantime. If a probe with the new agent found the service running, the old agent's stop action
+// would never run.
 func TestProbeOfManagedServiceUsesAgentOfStart(t *testing.T) {
 	before, after := lrmd.Agent{Class: "lsb", Type: "before"}, lrmd.Agent{Class: "lsb", Type: "after"}
 	for isManaged, want := range map[bool]lrmd.Agent{true: before, false: after} {

@@ -58,8 +58,9 @@ func (r *Resource) copyOngoingFailure() []*etree.Element {
 // IsMonitorFailing reports whether the resource's last failure is also the latest result of a running monitor.
 func (r *Resource) IsMonitorFailing() bool { return len(r.copyOngoingFailure()) > 0 }
 
-// ClearFailures deletes the resource's failure records. If a monitor is still failing, its failure is kept in that
-// monitor's regular record. The method returns the records to write to the CIB and the IDs of those to delete.
+// ClearFailures deletes the resource's failure records. If a monitor is still failing, the failure is kept in that
+// monitor's regular record. The method returns the records that must be written to the CIB, and the IDs of the
+// records that must be deleted from the CIB.
 func (r *Resource) ClearFailures() (written []*etree.Element, deleted []string) {
 	written = r.copyOngoingFailure()
 	for _, e := range written {
@@ -75,8 +76,8 @@ func (r *Resource) ClearFailures() (written []*etree.Element, deleted []string) 
 	return written, deleted
 }
 
-// DisplacedFailures returns the sorted IDs of the recurring operations' records that hold a failure, not counting the
-// last_failure record. It returns nil if r is nil.
+// DisplacedFailures returns the sorted IDs of the regular records of recurring operations that show a failure. The
+// last_failure record is not included. It returns nil if r is nil.
 func (r *Resource) DisplacedFailures() []string {
 	if r == nil {
 		return nil
@@ -112,9 +113,10 @@ func (r *Resource) EndMonitor(key string) *etree.Element {
 	return failure
 }
 
-// DropClearedFailures removes the failures of one-shot operations that have already been cleared from the CIB.
-// [Node.Restore] brings such failures back, because the executor keeps the last result of each action. A failure counts
-// as cleared if the given node_state element lacks the failure but has a later operation of the same resource.
+// DropClearedFailures removes from the history each failure of a one-shot operation that has already been cleared
+// from the CIB. [Node.Restore] brings such failures back, because the executor keeps the last result of each
+// action. A failure counts as cleared if the given node_state element lacks the failure but has a later operation
+// of the same resource.
 func (n *Node) DropClearedFailures(state *etree.Element) {
 	recorded := n.recorded(state)
 	for _, r := range n.resources {
@@ -132,9 +134,10 @@ func (n *Node) DropClearedFailures(state *etree.Element) {
 	}
 }
 
-// KeepMonitorFailures copies monitor failures from a node_state element into the history, for resources that have
-// stayed stopped since they failed. The executor no longer has those failures, because it drops a monitor's result
-// when a stop cancels the monitor. The scheduler still needs them for policies such as on-fail=stop.
+// KeepMonitorFailures copies monitor failures from a node_state element into the history. It does so for each
+// resource that was stopped after the failure and is still stopped. The executor does not have those failures,
+// because it drops a monitor's result when a stop cancels the monitor. The scheduler still needs the failures for
+// policies such as on-fail=stop.
 func (n *Node) KeepMonitorFailures(state *etree.Element) {
 	recorded := n.recorded(state)
 	for _, r := range n.resources {
@@ -154,8 +157,8 @@ func (r *Resource) rememberIfFailed(res lrmd.Result) {
 	}
 }
 
-// FailedAction returns the resource's last one-shot action if that was meant to change its state and has failed.
-// Otherwise it returns "".
+// FailedAction returns the name of the resource's last one-shot action if that action failed and was a start,
+// stop, promotion, demotion or migration. Otherwise it returns "".
 func (r *Resource) FailedAction() string {
 	last := r.Last()
 	action := document.Get(last, "operation")
@@ -166,11 +169,13 @@ func (r *Resource) FailedAction() string {
 	return action
 }
 
-// UnrecoveredFailures returns the failed operations that a restarted executor has dropped from its journal, and that no
-// other result has followed. A probe cannot replace them, because it may miss what a failed operation has left behind.
+// UnrecoveredFailures returns the results of the failed operations that a restarted executor has dropped from its
+// journal. A failure is included only if it is the latest result of its resource. A new probe cannot take the
+// place of such a result, because the probe might not detect what the failed operation has left behind.
 //
-// Only the resources that the executor still lists as possibly active count. That entry also proves that the journal
-// has survived, so later operations get higher call IDs than the failure.
+// The method considers only the resources that the executor still lists as possibly active. The presence of a
+// resource in that list also proves that the executor's journal has survived, so later operations get higher call
+// IDs than the failed operation.
 func (n *Node) UnrecoveredFailures(snap lrmd.Snapshot) []lrmd.Result {
 	var failures []lrmd.Result
 	for _, id := range snap.Strays {

@@ -14,8 +14,9 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// A reload that fails with "not installed" or "invalid parameter" must not be recorded as a probe. The scheduler
-// would conclude from a probe with that result that the running resource is stopped.
+// This test checks that a reload that fails with "not installed" or "invalid parameter" is not recorded as a
+// probe. From a probe with either result, the scheduler would conclude that the resource is stopped, although the
+// resource is running.
 func TestRejectedReloadDoesNotMarkResourceAsStopped(t *testing.T) {
 	for _, res := range []lrmd.Result{
 		{ExitCode: outcome.NotInstalled, Status: lrmd.StatusNotInstalled},

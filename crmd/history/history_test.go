@@ -122,8 +122,8 @@ func TestStopUsesStartParameters(t *testing.T) {
 	}
 }
 
-// A restarted controller rebuilds its history from the executor, and keeps the digests
-// that are already in the CIB.
+// This test checks that a restarted controller keeps the digests that are already in the CIB when it rebuilds its
+// history from the executor's results.
 func TestRestoreKeepsExistingDigests(t *testing.T) {
 	meta := &Metadata{Reloads: true, Restart: []string{"state"}}
 	before := NewNode("1", "node1")

@@ -28,8 +28,9 @@ func (r *Resource) ContinueAfter(recorded *etree.Element) {
 // annotate adds information for the scheduler to new records, such as the sequence number.
 // Call it before the new records replace the old ones.
 //
-// If the resource's history was erased and no result has arrived since, the erased argument holds the old history.
-// Otherwise it is nil. The wasPromoted argument is [lrmd.Instance.Promoted] before res, which no erasure changes.
+// The erased argument holds the resource's old history if that history was erased and res is the first result
+// after the erasure. Otherwise erased is nil. The wasPromoted argument is the value that [lrmd.Instance.Promoted]
+// had before res arrived. Erasing the history does not change that value.
 func (r *Resource) annotate(res lrmd.Result, records []*etree.Element, erased *Resource, wasPromoted bool) {
 	sequence := r.sequenceFloor
 	for _, e := range r.Records { // any order: only the maximum matters
@@ -60,14 +61,17 @@ func (r *Resource) annotate(res lrmd.Result, records []*etree.Element, erased *R
 	}
 }
 
-// outdatesProbe reports whether res is a probe that has found the service, although the service may have been started with
-// other parameters and nobody may have restarted it since. The receiver is the erased history, or nil.
+// outdatesProbe reports whether the record of the probe res must keep the digests of the resource's start. That is
+// the case if the probe found the service running, and the service might still be using other parameters than
+// those of the probe. It requires that the cluster was managing the resource, so that nobody else can have
+// restarted the service. The receiver is the erased history, or nil.
 func (r *Resource) outdatesProbe(res lrmd.Result) bool {
 	isProbe := res.Op.Action == "monitor" && res.Op.Interval == 0
 	if r == nil || !r.managed || !isProbe || !res.ShowsActive() {
 		return false
 	}
-	// A record that already carries the digests of the start always passes them on, because they may demand a restart.
+	// If the last record already holds the digests of the start, the probe's record always takes them over,
+	// because those digests might show that a restart is needed.
 	return status.StartedWith(r.lastRecord()) != nil || !maps.Equal(r.Started, InstanceParams(res.Op.Params))
 }
 
@@ -79,7 +83,8 @@ func (r *Resource) lastRecord() *etree.Element {
 	return r.Records[r.ID+"_last_0"]
 }
 
-// arrivalAfter returns the record of a live migration to this node if it is later than the given record, or else nil.
+// arrivalAfter returns the resource's migrate_from record if that record is newer than the given record. Otherwise
+// it returns nil.
 func (r *Resource) arrivalAfter(record *etree.Element) *etree.Element {
 	if arrival := r.Records[OpKey(r.ID, "migrate_from", 0)]; sequenceOf(arrival) > sequenceOf(record) {
 		return arrival
@@ -92,10 +97,10 @@ func sequenceOf(record *etree.Element) int {
 	return n
 }
 
-// staysPromoted reports whether the promoted role must be carried over from a resource's previous operation record
-// into the record for res. That is necessary if the instance may have been promoted and res does not show its role.
-// The new record replaces the previous one, so the role would otherwise be lost. The same goes for the role in an erased
-// history, which wasPromoted gives.
+// staysPromoted reports whether the promoted role must be copied from a resource's previous operation record into
+// the record for res. The copy is necessary if the instance might be promoted and res does not show the instance's
+// role. The new record replaces the previous record, so the role would otherwise be lost. The wasPromoted argument
+// supplies the role if the previous record does not show it, for example because the history was erased.
 func staysPromoted(res lrmd.Result, previous *etree.Element, wasPromoted bool) bool {
 	switch res.Op.Action {
 	case "start", "promote", "demote", "notify", "migrate_to", "migrate_from":

@@ -25,33 +25,36 @@ func (n *Node) Instance(id string) (lrmd.Instance, bool) {
 	return i, i.Known()
 }
 
-// ObserveInstance updates the resource's instance with a result that is not added to the history. The executor has made
-// the same change to its own record.
+// ObserveInstance applies a result to the resource's entry in the list of instances, without adding the result to
+// the history. This keeps the list consistent with the executor's own list, to which the executor has applied the
+// same result.
 func (n *Node) ObserveInstance(res lrmd.Result) { n.instances.Observe(res) }
 
-// ExpectArrival notes that a live migration to this node has been ordered. From now on, [Node.ActiveList] includes
-// the resource, although it has not been seen active here yet. Until it has, even a stop does not take it off that
-// list, because the migration can complete after the stop.
+// ExpectArrival notes that a live migration to this node has been ordered. After this call, [Node.ActiveList]
+// includes the resource, although the resource has not been seen active on this node yet. Until the resource has
+// been seen active, even a stop does not remove it from the list, because the migration can complete after the
+// stop.
 func (n *Node) ExpectArrival(migrateTo lrmd.Op) {
 	id := migrateTo.Resource
 	n.arriving[id] = lrmd.Instance{Resource: id, Agent: migrateTo.Agent, Params: InstanceParams(migrateTo.Params)}
 }
 
-// Arrival returns the agent and parameters of the migration that may have brought a resource to this node. It returns
-// false if the resource has been stopped or seen active here since.
+// Arrival returns the agent and parameters of a migration that might have brought a resource to this node. It
+// returns false if the resource has been stopped or seen active on this node after the migration was ordered.
 func (n *Node) Arrival(id string) (lrmd.Instance, bool) {
 	i := n.arriving[id]
 	return i, i.Known()
 }
 
-// ExpectsArrival reports whether a migration to this node was ordered, and the resource has not been seen active since.
+// ExpectsArrival reports whether a migration of the resource to this node was ordered, and the resource has not
+// been seen active on this node afterward.
 func (n *Node) ExpectsArrival(id string) bool {
 	_, ok := n.arriving[id]
 	return ok
 }
 
-// WasArrivalStopped reports whether a migration to this node was ordered, and the resource has since been stopped here
-// without having been seen active.
+// WasArrivalStopped reports whether a migration of the resource to this node was ordered, and the resource was
+// then stopped on this node before it was ever seen active here.
 func (n *Node) WasArrivalStopped(id string) bool {
 	return n.ExpectsArrival(id) && !n.arriving[id].Known()
 }
@@ -60,8 +63,8 @@ func (n *Node) WasArrivalStopped(id string) bool {
 // arguments name resources to leave out. An entry has no agent if the resource is only suspected to be active, for
 // example because an older release has left it running.
 //
-// A failed probe alone does not put a resource on the list. If it did, setting resource-discovery=never and cleaning up
-// would no longer get rid of the probe failure.
+// A failed probe alone does not put a resource on the list. If it did, an administrator could not get rid of the
+// probe failure by setting resource-discovery=never and running a cleanup.
 func (n *Node) ActiveList(except ...string) string {
 	var list []activelist.Entry
 	ids := slices.AppendSeq(slices.Collect(maps.Keys(n.instances)), maps.Keys(n.arriving))
@@ -92,14 +95,16 @@ func (n *Node) Suspect(id string) {
 	}
 }
 
-// InheritRole makes a resource count as promoted if a node_state element says that it may be. It is for a caller that
-// writes a record for another node, and does not have that node's history.
+// InheritRole makes a resource count as promoted if a node_state element shows that the resource might be
+// promoted. The method is meant for a caller that writes a record on behalf of another node, and that does not
+// have the other node's history.
 func (n *Node) InheritRole(id string, state *etree.Element) {
 	lrm := document.Child(state, "lrm")
 	isListed := slices.ContainsFunc(activelist.Parse(document.Get(lrm, activelist.Attr)), func(e activelist.Entry) bool {
 		return e.ID == id && e.Role == activelist.Promoted
 	})
-	// The list is not updated when results arrive, so use it only if the resource has no completed operation.
+	// The list of active resources in the CIB is not updated when results arrive, so use that list only if the
+	// resource has no completed operation.
 	last := Last(document.ChildWith(document.Child(lrm, "lrm_resources"), "lrm_resource", "id", id))
 	if MayBePromoted(last) || isListed && (last == nil || IsPending(last)) {
 		n.instances[id] = lrmd.Instance{Resource: id, Promoted: true}
@@ -112,8 +117,9 @@ func (n *Node) copyInstance(r *Resource) {
 	r.Started, r.StartedBy = i.Params, i.Agent
 }
 
-// Forget deletes the operation history of a resource. If the last operation was a failed stop, the
-// resource counts as inactive from then on. It is still promoted if its next probe or stop fails too.
+// Forget deletes the operation history of a resource. If the last operation was a failed stop, the resource counts
+// as inactive from then on. The promoted role is kept, however: a promoted instance still counts as promoted if
+// its next probe or stop fails too.
 func (n *Node) Forget(id string) {
 	if r := n.resources[id]; r != nil && r.Active() {
 		if last := r.Last(); document.Get(last, "operation") != "stop" || IsPending(last) && n.instances[id].Known() {
@@ -123,10 +129,11 @@ func (n *Node) Forget(id string) {
 	delete(n.resources, id)
 }
 
-// SetManaged records whether the cluster is in control of a resource whose history is about to be erased. If it is, the
-// record of the next probe keeps the digests of the start, so that a parameter change still causes a restart or reload.
-// Otherwise an administrator may have restarted the service, and the probe's parameters are assumed to be in use.
-// That also goes for a resource with an unrecovered failure, which may have been repaired by hand.
+// SetManaged records whether the cluster manages a resource whose history is about to be erased. For a managed
+// resource, the record of the next probe keeps the digests of the start, so a parameter change still causes a
+// restart or reload. An unmanaged resource might have been restarted by an administrator, so it is assumed to run
+// with the parameters of the probe. A resource with an unrecovered failure is treated as unmanaged, because an
+// administrator might have repaired it by hand.
 func (n *Node) SetManaged(id string, managed bool) {
 	for _, r := range []*Resource{n.resources[id], n.unconfirmed[id]} {
 		if r != nil {
@@ -135,12 +142,14 @@ func (n *Node) SetManaged(id string, managed bool) {
 	}
 }
 
-// PrepareProbe returns the probe to submit. If the service has been under the cluster's control since it was started with
-// other parameters, the probe is marked so that the executor keeps those parameters for the stop. If it was started with
-// another agent, the probe uses that agent. Its record then makes the scheduler restart the service.
+// PrepareProbe returns the probe to submit, adjusted if the service was started with a different configuration. If
+// the cluster has managed the service ever since the start, there are two cases. If the parameters have changed,
+// the probe is marked so that the executor keeps the old parameters for the stop. If the agent has changed, the
+// probe uses the old agent, and the probe's record then makes the scheduler restart the service.
 //
-// If the history was lost with the previous controller, no refresh has declared that the service runs with new
-// parameters. The probe then prefers the recorded ones.
+// The history can also be missing because it was lost with the previous controller, and not because of a refresh.
+// In that case nothing shows that the service runs with the new parameters, so the probe prefers the parameters
+// that the executor has recorded; see [lrmd.Op.PreferringRecordedParams].
 func (n *Node) PrepareProbe(probe lrmd.Op) lrmd.Op {
 	erased, i := n.unconfirmed[probe.Resource], n.instances[probe.Resource]
 	switch {

@@ -288,7 +288,8 @@ func (n *Node) Restore(snap lrmd.Snapshot, state *etree.Element) {
 	}
 	snap.Instances = slices.Clone(snap.Instances)
 	for at, i := range snap.Instances {
-		// The executor does not know the role of a service that an older release has left running.
+		// If an older release has left a service running, the executor does not know the role of that service, so
+		// take the role from the CIB.
 		if !i.Known() && MayBePromoted(old[i.Resource+"_last_0"]) {
 			snap.Instances[at].Promoted = true
 		}
@@ -323,9 +324,10 @@ func (n *Node) Restore(snap lrmd.Snapshot, state *etree.Element) {
 	n.KeepMonitorFailures(state)
 }
 
-// restoreResult adds an operation result to the history. If an old record describes the same execution, restoreResult
-// keeps that record instead of the newly built one. However, the new record wins if only the new one shows the
-// promoted role or the parameters of the start, because older releases lose those.
+// restoreResult adds an operation result to the history. If a record in the map named old describes the same
+// execution, restoreResult normally keeps the old record and discards the newly built one. It keeps the new record
+// instead if only the new record shows the promoted role or the parameters of the start. Older releases omit that
+// information from their records.
 func (n *Node) restoreResult(res lrmd.Result, old map[string]*etree.Element) {
 	if res.Status == lrmd.StatusCancelled {
 		return
@@ -364,8 +366,8 @@ func AgentOf(rsc *etree.Element) lrmd.Agent {
 // Container returns the ID of the resource's container, or "" if it has none.
 func (r *Resource) Container() string { return r.Given["CRM_meta_container"] }
 
-// dropStaleMonitors forgets the records of recurring operations that the executor
-// no longer repeats, so that the scheduler schedules them again.
+// dropStaleMonitors deletes the records of the recurring operations that the executor has stopped running. The
+// scheduler then schedules those operations again.
 func (r *Resource) dropStaleMonitors() {
 	if failure := r.Records[r.failureID()]; status.HistoryInterval(failure) > 0 && !r.isOfRunningMonitor(failure) {
 		r.EndMonitor(document.Get(failure, "operation_key"))

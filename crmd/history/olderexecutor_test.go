@@ -11,8 +11,9 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// An older release has left a promoted instance running, so only the CIB has its role. The role must survive a failed probe,
-// also if the history is erased and the executor restarts before that probe.
+// This test checks that an instance still counts as promoted after a failed probe, if an older release has left
+// the instance running. The executor does not know the role of such an instance, so only the CIB shows the role.
+// In the "restart" case, the history is also erased and the executor restarts before the probe.
 func TestRoleLeftByOlderReleaseSurvivesExecutorRestart(t *testing.T) {
 	for title, restarts := range map[string]bool{"control": false, "restart": true} {
 		t.Run(title, func(t *testing.T) {

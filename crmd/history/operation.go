@@ -55,8 +55,9 @@ const MigrateToKeyParam = "CRM_meta_migrate_to_key"
 // migration's target. It is handled like [MigrateToKeyParam]. See [status.SetTargetLastKey].
 const TargetLastKeyParam = "CRM_meta_target_last_key"
 
-// FencedParam is a parameter of a connection's start. The DC sets it if the remote node has been fenced, because the CIB
-// of the node that connects may not show that yet. Releases up to 70c3bf3 ignore it.
+// FencedParam is a parameter of the start action of a remote connection resource. The DC sets the parameter if the
+// remote node has been fenced, because the connecting cluster node might not see the fencing in its own CIB yet.
+// Releases up to commit 70c3bf3 ignore the parameter.
 const FencedParam = "CRM_meta_node_fenced"
 
 // Millis parses a duration in milliseconds from a graph. It returns 0 if v is not a

@@ -10,14 +10,15 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// A resource has only one last_failure record. This file decides when a monitor's new result must leave that record alone.
-// The result then goes into the monitor's regular record.
+// A resource has only one last_failure record. This file decides when a monitor's new result must not overwrite
+// that record. Such a result is written to the monitor's regular record instead.
 
 // A PolicyFunc returns the configured on-fail policy of the operation that a resource's record describes.
 type PolicyFunc func(resource string, record *etree.Element) status.OnFail
 
-// keepWorseFailure keeps a monitor's new result from overwriting the last_failure record if the result is only degraded,
-// or if the existing failure outranks it. The result then gets the ID of the monitor's regular record.
+// keepWorseFailure prevents a monitor's new result from overwriting the last_failure record in two cases: the new
+// result is merely "degraded", or the existing failure outranks the new result. In both cases, the new record gets
+// the ID of the monitor's regular record.
 func (n *Node) keepWorseFailure(r *Resource, record *etree.Element) {
 	old := r.Records[r.failureID()]
 	if document.ID(record) != r.failureID() || status.HistoryInterval(record) == 0 || !showsFault(old) {
@@ -28,8 +29,10 @@ func (n *Node) keepWorseFailure(r *Resource, record *etree.Element) {
 	}
 }
 
-// outranks reports whether one monitor's failure still calls for a stop, a standby or a fencing, and another monitor's failure
-// calls for nothing worse. Unlike the milder policies, those three apply even if the monitor succeeds again.
+// outranks reports whether the failure in the record old takes precedence over a new failure of a different
+// monitor. It does if the old failure still requires a stop, a standby or a fencing, and the on-fail policy of the
+// new failure is no more severe. Unlike the milder policies, these three policies apply even if the monitor
+// succeeds again.
 func (n *Node) outranks(r *Resource, old, record *etree.Element) bool {
 	isOtherMonitor := status.HistoryInterval(old) > 0 && document.Get(old, "operation_key") != document.Get(record, "operation_key")
 	if last := r.Last(); n.Policy == nil || !isOtherMonitor || last != nil && follows(last, old) {

@@ -14,8 +14,8 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// The scheduler treats a record without the promoted role as unpromoted. A record must therefore carry that role even
-// if only a recurring monitor has seen it.
+// This test checks that a new record carries the promoted role even if only a recurring monitor has seen that
+// role. The scheduler would treat the instance as unpromoted if the record lacked the role.
 func TestRecordCarriesRoleThatOnlyAMonitorHasSeen(t *testing.T) {
 	for _, c := range []struct {
 		actions    []string
@@ -41,8 +41,10 @@ func TestRecordCarriesRoleThatOnlyAMonitorHasSeen(t *testing.T) {
 	}
 }
 
-// A monitor's entry that shows the promoted role may be outdated, because later operations have ended that role. It may
-// also be the latest result despite its lower call ID. The scheduler must tell the two cases apart.
+// This test checks that the scheduler distinguishes two cases in which a monitor's record shows the promoted role.
+// In the first case, the record is outdated, because later operations have demoted or stopped the instance. In the
+// second case, the record holds the latest result, although its call ID is lower than the call IDs of other
+// records.
 func TestSchedulerReadsTheLatestRole(t *testing.T) {
 	const config = `<cib><configuration><crm_config/><nodes><node id="1" uname="node1"/></nodes><resources>
 <clone id="all"><meta_attributes id="m"><nvpair id="p" name="promotable" value="true"/></meta_attributes>

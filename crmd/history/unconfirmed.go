@@ -3,15 +3,15 @@
 
 package history
 
-// DropUnconfirmed removes a resource from the result of [Node.Unconfirmed].
-// Call it if a result has shown whether the resource is still running, or if none ever will.
+// DropUnconfirmed removes a resource from the list that [Node.Unconfirmed] returns. Call it when an operation
+// result has shown whether the resource is still running, or when no such result will ever arrive.
 func (n *Node) DropUnconfirmed(id string) {
 	delete(n.unconfirmed, id)
 }
 
-// HasOnlyFailed reports whether all that is known about a resource on this node is that a probe or stop failed.
-// That is the case if the resource has no operation history and was never seen running. The resource may still be
-// active, because the failed operation did not show that it is stopped.
+// HasOnlyFailed reports whether a failed probe or a failed stop is the only thing known about a resource on this
+// node. That is the case if the resource has no operation history and was never seen running. The resource might
+// still be active, because the failed operation did not show that the resource is stopped.
 func (n *Node) HasOnlyFailed(id string) bool {
 	i := n.instances[id]
 	return n.resources[id] == nil && i.Failed && !i.Known()

@@ -149,8 +149,8 @@ func (l *Node) recordCutOff(uuid, name string, then func(cib.Version, error)) {
 	l.ownWrite(statusUpdate(document.New("node_state", "id", uuid, nodes.CutOffAttr, "true")), then)
 }
 
-// rememberUnfencing copies this node's record of its unfencing from the CIB. It ignores the record of an earlier boot,
-// because fence agents keep state that a reboot loses.
+// rememberUnfencing copies the attributes that describe this node's latest unfencing from the CIB. It ignores
+// attributes from an earlier boot, because fence agents keep state on the node that is lost in a reboot.
 func (l *Node) rememberUnfencing() {
 	if boot := l.Seen.Attr(l.uuid, nodes.BootIDAttr); boot != "" && boot != l.Cfg.BootID {
 		return
@@ -169,9 +169,9 @@ func (l *Node) rememberUnfencing() {
 // verifiableUnfencing returns this node's unfencing attributes, so that the DC can restore them. It returns nil if
 // the node is not unfenced, or cannot query all of its unfencing devices.
 //
-// A node loses those transient attributes in a network split, and unfencing it again would restart its resources.
-// Restoring the attributes is safe, because that does not grant any disk access. If the node was in fact cut off, it
-// finds out from the devices and marks itself as cut off again.
+// A node loses these transient attributes in a network split, and a new unfencing would restart the node's
+// resources. Restoring the attributes is safe, because the attributes do not grant any disk access. If the node
+// really was cut off, it learns that by querying the devices, and marks itself as cut off again.
 func (l *Node) verifiableUnfencing() *wire.Unfencing {
 	cannotAsk := func(d fencing.Device) bool { return !d.HasStatus || d.Banned[l.name] }
 	if a := &l.access; a.unfencing != nil && !a.isLost && !slices.ContainsFunc(l.unfencingDevices(), cannotAsk) {

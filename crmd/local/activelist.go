@@ -13,9 +13,10 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// unconfigured returns the IDs in ids whose resources are no longer configured. A cleanup of a deleted resource,
-// usually in maintenance mode, means that the cluster should forget the resource and leave it running. By contrast, a
-// deleted resource that loses its history in any other way still counts as active and is stopped.
+// unconfigured returns the IDs in ids whose resources have been deleted from the configuration. A cleanup of a
+// deleted resource, usually in maintenance mode, means that the cluster should stop tracking the resource and
+// leave it running. By contrast, if a deleted resource loses its history in any other way, it still counts as
+// active, and the cluster stops it.
 func (l *machine) unconfigured(ids []string) []string {
 	if l.Root == nil {
 		return nil

@@ -30,9 +30,9 @@ func (l *Node) GroupLost() {
 	l.Emit(step.SetTimer{Name: timerCutOff, At: l.Now.Mono + messagingTimeout})
 }
 
-// onMessagingTimeout stops this node's resources if the messaging daemon has not returned in
-// time, because the other nodes will consider this node lost and start them. It does nothing if
-// fencing is enabled, if quorum is ignored, or in maintenance mode.
+// onMessagingTimeout stops this node's resources if the messaging daemon has not returned in time. The other nodes
+// will consider this node lost, and will start the same resources. The method does nothing if fencing is enabled,
+// if quorum is ignored, or if the cluster is in maintenance mode.
 func (l *Node) onMessagingTimeout() {
 	if l.isConnected() || l.leaving || l.alone || l.Root == nil || !l.anyActive() {
 		return
@@ -58,9 +58,9 @@ func (l *Node) GroupJoined() {
 	}
 }
 
-// QuorumLost begins to stop this node's resources if fencing is disabled, because the other
-// partition will start them. The DC of this partition plans the same stops, but waiting for its
-// plan would delay recovery on the other nodes.
+// QuorumLost begins to stop this node's resources if fencing is disabled, because the partition with quorum will
+// start the same resources. The DC of this node's partition plans the same stops, but waiting for the DC's plan
+// would delay recovery on the other nodes.
 //
 // If all absent nodes have shut down, there is no other partition. QuorumLost then leaves the stops to the DC, which
 // can also honor ordering constraints between resources on different nodes.

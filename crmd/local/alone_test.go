@@ -45,9 +45,10 @@ func nodeRunning(t *testing.T, cib string, resources ...string) *Node {
 	return l
 }
 
-// A node that has lost quorum stops its resources in reverse start order. If the node is also the
-// DC, the DC's plan stops the same resources, so a resource can have two stop results. The second
-// result must not trigger the next stop early.
+// This test checks that a duplicate stop result does not start the next stop early. A node that has lost quorum
+// stops its resources one at a time, in reverse start order. If the node is also the DC, the DC's transition stops
+// the same resources, so a resource can have two stop results. Here, the second result for "web" arrives while
+// "ip" is stopping, and must not start the stop of "fs".
 func TestDuplicateStopResultDoesNotStartNextStopEarly(t *testing.T) {
 	l := nodeRunning(t, fmt.Sprintf(quorumLossConfig, "false", "stop"), "fs", "ip", "web")
 	next := func() (x step.Execute) {
@@ -119,8 +120,8 @@ func TestQuorumLossStopsResourcesOnlyWithoutFencing(t *testing.T) {
 	}
 }
 
-// A controller that is told to shut down right after a restart does not know yet which resources run on
-// its node. It must wait for the executor's snapshot before it leaves.
+// This test checks that a controller waits for the executor's snapshot before it leaves the cluster. A controller
+// that is told to shut down right after a restart does not know yet which resources are running on its node.
 func TestShutdownWaitsForTheExecutorSnapshot(t *testing.T) {
 	v := view.New(view.DefaultConfig(1, "node1", func() string { return "0ff25b6c-8ee4-4878-b36a-99f2d58b0d9f" }))
 	root, err := document.Parse([]byte(quorumLossConfig))
@@ -142,7 +143,7 @@ func TestShutdownWaitsForTheExecutorSnapshot(t *testing.T) {
 	if got, want := runStops(l), []string{"stop ip 20s"}; !slices.Equal(got, want) || !l.Left() {
 		t.Errorf("%q, want %q; left %v", got, want, l.Left())
 	}
-	// If the executor never answers, the node leaves without its snapshot.
+	// If the executor never answers, the node leaves without the executor's snapshot.
 	l = New(view.New(v.Cfg))
 	l.Shutdown(7)
 	l.Timer(timerAlone)

@@ -15,14 +15,16 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// A node can never be sure that it runs nothing if live migration is enabled. A migration can bring a resource to the
-// node before the node has run any action, and the node's CIB may be too old to show the migration. Such a node must
-// therefore always let its watchdog reset it as if it were running resources, because the other nodes consider it
-// fenced once they have waited for the watchdog's timeout.
+// If live migration is enabled, a node can never be sure that it runs no resources. A migration can bring a
+// resource to the node before the node has run any action, and the node's CIB might be too old to show the
+// migration. The node must therefore always treat its watchdog as if resources were running, and let the watchdog
+// reset the machine in the same situations. The other nodes consider the node fenced once they have waited for the
+// watchdog's timeout.
 
-// noteMigratableResources sets the resourcesMigrate flag if any resource has allow-migrate enabled. The flag is never
-// cleared, because a resource can still arrive after allow-migrate was removed. A migration may already be running,
-// or the change may have been made without quorum, unseen by the other nodes.
+// noteMigratableResources sets the resourcesMigrate flag if any resource has allow-migrate enabled. The flag is
+// never cleared, because a resource can still arrive after allow-migrate was removed. A migration might already be
+// running. The option might also have been removed in a partition without quorum, in which case the other nodes
+// have not seen the change.
 func (l *Node) noteMigratableResources() {
 	for pair := range document.All(document.Resolved(l.Root, document.Child(l.Root, "configuration")), "nvpair") {
 		if document.Get(pair, "name") == "allow-migrate" && value.True(document.Get(pair, "value")) {
@@ -83,8 +85,9 @@ func (l *Node) possibleRivals() []*peer.Node {
 	return slices.DeleteFunc(l.clusterNodes(), func(n *peer.Node) bool { return n.Ring || l.Record(n).ExpectedDown() })
 }
 
-// hasJoined reports whether this controller has seen a node, or the CIB shows that the node joined before this
-// controller started. Only such a node can have begun a migration to this one.
+// hasJoined reports whether node n is known to have been part of the cluster. Either this controller has seen n,
+// or the CIB shows that n joined before this controller started. Only such a node can have begun a migration to
+// the local node.
 func (l *Node) hasJoined(n *peer.Node) bool {
 	return n.Seen || document.Get(l.NodeState(n.UUID()), "expected") == "member"
 }

@@ -12,9 +12,10 @@ import (
 	"github.com/quorate/quorate/cib/xpath"
 )
 
-// This file keeps the late writes of a connection's former holder from taking effect. A write is late if it has waited for
-// a CIB daemon that was down or hung. It could erase or replace the history that the next holder has written, and the
-// resources on the remote node would then start a second time.
+// This file prevents late CIB writes from taking effect after the connection to a remote node has moved to another
+// cluster node. A write by the former host of the connection is late if it had to wait for a CIB daemon that was
+// down or hung. Such a write could erase or replace the history that the new host has written, and the resources
+// on the remote node would then be started a second time.
 
 // attachmentAttr is the node_state attribute that holds the ID of the connection that last recorded the remote node as
 // connected. Nodes of older releases leave it unchanged.
@@ -23,9 +24,10 @@ const attachmentAttr = "attachment"
 // newAttachmentID returns a value for [attachmentAttr]. All values of one controller process have the same prefix.
 func (l *machine) newAttachmentID() string { return l.Boot + "/" + l.Cfg.NewID() }
 
-// unlessTakenOver adds a condition to a write to the status of the named remote node. The write then applies only if no
-// other controller has connected to that node since this controller's copy of the CIB was current. The request must have
-// no XPath, or one that begins with "/cib/status".
+// unlessTakenOver adds a condition to a CIB request that modifies the status of the named remote node. The request
+// then has no effect if another controller has connected to the remote node, and this controller's copy of the CIB
+// does not show that connection yet. The request must have either no XPath or an XPath that begins with
+// "/cib/status".
 func (l *machine) unlessTakenOver(name string, req cib.Request) cib.Request {
 	const section = "/cib/status"
 	recorded := fmt.Sprintf("string(node_state[@id=%s]/@%s)", xpath.Literal(name), attachmentAttr)

@@ -32,8 +32,10 @@ func (l *Node) whyCauseEnded(run *wire.FenceRun) string {
 	return ""
 }
 
-// whyTargetEscaped returns a reason to cancel a later power device of a level if its target has rebooted and rejoined
-// since the order arrived. The DC recalls such an order too, but a later DC may not know of it.
+// whyTargetEscaped returns a reason to cancel the run of a power device if the target has rebooted and rejoined
+// after the order arrived. Otherwise it returns "". The check covers the second and later devices of a fencing
+// level, whose orders carry no boot ID. The DC recalls such an order too, but a new DC might not know of the
+// order.
 func (l *Node) whyTargetEscaped(d delayedRun) string {
 	run, anywhere := &d.action.Run, func(string) bool { return true }
 	if run.BootID != "" || run.Action == "on" || d.action.Device.Unfences || l.Fences.ClientAsks(run.Target, anywhere) {
@@ -54,16 +56,17 @@ func (l *Node) mayHaveReturned(run *wire.FenceRun) bool {
 	return run.Action != "on" && n != nil && l.Record(n).Is(nodes.Member) && !l.Record(n).Working()
 }
 
-// whyOutOfReach returns a reason if the cluster may not run a fence device on its own initiative, and "" otherwise.
-// A fencing level that has begun may always be completed, and so may a fencing that a client in this partition has
-// requested, unless the order dates from before a merge.
+// whyOutOfReach returns the reason why the cluster must not run a fence device on its own initiative, or "" if the
+// device may run. A fencing level that has begun may always be completed. A fencing that a client in this
+// partition has requested may run too, unless the order was sent before two partitions merged.
 func (l *Node) whyOutOfReach(run *wire.FenceRun) string {
 	isHere := func(name string) bool {
 		n := l.Peers.ByName(name)
 		return n != nil && n.Ring
 	}
-	// Find out whether this is the first device of a fencing level. Only the order for a first device has a boot ID.
-	// It does not always have one, so also check this node's record of the fencing operation.
+	// Find out whether this is the first device of a fencing level. An order with a boot ID is always for a first
+	// device. However, the order for a first device can lack the boot ID, so also check this node's log of the
+	// fencing operation.
 	begins := run.BootID != "" || l.Fences.AwaitsFirstDevice(run.Op, l.IsHeuristic)
 	if run.Action == "on" || !begins {
 		return ""

@@ -17,8 +17,8 @@ const reloadingAgent = `<resource-agent name="Dummy"><version>1.1</version><para
 <parameter name="state"/><parameter name="level" reloadable="1"/></parameters>
 <actions><action name="reload-agent" timeout="20s"/></actions></resource-agent>`
 
-// A restarted controller must recompute the restart digest when it rebuilds its history. Without that digest,
-// changing a reloadable parameter would restart the resource.
+// This test checks that a restarted controller recomputes the restart digest when it rebuilds its history. Without
+// that digest, a change of a reloadable parameter would restart the resource.
 func TestRestartedControllerRestoresRestartDigest(t *testing.T) {
 	start := startOfFS
 	start.Params = map[string]string{"state": "/a", "level": "1", "CRM_meta_timeout": "20000"}
@@ -47,9 +47,9 @@ func TestRestartedControllerRestoresRestartDigest(t *testing.T) {
 	}
 }
 
-// A resource must keep its restart digest if the executor crashes during a promotion. The controller cannot copy the
-// digest from the CIB when it rebuilds the history, because the promotion's pending record has replaced the start
-// record.
+// This test checks that a resource keeps its restart digest if the executor crashes during a promotion. The
+// controller cannot copy the digest from the CIB when it rebuilds the history, because the pending record of the
+// promotion has replaced the record of the start.
 func TestRestartDigestSurvivesExecutorCrashDuringPromotion(t *testing.T) {
 	start := startOfFS
 	start.Params = map[string]string{"state": "/a", "level": "1"}

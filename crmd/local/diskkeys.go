@@ -22,7 +22,8 @@ const (
 	timerKeys = "disk keys"
 	// keysPause is the time between two attempts to bring the CIB up to date with this node's keys.
 	keysPause = 2 * time.Second
-	// noDigest replaces the digests of a node's unfencing, so that the scheduler unfences the node again.
+	// noDigest is the value with which this node overwrites the digests of its last unfencing. The value matches
+	// no real digest, so the scheduler unfences the node again.
 	noDigest = "none"
 )
 
@@ -41,7 +42,8 @@ func (l *Node) SetNodeList(list step.NodeList) {
 	l.keys.positions, l.keys.configured = list.Positions, nil
 }
 
-// checkKey returns an error if a device would revoke another key than the one that its target has registered.
+// checkKey returns an error if the key that a device would revoke differs from the key that the target has
+// registered.
 func (l *Node) checkKey(d fencing.Device, target string) error {
 	if n := l.Peers.ByName(target); n != nil {
 		if err := diskkeys.Read(l.NodeState(n.UUID())).Check(diskkeys.UseOf(d, target, l.keys.positions)); err != nil {
@@ -76,7 +78,8 @@ func (l *Node) beginRegistration(a step.RunFence) {
 	}
 }
 
-// endRegistration records the key that an agent has registered if it has succeeded.
+// endRegistration handles the end of a device run. If the run was an unfencing and succeeded, it records the key
+// that the agent has registered.
 func (l *Node) endRegistration(runID string, err error) {
 	if use, ok := l.keys.pending[runID]; ok && err == nil {
 		l.registeredKeys().Complete(use, l.configuredKeys())
@@ -106,8 +109,9 @@ func (l *Node) configuredKeys() []diskkeys.Use {
 	return l.keys.configured
 }
 
-// syncKeys restores this node's keys if the CIB has lost them, and requests an unfencing if they are outdated. It makes
-// only one request, because each unfencing restarts resources.
+// syncKeys writes this node's registered keys to the CIB again if the CIB has lost them. If the keys do not match
+// the configuration of the devices, it requests an unfencing. It does not repeat that request, because each
+// unfencing restarts resources.
 func (l *Node) syncKeys() {
 	if !l.Joined() || l.Root == nil || l.leaving || l.fenced || len(l.registeredKeys()) == 0 {
 		return
@@ -125,7 +129,8 @@ func (l *Node) syncKeys() {
 	}
 }
 
-// requestUnfencing makes the scheduler unfence this node, unless it will do so anyway because a device has changed.
+// requestUnfencing makes the scheduler unfence this node. It does nothing if the scheduler will unfence the node
+// anyway because a device has changed.
 func (l *Node) requestUnfencing() {
 	c, err := status.Unpack(l.Root, status.Settings{Now: l.Now.Wall})
 	if err != nil {

@@ -54,7 +54,8 @@ func nodeWithMonitorResults(t *testing.T, onFail string, results ...lrmd.ExitCod
 	return l
 }
 
-// schedulerView reports whether the scheduler takes the resource fs to be monitored, and to have failed.
+// schedulerView reports two conclusions that the scheduler draws about the resource "fs": whether a recurring
+// monitor is running, and whether the resource has failed.
 func schedulerView(t *testing.T, l *Node) (monitored, failed bool) {
 	t.Helper()
 	root := document.Clone(l.Root)
@@ -67,7 +68,8 @@ func schedulerView(t *testing.T, l *Node) (monitored, failed bool) {
 	return monitored, c.FindResource("fs", status.MatchExact).Is(status.Failed)
 }
 
-// The failure record of a monitor that has ended must not make the scheduler believe that the monitor still runs.
+// This test checks that the scheduler does not regard a monitor as running after the monitor has ended, even
+// though the monitor's failure record remains.
 func TestEndedMonitorDoesNotCountAsRunning(t *testing.T) {
 	for name, end := range monitorEndings {
 		for onFail, rc := range map[string]lrmd.ExitCode{"restart": outcome.Degraded, "ignore": outcome.GenericError} {
@@ -106,9 +108,9 @@ func TestCancelMarksFailureRecordAsCanceled(t *testing.T) {
 	}
 }
 
-// If a failed monitor is canceled, restarted and fails again, the scheduler must see a new failure of a running
-// monitor. The difficulty is that the CIB merges the new failure into the old failure record, which is still marked
-// as canceled.
+// This test checks that the scheduler sees a new failure of a running monitor after the following steps: the
+// monitor fails, is canceled, is started again and fails again. The CIB merges the new failure into the old
+// failure record, which is still marked as canceled. That mark must not hide the new failure.
 func TestSchedulerSeesNewFailureOfRestartedMonitor(t *testing.T) {
 	l := nodeWithMonitorResults(t, "restart", outcome.GenericError, outcome.OK)
 	monitorEndings["canceled"](l)

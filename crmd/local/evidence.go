@@ -115,8 +115,11 @@ func (l *Node) evidence(m method, uuid string) string {
 
 // checkSelfFencing returns an error unless there is evidence that node n resets itself by method m. The usual
 // evidence is the node's self-fencing record. The record is not trusted if the node_state element contradicts it,
-// because the record may come from an old backup. Nor is it trusted if the node has shut down cleanly and left
-// resources running, or was unseen in maintenance mode. In both cases, the record may not have been retracted yet.
+// because the record might come from an old backup.
+//
+// The record is also not trusted in two cases in which its retraction might still be missing. In the first case,
+// the node has shut down cleanly and left resources running. In the second case, the node has been absent ever
+// since the cluster started, and the cluster was in maintenance mode for part of that time.
 func (l *Node) checkSelfFencing(m method, n *peer.Node) error {
 	if m == byWatchdog && !n.Configured && n.ID != l.Cfg.Self {
 		// A node that was removed from the nodelist may still compute its quorum from the old nodelist, and so may
@@ -145,9 +148,9 @@ func (l *Node) checkSelfFencing(m method, n *peer.Node) error {
 	return fmt.Errorf("there is no record that %s watches the SBD disks: start its stack, or confirm that it is down", n.Name)
 }
 
-// checkClientTarget returns an error if a client has asked to fence a node that has stopped its stack. The records of such
-// a node stay set, because it runs no resources, but nothing resets it. A client may need the reset for a program that
-// runs outside the cluster.
+// checkClientTarget returns an error if a client has asked to fence a node that has stopped its cluster stack.
+// Such a node runs no resources, so its self-fencing records stay set, but the node does not reset itself. The
+// client might need a real reset, for example to end a program that runs outside the cluster.
 func (l *Node) checkClientTarget(n *peer.Node) error {
 	isStopped := !n.Ring && l.Record(n).Is(nodes.Stopped, nodes.Detached) && !l.wasFenced(n)
 	if !isStopped || !l.Fences.ClientAsks(n.Name, func(string) bool { return true }) {

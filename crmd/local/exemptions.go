@@ -28,9 +28,9 @@ const (
 	exemptUnmanaged
 )
 
-// findExemptions determines which resources keep running when this node stops its resources without a DC. It reads
-// the configuration as the scheduler does. While the local CIB daemon is down, the DC tells this node which resources
-// are managed, and that overrides this node's outdated copy of the CIB.
+// findExemptions determines which resources keep running when this node stops its resources without a DC. It
+// interprets the configuration in the same way as the scheduler. While the local CIB daemon is down, the DC tells
+// this node which resources are managed. The DC's information overrides this node's outdated copy of the CIB.
 func (l *Node) findExemptions() {
 	l.exemptions = map[string]exemption{}
 	c, err := status.Unpack(l.Root, status.Settings{Now: l.Now.Wall, LocationOnly: true})

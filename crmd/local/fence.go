@@ -64,8 +64,9 @@ func (l *Node) OnFenceRun(from messaging.MemberID, f *wire.FenceRun) {
 	l.runDelayed()
 }
 
-// FenceTargetRejected ends a delayed run whose device does not control the target. The delay is meant to protect the
-// device's own targets, and would otherwise hold up both halves of a split cluster equally.
+// FenceTargetRejected ends a delayed device run early, because the device does not control the target. A device's
+// delay is meant to protect only the nodes that the device controls. If the delay also applied to other targets,
+// it would hold up both halves of a split cluster equally.
 func (l *Node) FenceTargetRejected(ev step.FenceTargetRejected) {
 	if at := slices.IndexFunc(l.delayed, func(d delayedRun) bool { return d.action.Run.ID == ev.ID }); at >= 0 {
 		l.delayed = slices.Delete(l.delayed, at, at+1)
@@ -81,9 +82,10 @@ func (l *Node) OnFenceRecall(from messaging.MemberID, r *wire.FenceRecall) {
 	}
 }
 
-// bootToReport returns the target's boot ID, to be reported with the result of a fence agent that starts now; see
-// [fencing.RunReport]. It returns "" unless this node has joined a partition with quorum. Otherwise another partition
-// could start resources on the target without fencing this node first.
+// bootToReport returns the boot ID of the target that this node will report with the result of a fence agent that
+// starts now; see [fencing.RunReport]. It returns "" unless this node has joined a partition with quorum. If this
+// node is outside such a partition, another partition could start resources on the target without fencing this
+// node first.
 func (l *Node) bootToReport(target string) string {
 	n := l.Peers.ByName(target)
 	if n == nil || !l.HasCurrentQuorum() || l.joined == 0 {
@@ -108,17 +110,19 @@ type delayedRun struct {
 func (d delayedRun) unfences() bool { return d.action.Device.Unfences && d.action.Run.Action == "on" }
 
 const (
-	// maxLateness is how late a controller may notice the end of a fencing delay without assuming that it was paused.
+	// maxLateness is the longest time by which a controller can overshoot the end of a fencing delay in normal
+	// operation. If the controller is later than that, it assumes that it was paused.
 	maxLateness = 500 * time.Millisecond
 	// catchUpTime is how long a controller that was paused reads its queued events before it starts a fence agent.
 	catchUpTime = 2 * time.Second
-	// spareTime is how late an agent may start and still get its whole timeout. It leaves a second for the answer to
-	// reach the DC.
+	// spareTime is the longest time by which the start of an agent can be late without shortening the agent's
+	// timeout. The value leaves one second for the answer to reach the DC.
 	spareTime = fencing.AnswerGrace - time.Second
 )
 
-// postponeIfLate extends a fencing delay once if the controller was paused when it ended. The events that make the order
-// obsolete may still be queued. A long pause shortens the agent's timeout, because the DC's timer has kept running.
+// postponeIfLate extends a fencing delay if the controller was paused at the time when the delay ended. During the
+// extension, the controller reads queued events that might make the order obsolete. A delay is extended at most
+// once. After a long pause, the agent's timeout is shortened, because the DC's timer has kept running.
 func (d *delayedRun) postponeIfLate(now time.Duration) {
 	if d.wasDue || now < d.due {
 		return
@@ -167,7 +171,8 @@ func (l *Node) runDelayed() {
 			waiting, wakeups = append(waiting, d), append(wakeups, d.due+run.Timeout)
 		default:
 			if d.unfences() {
-				// The other nodes may count the timeout from when they acknowledged the order.
+				// Subtract the time spent waiting for acknowledgments, because the other nodes might count the
+				// timeout from the moment when they acknowledged the order.
 				run.Timeout -= l.Now.Mono - d.due
 			} else if run.Action != "on" {
 				l.running[run.ID] = d
@@ -215,8 +220,9 @@ func (l *Node) whyObsolete(run *wire.FenceRun, device fencing.Device) string {
 		// DC would accept the device's result now, so the target would be fenced twice.
 		return "the operation has ended"
 	case run.Digest != "" && run.Digest != device.Digest():
-		// With former parameters, the device could switch off the wrong machine and report success. Versions cannot
-		// show which CIB is outdated, because writes without quorum raise them too.
+		// This node and the DC have different parameters for the device. With outdated parameters, the device
+		// could switch off the wrong machine and report success. The CIB versions cannot show which side is
+		// outdated, because writes in a partition without quorum also raise the version.
 		return l.name + " or the DC has an outdated configuration of device " + device.ID + "; check their CIB daemons"
 	case run.Action == "on" && !l.MayUnfence() && l.unfencingNeedsQuorum(run, device):
 		return "another partition may have fenced " + run.Target + "; try again when quorum is back and the absent nodes have joined or are confirmed down"
@@ -224,8 +230,9 @@ func (l *Node) whyObsolete(run *wire.FenceRun, device fencing.Device) string {
 	return cmp.Or(l.whyUnneeded(run), l.Fences.WhyRecalled(run.ID))
 }
 
-// unfencingNeedsQuorum reports whether an "on" action may run only if no other partition can have fenced its target.
-// A client may always switch on the power, or reconnect a node that runs no resources.
+// unfencingNeedsQuorum reports whether an "on" action requires the certainty that no other partition has fenced
+// the target. Two kinds of client request never require that certainty: switching the power on, and restoring the
+// access of a node that runs no resources.
 func (l *Node) unfencingNeedsQuorum(run *wire.FenceRun, device fencing.Device) bool {
 	return l.Fences.NeedsQuorum(run.Op, device) || l.Fences.Reconnects(run.Op, device) && l.mayRunResources(run.Target)
 }
@@ -245,8 +252,9 @@ func (l *Node) mayRunResources(name string) bool {
 	})
 }
 
-// whyMissedChange returns a reason to distrust a fencing if the devices or levels have changed since the DC ordered it,
-// and this node has not received that change. The node cannot tell whether the change concerns the order's device.
+// whyMissedChange returns a reason to distrust a fencing order, or "". An order is distrusted if the fence devices
+// or levels changed after the DC sent the order, and this node has not received the change. Without the change
+// itself, this node cannot tell whether the device in the order is affected.
 func (l *Node) whyMissedChange(run *wire.FenceRun) string {
 	isFencing := run.ID != "" && run.Action != "on"
 	if !isFencing || !l.FenceConfig.ChangedAfter(cib.Version{AdminEpoch: run.AdminEpoch, Epoch: run.Epoch}) {
@@ -307,7 +315,8 @@ func (l *Node) FenceRan(id, op string, err error) {
 	}
 	isEdited := func(d fencing.Device) bool { return d.ID == a.Device.ID && d.Digest() != a.Device.Digest() }
 	if err == nil && l.Root != nil && slices.ContainsFunc(l.Devices(l.Cfg.Name), isEdited) {
-		// The edit may have corrected the outlet. A later DC would not know which parameters the agent had.
+		// The device was reconfigured while its agent ran, possibly to correct a wrong outlet number. Report a
+		// failure, because a later DC would not know which parameters the agent used.
 		err = errors.New("device " + a.Device.ID + " was changed while its agent ran")
 	}
 	if why := l.whyMissedChange(&a.Run); err == nil && why != "" {

@@ -14,8 +14,8 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// invokeDuringRefresh starts a refresh of the resource "fs", and submits op before the executor has answered. The
-// executor receives op after it has forgotten the resource.
+// invokeDuringRefresh starts a refresh of the resource "fs", and submits op before the executor has answered the
+// refresh. The executor therefore erases the resource's history first, and then receives op.
 func invokeDuringRefresh(t *testing.T, op lrmd.Op) *Node {
 	t.Helper()
 	l := nodeRunning(t, orderedConfig, "fs")
@@ -47,8 +47,8 @@ func TestLostStartIsRolledBackAfterRefresh(t *testing.T) {
 	}
 }
 
-// An operation is canceled while the controller is not receiving the executor's results. Its pending record must be
-// withdrawn.
+// This test checks that the controller removes the pending record of a canceled operation, even if the controller
+// was not receiving the executor's results when the operation was canceled.
 func TestCanceledOperationDoesNotStayPending(t *testing.T) {
 	l := nodeRunning(t, orderedConfig)
 	l.LRMSnapshot(lrmd.Snapshot{Boot: "1"})
@@ -70,9 +70,10 @@ func TestCanceledOperationDoesNotStayPending(t *testing.T) {
 	}
 }
 
-// A fast operation's result can arrive, in a restarted executor's snapshot, before the executor has acknowledged the
-// request. The controller must record the result under the original transition key and consider the operation
-// finished. This must also work for an operation that is repeated because its first result was lost.
+// This test checks that the controller handles a result that arrives before the executor has acknowledged the
+// request. That can happen if the operation is fast and its result is part of the snapshot of a restarted
+// executor. The controller must record the result under the original transition key, and must consider the
+// operation finished. The same applies to an operation that is being repeated because its first result was lost.
 func TestResultMayArriveBeforeAcknowledgement(t *testing.T) {
 	for name, repeated := range map[string]bool{"first attempt": false, "repetition": true} {
 		l := nodeRunning(t, orderedConfig)

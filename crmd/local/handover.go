@@ -12,20 +12,25 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// The source of a connection's migration leaves the remote node's state for the target to write. If the DC abandons
-// the migration, the stop on the source releases the remote daemon, which may then shut down. The source must record
-// that disconnection, or the remote node would be fenced when it cannot be connected again.
+// When the connection to a remote node migrates between cluster nodes, the source node does not update the remote
+// node's state in the CIB, because the target node will. If the DC abandons the migration, the connection is
+// stopped on the source node. That stop releases the remote node's daemon, which might then shut down. The source
+// node must record the disconnection. Otherwise the remote node would be fenced as soon as an attempt to reconnect
+// fails.
 
-// A handover is the migration of an idle remote node's connection, before any node has been told to connect.
+// A handover describes the connection of an idle remote node that is migrating away from this node. The handover
+// lasts until a cluster node is told to connect to the remote node.
 type handover struct {
 	remote *remote
 
-	// This controller has seen every order to connect as long as its ring and its group membership stay the same.
+	// ring and member are this controller's ring ID and member ID at the start of the handover. As long as both
+	// stay the same, this controller has seen every order to connect to the remote node.
 	ring   messaging.RingID
 	member messaging.MemberID
 }
 
-// beginHandover remembers a remote node if it is known to run nothing. Call it before detaching from the node.
+// beginHandover records a handover for a remote node if that node is known to run no resources. Call it before
+// detaching from the remote node.
 func (l *Node) beginHandover(r *remote) {
 	isBusy := len(r.unfinishedOps) > 0 || len(l.unprobedOn(r)) > 0 ||
 		slices.ContainsFunc(r.history.Resources(), (*history.Resource).Active)
@@ -34,8 +39,9 @@ func (l *Node) beginHandover(r *remote) {
 	}
 }
 
-// noteConnectOrder forgets the handover and the released state of a remote node when any cluster node is told to connect
-// to it, because resources may then start on the remote node. Call it for every action that a DC sends to any node.
+// noteConnectOrder deletes a remote node from l.handovers and l.released when any cluster node is told to connect
+// to the remote node. From then on, resources might start on the remote node. Call it for every action that a DC
+// sends to any node.
 func (l *Node) noteConnectOrder(a *graph.Action) {
 	if a.OfConnection() && isActivating(a.Operation) {
 		delete(l.handovers, a.Primitive.ID)

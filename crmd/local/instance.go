@@ -34,14 +34,16 @@ func (l *machine) underRunningName(a *graph.Action) *graph.Action {
 	return &renamed
 }
 
-// addressInstance returns op with the agent and parameters that the running instance was started with. It changes
-// only stops, demotions and notifications. The configuration may have changed since the start, and with the new
-// parameters the agent might not find the instance. A probe is marked if it must not replace those parameters.
+// addressInstance returns op with the agent and parameters that the running instance was started with. The
+// configuration might have changed after the start, and with the new parameters the agent might not find the
+// instance. The replacement applies to stops, demotions and notifications. A probe is adjusted by
+// [history.Node.PrepareProbe], and all other operations are returned unchanged.
 func (l *machine) addressInstance(op lrmd.Op) lrmd.Op {
 	i, known := l.history.Instance(op.Resource)
 	if arrival, ok := l.history.Arrival(op.Resource); ok && !known && arrival.Agent != op.Agent {
-		// The agent has changed during a migration to this node. A mere difference in the parameters is ignored,
-		// because a rule can give the source other values than this node.
+		// The configured agent has changed during a migration to this node, so use the agent of the migration. A
+		// change in the parameters alone is ignored, because a rule can give the source node and this node
+		// different values.
 		i, known = arrival, true
 	}
 	switch {

@@ -71,9 +71,9 @@ func (l *machine) invokeNow(m *wire.Invoke) {
 }
 
 // runsUnseenOp reports whether a remote node is still running an operation for rsc that began before this node
-// connected. If so, the caller must not submit another action for the resource, because the DC may have planned it
-// without knowing of that operation. The action would time out in the executor's queue, and its pending record would
-// hide the running operation from the scheduler.
+// connected. If so, the caller must not submit another action for the resource, because the DC might have planned
+// the new action without knowing of the running operation. The new action would time out in the executor's queue,
+// and its pending record would hide the running operation from the scheduler.
 func (l *machine) runsUnseenOp(rsc string) bool {
 	return l.on != 0 && l.lastRequested[rsc] == "" && len(l.runningOps(rsc)) > 0
 }
@@ -118,7 +118,7 @@ func (l *machine) ackAfter(key string) func(cib.Version, error) {
 	}
 }
 
-// forgetResource forgets a resource's history, so that it is probed again.
+// forgetResource erases a resource's history, so that the resource is probed again.
 func (l *machine) forgetResource(rsc string, then func(cib.Version, error)) {
 	l.listActive()
 	l.eraseHistory(rsc, then)

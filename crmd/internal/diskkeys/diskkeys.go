@@ -3,9 +3,10 @@
 
 // Package diskkeys tracks the keys with which nodes have registered on shared disks.
 //
-// The agents fence_scsi and fence_mpath derive a node's key from the current configuration, and report success if that
-// key is not on the disk. If the key has changed since the node was unfenced, they therefore leave the node its disks,
-// and may cut off another node instead. Each node records its keys in the CIB, so that such a fencing can be refused.
+// The agents fence_scsi and fence_mpath derive a node's key from the current configuration, and report success if
+// that key is not on the disk. If the derived key has changed after the node was unfenced, a fencing therefore
+// succeeds although the node keeps its disk access. The fencing might even revoke the access of another node. Each
+// node records its registered keys in the CIB, so that the cluster can refuse such a fencing.
 package diskkeys
 
 import (
@@ -25,25 +26,28 @@ import (
 	"github.com/quorate/quorate/crmd/fencing"
 )
 
-// Attr is the node_state attribute that stores a [Record]. Unlike a transient attribute, it outlasts the node's loss
-// and fencing, because a key stays on the disk when its machine is switched off.
+// Attr is the node_state attribute that stores a [Record]. Unlike a transient attribute, Attr is kept when the
+// node is lost or fenced, because a key stays on the disk even when the machine is switched off.
 const Attr = "disk_keys"
 
-// A Key identifies a node's reservation key. It is the key itself, or says how the agent derives the key.
+// A Key identifies a node's reservation key. The value is either the literal key or a description of how the agent
+// derives the key.
 type Key string
 
 const (
 	positionPrefix = "position-"
-	// unknown is the key of a node whose unfencing with a new key has begun and has not succeeded.
+	// unknown is recorded in place of a node's key if an unfencing with a new key has begun and has not succeeded
+	// yet.
 	unknown Key = "unknown"
-	// unknownPosition is the key of a node that was unfenced after it had moved in the nodelist. Its new key has belonged
-	// to another node, and fence_scsi silently skips the registration if that key holds the reservation.
+	// unknownPosition is recorded in place of a node's key if the node was unfenced after its position in the
+	// nodelist had changed. The node's new key previously belonged to another node, and fence_scsi silently skips
+	// the registration if that key holds the reservation.
 	unknownPosition = positionPrefix + unknown
 )
 
 func (k Key) isPositional() bool { return strings.HasPrefix(string(k), positionPrefix) }
 
-// A Use is the key that a device uses for a node, and the disks on which it does so.
+// A Use describes what a fence device registers or revokes for one node: a key and a list of disks.
 type Use struct {
 	Key   Key
 	Disks []string
@@ -102,13 +106,15 @@ func (r Record) String() string {
 	return values.Encode()
 }
 
-// hasMoved reports whether the node has registered the key of another position than the given key's.
+// hasMoved reports whether the node's position in the nodelist has changed. That is the case if the given key and
+// a registered key are both derived from a position, and the two keys differ.
 func (r Record) hasMoved(key Key) bool {
 	isOther := func(k Key) bool { return k.isPositional() && k != key }
 	return key.isPositional() && slices.ContainsFunc(slices.Collect(maps.Values(r)), isOther)
 }
 
-// Begin records that an unfencing has begun. The agent may replace the key on some disks and then fail.
+// Begin records that an unfencing has begun. It marks the keys that the unfencing would replace as unknown,
+// because the agent might replace the key on some disks and then fail.
 func (r Record) Begin(u Use) {
 	doubt := unknown
 	if r.hasMoved(u.Key) {
@@ -134,7 +140,8 @@ func (r Record) Complete(u Use, configured []Use) {
 	}
 }
 
-// NeedsUnfencing reports whether the node has a key that no device would revoke, and that an unfencing would replace.
+// NeedsUnfencing reports whether the node must be unfenced again. That is the case if none of the configured
+// devices would revoke one of the node's registered keys, and an unfencing would replace that key.
 func (r Record) NeedsUnfencing(configured []Use) bool {
 	for _, u := range configured {
 		for _, disk := range u.Disks {
@@ -147,8 +154,9 @@ func (r Record) NeedsUnfencing(configured []Use) bool {
 	return false
 }
 
-// Check returns an error if a fencing would revoke a key that the node has not registered. A disk that is not in the
-// record may be another path to one that is, so any recorded key is accepted for it. An empty record accepts all keys.
+// Check returns an error if a fencing would revoke a key that the node has not registered. A disk that is missing
+// from the record might be another path to a recorded disk, so any recorded key is accepted for such a disk. An
+// empty record accepts all keys.
 func (r Record) Check(u Use) error {
 	for _, disk := range u.Disks {
 		registered := slices.Sorted(maps.Values(r))

@@ -3,12 +3,13 @@
 
 // Package fenceconfig lets a controller notice that its copy of the fencing configuration is outdated.
 //
-// A controller whose CIB daemon is down or hung keeps its last copy of the CIB, and a hang goes unnoticed for several
-// seconds. With an outdated outlet or fencing level, a fencing could succeed although its target keeps running. Every
-// controller therefore announces the CIB version in which it has seen the fencing configuration change. The
-// announcements travel through the controllers' own process group, so they arrive even if the CIB daemon hangs.
+// A controller whose CIB daemon is down or hung keeps using its last copy of the CIB, and a hang goes unnoticed
+// for several seconds. If that copy has an outdated outlet number or fencing level, a fencing could succeed
+// although the target keeps running. Whenever a controller sees a change in the fencing configuration, it
+// therefore announces the CIB version that contains the change. The announcements travel through the controllers'
+// own process group, so they arrive even if the CIB daemon hangs.
 //
-// The package is pure.
+// The package performs no I/O.
 package fenceconfig
 
 import (
@@ -31,9 +32,10 @@ type Tracker struct {
 	announced map[messaging.MemberID]cib.Version
 }
 
-// Observe records the local CIB, and reports whether the caller has to announce its version. That is the case if the
-// fencing configuration has changed. It is also the case if the version has fallen below that of the last change,
-// because the other controllers would otherwise wait for a version that no longer exists.
+// Observe records the local CIB, and reports whether the caller has to announce the CIB's version. An announcement
+// is needed if the fencing configuration has changed. It is also needed if the CIB's version has dropped below the
+// version that was last announced. The other controllers would otherwise wait for a version that has been
+// discarded.
 func (t *Tracker) Observe(root *etree.Element, version cib.Version) bool {
 	version.NumUpdates = 0
 	maps.DeleteFunc(t.announced, func(_ messaging.MemberID, v cib.Version) bool { return v.Compare(version) <= 0 })
@@ -58,12 +60,14 @@ func (t *Tracker) Announced(from messaging.MemberID, version, local cib.Version)
 	t.announced[from] = version
 }
 
-// KeepOnly forgets the announcements of controllers that are no longer members. Their version may never arrive.
+// KeepOnly deletes the announcements of the controllers that are not among the given members. The CIB version that
+// such a controller announced might never reach this node.
 func (t *Tracker) KeepOnly(members []messaging.MemberID) {
 	maps.DeleteFunc(t.announced, func(m messaging.MemberID, _ cib.Version) bool { return !slices.Contains(members, m) })
 }
 
-// ChangedAfter reports whether a member has announced a change that both the local CIB and the given version lack.
+// ChangedAfter reports whether a member has announced a CIB version that is newer than both the local CIB and the
+// given version.
 func (t *Tracker) ChangedAfter(version cib.Version) bool {
 	for _, v := range t.announced {
 		if v.Compare(version) > 0 {

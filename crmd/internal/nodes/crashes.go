@@ -37,8 +37,9 @@ func (c *crashHistory) died(now time.Duration) {
 	c.recent = slices.Delete(c.recent, 0, max(len(c.recent)-crashLimit, 0))
 }
 
-// beginGrace starts the grace period in which the node's controller may be restarted. It does nothing if a controller
-// has died since the node last completed a join, so that repeated crashes cannot extend the period.
+// beginGrace starts the grace period during which the DC waits for the node's controller to be restarted. It does
+// nothing if another controller of the node has already died after the node's last completed join. Repeated
+// crashes therefore cannot extend the period.
 func (c *crashHistory) beginGrace(now time.Duration) {
 	if c.unjoined == 0 {
 		c.grace = MarkAt(now)
@@ -74,8 +75,9 @@ func (r *Record) GraceExpired(now, grace time.Duration) bool {
 	return true
 }
 
-// Evacuating reports whether the DC must move all resources away from the node, because its controller keeps
-// dying and fencing is disabled. Ignoring the controller at once would start those resources a second time.
+// Evacuating reports whether the DC must move all resources away from the node, because the node's controller
+// keeps dying and fencing is disabled. If the DC ignored that controller at once, it would start the resources on
+// other nodes while they are still running on this one.
 func (r *Record) Evacuating() bool { return r.crashes.evacuation.Set }
 
 // ExtendEvacuation restarts the timeout of the node's evacuation, if there is one.
@@ -92,10 +94,11 @@ func (r *Record) NoteOperations(summary string) (changed bool) {
 // CheckCrashLoop updates whether the node is in a crash loop or is being evacuated. It returns the time at which it
 // must be called again. Call it also whenever the node's controller dies or sends an [Introduction].
 //
-// A crash loop begins when a controller dies again after the grace period, with no join in between. It also begins
-// after crashLimit deaths within crashWindow. If fencing is disabled, those deaths begin an evacuation instead, and
-// the crash loop begins only when the evacuation stops making progress. No evacuation begins if the last controller
-// lived longer than the grace period, because the DC can do its work between such crashes.
+// A crash loop begins when the node's controller dies again after the grace period, without having joined in
+// between. A crash loop also begins when the controller has died crashLimit times within crashWindow. If fencing
+// is disabled, such frequent deaths begin an evacuation instead, and the crash loop begins only when the
+// evacuation stops making progress. No evacuation begins if the most recent controller process ran for longer than
+// the grace period, because the DC can then manage the node between the crashes.
 func (r *Record) CheckCrashLoop(now, grace time.Duration, fencing bool) (next Mark) {
 	c := &r.crashes
 	switch {

@@ -9,8 +9,9 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// A node must stay marked as fenced from storage even if a second fencing falsely reports success and is then
-// rejected. Otherwise the node would be unfenced while it still runs services from before the first fencing.
+// This test checks that a node stays marked as cut off from storage after a second fencing has failed. The second
+// fence device reports success, but the DC rejects that report. If the mark were lost, the node would be unfenced
+// while it still runs services that were started before the first fencing.
 func TestStorageFencingSurvivesFalseFencingReport(t *testing.T) {
 	var g Registry
 	r := g.Get("1")

@@ -79,9 +79,9 @@ func (r *Record) hasLaterController() bool {
 	return r.hasController() && r.controller != r.report.controller
 }
 
-// endReport stops treating the node as fenced if its controller started after the fence device reported success. Call
-// it when a DC may have admitted that controller. A DC that did not know of the fencing may have unfenced the node
-// and started resources there.
+// endReport stops treating the node as fenced if the node's controller started after the fence device had reported
+// success. Call it when a DC might have allowed that controller to join. A DC that did not know of the fencing
+// might have unfenced the node and started resources there.
 func (r *Record) endReport(now time.Duration) {
 	if r.hasLaterController() {
 		r.Apply(readmitted, now)
@@ -118,16 +118,16 @@ func (r *Record) Depart(in Input, now time.Duration) {
 	}
 }
 
-// confirmReport confirms an earlier fencing report. An unverified record stays unverified, because the node may have
-// rejoined another partition since the report, and may have been lost from there.
+// confirmReport confirms an earlier fencing report. An unverified record stays unverified, because the node might
+// have joined another partition after the report, and that partition might then have lost the node.
 func (r *Record) confirmReport(in Input, now time.Duration) {
 	unverified, outdated := r.isUnverified, r.isOutdated
 	r.Apply(in, now)
 	r.isUnverified, r.isOutdated = unverified, outdated
 }
 
-// AwaitsIdle reports whether the confirmation of the node's fencing waits only for the CIB to show that no resource
-// is active on the node; see [Record.Idle].
+// AwaitsIdle reports whether only one condition is missing before the node's fencing is confirmed: the CIB must
+// show that no resource is active on the node. See [Record.Idle].
 func (r *Record) AwaitsIdle() bool { return r.Is(Unconfirmed) && r.report.exited && !r.hasController() }
 
 // A Verdict is the outcome of checking whether a node is really down after a fence device has

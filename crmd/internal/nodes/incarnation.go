@@ -37,7 +37,8 @@ func (id *identity) departed() { id.isAway, id.bootIDStale = true, true }
 type Introduction struct {
 	// Boot is the boot ID of the machine. It is empty if the node cannot or does not report one.
 	Boot string
-	// Run identifies the process. The first release reports it only in join requests.
+	// Run identifies the controller process. The first release of Quorate reports this ID only in join requests,
+	// and not in votes.
 	Run string
 	// Uptime is the age of the process, or at most 0 if it is not known.
 	Uptime time.Duration
@@ -70,9 +71,9 @@ func (r *Record) Identify(in Introduction, now time.Duration) {
 	if in.Run != "" {
 		id.run = in.Run
 	}
-	// The node may have joined another partition with its current controller, so its transient attributes may be
-	// valid. Keep them by treating that controller as the previous one. This requires a boot ID, which lets the DC
-	// still detect attributes from an earlier boot.
+	// If the node might have joined another partition with its current controller, the node's transient attributes
+	// might be valid. To keep the attributes, treat the current controller as the one that the node had before it
+	// left. This requires a boot ID, so that the DC can still detect attributes from an earlier boot.
 	if !id.isAway || id.mayHaveRejoined && in.Boot != "" {
 		id.previousRun, id.mayHaveRejoined = id.run, false
 	}
@@ -98,8 +99,8 @@ func (r *Record) Joined(now time.Duration) {
 	r.endReport(now)
 }
 
-// StartedBeforeJoinOf reports whether this record's controller was already in the process group when the other node
-// last completed a join.
+// StartedBeforeJoinOf reports whether the controller of node r was already in the process group when the node
+// described by the argument last completed a join.
 func (r *Record) StartedBeforeJoinOf(other *Record) bool {
 	return !other.Away() && r.crashes.startedAt < other.identity.joinedAt
 }
@@ -153,8 +154,9 @@ func (r *Record) BootedAt() time.Duration {
 // EnteredAt returns when the node last entered the ring, or 0 if this controller has never seen it there.
 func (r *Record) EnteredAt() time.Duration { return r.identity.enteredAt }
 
-// UpSince returns the earliest time at which the node's latest known boot was certainly running. The latest known
-// boot is that of the node's most recent controller. The mark is unset if no such time is known.
+// UpSince returns the earliest time at which the node is known to have been up in its latest known boot. The
+// latest known boot is the boot in which the node's most recent controller ran. The returned mark is unset if no
+// such time is known.
 func (r *Record) UpSince() Mark { return r.identity.upSince }
 
 // Outlived reports whether the node is known to have rebooted since the boot with the given ID.

@@ -35,9 +35,10 @@ func (r *Record) MayGetResources(now time.Duration) { r.usedAt, r.usedBoot = now
 // own operations, the migration can continue after this node has rebooted.
 func (r *Record) MayGetMigration(now time.Duration) { r.migrationAt = now }
 
-// BeginProbe records that the DC has told the node to run a probe. It cancels the last call of
-// [Record.MayGetResources] if the node has rebooted and rejoined since that call. The reboot has stopped those
-// resources, and the probe shows that the DC no longer relies on the old operation history.
+// BeginProbe records that the DC has told the node to run a probe. If the node has rebooted and rejoined after the
+// last call of [Record.MayGetResources], BeginProbe undoes the effect of that call. The reboot has stopped any
+// resources that were started before it, and the probe shows that the DC does not rely on the old operation
+// history.
 func (r *Record) BeginProbe() {
 	if r.Outlived(r.usedBoot) && !r.Away() {
 		r.usedAt = 0
@@ -67,8 +68,9 @@ func (r *Record) HasLate() bool { return r.late.answered.Set }
 // the node was lost at about the time of that result. It also requires that the rebooted node has received no
 // resources since the fence device was told to act.
 //
-// The "empty" argument is true if the CIB shows that the node has been probed and runs nothing. That counts only
-// after the node has joined, because until then the CIB holds the operation history from before the reboot.
+// The "empty" argument is true if the CIB shows that the node has been probed and runs no resources. The argument
+// is trusted only if the rebooted node has joined, because until the join the CIB holds the operation history from
+// before the reboot.
 func (r *Record) ConfirmLate(empty bool, now time.Duration) (confirmed bool) {
 	late := r.late
 	if !late.answered.Set || r.isPresent() {

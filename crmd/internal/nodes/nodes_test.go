@@ -50,8 +50,9 @@ func TestReturningNodeNoLongerCountsAsFenced(t *testing.T) {
 	}
 }
 
-// A merged CIB shows a fenced node as a member. The CIB overrides the node's record only if other nodes may have had
-// quorum without this controller.
+// This test checks what happens if a merged CIB shows a fenced node as a member. The node must still count as
+// fenced, unless other nodes might have had quorum without this controller. In that case the CIB overrides the
+// node's record.
 func TestCIBOverridesOnlyUnverifiedFencing(t *testing.T) {
 	g, r := fencedNode(t)
 	r.Reconcile(Entry{Up: true}, true, time.Minute)

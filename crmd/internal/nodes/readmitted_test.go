@@ -10,8 +10,9 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// A node stops counting as fenced from storage once a new controller of that node has joined. The same applies if a new
-// controller may have joined without this node seeing it.
+// This test checks that a node stops counting as cut off from storage once a new controller of that node has
+// joined. The same applies if a new controller might have joined while the local controller was unable to observe
+// the join.
 func TestStorageFencedStateEndsWhenNewControllerJoins(t *testing.T) {
 	first, later := messaging.MemberID{Node: 1, Client: 1}, messaging.MemberID{Node: 1, Client: 2}
 	for _, row := range []struct {

@@ -106,8 +106,8 @@ func (r *Record) IsStopped() bool { return r.Is(Stopped) && !r.hasController() &
 // that, because a fenced node that enters the ring and leaves it again is [Stopped].
 func (r *Record) WasFenced() bool { return r.wasFenced }
 
-// SawLeave reports whether this record's controller was already in the process group when the other node's most
-// recent controller left.
+// SawLeave reports whether the controller of node r was already in the process group when the node described by
+// the argument last lost its controller.
 func (r *Record) SawLeave(other *Record) bool { return r.crashes.startedAt < other.goneAt }
 
 // Apply updates the record for an input.

@@ -8,7 +8,8 @@ type State string
 
 // The states.
 const (
-	// Unknown means that this controller knows nothing about the node. The CIB alone decides.
+	// Unknown means that this controller knows nothing about the node, so only the CIB determines the node's
+	// status.
 	Unknown State = "unknown"
 	// Pending means that the node is in the ring and its controller has not been seen yet. For a remote node, it
 	// means that a connection is being attempted.

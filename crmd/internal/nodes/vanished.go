@@ -3,8 +3,9 @@
 
 package nodes
 
-// Vanished reports whether the node's controller has disappeared and the node may still run resources. It returns
-// false if this controller did not see the controller disappear, or if the node is known to be stopped or fenced.
+// Vanished reports whether the node's controller has disappeared while resources might still be running on the
+// node. It returns false if the local controller did not observe the disappearance, or if the node is known to be
+// stopped or fenced.
 func (r *Record) Vanished() bool {
 	return r.goneAt > 0 && !r.hasController() && !r.ExpectedDown() && !r.Is(Stopping)
 }

@@ -65,7 +65,8 @@ func (t *Tracker) IsFailing(since time.Duration) bool {
 	return !t.isBack(since) || t.started && t.failed >= since
 }
 
-// pingLag is how long the sign [Silent] may outlast an outage, because pings are periodic.
+// pingLag is how long the sign [Silent] can remain set after the daemon has recovered. The sign is cleared only by
+// the next periodic ping.
 const pingLag = 3 * time.Second
 
 // isBack reports whether the daemon is up, or has just returned and has yet to answer a ping.

@@ -40,7 +40,9 @@ func TestDaemonStaysDownUntilAllSymptomsClear(t *testing.T) {
 	}
 }
 
-// The controller reconnects to a repaired daemon before its next ping, and the node starts resources at once.
+// This test checks that a daemon does not count as failing between a reconnection and the next ping. The
+// controller can reconnect to a repaired daemon before that ping is due, and the node then starts resources at
+// once.
 func TestReconnectedDaemonGetsTimeToAnswerAPing(t *testing.T) {
 	var d Tracker
 	d.Down(0, Disconnected)

@@ -37,9 +37,9 @@ func UnmanagedOrphans(cib *etree.Element, host Node, now time.Time) []string {
 // does not probe even this resource, it cannot probe anything on the node.
 const controlID = "self-stop-control"
 
-// NeverProbed returns those of the given resources that the scheduler would not probe on a node that has no operation
-// history. If remote is "", the node in question is host. Otherwise it is the named remote node, and host must run the
-// connection to it.
+// NeverProbed returns the resources among ids that the scheduler would not probe on a node without any operation
+// history. If remote is "", that node is host. Otherwise it is the remote node with that name, and host must be
+// running the connection to the remote node.
 //
 // The result is nil if the scheduler fails, or if it cannot probe anything on the node.
 func NeverProbed(cib *etree.Element, host Node, remote string, ids []string, now time.Time) []string {
@@ -52,7 +52,8 @@ func NeverProbed(cib *etree.Element, host Node, remote string, ids []string, now
 		guests, uuid = []Node{{UUID: remote, Name: remote}}, remote
 	}
 	input := buildInput(cib, host, guests)
-	// Report the control resource as possibly active, so that it is probed even if probes are turned off.
+	// List the dummy resource named by controlID as possibly active, so that the scheduler probes it even if
+	// probes are turned off.
 	document.Add(child(child(input, "configuration"), "resources"), "primitive",
 		"id", controlID, "class", "ocf", "provider", "pacemaker", "type", "Dummy")
 	state := document.ChildWith(child(input, "status"), "node_state", "id", uuid)
