@@ -76,16 +76,17 @@ func (f *fencer) isFenced(n *peer.Node) bool {
 // coordinator.
 func (f *fencer) describeTarget(target string) fencing.Target {
 	planned := f.planned[strings.ToLower(target)]
-	unplanned := f.planned != nil && !planned
+	noPlanYet := f.planned == nil
+	unplanned := !noPlanYet && !planned
 	n := f.Peers.ByName(target)
 	if n == nil {
-		return fencing.Target{Planned: planned, Unplanned: unplanned}
+		return fencing.Target{Planned: planned, Unplanned: unplanned, NoPlanYet: noPlanYet}
 	}
 	r := f.Record(n)
 	return fencing.Target{
 		BootID: r.LastBoot(), BootedAt: r.BootedAt(), Excused: f.Excused(n), Recovered: f.Recovered(n),
 		Quorate: r.Working() && f.Quorum.Quorate, UpSince: r.UpSince().At, HasUpSince: r.UpSince().Set,
-		Planned: planned, Unplanned: unplanned, OutOfReach: f.OutOfReach(n), EnteredAt: r.EnteredAt(),
+		Planned: planned, Unplanned: unplanned, NoPlanYet: noPlanYet, OutOfReach: f.OutOfReach(n), EnteredAt: r.EnteredAt(),
 	}
 }
 

@@ -84,6 +84,7 @@ func (f *fencer) mayTakeDown(target string) bool {
 // notePlan records which nodes a new transition graph fences. It also tells the nodes not to start fence agents that
 // are no longer needed.
 func (f *fencer) notePlan(g *graph.Graph) {
+	isFirst := f.planned == nil
 	f.planned = map[string]bool{}
 	for _, s := range g.Synapses {
 		for _, a := range s.Actions {
@@ -97,6 +98,9 @@ func (f *fencer) notePlan(g *graph.Graph) {
 		for _, r := range f.coordinator.RecallUnplanned(f.eligibleRunners()) {
 			f.Send(&wire.Message{FenceRecall: &wire.FenceRecall{ID: r.ID, Why: r.Why}})
 		}
+	}
+	if isFirst { // Resume or withdraw the adopted fencings that have waited for a plan.
+		f.sendOutput(f.coordinator.Tick(f.Now.Mono, f.Now.Wall, f.eligibleRunners()))
 	}
 }
 

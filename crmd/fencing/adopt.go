@@ -38,6 +38,9 @@ func (c *Coordinator) Adopt(
 		if !req.isFromCluster() && req.Origin != "" && !m.hasRunner(req.Origin) {
 			req.dropped = clientLeftWhy
 		}
+		if req.isFromCluster() && !req.isForOutage() && req.Action != "on" {
+			req.planDeadline = now + maxPlanWait
+		}
 		if e.Joined {
 			req.joinedAt = now
 		}

@@ -47,6 +47,9 @@ type Request struct {
 	dropped string
 	// joinedAt is when the request began to share another request's operation, or 0.
 	joinedAt time.Duration
+	// planDeadline is set if the request comes from a plan of a former DC. The request is withdrawn if this DC has no
+	// plan of its own by that time.
+	planDeadline time.Duration
 }
 
 // isFromCluster reports whether the cluster made the request itself.
@@ -284,7 +287,7 @@ func (c *Coordinator) advance(m callContext, o *op) {
 			o.skipStep()
 		case !ok:
 			o.skipStep()
-		case c.log.mayBeUndone(m.now, st, o.req.Target), c.standingFor(m, o) == Undecided:
+		case c.log.mayBeUndone(m.now, st, o.req.Target), c.standingFor(m, o) == Undecided, c.awaitsPlan(m, o):
 			o.waits, o.recheckAt = true, m.now+recheckInterval
 			return
 		case c.isDeviceBusy(st.device), c.followsReboot(o):

@@ -32,6 +32,9 @@ type Target struct {
 	// Unplanned is set if the scheduler's latest transition does not fence the node. Fencing requests from earlier
 	// transitions are then withdrawn.
 	Unplanned bool
+	// NoPlanYet is set until the scheduler has computed its first transition for this DC. Planned and Unplanned are
+	// both false until then.
+	NoPlanYet bool
 	// OutOfReach says why this partition must not fence the node on its own initiative. It is "" if
 	// the partition may.
 	OutOfReach string
@@ -189,6 +192,8 @@ func (c *Coordinator) whyObsolete(m callContext, o *op) string {
 		return "the membership has changed, and another partition may have fenced " + o.req.Target
 	case c.standingFor(m, o) == Minority:
 		return o.minorityWhy(m)
+	case c.isPlanOverdue(m, o):
+		return "the new DC has not yet decided whether " + o.req.Target + " still has to be fenced"
 	}
 	return o.whyUnneeded(c.target(m, o.req.Target))
 }
