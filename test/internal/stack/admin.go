@@ -93,7 +93,7 @@ func (w *world) eraseHistory(l Line, failuresOnly bool) {
 	if l.has("node") {
 		req.Node = w.pick(l.text("node", "")).name
 	}
-	w.command(l, func(t step.Token) step.Event { return step.Cleanup{Token: t, Req: req} }, nil)
+	w.command(l, func(t step.Token) step.Event { return step.Cleanup{Token: t, Req: req} }, w.onCleanupRequested(req))
 }
 
 func (w *world) clearHistory(l Line) {
@@ -228,7 +228,7 @@ func (w *world) setTicket(l Line) {
 	}
 	serial := w.script.next
 	if l.has("revoke") {
-		w.ledger.revoked = true
+		w.ledger.revoked, w.ledger.revocation = true, serial
 	}
 	data := fmt.Sprintf(
 		`<status><tickets><ticket_state id="site" granted="%t" last-granted="%d" serial="%d"/></tickets></status>`,

@@ -30,12 +30,14 @@ type fencingStatus struct {
 	cause         string        // why the machine may be fenced; "" if it is a healthy member
 	lost          bool          // the fault has separated the machine from other machines
 	healthySince  time.Duration // since when the machine has been healthy, or 0 if it is not
-	lastingCause  string        // a cause for fencing that lasts until the machine is reset, such as a failed stop
+	lastingCause  string        // a cause for fencing that lasts until a reset or a cleanup, such as a failed stop
 	requests      int           // the number of unanswered administrator requests to fence the machine
 	recoveredAt   time.Duration // when the machine last became healthy
 	falselyFenced bool          // a device has falsely reported fencing the machine since it booted
 	deception     deception     // whether the cluster may believe the latest false report
 	unplugged     bool          // a fence device cannot power the machine on
+	// fatalFailures holds the time of each resource's latest failure that has set lastingCause.
+	fatalFailures map[string]time.Duration
 	// hasUnaccountedServices is set when the machine goes down with active services. It is
 	// cleared when the machine is fenced or probed.
 	hasUnaccountedServices bool
@@ -104,7 +106,7 @@ func (w *world) onBoot(m *machine) {
 	st := &m.fencingStatus
 	st.lostServices, st.lastingCause, st.falselyFenced, st.needsTicket = nil, "", false, false
 	st.deception, st.inDoubt, st.armed = undeceived, map[string]bool{}, false
-	st.requested = requestedFencing{}
+	st.requested, st.fatalFailures = requestedFencing{}, map[string]time.Duration{}
 	st.probedAt, st.peerChangedAt = map[string]time.Duration{}, map[*machine]time.Duration{}
 	w.activeAt = w.now
 }
@@ -336,8 +338,10 @@ func (w *world) onResult(m *machine, res lrmd.Result) {
 	switch {
 	case op.Action == "stop":
 		m.fencingStatus.lastingCause = "a stop failed"
+		m.fencingStatus.fatalFailures[op.Resource] = w.now
 	case r != nil && r.line.text("on-fail", "") == "fence":
 		m.fencingStatus.lastingCause = "a resource with on-fail=fence failed"
+		m.fencingStatus.fatalFailures[op.Resource] = w.now
 	}
 	if far := w.machine(op.Resource); far != nil {
 		w.noteFencingCause(far, "its connection failed")

@@ -20,9 +20,11 @@ type writeLog struct {
 	last    int // the serial number of the last write
 	notes   []*note
 	ticket  int  // the serial number of the last change of the ticket
-	revoked bool // the administrator has tried to revoke the ticket
+	revoked bool // the administrator has tried to revoke the ticket, and has not granted it again
 	wiped   bool // a disk was replaced
 	rival   bool // the administrator wrote to an empty CIB, creating a competing configuration
+
+	revocation int // the serial number of the last attempt to revoke the ticket
 }
 
 type note struct {
@@ -70,6 +72,7 @@ func (w *world) onWriteAcknowledged(m *machine, id string) {
 func (w *world) ticketAcknowledged(m *machine, serial int) {
 	if w.hasQuorum(m) {
 		w.ledger.ticket = max(w.ledger.ticket, serial)
+		w.onTicketChanged(serial)
 	}
 }
 
