@@ -69,19 +69,21 @@ type Request struct {
 	Subreaper *Subreaper
 }
 
-// A Subreaper describes a helper process that runs an agent and adopts the agent's orphaned descendants. If
-// the agent does not succeed, the helper keeps running until all of those descendants have exited.
+// A Subreaper describes a subreaper: a process that runs an agent and adopts the agent's orphaned descendants. If
+// the agent does not succeed, the subreaper keeps running until all of those descendants have exited.
 type Subreaper struct {
-	// The Mark field is a KEY=value entry for the helper's environment. A restarted executor finds the
-	// helper by searching for that entry.
+	// The Mark field is a KEY=value entry that is added to the subreaper's environment. A restarted executor finds
+	// the subreaper by searching for that entry.
 	Mark string
-	// Resource and Action name the operation that the helper runs. They are passed in its environment.
+	// Resource and Action name the operation that the subreaper runs. Both values are passed in the subreaper's
+	// environment.
 	Resource, Action string
-	// The Lingers callback receives the helper's process if the helper is still running after the agent has
-	// ended.
+	// The Lingers callback is called with the subreaper's process if the subreaper is still running after the
+	// agent has ended.
 	Lingers func(Process)
-	// If Handover is set, the agent keeps running when the helper's caller exits, and the helper saves the outcome in
-	// the file of that name. The next run of the same command returns the saved outcome instead of running again.
+	// Handover is the optional path of a file in which the subreaper saves the agent's outcome. If Handover is
+	// set, the agent keeps running when the process that started the subreaper exits. The next attempt to run the
+	// same command returns the saved outcome and does not run the agent again.
 	Handover string
 }
 

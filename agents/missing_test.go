@@ -16,8 +16,8 @@ import (
 	"github.com/quorate/quorate/agents/ocf"
 )
 
-// If an agent does not exist, a probe or stop must report "not installed", "not running"
-// or success for any configuration. An execution error would get the node fenced.
+// This test checks that a probe or stop of a nonexistent agent reports "not installed", "not running" or success,
+// whatever the resource's configuration is. An execution error would cause the node to be fenced.
 func TestProbeAndStopOfMissingAgentNeverFail(t *testing.T) {
 	none := t.TempDir()
 	classes := map[string]interface {

@@ -42,8 +42,9 @@ type Command struct {
 	// /dev/null.
 	Stdin   []byte
 	Timeout time.Duration // 0 means no timeout
-	// Deadline, if it is not 0, is the reading of [clock.Boottime] at which the program is killed. Unlike Timeout, it
-	// includes any delay before the program starts. A program that starts too late is killed before it gets its input.
+	// Deadline is the time on the [clock.Boottime] clock at which the program is killed, or 0 for no deadline.
+	// Unlike Timeout, Deadline is not postponed by a delay in starting the program. A program that starts after
+	// the deadline is killed before it receives its standard input.
 	Deadline time.Duration
 	// User is the user to run the program as. If it is nil, the current user is used.
 	User *syscall.Credential
@@ -101,8 +102,8 @@ func (r Runner) Run(ctx context.Context, c Command) Outcome {
 	return runChild(ctx, ck, c, killTree)
 }
 
-// runChild runs the program as a direct child of this process. If the program must be killed, runChild
-// calls the kill argument, which must return the process groups that it killed.
+// runChild runs the program as a direct child of this process. If the program must be killed, runChild calls the
+// function kill, which must return the IDs of the killed process groups.
 func runChild(ctx context.Context, ck clock.Clock, c Command, kill func(leader int) []int) Outcome {
 	out := Outcome{Started: ck.Wall()}
 	if err := ctx.Err(); err != nil {
@@ -159,8 +160,9 @@ type waiter struct {
 	state      *os.ProcessState // guarded by mu until the exited channel is closed
 }
 
-// wait waits for the process to exit and reaps it. If a signal killed the process, wait first kills the rest of its
-// process group. This keeps a surviving child from starting the service after the cluster has stopped the resource.
+// wait waits for the process to exit and reaps it. If the process died from a signal, wait first kills the rest of
+// the process group. Otherwise, a surviving child could start the service after the cluster has stopped the
+// resource.
 func (w *waiter) wait() {
 	defer close(w.exited)
 	awaitExit(w.p.Pid)
@@ -204,8 +206,8 @@ func (w *waiter) survivors() []agents.Process {
 
 func (w *waiter) groupSurvives() bool { return len(w.survivors()) > 0 }
 
-// hasExited asks the kernel whether the process has exited. The exited channel can lag behind,
-// especially after this program was paused.
+// hasExited asks the kernel whether the process has exited. The channel w.exited is not a reliable check, because
+// it may be closed some time after the exit, especially if the calling process has been paused.
 func (w *waiter) hasExited() bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -220,8 +220,7 @@ func TestIOErrorIsNotReportedAsMissingAgent(t *testing.T) {
 	}
 }
 
-// A triggeredClock lets the test decide when one-minute timers fire. They fire when the
-// test closes the "due" channel.
+// A triggeredClock is a clock whose one-minute timers fire when the test closes the channel named "due".
 type triggeredClock struct {
 	clock.Clock
 	due chan struct{}
@@ -376,8 +375,8 @@ func BenchmarkRun(b *testing.B) {
 	}
 }
 
-// When a signal kills an agent, its children must be killed too. A surviving child of a start action could start the
-// service after the cluster has stopped the resource.
+// This test checks that the children of an agent are killed when the agent dies from a signal. If a child of a
+// start action survived, the child could start the service after the cluster has stopped the resource.
 func TestFatalSignalKillsTheProcessGroup(t *testing.T) {
 	o := Runner{}.Run(t.Context(), sh("sleep 30 & echo $!; kill -TERM $$"))
 	child, err := strconv.Atoi(strings.TrimSpace(string(o.Stdout)))

@@ -14,10 +14,12 @@ import (
 	"github.com/quorate/quorate/agents"
 )
 
-// This file lets a run outlast its caller. See the Handover field of [agents.Subreaper].
+// The code in this file lets a program keep running after the process that called [Runner.Run] has exited. See the
+// Handover field of [agents.Subreaper].
 
-// ErrCallerExits is the cause with which a process cancels its runs before it exits. A run that has a handover file
-// then returns as canceled, but its program keeps running. Any other run is canceled as usual.
+// ErrCallerExits is the cancellation cause that a process passes to the contexts of its [Runner.Run] calls when it
+// is about to exit. If a command has a handover file, Run then reports a cancellation but leaves the program
+// running. Any other command is canceled as usual.
 var ErrCallerExits = errors.New("the caller is exiting")
 
 // A savedOutcome is the content of a handover file.
@@ -40,7 +42,8 @@ func saveOutcome(file string, c Command, program agents.Process, out Outcome) {
 	}
 }
 
-// takeSavedOutcome removes the command's handover file, and returns its outcome if it belongs to the same command.
+// takeSavedOutcome reads and removes the handover file of c. It returns the saved outcome if the file was written
+// for a command with the same path and arguments as c.
 func takeSavedOutcome(c Command) (Outcome, bool) {
 	b, err := os.ReadFile(c.Subreaper.Handover)
 	if err != nil || os.Remove(c.Subreaper.Handover) != nil {
@@ -56,8 +59,8 @@ func takeSavedOutcome(c Command) (Outcome, bool) {
 	return saved.Outcome, true
 }
 
-// IsSupervising reports whether a subreaper is still running its program. Once it returns false, the subreaper will
-// no longer write its handover file.
+// IsSupervising reports whether the program that a subreaper started is still running under that subreaper. After
+// IsSupervising has returned false, the subreaper does not write to the handover file.
 func IsSupervising(subreaper agents.Process) bool {
 	name, _ := os.ReadFile("/proc/" + strconv.Itoa(subreaper.PID) + "/comm")
 	return strings.TrimSpace(string(name)) != idleName && IsAlive(subreaper)

@@ -14,8 +14,8 @@ import (
 	"github.com/quorate/quorate/agents"
 )
 
-// Killing a leftover agent must also kill its commands in other process groups. The test uses timeout(1), which runs
-// its command in a new process group.
+// This test checks that killing a leftover agent also kills the commands that the agent runs in other process
+// groups. The agent in the test uses timeout(1), which runs a command in a new process group.
 func TestAllProcessGroupsOfLeftoverSessionAreKilled(t *testing.T) {
 	agent := osexec.CommandContext(t.Context(), "sh", "-c", `timeout 100 sh -c 'echo $$; exec sleep 100'; :`)
 	agent.SysProcAttr = &syscall.SysProcAttr{Setsid: true}

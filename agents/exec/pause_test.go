@@ -18,8 +18,8 @@ import (
 	"github.com/quorate/quorate/internal/procstate"
 )
 
-// A pausedClock imitates a caller that is paused for a long time. Its timers have already expired
-// when they are returned.
+// A pausedClock is a clock that simulates a long pause of the calling process. Each timer has already expired when
+// NewTimer returns it.
 type pausedClock struct{ *clock.Manual }
 
 func (c pausedClock) NewTimer(d time.Duration) clock.ChanTimer {
@@ -35,8 +35,9 @@ func awaitZombie(p agents.Process) {
 	}
 }
 
-// The program exits in time, but its caller notices that only after the deadline. This must not count as a
-// timeout, and the service that the program started must not be killed.
+// This test checks that a program does not count as timed out merely because its caller was paused. The program
+// starts a service and exits in time, but the caller notices the exit only after the deadline. Run must report the
+// program's exit code and must not kill the service.
 func TestPausedCallerDoesNotCauseProgramTimeout(t *testing.T) {
 	c := sh("sleep 1000 & echo $!; exit 7")
 	c.Timeout, c.Started = time.Minute, awaitZombie

@@ -32,9 +32,9 @@ func StartTime(pid int) uint64 {
 // killWait limits how long KillLeftOver waits for a killed process to exit.
 const killWait = 2 * time.Second
 
-// KillLeftOver kills a session that was left behind by an earlier run of this
-// program. It does nothing if the leader's PID now belongs to a different process. It
-// waits briefly for the leader to exit, and reports whether anything was killed.
+// KillLeftOver kills the session whose leader is p, a process that an earlier instance of this program left
+// behind. It does nothing if the PID of p has been reused by a different process. KillLeftOver waits briefly for p
+// to exit, and reports whether anything was killed.
 func KillLeftOver(p agents.Process) bool {
 	if p.PID <= 1 || p.Start == 0 {
 		return false
@@ -88,8 +88,7 @@ func KillOrphans(p agents.Process, mark string) bool {
 // entry), and the match function accepts it. The result lists the processes in the order in which
 // they were accepted.
 //
-// If one of these processes starts a daemon, the daemon inherits the marker. The match
-// function must therefore reject daemons.
+// A daemon that a marked process starts inherits the marker. The match function must therefore reject daemons.
 func FindMarked(mark string, match func(args, env []string) bool) []agents.Process {
 	names, err := os.ReadDir("/proc")
 	if err != nil {
@@ -153,8 +152,8 @@ func awaitExit(pid int) {
 // still alive. Such a process is usually blocked on a device.
 func GroupSurvives(p agents.Process) bool { return hasMember(p, procstate.IsKilled) }
 
-// hasMember reports whether the process group or session that p leads has a living member that
-// satisfies match.
+// hasMember reports whether the match function accepts any living process in the process group or session whose
+// leader is p.
 func hasMember(p agents.Process, match func(pid int) bool) bool {
 	if p.PID <= 1 {
 		return false

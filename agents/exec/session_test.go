@@ -16,9 +16,10 @@ import (
 	"github.com/quorate/quorate/internal/procstate"
 )
 
-// An agent's commands can leave its process group: timeout(1) creates a new group, and "su -c" creates a
-// new session. They must still be killed with the agent, or they could go on to start the service. The test
-// uses cancellation instead of a timeout, so that it can choose the moment of the kill.
+// This test checks that an agent's commands are killed with the agent even if they have left the agent's process
+// group. For example, timeout(1) creates a new group, and "su -c" creates a new session. A command that survived
+// could go on to start the service. The test cancels the run instead of waiting for a timeout, in order to control
+// the moment of the kill.
 func TestKillingAgentAlsoKillsItsCommandsInOtherProcessGroups(t *testing.T) {
 	for name, wrapper := range map[string]string{"same group": "env", "own group": "timeout 300", "own session": "setsid -w"} {
 		t.Run(name, func(t *testing.T) {

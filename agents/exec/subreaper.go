@@ -22,8 +22,8 @@ import (
 	"github.com/quorate/quorate/internal/realtime"
 )
 
-// A subreaper may keep running across an upgrade, and the new release must still be able to find and signal
-// it. Do not change its process name, its environment variables or killSignal.
+// A subreaper may keep running across an upgrade, and the new release must still be able to find and signal the
+// subreaper. Therefore, do not change the process name, the names of the environment variables or killSignal.
 const (
 	subreaperName = "quorate-reaper"
 	// idleName is the name that ps shows for a subreaper whose program has ended. [IsSupervising] depends on
@@ -45,9 +45,9 @@ const cancelTimeout = 2 * UnkillableAfter
 
 var errSubreaperLost = errors.New("the process that supervised the program has died or hangs")
 
-// A report is a message from a subreaper to its caller. The first message is empty and asks for the
-// [Command]. The second identifies the program's process, and is omitted if the program could not be
-// started. The last message contains the outcome.
+// A report is a message from a subreaper to its caller. The first report is empty and asks for the [Command]. The
+// second report identifies the program's process, and is omitted if the program could not be started. The last
+// report contains the outcome.
 type report struct {
 	Program agents.Process
 	Ended   bool
@@ -146,7 +146,8 @@ func startSubreaper(cfg *agents.Subreaper) (*subreaper, error) {
 	return s, nil
 }
 
-// converse sends the command when the subreaper is ready, and then forwards its reports.
+// converse waits until the subreaper is ready and sends it the command. It then forwards the subreaper's reports
+// to the channel s.reports.
 func (s *subreaper) converse(c Command) {
 	defer close(s.reports)
 	in := json.NewDecoder(s.conn)
@@ -166,9 +167,10 @@ func (s *subreaper) converse(c Command) {
 	}
 }
 
-// await waits for the subreaper's final report, and returns it together with the program's process. The
-// report is empty if the subreaper has died or hangs. An overdue subreaper is first told to cancel the run
-// and is then given more time, so that a pause of the whole machine is not mistaken for a hang.
+// await waits for the subreaper's final report, and returns that report and the program's process. The report is
+// empty if the subreaper has died or hangs. If the report is overdue, await tells the subreaper to cancel the run
+// and then waits a little longer. The extra wait keeps a pause of the whole machine from being mistaken for a hung
+// subreaper.
 func (s *subreaper) await(ctx context.Context, ck clock.Clock, c Command) (last report, program agents.Process) {
 	timer := ck.NewTimer(c.Timeout + UnkillableAfter)
 	defer timer.Stop()
@@ -246,8 +248,8 @@ func IsAlive(p agents.Process) bool {
 // when they are gone.
 func KillDescendants(subreaper agents.Process) { sendSignal(subreaper, killSignal) }
 
-// FindSubreapers calls found for each subreaper process that belongs to this user and has the KEY=value entry mark
-// in its environment.
+// FindSubreapers searches for the current user's subreaper processes whose environment contains mark, a KEY=value
+// entry. It calls the function found for each of those processes.
 func FindSubreapers(mark string, found func(p agents.Process, resource, action string)) {
 	var accepted [][]string
 	processes := FindMarked(mark, func(args, env []string) bool {
@@ -266,7 +268,8 @@ func FindSubreapers(mark string, found func(p agents.Process, resource, action s
 
 func isSubreaper(args []string) bool { return len(args) == 1 && args[0] == subreaperName }
 
-// valueIn returns the rest of the environment entry that has the given prefix, or "".
+// valueIn finds the entry in env that begins with prefix, and returns the text after the prefix. It returns "" if
+// there is no such entry.
 func valueIn(env []string, prefix string) string {
 	for _, entry := range env {
 		if value, ok := strings.CutPrefix(entry, prefix); ok {

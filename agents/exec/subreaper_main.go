@@ -25,9 +25,9 @@ import (
 // a subreaper.
 var canServe atomic.Bool
 
-// ServeSubreaper runs the subreaper and exits if this process was started as a subreaper. Otherwise it
-// returns immediately. A program must call it at the start of main, or [Runner.Run] will not use
-// subreapers.
+// ServeSubreaper checks whether this process was started as a subreaper. If so, it runs the subreaper's main
+// function and exits the process. Otherwise it returns immediately. A program must call ServeSubreaper at the
+// start of main, or [Runner.Run] will not use subreapers.
 func ServeSubreaper() {
 	if isSubreaper(os.Args) {
 		syscall.Exit(subreaperMain())
@@ -76,7 +76,8 @@ func subreaperMain() int {
 	last := lastReport(c, out)
 	last.Lingers = last.Lingers && reapChildren()
 	if handover != "" {
-		// Save the outcome even if the caller is alive, because it may hang and be killed before it reads the report.
+		// Save the outcome even if the caller is still alive. The caller might hang and be killed before reading
+		// the final report.
 		saveOutcome(handover, c, program, out)
 	}
 	setProcessName(idleName)
@@ -101,8 +102,9 @@ func lastReport(c Command, o Outcome) report {
 	return r
 }
 
-// isSuccess reports whether the executor counts an exit code of this subreaper's program as a success. An OCF agent
-// may report "active but degraded" for any action except a stop. For other programs, that code is an error.
+// isSuccess reports whether the executor treats the given exit code of the command c as a success. Exit code 0 is
+// always a success. The code for "active but degraded" is a success only if the program is an OCF agent and the
+// action is not a stop.
 func isSuccess(c Command, code int) bool {
 	isOCF := slices.ContainsFunc(c.Env, func(v string) bool { return strings.HasPrefix(v, "OCF_RA_VERSION_MAJOR=") })
 	isStop := slices.Contains(os.Environ(), actionVariable+"stop")
@@ -116,8 +118,8 @@ type supervisor struct {
 	exits, kills chan os.Signal
 }
 
-// run runs the program. Meanwhile it reaps the orphans that exit, because the program may be
-// waiting for their PIDs to disappear.
+// run runs the program. While the program is running, run reaps each orphaned process that exits, because the
+// program might be waiting for the PID of that process to disappear.
 func (s *supervisor) run(ctx context.Context, c Command) (Outcome, agents.Process) {
 	started, done := make(chan agents.Process), make(chan Outcome)
 	c.Started = func(p agents.Process) { started <- p }
@@ -141,10 +143,10 @@ func (s *supervisor) run(ctx context.Context, c Command) (Outcome, agents.Proces
 	}
 }
 
-// killProgram kills the program and returns the process groups that it killed. Normally it also kills the sessions
-// that the program created. It spares those sessions if the run is canceled after its caller has exited. In that
-// case the program has not timed out, so one of them may hold a healthy service, which a later stop action can shut
-// down cleanly.
+// killProgram kills the program and returns the IDs of the killed process groups. Normally it also kills the
+// sessions that the program created. The exception is a run that is canceled after the subreaper's caller has
+// exited. In that case the program has not timed out, so one of the sessions might contain a healthy service. The
+// sessions are left running, and a later stop action can shut the service down cleanly.
 func (s *supervisor) killProgram(ctx context.Context, leader int) []int {
 	select {
 	case <-s.callerGone:

@@ -12,8 +12,8 @@ import (
 	"github.com/quorate/quorate/agents"
 )
 
-// Many agents find their daemon by searching command lines for its name. A resource often has that same
-// name, so the resource name must not appear on the subreaper's command line.
+// This test checks that the resource name does not appear on the subreaper's command line. Many agents find their
+// daemon by searching all command lines for the daemon's name, and a resource is often named after its daemon.
 func TestAgentDoesNotMistakeItsSubreaperForTheService(t *testing.T) {
 	if _, err := osexec.LookPath("pgrep"); err != nil {
 		t.Skip("pgrep is not available")

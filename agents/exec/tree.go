@@ -13,9 +13,9 @@ import (
 	"github.com/quorate/quorate/internal/procstate"
 )
 
-// killTree kills the process group of a session leader, and the groups that the leader's commands
-// have created. For example, timeout(1) creates a process group, and "su -c" creates a session. It
-// returns the groups that it killed. The caller must know that the PID has not been reused.
+// killTree kills the process group of a session leader, and also the groups that the leader's commands have
+// created. For example, timeout(1) creates a process group, and "su -c" creates a session. killTree returns the
+// IDs of the killed groups. The caller must ensure that the leader's PID has not been reused.
 func killTree(leader int) []int {
 	// Find all groups before killing any. Once a process's parent has died, the process can no longer be
 	// traced back to the leader.

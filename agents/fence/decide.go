@@ -96,8 +96,9 @@ func (o Options) InStatic(node string) bool {
 	return containsFold(o.HostList, node)
 }
 
-// Excludes reports whether the parameters rule out that the device is used for a node. A host list also restricts a
-// status check, because a device that controls one machine reports that machine's status for any node.
+// Excludes reports whether the device's parameters forbid using the device to fence a node. A configured host list
+// applies even with pcmk_host_check=status. The reason is that a device that controls a single machine answers a
+// status query for any node with the status of that one machine.
 func (o Options) Excludes(node string) bool {
 	check := o.Check(Info{})
 	return (check == StaticList || check == StatusCheck && len(o.HostList) > 0) && !o.InStatic(node)
@@ -205,7 +206,8 @@ func Input(c Call, o Options, i Info) ([]byte, error) {
 		}
 		args := o.targetArguments(i)
 		if slices.Contains(args, "plug") || slices.Contains(args, "port") {
-			// Agents accept either name, so a placeholder under one name would override the other.
+			// Agents treat "plug" and "port" as synonyms. Remove both parameters unless they have a fixed value,
+			// because a placeholder such as port=dynamic would override the target that is passed as "plug".
 			maps.DeleteFunc(own, func(k, _ string) bool { return (k == "plug" || k == "port") && !c.hasFixed(k) })
 		}
 		if !slices.ContainsFunc(args, c.hasFixed) {
@@ -231,9 +233,9 @@ func Input(c Call, o Options, i Info) ([]byte, error) {
 	return []byte(strings.Join(lines, "\n") + "\n"), nil
 }
 
-// SelectsTarget reports whether the call tells the agent which outlet or machine to act on. If it does not, the
-// device may act on the same machine for every target. The result is false for all cluster-glue plugins, because many
-// of them ignore the target name that they are given.
+// SelectsTarget reports whether the call tells the agent which outlet or machine to act on. Without that
+// information, the device might act on the same machine for every target. The result is false for all cluster-glue
+// plugins, because many plugins ignore the target name.
 func (c Call) SelectsTarget(o Options, i Info) bool {
 	args := o.targetArguments(i)
 	if o.HostArgument == "" && len(args) > 0 {

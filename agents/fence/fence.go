@@ -33,7 +33,7 @@ const MetadataTimeout = 30 * time.Second
 // maxReason is the maximum length of an exit reason in bytes.
 const maxReason = 128
 
-// subreaperMark is the environment entry of the subreapers that run fence agents.
+// subreaperMark is the environment entry that identifies a subreaper that runs a fence agent.
 const subreaperMark = "QUORATE_FENCE_SUBREAPER=1"
 
 // Config specifies where fence agents are installed and how they are run.
@@ -130,8 +130,9 @@ func (c *Class) Call(ctx context.Context, call Call) agents.Result {
 	}
 	cmd.Timeout, cmd.Started = call.Timeout, call.Started
 	if call.Timeout > 0 {
-		// The cluster assumes that no agent acts after its timeout, which it counts from its request. The time for
-		// reading the secrets and the metadata, and for starting the agent, is therefore part of the timeout.
+		// The cluster measures the timeout from the moment of its request, and assumes that the agent does nothing
+		// after the timeout has expired. The timeout therefore includes the time that it takes to read the secrets
+		// and the metadata and to start the agent.
 		if cmd.Timeout -= ck.Now() - began; cmd.Timeout <= 0 {
 			return agents.Failed(agents.GenericError, agents.StatusTimeout,
 				"Fence agent's metadata or secrets could not be read in time; check for a hung disk")
@@ -140,8 +141,8 @@ func (c *Class) Call(ctx context.Context, call Call) agents.Result {
 	}
 	cmd.Keep = 1 << 20 // a device may list thousands of nodes
 	if call.Action == "off" || call.Action == "reboot" || call.Action == "on" {
-		// A separate process enforces the timeout, in case this one hangs or dies. A late agent could otherwise
-		// switch a node that is back in service.
+		// Let a subreaper process enforce the timeout, in case this process hangs or dies. An agent that ran past
+		// its timeout could change the power state of a node that is back in service.
 		cmd.Subreaper = &agents.Subreaper{Mark: subreaperMark, Resource: call.Device, Action: call.Action, Lingers: exec.KillDescendants}
 	}
 	o := c.cfg.Exec.Run(ctx, cmd)
@@ -174,7 +175,8 @@ func (c *Class) buildCommand(ctx context.Context, path string, call Call) (exec.
 	}
 	var info Info
 	if call.Target != "" && opts.HostArgument == "" {
-		// Leave most of the time to the action itself, which can do without the metadata.
+		// Limit the metadata query to a third of the timeout. The fencing action needs the rest of the time, and
+		// can run without the metadata.
 		ctx, cancel := context.WithTimeout(ctx, cmp.Or(call.Timeout/3, MetadataTimeout))
 		defer cancel()
 		var err error
@@ -187,7 +189,8 @@ func (c *Class) buildCommand(ctx context.Context, path string, call Call) (exec.
 }
 
 // env returns the environment of an agent. The fence-agents library turns off its own short timeouts only if
-// PCMK_service names Pacemaker's fencer. With any other value, a slow device fails however long the cluster would wait.
+// PCMK_service names Pacemaker's fencer. With any other value, an action on a slow device would fail regardless of
+// the timeout that is configured in the cluster.
 func (c *Class) env(more []string) []string {
 	env := slices.DeleteFunc(slices.Clone(c.cfg.Env), func(entry string) bool {
 		return strings.HasPrefix(entry, "PCMK_service=") || strings.HasPrefix(entry, "HA_service=")

@@ -243,8 +243,8 @@ func TestFenceAgentMetadataIsFetchedOnlyOnce(t *testing.T) {
 	}
 }
 
-// On an overloaded machine, an agent's metadata action may fail even though fencing still
-// works.
+// This test checks that the target is passed in both "plug" and "port" if the agent's metadata is unavailable. On
+// an overloaded machine, an agent's metadata action might fail even though fencing still works.
 func TestAgentWithoutMetadataReceivesPlugAndPortParameters(t *testing.T) {
 	c, log := installAgent(t, "exit 0")
 	path, err := c.Find("fence_x")

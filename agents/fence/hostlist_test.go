@@ -5,8 +5,9 @@ package fence
 
 import "testing"
 
-// A device with a host list or host map must never be used to fence an unlisted node, even if the list is malformed.
-// An IPMI device accepts any target, so it would switch off its own machine and report that the target was fenced.
+// This test checks that a device with a host list or host map is never used to fence an unlisted node, even if the
+// list or map is malformed. An IPMI device accepts any target name. If it were used for an unlisted node, it would
+// switch off the one machine that it controls and report that the unlisted node was fenced.
 func TestDeviceWithMalformedHostListCannotFenceUnlistedNodes(t *testing.T) {
 	ipmi := Info{Actions: []string{"status", "off", "reboot"}}
 	for _, params := range []map[string]string{
@@ -23,6 +24,8 @@ func TestDeviceWithMalformedHostListCannotFenceUnlistedNodes(t *testing.T) {
 	}
 }
 
+// This test checks that pcmk_host_list keeps node names that look like a power state or an error message. Such
+// words are filtered out only from the output of an agent.
 func TestConfiguredHostListIsNotFilteredLikeAgentOutput(t *testing.T) {
 	for _, name := range []string{"node1.cluster.invalid", "variable-1", "on"} {
 		o, _ := ParseOptions(map[string]string{"pcmk_host_list": name + " node2"})

@@ -215,8 +215,9 @@ func hostPrefix(s string) string {
 // earlier one for the same node. The boolean result is false if a pair is malformed, ends in a comma or contradicts an
 // earlier one.
 //
-// A pair that seems to be followed by more of its outlets, as in "node1:1 2", is skipped too. Otherwise only the first
-// outlet would be switched off, and a node with two power supplies would keep running but count as fenced.
+// A pair is also skipped if the word after it looks like another outlet of the same node, as in "node1:1 2".
+// Otherwise only the first outlet would be switched off, and a node with two power supplies would keep running but
+// count as fenced.
 func ParseHostMap(s string) (map[string]string, bool) {
 	m := map[string]string{}
 	good := true

@@ -170,8 +170,10 @@ var (
 	wordOK      = lazy.Regexp(`\bOK\b`)
 )
 
-// outputSaysRunning reports whether the output of a status action describes a running service. The two resource managers
-// of Heartbeat disagree about "RUNNING" and about an "OK" inside a word, so those count only with further evidence.
+// outputSaysRunning reports whether the output of a status action describes a running service. Heartbeat has two
+// resource managers, and they interpret two kinds of output differently: "RUNNING" in upper case, and "OK" inside
+// a longer word. This function accepts the first kind only with exit code 0, and the second kind only if the
+// output does not also say that the service is stopped.
 func outputSaysRunning(output string, code int) bool {
 	switch {
 	case notRunning().MatchString(output):

@@ -54,7 +54,8 @@ func (c *Cache) Get(ctx context.Context, path string, ask func(context.Context) 
 	return c.get(ctx, path, ask, true)
 }
 
-// Refresh is like [Cache.Get], but calls ask even if the cache has the metadata. It still returns a recent failure.
+// Refresh is like [Cache.Get], but calls ask even if the metadata is cached. However, if a recent failure is
+// cached, Refresh returns that failure without calling ask.
 func (c *Cache) Refresh(ctx context.Context, path string, ask func(context.Context) (string, error)) (string, error) {
 	return c.get(ctx, path, ask, false)
 }

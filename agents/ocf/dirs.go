@@ -9,8 +9,8 @@ import (
 	"strings"
 )
 
-// The directories of the distribution's agents, and of the agents that Quorate ships as a
-// fallback.
+// installedDir is the directory of the distribution's agents. shippedDir is the directory of the agents that
+// Quorate ships as a fallback.
 const (
 	installedDir = "/usr/lib/ocf/resource.d"
 	shippedDir   = "/usr/lib/quorate/ocf"

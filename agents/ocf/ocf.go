@@ -225,8 +225,9 @@ func exitReason(stderr []byte) string {
 	return s
 }
 
-// Metadata returns the output of the agent's meta-data action. It runs the action each time, because the agent's
-// file may be a wrapper, which stays the same when the agent is upgraded.
+// Metadata returns the output of the agent's meta-data action. The action runs on every call. The agent's file may
+// be only a wrapper script that an upgrade does not change, so the file does not show whether cached metadata is
+// outdated.
 func (c *Class) Metadata(ctx context.Context, provider, typ string) (string, error) {
 	path, err := c.Find(provider, typ)
 	if err != nil {

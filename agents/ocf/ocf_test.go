@@ -180,8 +180,8 @@ func TestUnrunnableAgentReportsFailure(t *testing.T) {
 	}
 }
 
-// Whatever the configuration contains, a probe must report that the resource is not
-// running and a stop must succeed. Otherwise the node would be fenced.
+// This test checks that a probe reports "not running" and a stop succeeds, however invalid the resource's
+// configuration is. If these actions failed, the node would be fenced.
 func TestProbeAndStopSucceedWithInvalidConfiguration(t *testing.T) {
 	dir := t.TempDir()
 	installAgent(t, dir, "p", "T", "#!/bin/sh\n[ $1 = monitor ] && exit 7\nexit 0\n")
@@ -283,7 +283,8 @@ func TestAgentDirectoriesAreSearchedInOrder(t *testing.T) {
 	}
 }
 
-// An agent's file may be a wrapper, so an unchanged file does not mean unchanged metadata.
+// This test checks that Metadata runs the agent's meta-data action on every call. The agent's file may be only a
+// wrapper script, so the metadata can change even though the file stays the same.
 func TestMetadataIsReadEachTime(t *testing.T) {
 	dir := t.TempDir()
 	log := filepath.Join(dir, "log")
@@ -314,6 +315,9 @@ func TestMetadataIsReadEachTime(t *testing.T) {
 	}
 }
 
+// This test checks the directories that Dirs returns. An explicit agent path replaces the distribution's
+// directory. If the node has its own root directory, the directories below that root come before those of the host
+// machine.
 func TestAgentSearchPathDependsOnRootAndOverride(t *testing.T) {
 	for _, c := range []struct{ root, path, want string }{
 		{"", "", "/usr/lib/ocf/resource.d /usr/lib/quorate/ocf"},
@@ -349,8 +353,8 @@ func TestMissingSecretFailsEveryActionExceptStop(t *testing.T) {
 	}
 }
 
-// Secrets must be redacted because more users can see an agent's output than can see the
-// configuration.
+// This test checks that secrets are redacted from an agent's output. The output is visible to more users than the
+// configuration is.
 func TestSecretsAreRedactedFromAgentOutput(t *testing.T) {
 	dir := t.TempDir()
 	installAgent(t, dir, "p", "T", "#!/bin/sh\necho out $OCF_RESKEY_passwd\necho \"ocf-exit-reason:login with $OCF_RESKEY_passwd failed\" >&2\nexit 1")

@@ -143,7 +143,8 @@ type Slot struct {
 	stamp uint64
 }
 
-// maxStampSpread exceeds the number of messages that one [Sender] can write.
+// maxStampSpread bounds the difference between the stamps of two messages from the same [Sender]. It is larger
+// than the number of messages that one Sender can write.
 const maxStampSpread = 1 << 20
 
 // isSameDelivery reports whether one [Sender] wrote both messages. A Sender numbers its messages consecutively, starting
@@ -220,8 +221,9 @@ type Write struct {
 	Data   []byte
 }
 
-// Claim returns a disk write that assigns a free slot to a node and clears the slot's mailbox. It prefers the slot that
-// the node has freed, and takes one that another node has freed only if the disk is otherwise full.
+// Claim returns a disk write that assigns a free slot to a node and clears the slot's mailbox. The first choice is
+// a slot that the same node has freed earlier, and the second choice is a free slot that holds no name. A slot
+// that another node has freed is the last resort.
 func (t Table) Claim(node string) (*Write, error) {
 	free := t.FindFreed(node)
 	if free < 0 {
@@ -240,8 +242,9 @@ func (t Table) Claim(node string) (*Write, error) {
 	return w, nil
 }
 
-// Free returns a disk write that frees the slot with the given index. The node's name stays in the slot, to show that
-// the node may be running without watching it. Older releases and the sbd program ignore the name of a free slot.
+// Free returns a disk write that frees the slot with the given index. The node's name stays in the slot, as a sign
+// that the node might be running without watching this disk. Older Quorate releases and the sbd program ignore the
+// name in a free slot.
 func (t Table) Free(slot int) *Write {
 	w := &Write{Size(slot, t.Header.SectorSize), make([]byte, t.Header.SectorSize)}
 	copy(w.Data[1:1+maxName], t.Slots[slot].Node)
@@ -257,9 +260,9 @@ func (t Table) messageWrite(slot int, m Message, from string, stamp uint64) *Wri
 	return w
 }
 
-// A Reading is the result of reading one disk to find one node's slot. It contains all slots up to
-// and including that one, or every slot if the node has none. If the caller responds to a Reading
-// with a write, the disk is not read again until the write has finished.
+// A Reading is the result of reading one disk to find one node's slot. It contains the slots from the first up to
+// and including the node's slot, or all slots if the node has none. If the caller responds to a Reading with a
+// write, the disk is not read again until the write has finished.
 type Reading struct {
 	Table
 	Disk         int // index in the list of devices

@@ -8,8 +8,9 @@ import (
 	"time"
 )
 
-// One disk of three was replaced and formatted with other timeouts. The node must use the timeouts of the other two
-// disks, even if the replaced disk is the first to answer after a boot.
+// This test checks that a node uses the timeouts on which a majority of the disks agree. One of three disks is
+// replaced by a disk that is formatted with different timeouts. The node then boots, and the new disk is the first
+// to answer. The node must still use the timeouts of the two original disks.
 func TestNodeUsesTimeoutsFromMajorityOfDisks(t *testing.T) {
 	for _, odd := range []Timeouts{{2 * second, 0, second, 4 * second}, {8 * second, 0, second, 16 * second}} {
 		w := newSimCluster(1, 3)

@@ -8,9 +8,10 @@ import (
 	"time"
 )
 
-// An administrator reformats the disk with shorter timeouts and allocates the slots by hand. One
-// node keeps running with the old, longer watchdog timeout, and then hangs. A sender must not
-// report that node as fenced before its watchdog has fired.
+// This test checks that a sender does not report a node as fenced too early after the disk has been reformatted.
+// An administrator reformats the disk with shorter timeouts and allocates the node's slot by hand. The node keeps
+// running with the old, longer watchdog timeout, and then hangs. The sender must not report success before the
+// node's watchdog has fired.
 func TestFencingWaitsForOldTimeoutAfterReformat(t *testing.T) {
 	w := newSimCluster(1, 1)
 	n := w.nodes[1]

@@ -139,8 +139,9 @@ func (v Variables) Idle() (lines []string) {
 	return lines
 }
 
-// The Beside function reports whether the sbd daemon should run alongside Quorate. Its arguments
-// are the SBD variables from sbd's configuration file and from Quorate's, in that order.
+// The Beside function reports whether the sbd daemon should run alongside Quorate. The first argument holds the
+// variables from sbd's configuration file, and the second holds the SBD variables from Quorate's configuration
+// file.
 //
 // The function also returns warnings for the administrator. Most of them arise because sbd
 // cannot communicate with Quorate's daemons.

@@ -164,8 +164,8 @@ func (n *node) io(disk int, effect, then func()) {
 	})
 }
 
-// The send method sends an SBD message. If the message fences a running node, it also checks that
-// the node has been reset by the time the sender reports success.
+// The send method sends an SBD message. If the message is a poison pill for a running node, the method also checks
+// that the node has been reset by the time the sender reports success.
 func (n *node) send(to *node, m Message, then func(error)) {
 	s := NewSender(n.settings, to.settings.Node, m, n.w.Rand().Uint64(), n.Now())
 	ran, incarnation := to.runs, len(to.ends)

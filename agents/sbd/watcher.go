@@ -19,8 +19,8 @@ const (
 	// from its mailbox. The extra time lets the sender see that the pill stayed for the whole of
 	// msgwait.
 	senderGrace = 2 * time.Second
-	// The cluster confirms to the Watcher that its node is not being fenced. maxHealthAge is the maximum age of that
-	// confirmation when it arrives.
+	// maxHealthAge is the maximum age that a health confirmation has when it reaches the Watcher. A health
+	// confirmation is the cluster's statement that the Watcher's node is not being fenced.
 	maxHealthAge = 4 * time.Second
 )
 
@@ -167,9 +167,9 @@ func (w *Watcher) handleReading(d *diskState, r Reading) (*Write, error) {
 
 // claimSlot returns a write that claims a slot on a disk where this node has none.
 //
-// As soon as the slot exists, a peer can use it to fence this node. The Watcher therefore obeys every poison pill in
-// the new slot, even during startup: the node may have freed an earlier slot and still be running resources from that
-// time. No slot is claimed during the startup delay, because the watchdog is not armed yet.
+// As soon as the slot exists, a peer can use it to fence this node. The Watcher therefore obeys every poison pill
+// in the new slot, even during startup. That matters because the node might have freed an earlier slot while its
+// resources kept running. No slot is claimed during the startup delay, because the watchdog is not armed yet.
 func (w *Watcher) claimSlot(d *diskState, r Reading) (*Write, error) {
 	if !w.started && r.Ended < w.began+w.Delay() {
 		return nil, errDelayed
@@ -209,9 +209,10 @@ func (w *Watcher) releaseUnsafeSlot(r Reading, at int) *Write {
 	return r.Free(at)
 }
 
-// handlePoisonPill handles a poison pill in the mailbox. A new pill is obeyed. A pill from before
-// startup is not cleared until its sender has finished waiting. If the node cleared it
-// sooner and rejoined the cluster, the sender could still declare the running node fenced.
+// handlePoisonPill handles a poison pill in the mailbox. If the pill is new, the node fences itself. If the pill
+// was written before the node started, the node clears it, but only after the pill's sender has finished waiting
+// for msgwait. If the node cleared the pill sooner and rejoined the cluster, the sender could still declare the
+// running node fenced.
 func (w *Watcher) handlePoisonPill(d *diskState, r Reading, at int) (*Write, error) {
 	slot := r.Slots[at]
 	d.feedUntil = 0
@@ -242,8 +243,9 @@ func (w *Watcher) isLate(pill Slot) bool {
 // just confirmed that the node is not being fenced. That confirmation normally lets the node keep running even if it
 // loses its disks.
 //
-// The cluster's confirmation of the node's health is ignored if msgwait is very short. A peer could otherwise write a
-// poison pill just after the confirmation, and declare the node fenced before its watchdog fires.
+// The cluster's confirmation is ignored if msgwait is shorter than the watchdog timeout plus maxHealthAge. With
+// such a short msgwait, a peer could write a poison pill just after the confirmation, and declare this node fenced
+// before this node's watchdog fires.
 func (w *Watcher) Order(now time.Duration, healthy bool) Order {
 	healthy = healthy && w.timeouts.MsgWait >= w.timeouts.Watchdog+maxHealthAge
 	free := 0
@@ -265,8 +267,8 @@ func (w *Watcher) Order(now time.Duration, healthy bool) Order {
 		w.lastFed = now
 		return Order{Feed: w.timeouts.Watchdog}
 	case now >= w.lastFed+w.timeouts.Watchdog-2*Tick:
-		// Take the action from SBD_TIMEOUT_ACTION just before the watchdog fires. Leaving it to the
-		// watchdog would always reset the node, whichever action is configured.
+		// Perform the action that SBD_TIMEOUT_ACTION specifies just before the watchdog fires. If the watchdog
+		// fired, it would reset the node regardless of the configured action.
 		w.end = Order{End: w.settings.OnTimeout, Why: fmt.Sprintf("too many SBD disks are unavailable: %v", w.Faults(now))}
 	}
 	return w.end

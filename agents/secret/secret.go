@@ -31,10 +31,9 @@ var ErrMissing = errors.New("secret: not available on this node")
 // IsPlaceholder reports whether a parameter's value in the CIB stands for a secret.
 func IsPlaceholder(value string) bool { return value == placeholder }
 
-// ForAction returns the parameters for an action, with the secrets filled in. If a secret is
-// unavailable, it returns a failure result instead, and the action must not run. The exception
-// is a stop, which then runs with the remaining secrets, because a resource must be stopped
-// even if a secret is gone.
+// ForAction returns the parameters for an action, with the secrets filled in. If a secret is unavailable,
+// ForAction returns a failure result instead, and the action must not run. A stop action is an exception: it runs
+// with the secrets that are available, because a resource must be stopped even if a secret is missing.
 func ForAction(dir, resource, action string, params map[string]string) (map[string]string, *agents.Result) {
 	available, err := resolveAvailable(dir, resource, params)
 	if err == nil || action == "stop" {
@@ -55,8 +54,8 @@ func Resolve(dir, resource string, params map[string]string) (map[string]string,
 	return all, nil
 }
 
-// resolveAvailable substitutes the secrets that can be read, and keeps the placeholders of the others. It also returns
-// the error for one of those.
+// resolveAvailable returns the parameters with all readable secrets filled in. A secret that cannot be read keeps
+// its placeholder. If there are such secrets, the second result is the error for one of them.
 func resolveAvailable(dir, resource string, params map[string]string) (out map[string]string, failure error) {
 	for name, value := range params {
 		if value != placeholder {
@@ -91,8 +90,8 @@ func read(dir, resource, name string) (string, error) {
 		dir = defaultDir
 	}
 	path := filepath.Join(dir, resource, name)
-	// [Folder.Set] may be replacing the secret right now. The checksums are therefore read both before and
-	// after the value, in an order that guarantees that one of them matches.
+	// [Folder.Set] might be replacing the secret right now. The checksum files are therefore read both before and
+	// after the value. The order of the reads guarantees that one of the checksums matches the value.
 	before, _ := readFile(path + ".sign")
 	text, err := readFile(path)
 	if err != nil {

@@ -36,9 +36,9 @@ type Class struct {
 // New returns a Class that delegates to lsb and systemd.
 func New(lsb Scripts, systemd Manager) *Class { return &Class{lsb: lsb, systemd: systemd} }
 
-// WithState returns a copy of the class that keeps state files in dir. The files record which services run under an
-// init script, so that a stop fails if the script has been removed. Without them, the stop would go to systemd, which
-// knows nothing of the service's processes and would report success.
+// WithState returns a copy of the class that keeps state files in dir. The files record which services run under
+// an init script, and make a stop fail if the service's script has been removed. Without the state files, the stop
+// would be sent to systemd, which knows nothing of the service's processes and would report success.
 func (c *Class) WithState(dir string) *Class {
 	return &Class{lsb: c.lsb, systemd: c.systemd, state: dir}
 }
@@ -90,7 +90,8 @@ func (c *Class) record(name string, byScript bool) {
 	}
 }
 
-// recordPath returns the path of a service's record, or "" if the service cannot have one.
+// recordPath returns the path of a service's state file. It returns "" if the class has no state directory or the
+// name is not a valid file name.
 func (c *Class) recordPath(name string) string {
 	if c.state == "" || !agents.ValidName(name) {
 		return ""

@@ -126,7 +126,7 @@ func (c *Call) instanceAddress(ip netip.Addr) (netip.Addr, error) {
 	b := ip.AsSlice()
 	n += int(b[len(b)-1])
 	if n > 255 {
-		// Return no address, because the configured one belongs to instance 0.
+		// Do not fall back to the configured address, because that address belongs to clone instance 0.
 		return netip.Addr{}, fmt.Errorf("parameter ip: the last byte of %s plus the clone instance number is greater than 255: "+
 			"choose a lower address", ip)
 	}

@@ -12,8 +12,8 @@ import (
 	"github.com/quorate/quorate/agents"
 )
 
-// While the CIB daemon restarts, attrd_updater exits with code 102. The agents must retry instead of
-// failing, because a failed stop would get the node fenced.
+// This test checks that agents retry attrd_updater if it exits with code 102, as it does while the CIB daemon
+// restarts. The agents must not fail, because a failed stop would cause the node to be fenced.
 func TestAgentActionsSucceedWhileCIBDaemonRestarts(t *testing.T) {
 	for _, agent := range []string{"attribute", "SysInfo"} {
 		t.Run(agent, func(t *testing.T) {

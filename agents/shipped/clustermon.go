@@ -15,8 +15,8 @@ import (
 	"github.com/quorate/quorate/internal/quote"
 )
 
-// clusterMonActions returns the actions of the ClusterMon agent. It keeps crm_mon
-// running, which writes a status page and can call an external agent.
+// clusterMonActions returns the actions of the ClusterMon agent. The agent runs crm_mon in the background, and
+// crm_mon writes a status page and can call an external program.
 func clusterMonActions() map[string]action {
 	return map[string]action{
 		"start":        clusterMonStart,

@@ -24,10 +24,9 @@ func dummyActions() map[string]action {
 	}
 }
 
-// dummyState returns the path of the state file. When the agent runs as ocf:pacemaker:Dummy,
-// it uses Pacemaker's path, because users delete that file to simulate a failure. However, if
-// a state file already exists at the path that earlier Quorate releases used, it takes
-// precedence.
+// dummyState returns the path of the state file. When the agent runs as ocf:pacemaker:Dummy, the path is the same
+// as in Pacemaker, because users delete that file to simulate a failure. However, if a state file already exists
+// at the path that earlier Quorate releases used, the existing file is used instead.
 func (c *Call) dummyState() string {
 	file := c.stateFile("state")
 	if c.Getenv("OCF_RESOURCE_PROVIDER") == "pacemaker" && c.Getenv("HA_RSCTMP") == "" {

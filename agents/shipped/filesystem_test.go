@@ -77,8 +77,8 @@ func createLoopDevice(t *testing.T, dir string) string {
 	return loop
 }
 
-// The write test must detect a disk that rejects writes, even though the page cache would
-// accept them.
+// This test checks that the monitor's write check (OCF_CHECK_LEVEL=20) detects a disk that rejects writes, even
+// though the page cache would accept the writes.
 func TestFilesystemWriteCheckBypassesPageCache(t *testing.T) {
 	if !inNamespace(t) {
 		return

@@ -14,11 +14,13 @@ import (
 // With shared mount propagation, a file system that is mounted below the source of a bind mount also
 // appears below the bind mount, as a copy. Unmounting that copy would unmount the original too.
 
-// ownSubmounts returns the file systems that were mounted directly under a bind mount, in unmount order. It omits the
-// submounts that the kernel propagated there from elsewhere, and hasCopies reports whether there are any of those.
+// ownSubmounts returns the file systems that were mounted directly under a bind mount, in unmount order. It omits
+// the submounts that the kernel propagated to the bind mount from elsewhere. The result hasCopies reports whether
+// any submount was omitted.
 //
-// The kernel also propagates each returned mount to the bind mount's source directory. The caller must unmount the
-// returned mounts while propagation is still enabled, or their copies would keep the disks in use.
+// The kernel also propagates a copy of each returned mount to the bind mount's source directory. The caller must
+// unmount the returned mounts while propagation is still enabled. Otherwise those copies would stay mounted and
+// keep their disks in use.
 func ownSubmounts(list []mount, bind mount) (own []mount, hasCopies bool) {
 	above := mountsAbove(list, bind)
 	for _, m := range above {
@@ -48,9 +50,10 @@ func isCopy(list []mount, m mount) bool {
 
 // isolate makes a bind mount private, so that unmounting its submounts does not affect its source.
 //
-// Once a bind mount is private, unmounting its submounts no longer affects other mount namespaces, such as those of
+// Once a bind mount is private, unmounting its submounts has no effect on other mount namespaces, such as those of
 // systemd services. The submounts would remain in those namespaces and keep the bind mount busy. This function
-// therefore first detaches the submounts in every namespace that will receive the unmount of the bind mount itself.
+// therefore first detaches the submounts in every namespace to which the kernel will propagate the unmount of the
+// bind mount.
 func (c *Call) isolate(bind mount) error {
 	for _, v := range otherMountViews() {
 		m, mounted := mountAt(v.mounts, bind.dir)
@@ -58,7 +61,8 @@ func (c *Call) isolate(bind mount) error {
 			continue
 		}
 		err := v.enter(func() error { return unmountAbove(v.mounts, m, unix.MNT_DETACH) })
-		// Only log the error. Any remaining submount is handled when the resource that owns its disk stops.
+		// Only log the error. If a submount remains, it is unmounted later, when the cluster stops the resource
+		// that owns the submount's disk.
 		if err != nil {
 			c.log("cannot unmount %s in the namespace of process %s: %v", m.dir, filepath.Base(v.proc), err)
 		}

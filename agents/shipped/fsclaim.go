@@ -41,8 +41,9 @@ func (c *Call) claimPrefix(d *disk) string {
 	return d.device + "\n" + c.param("directory", "") + "\n"
 }
 
-// claimDisk records in a state file that the disk belongs to this resource. It does so only if the disk is
-// mounted at the resource's mount point, and no older mount exposes any of the same files.
+// claimDisk records in a state file that the disk belongs to this resource. It does so only if two conditions
+// hold: the disk is mounted at the resource's mount point, and no older mount exposes the files that are mounted
+// there.
 func (c *Call) claimDisk(f filesystem, list []mount) {
 	d := f.configuredDisk()
 	m, mounted := mountAt(list, f.dir)
@@ -81,8 +82,8 @@ func (c *Call) dropClaim() {
 	}
 }
 
-// isClaimed reports whether m mounts files that belong to the resource. Those are the files under the directory
-// d.root of the disk's file system.
+// isClaimed reports whether the mount m exposes files that belong to the resource. The resource's files are those
+// under the directory d.root in the disk's file system.
 func (d *disk) isClaimed(m mount) bool {
 	return d.root != "" && d.isSourceOf(m) && isUnder(m.root, d.root)
 }

@@ -28,14 +28,14 @@ type disk struct {
 	// false, a busy device does not make the stop fail, because something unrelated, such as a volume group, may be
 	// using the device.
 	wasMounted bool
-	// The refusing field lists the mount namespaces in which the last unmount attempt failed because the
-	// mount was locked. The stuck field lists those in which the last two attempts both failed for that
-	// reason.
+	// The refusing field lists the mount namespaces in which the last unmount attempt failed because the mount was
+	// locked. The stuck field lists the namespaces in which the last two attempts both failed for that reason.
 	refusing, stuck []string
 }
 
-// findDisk returns the disk of a file system, or nil if it has none of its own. The file system need not
-// be mounted, because an interrupted stop may have left copies behind.
+// findDisk returns the disk of a file system, or nil if the file system has no disk of its own, as with a bind
+// mount. It returns the disk even if the file system is not mounted here, because an interrupted stop might have
+// left the disk mounted in other namespaces.
 func (c *Call) findDisk(f filesystem, list []mount) *disk {
 	if f.isBindMount() || f.isVirtual() {
 		return nil
@@ -68,9 +68,9 @@ func (d *disk) isSourceOf(m mount) bool {
 	return m.device == d.device || m.fstype == "btrfs" && blockDevice(m.source) == d.device
 }
 
-// release unmounts the disk in all other mount namespaces. It returns the reason why the disk is still
-// mounted, or "" on success. It does nothing if the disk is still mounted elsewhere in this namespace, for
-// example as another Btrfs subvolume, because such a mount does not belong to the resource.
+// release unmounts the disk in all other mount namespaces. It returns the reason why the disk is still mounted, or
+// "" on success. If the current namespace still has another mount of the disk, such as another Btrfs subvolume,
+// release does nothing, because that mount does not belong to the resource.
 func (d *disk) release() (why string, err error) {
 	list, err := readMounts()
 	if err != nil || slices.ContainsFunc(list, d.isSourceOf) {

@@ -39,9 +39,9 @@ func startWriter(t *testing.T, path string) {
 	t.Cleanup(func() { _ = cmd.Wait() })
 }
 
-// In each case, a running resource is unmounted from its mount point while something else keeps the file
-// system active. The resource must not count as stopped, because mounting the disk on another node would
-// corrupt it.
+// This test checks that a Filesystem resource does not count as stopped while its file system is still active. In
+// each case, the file system is unmounted from the resource's mount point, but a bind mount, an open file or a
+// container keeps it active. Mounting the disk on another node in that state would corrupt the file system.
 func TestFilesystemIsActiveUntilItsDiskIsReleased(t *testing.T) {
 	if !inNamespace(t) {
 		return
@@ -76,8 +76,8 @@ func TestFilesystemIsActiveUntilItsDiskIsReleased(t *testing.T) {
 	}
 }
 
-// A stop can run twice, because the executor restarted or an administrator retried it. The second stop must
-// still notice that the disk is in use.
+// This test checks that a second stop, like the first, fails while the disk is in use. A stop can run twice if the
+// executor restarts or an administrator retries the stop.
 func TestRepeatedFilesystemStopFailsWhileTheDiskIsInUse(t *testing.T) {
 	if !inNamespace(t) {
 		return
@@ -115,8 +115,8 @@ func TestFilesystemAgentIgnoresDiskMountedBySomeoneElse(t *testing.T) {
 	}
 }
 
-// A process in another mount namespace has memory-mapped a file on the disk. The stop must kill that process and
-// succeed. The process imitates a systemd service with PrivateTmp=yes.
+// This test checks that a stop kills a process in another mount namespace that has memory-mapped a file on the
+// disk, and that the stop then succeeds. The process imitates a systemd service with PrivateTmp=yes.
 func TestFilesystemStopKillsServiceWithMemoryMappedFile(t *testing.T) {
 	if !inNamespace(t) {
 		return

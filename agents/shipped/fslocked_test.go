@@ -11,8 +11,8 @@ import (
 	"github.com/quorate/quorate/agents"
 )
 
-// Any user can start a sandbox with "unshare -Urm". The kernel locks the mounts that it copies into such
-// a namespace, so not even root can unmount them.
+// enterSandbox is a shell command that starts a sandbox with "unshare -Urm", which any user can do. The kernel
+// locks the mounts that it copies into the sandbox's namespace, so not even root can unmount them.
 const enterSandbox = "exec unshare --user --map-root-user --mount sh -c 'echo; exec sleep 60'"
 
 func TestFilesystemStopKillsSandboxThatKeepsDiskMounted(t *testing.T) {

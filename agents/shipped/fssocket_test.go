@@ -13,7 +13,8 @@ import (
 	"github.com/quorate/quorate/agents"
 )
 
-// A bound Unix socket keeps a mount busy, just as an open file does.
+// This test checks that a stop kills a process that holds a Unix socket whose path is on the file system. A bound
+// Unix socket keeps a mount busy, just as an open file does.
 func TestFilesystemStopEndsHolderOfUnixSocket(t *testing.T) {
 	if !inNamespace(t) {
 		return

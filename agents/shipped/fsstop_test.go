@@ -41,8 +41,8 @@ func mountTmpfs(t *testing.T, dir string) {
 	}
 }
 
-// startInNamespace runs a shell command in a new mount namespace, and returns the /proc directory of a
-// process that stays there.
+// startInNamespace starts a process that runs a shell command in a new mount namespace and then keeps running. It
+// returns the /proc directory of that process.
 func startInNamespace(t *testing.T, propagation, command string) string {
 	t.Helper()
 	cmd := osexec.CommandContext(t.Context(), "unshare", "--mount", "--propagation", propagation,

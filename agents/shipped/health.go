@@ -48,8 +48,8 @@ func (c *Call) parseIntParams(into map[string]*int) (err error) {
 	return nil
 }
 
-// The columns of the first line of /proc/stat. Only the first eight are used, because the
-// times in later columns are already included in those eight.
+// These constants describe the columns in the first line of /proc/stat. Only the first eight columns are used,
+// because they already include the times that the later columns report.
 const (
 	idleColumn   = 3
 	ioWaitColumn = 4

@@ -56,10 +56,9 @@ func addressValidate(_ context.Context, c *Call) agents.ExitCode {
 	return agents.OK
 }
 
-// findAssigned returns the kernel's entries for the IP address on the configured interface, or on the one that last had
-// the address. If no interface is configured, it searches all interfaces except loopback. An
-// address on loopback is there for load balancing or routing and does not belong to the
-// resource.
+// findAssigned returns the kernel's entries for the IP address. It searches the configured interface and the
+// interface that last had the address. If no interface is configured, it searches all interfaces except loopback.
+// An address on loopback is there for load balancing or routing and does not belong to the resource.
 func (a address) findAssigned() ([]netlink.Addr, error) {
 	list, err := listComplete(netlink.AddrList, nil, a.family())
 	if err != nil {
@@ -165,7 +164,8 @@ func addressStart(ctx context.Context, c *Call) agents.ExitCode {
 	}
 	nic := link.Attrs().Name
 	if isVisible, err := a.matchesLink(link.Attrs().Index); err == nil && !isVisible {
-		// Neither the monitor nor the stop would find the address there.
+		// Refuse to add the address to this interface, because the monitor and stop actions do not search the
+		// interface and would not find the address.
 		return c.fail(agents.GenericError, "the route to %s leads to %s: set parameter nic to choose an interface", a.ip, nic)
 	}
 	if _, err := a.interfaceLabel(nic); err != nil {
@@ -200,8 +200,9 @@ func addressStart(ctx context.Context, c *Call) agents.ExitCode {
 // renamed.
 func (c *Call) recordInterface(index int) { c.updateRecord(interfaceState, strconv.Itoa(index)) }
 
-// updateRecord writes a state file that says where the address is, unless the file already says so. An error is only
-// logged, because the record matters only after a change outside the cluster.
+// updateRecord writes text to a state file that records which interface or network namespace has the address. It
+// does nothing if the file already contains that text. An error is only logged, because the file is needed only if
+// the interface or namespace loses its name.
 func (c *Call) updateRecord(suffix, text string) {
 	if readText(c.stateFile(suffix)) == text {
 		return
@@ -367,10 +368,10 @@ func (c *Call) removeAddress(a address, index int) error {
 	return nil
 }
 
-// promoteSecondaries enables the interface's promote_secondaries setting. Without it, deleting the primary
-// IPv4 address of a subnet also deletes the other addresses in that subnet. The old setting is not
-// restored, because a concurrent stop may rely on the new one. An error is only logged, because a failed
-// stop would get the node fenced.
+// promoteSecondaries enables the interface's promote_secondaries setting. Without that setting, deleting the
+// primary IPv4 address of a subnet also deletes the other addresses in the subnet. The setting stays enabled
+// afterwards, because a concurrent stop of another address might rely on it. An error is only logged, because a
+// failed stop would cause the node to be fenced.
 func (c *Call) promoteSecondaries(nic string) {
 	file := filepath.Join("/proc/sys/net/ipv4/conf", nic, "promote_secondaries")
 	if readText(file) == "1" {

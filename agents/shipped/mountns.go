@@ -65,14 +65,15 @@ func readMountsOf(proc string) ([]mount, error) {
 	return toMounts(infos), err
 }
 
-// enter runs f on a thread that has the mount namespace and the root directory of the view's process.
+// enter runs f on a thread that uses the same mount namespace and root directory as the process that v describes.
 func (v mountView) enter(f func() error) error {
 	done := make(chan error)
 	go func() {
 		runtime.LockOSThread()
 		if unix.Gettid() == os.Getpid() {
-			// The main thread must not change its namespace, because /proc/self describes that thread. Keep
-			// it locked and try again, which forces the new goroutine onto another thread.
+			// This goroutine is on the main thread, which must not change its namespace, because /proc/self
+			// describes that thread. Keep the main thread locked and call enter again. The goroutine of that call
+			// then has to run on another thread.
 			defer runtime.UnlockOSThread()
 			done <- v.enter(f)
 			return

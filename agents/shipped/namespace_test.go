@@ -158,8 +158,8 @@ func TestIPaddr2SetsPreferredLifetime(t *testing.T) {
 	}
 }
 
-// The backend servers of an LVS load balancer keep the balancer's address on lo. That
-// address does not mean that the resource is running.
+// This test checks that IPaddr2 does not count as running merely because its address is on the loopback interface.
+// The backend servers of an LVS load balancer keep the load balancer's address on that interface.
 func TestIPaddr2IgnoresAddressOnLoopback(t *testing.T) {
 	if !inNamespace(t) {
 		return

@@ -15,8 +15,9 @@ import (
 	"github.com/quorate/quorate/agents"
 )
 
-// The outer file system fails to start, because the inner one is already mounted below its mount point. The
-// cluster then stops the outer resource, and that stop must not unmount the inner file system.
+// This test checks that stopping a Filesystem resource that is not mounted leaves the mounts below its mount point
+// alone. The resource "inner" is started first, below the mount point of the resource "outer". The start of
+// "outer" therefore fails, and the cluster then stops "outer". That stop must not unmount "inner".
 func TestStoppingUnmountedFilesystemKeepsMountsBelowIt(t *testing.T) {
 	if !inNamespace(t) {
 		return
@@ -34,8 +35,8 @@ func TestStoppingUnmountedFilesystemKeepsMountsBelowIt(t *testing.T) {
 	inner.want("monitor", agents.OK)
 }
 
-// A failed file system returns an error for any access to its mount point, but it is still mounted. The
-// stop must find and unmount it, even if the configured path contains a symbolic link.
+// This test checks that a stop finds and unmounts a failed file system, even if the configured path contains a
+// symbolic link. A failed file system is still mounted, but returns an error for any access to its mount point.
 func TestStopUnmountsFailedFilesystemBehindSymlink(t *testing.T) {
 	if !inNamespace(t) {
 		return
@@ -53,9 +54,9 @@ func TestStopUnmountsFailedFilesystemBehindSymlink(t *testing.T) {
 	}
 }
 
-// The configured directory lies inside a failed file system, so its path cannot be resolved. Every action must fail.
-// The path could contain a symbolic link to any mount point, so the agent cannot tell whether the resource is
-// mounted.
+// This test checks that every action fails if the configured directory lies inside a failed file system. The agent
+// cannot resolve such a path. The path could contain a symbolic link to any mount point, so the agent cannot tell
+// whether the resource is mounted.
 func TestFilesystemWithUnreadablePathIsNotReportedAsStopped(t *testing.T) {
 	if !inNamespace(t) {
 		return
@@ -68,7 +69,8 @@ func TestFilesystemWithUnreadablePathIsNotReportedAsStopped(t *testing.T) {
 	}
 }
 
-// The resource's file system hides an older mount. The stop must not unmount that older mount too.
+// This test checks that a stop unmounts only the resource's file system, and not an older mount that this file
+// system hides.
 func TestFilesystemStopKeepsMountHiddenBeneathIt(t *testing.T) {
 	if !inNamespace(t) {
 		return
@@ -91,8 +93,8 @@ func TestFilesystemStopKeepsMountHiddenBeneathIt(t *testing.T) {
 	}
 }
 
-// The device file of a disk disappears when the disk is disconnected. The stop must still unmount the
-// disk's bind mounts, because they would keep the file system active.
+// This test checks that a stop unmounts the bind mounts of a disk whose device file has disappeared, as happens
+// when the disk is disconnected. If the bind mounts remained, they would keep the file system active.
 func TestFilesystemStopUnmountsBindMountsOfMissingDisk(t *testing.T) {
 	if !inNamespace(t) {
 		return
@@ -112,8 +114,8 @@ func TestFilesystemStopUnmountsBindMountsOfMissingDisk(t *testing.T) {
 	}
 }
 
-// mountFailedFilesystem mounts a FUSE file system without a daemon. It fails every access, like XFS
-// after an I/O error.
+// mountFailedFilesystem mounts a FUSE file system without a daemon. Every access to that file system fails, as it
+// does on XFS after an I/O error.
 func mountFailedFilesystem(t *testing.T, dir string) {
 	t.Helper()
 	fd, err := unix.Open("/dev/fuse", unix.O_RDWR|unix.O_CLOEXEC, 0)
@@ -138,8 +140,8 @@ func isMounted(t *testing.T, dir string) bool {
 	return mounted
 }
 
-// Stopping one IP address must not remove the other addresses in its subnet. Unless promote_secondaries is set, Linux
-// deletes a subnet's secondary addresses together with the primary one.
+// This test checks that stopping one IP address does not remove the other addresses in the same subnet. Unless
+// promote_secondaries is set, Linux deletes a subnet's secondary addresses together with the primary address.
 func TestStoppingIPAddressKeepsOtherAddressesInSubnet(t *testing.T) {
 	if !inNamespace(t) {
 		return

@@ -10,7 +10,8 @@ import (
 	"github.com/vishvananda/netlink"
 )
 
-// An interrupted listing is attempted up to listAttempts times, with a pause of listPause in between.
+// listAttempts is the maximum number of attempts to get an uninterrupted netlink listing. listPause is the pause
+// between two attempts.
 const listAttempts, listPause = 2000, 5 * time.Millisecond
 
 // listComplete calls a netlink listing function, and retries if the kernel marks the listing as

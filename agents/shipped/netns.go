@@ -17,11 +17,12 @@ import (
 	"github.com/quorate/quorate/agents"
 )
 
-// "ip netns delete" removes only the name of a network namespace. The namespace keeps its interfaces and addresses for
-// as long as a process runs in it, and the name can be given to a new namespace meanwhile. IPaddr2 therefore records
-// in a state file which namespace has its address, and finds that namespace through its processes if it has to.
+// "ip netns delete" removes only the name of a network namespace. The namespace keeps its interfaces and addresses
+// for as long as a process runs in it, and meanwhile the name can be given to a new namespace. IPaddr2 therefore
+// records in a state file which namespace has the resource's address. If that namespace has lost its name, IPaddr2
+// finds the namespace through a process that runs in it.
 
-// namespaceState is the suffix of that state file.
+// namespaceState is the suffix of the state file that records which network namespace has the address.
 const namespaceState = "netns"
 
 // withNetworkNamespace wraps an action so that it runs in the namespace given by the
@@ -35,7 +36,7 @@ func withNetworkNamespace(f action) action {
 		if !agents.ValidName(name) {
 			return c.failNotConfigured("parameter network_namespace: %q is not a valid namespace name", name)
 		}
-		// The thread stays in another namespace until the process exits.
+		// The thread is never unlocked, because it stays in the other network namespace until the process exits.
 		runtime.LockOSThread()
 		if rc := c.checkFormerNamespace(ctx, name); rc != agents.OK {
 			return rc
@@ -62,9 +63,9 @@ func withNetworkNamespace(f action) action {
 	}
 }
 
-// checkFormerNamespace looks for the address in the namespace in which it was last seen, if that namespace no longer
-// has the given name. A stop removes the address from that namespace. Any other action fails if that namespace still has
-// the address.
+// checkFormerNamespace handles the case in which the network namespace that last had the address has lost the
+// given name. A stop action removes the address from that nameless namespace. Any other action fails if the
+// address is still there.
 func (c *Call) checkFormerNamespace(ctx context.Context, name string) agents.ExitCode {
 	former := readText(c.stateFile(namespaceState))
 	if former == "" {

@@ -14,7 +14,8 @@ import (
 	"github.com/quorate/quorate/agents"
 )
 
-// runInNetworkNamespace starts a process in the named network namespace, and returns its ID once it is there.
+// runInNetworkNamespace starts a process in the named network namespace. It waits until the process has entered
+// the namespace, and returns the PID.
 func runInNetworkNamespace(t *testing.T, name string) int {
 	t.Helper()
 	process := osexec.CommandContext(t.Context(), "nsenter", "--net="+namedNamespace(name), "sh", "-c", "echo; exec sleep 60")

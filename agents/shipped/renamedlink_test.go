@@ -11,6 +11,7 @@ import (
 	"github.com/quorate/quorate/agents"
 )
 
+// This test checks that the monitor and stop actions still find the address after its interface has been renamed.
 // An interface keeps its addresses when it is renamed.
 func TestIPaddr2StopRemovesAddressFromRenamedInterface(t *testing.T) {
 	if !inNamespace(t) {

@@ -121,8 +121,8 @@ func TestStatefulAgentChangesRoles(t *testing.T) {
 	r.want("stop", agents.OK)
 }
 
-// A node loses its transient attributes when it rejoins, so the probe that finds a
-// running instance must set its promotion score again.
+// This test checks that a probe sets the promotion score of a running instance again. The score is a transient
+// attribute, and a node loses its transient attributes when it rejoins the cluster.
 func TestStatefulProbeRestoresPromotionScore(t *testing.T) {
 	dir := t.TempDir()
 	log := filepath.Join(dir, "log")

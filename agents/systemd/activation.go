@@ -11,9 +11,9 @@ import (
 	"sync"
 )
 
-// An activation records what is known about a service with RemainAfterExit=yes since it last became active. The
-// state of the unit is not enough to judge a stop. systemd forgets the settings of a masked unit, and does not say
-// whether a failed unit ever had a daemon.
+// An activation records what has been observed about a service with RemainAfterExit=yes since the service last
+// became active. The record is needed because the unit's current state does not show whether a stop has succeeded.
+// systemd discards the settings of a masked unit, and does not report whether a failed unit ever had a daemon.
 type activation struct {
 	ID             uint64 `json:"id"`               // see service.activated
 	HasStopCommand bool   `json:"has_stop_command"` // as of the last time that the unit file was loaded
@@ -24,13 +24,14 @@ type activation struct {
 	StatusWorks    bool   `json:"status_works"`   // the service's init script has reported that the service runs
 }
 
-// needsStopCommand reports whether only a stop command can undo the start. In contrast, a service with a daemon has
-// stopped when its processes are gone.
+// needsStopCommand reports whether the service counts as stopped only after its stop commands have run. That is
+// the case for a service that has stop commands but no daemon. In contrast, a service with a daemon has stopped as
+// soon as its processes are gone.
 func (a activation) needsStopCommand() bool {
 	return a.HasStopCommand && (a.Oneshot || a.Exited && !a.HadDaemon)
 }
 
-// updated returns the record with what u shows added to it.
+// updated returns a copy of the activation record that includes the information in the unit state u.
 func (a activation) updated(u unit) activation {
 	s := u.service
 	if a.ID != s.activated {
@@ -44,23 +45,27 @@ func (a activation) updated(u unit) activation {
 	return a
 }
 
-// An activationStore keeps the activation of each service until the cluster has stopped the service. I/O errors are
-// ignored, because a full disk must not make an action fail. The record then lasts only as long as this process.
+// An activationStore keeps the activation record of each service, in memory and on disk, until the cluster has
+// stopped the service. I/O errors are ignored, because a full disk must not make an action fail. A record that
+// could not be saved is lost when this process exits.
 type activationStore struct {
 	dir     string // "" if the records are not saved
 	mu      sync.Mutex
 	records map[string]activation // by unit name; guarded by mu
 }
 
-// observe updates and returns the record of a unit. If stopping is true, it also records the request to stop.
+// observe adds the unit state u to the activation record of the named unit, and returns the record. If stopping is
+// true, observe also records that a stop has been requested.
 func (s *activationStore) observe(name string, u unit, stopping bool) activation {
 	return s.update(name, u, func(a *activation) {
 		a.StopRequested = a.StopRequested || stopping
-		a.HadDaemon = a.HadDaemon || stopping && u.service.hasYoungProcess // If it survives the stop, the stop fails anyway.
+		// At a stop, count even a young process as a daemon. That is safe, because the stop fails if the process survives.
+		a.HadDaemon = a.HadDaemon || stopping && u.service.hasYoungProcess
 	})
 }
 
-// update adds what u shows to the record of a unit, applies change to it, and returns it.
+// update adds the unit state u to the activation record of the named unit. It then calls the function change on
+// the record, and returns the result.
 func (s *activationStore) update(name string, u unit, change func(*activation)) activation {
 	if u.service.activated == 0 {
 		return activation{}

@@ -26,8 +26,8 @@ var (
 	errNoSystemd = errors.New("systemd is not running on this machine")
 )
 
-// connectTimeout limits how long connecting may take. While systemd re-executes itself,
-// it may accept a connection and never reply.
+// connectTimeout is the timeout for connecting to systemd. While systemd re-executes itself, it might accept a
+// connection and never reply.
 const connectTimeout = 5 * time.Second
 
 // A connection is a D-Bus connection to systemd.
@@ -77,8 +77,9 @@ func dialWith(ctx context.Context, dial func(...dbus.ConnOption) (*dbus.Conn, er
 	c.Conn, err = sd.NewConnection(func() (*dbus.Conn, error) {
 		opts := []dbus.ConnOption{dbus.WithContext(life)}
 		if c.manager != nil {
-			// The second socket reports finished jobs, so the tracker is up to date when a stop job ends.
-			// An interceptor is used because a signal channel can reorder the signals.
+			// This is the second of the two sockets, and it receives the signals for finished jobs. The
+			// stopTracker listens on the same socket, so it has seen all earlier state changes by the time a stop
+			// job ends. An interceptor is used because a signal channel can reorder the signals.
 			opts = append(opts, dbus.WithIncomingInterceptor(c.stops.observe))
 		}
 		conn, err := dial(opts...)
@@ -110,7 +111,7 @@ func dialWith(ctx context.Context, dial func(...dbus.ConnOption) (*dbus.Conn, er
 	return c, nil
 }
 
-// wrapIfReplyLost wraps err with [errReplyLost] if it means that the reply to a call was lost.
+// wrapIfReplyLost wraps err with [errReplyLost] if err indicates that the reply to a call was lost.
 func (c *connection) wrapIfReplyLost(err error) error {
 	var answer dbus.Error
 	switch {

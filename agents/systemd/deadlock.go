@@ -12,11 +12,12 @@ import (
 	"time"
 )
 
-// While systemd stops the cluster, the cluster waits for the stop jobs of its resources. Such a job may in turn wait
-// for the cluster, through any chain of ordered units. For example, a socket stops after sockets.target, which stops
-// after all services. The code in this file finds those jobs and lets them run.
+// While systemd stops the cluster, the cluster waits for the stop jobs of its resources. A deadlock arises if such
+// a job in turn waits for the cluster to stop, through a chain of ordering dependencies. For example, a socket
+// unit stops after sockets.target, and sockets.target stops after all services, including the cluster's daemons.
+// The code in this file finds the deadlocked jobs and makes systemd run them without waiting.
 
-// deadlockPoll is how often a stop looks for deadlocked jobs.
+// deadlockPoll is the interval at which a stop action checks for deadlocked jobs.
 const deadlockPoll = 250 * time.Millisecond
 
 // A jobRole says how a job's unit is related to the resource that is being stopped.
@@ -36,10 +37,12 @@ type stopJob struct {
 	waitsFor []string // the units whose jobs must end first; empty if the job is running
 }
 
-// isOwn reports whether the stop of the resource is responsible for getting the job to run.
+// isOwn reports whether the resource's stop action must ensure that this job runs. That is true for the jobs of
+// the resource's own unit, of its workers and of its clients.
 func (j stopJob) isOwn() bool { return j.role != unrelated && j.role != otherResource }
 
-// A jobGraph holds the stop jobs of one resource and all jobs that they wait for, by unit name.
+// A jobGraph holds the stop jobs of one resource, and all other jobs that those stop jobs wait for. The key is the
+// unit name.
 type jobGraph map[string]stopJob
 
 var (
@@ -56,14 +59,15 @@ var (
 
 func isClusterUnit(name string) bool { return slices.Contains(clusterUnits, name) }
 
-// waitsForCluster reports whether the job of a unit cannot end before the cluster has stopped.
+// waitsForCluster reports whether the job of the named unit has to wait, directly or indirectly, until the cluster
+// has stopped.
 func (g jobGraph) waitsForCluster(name string) bool {
 	names, _ := walk([]string{name}, func(name string) ([]string, error) { return g[name].waitsFor, nil })
 	return slices.ContainsFunc(names, isClusterUnit)
 }
 
-// toExpedite returns the resource's units whose jobs should no longer wait. The argument says whether half of
-// the timeout has passed.
+// toExpedite returns the resource's units whose stop jobs should run now, without waiting for other jobs. The
+// argument late is true if half of the stop timeout has passed.
 func (g jobGraph) toExpedite(late bool) []string {
 	var names []string
 	for name, job := range g {
@@ -74,7 +78,7 @@ func (g jobGraph) toExpedite(late bool) []string {
 			case late && job.role != ownUnit:
 				return false // A slow unit that merely uses a dependent must not get the node fenced.
 			case !late && g[other].role == otherResource:
-				return true // The cluster may be about to stop it.
+				return true // The cluster might be about to stop that other resource.
 			}
 			return !g.waitsForCluster(other)
 		}
@@ -86,7 +90,8 @@ func (g jobGraph) toExpedite(late bool) []string {
 	return names
 }
 
-// unfinished returns the name of a unit that must still stop before the resource counts as stopped, or "".
+// unfinished returns the name of a unit that must still stop before the resource counts as stopped. It returns ""
+// if there is no such unit.
 func (g jobGraph) unfinished() string {
 	for _, name := range slices.Sorted(maps.Keys(g)) {
 		if role := g[name].role; role == ownUnit || role == workerUnit {
@@ -96,8 +101,9 @@ func (g jobGraph) unfinished() string {
 	return ""
 }
 
-// superviseStop calls stop, which stops a unit and reports whether that succeeded, and resolves deadlocks meanwhile.
-// After a success, it returns the result of awaitStopJobs. ctx must have a deadline.
+// superviseStop calls the function stop and resolves deadlocks while that function runs. The function must stop
+// the named unit and report whether it succeeded. If it succeeded, superviseStop returns the result of
+// awaitStopJobs, and otherwise nil. ctx must have a deadline.
 func (c *Class) superviseStop(ctx context.Context, name string, stop func() bool) error {
 	limit := halfway(ctx)
 	running, cancel := context.WithCancel(ctx)
@@ -116,9 +122,9 @@ func (c *Class) superviseStop(ctx context.Context, name string, stop func() bool
 	return c.awaitStopJobs(ctx, name, limit)
 }
 
-// awaitStopJobs waits for the stop jobs of a unit and its workers if the cluster is shutting down, and resolves
-// deadlocks meanwhile. It returns an error if ctx ends while a job remains. limit is the time at which half of the stop
-// timeout has passed.
+// awaitStopJobs waits until the stop jobs of a unit and its workers have finished, and resolves deadlocks while it
+// waits. It returns immediately unless the cluster is shutting down. It returns an error if ctx is done before the
+// jobs have finished. The argument limit is the time at which half of the stop timeout has passed.
 func (c *Class) awaitStopJobs(ctx context.Context, name string, limit time.Time) error {
 	unfinished := ""
 	for {
@@ -134,7 +140,8 @@ func (c *Class) awaitStopJobs(ctx context.Context, name string, limit time.Time)
 	}
 }
 
-// resolveDeadlocks expedites the deadlocked jobs of a unit and its dependents, and returns the jobs that it examined.
+// resolveDeadlocks finds the deadlocked stop jobs of a unit and its dependents, and makes systemd run those jobs
+// without waiting. It returns all jobs that it examined.
 func (c *Class) resolveDeadlocks(ctx context.Context, name string, limit time.Time) (jobGraph, error) {
 	jobs, err := c.mgr.stopJobs(ctx, name)
 	if err != nil {
@@ -200,8 +207,8 @@ func (b *bus) stopJobs(ctx context.Context, name string) (jobGraph, error) {
 	return jobs, err
 }
 
-// shutdownJobStates returns the state of each stop job by unit name: waiting or running. The map is empty unless
-// systemd is stopping or restarting the cluster.
+// shutdownJobStates returns a map from unit name to the state of the unit's stop job, which is "waiting" or
+// "running". The map is empty unless systemd is stopping or restarting the cluster.
 func (c *connection) shutdownJobStates(ctx context.Context) (map[string]string, error) {
 	jobs, err := c.ListJobsContext(ctx)
 	states := map[string]string{}

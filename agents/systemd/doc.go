@@ -5,8 +5,7 @@
 // actions wait for systemd's job to finish, and the monitor action checks the unit's
 // state.
 //
-// While the cluster keeps a unit active, the unit has a drop-in file under /run. The
-// drop-in prevents systemd from restarting the unit on its own. At shutdown, it also makes
-// systemd leave the unit running until the cluster has stopped it. A transient "hold unit"
-// does the same for the units of a resource that have no drop-in.
+// When the cluster starts a unit, it installs a drop-in file for the unit under /run. The drop-in prevents systemd
+// from restarting the unit on its own. Each active resource also gets a transient "hold unit". During a shutdown
+// of the machine, the hold unit makes systemd leave the resource's units running until the cluster stops them.
 package systemd

@@ -15,8 +15,9 @@ import (
 
 const dropInName = "50-pacemaker.conf"
 
-// dropInText returns the text of a unit's drop-in file. The file keeps systemd from restarting
-// a service on its own, and marks the unit as a resource. It orders nothing; see hold.go.
+// dropInText returns the text of a unit's drop-in file. The file keeps systemd from restarting a service on its
+// own, and marks the unit as a resource. The file adds no ordering dependencies, because the hold unit provides
+// those (see hold.go).
 func dropInText(name string) string {
 	title, service := strings.CutSuffix(name, ".service")
 	if strings.HasSuffix(title, "\\") {
@@ -29,7 +30,8 @@ func dropInText(name string) string {
 	return text
 }
 
-// This drop-in keeps a unit loaded if its stop fails. Its name makes it override the administrator's drop-ins.
+// These constants are the name and the text of a second drop-in file, which keeps systemd from unloading a unit
+// whose stop fails. The name begins with "zz" in order to override the administrator's drop-in files.
 const stopDropInName, stopDropInText = "zz-pacemaker-stop.conf", "[Unit]\nCollectMode=inactive\n"
 
 // installDropIn writes a drop-in file of a unit, and makes systemd load it.

@@ -15,15 +15,18 @@ import (
 	"github.com/quorate/quorate/internal/lazy"
 )
 
-// A unit that systemd generates from an init script stays active after its daemon has died, because systemd cannot tell
-// whether the script has a daemon. Only the script's status action knows that.
+// A unit that systemd generates from an init script stays active after the script's daemon has died, because
+// systemd cannot tell whether the script has a daemon. Only the script's status action can report whether the
+// daemon is running.
 
-// statusAction matches a script that has a case for the status action, or inherits one from init-d-script.
+// statusAction matches the text of an init script that implements the status action, either in a case statement or
+// by using the init-d-script library.
 var statusAction = lazy.Regexp(`(?m)^[^#\n]*\bstatus["']?\s*[|)]|/init-d-script\b`)
 
-// hasLostDaemon reports whether an active unit was generated from an init script whose daemon has died. It believes the
-// script only if the unit has no process left, and the script has reported the service as running since it was started.
-// Many scripts have a status action that never succeeds.
+// hasLostDaemon reports whether an active unit was generated from an init script whose daemon has died. Many
+// scripts have a status action that never succeeds, so a "not running" status is trusted only under two
+// conditions. The unit must have no remaining process, and the status action must have succeeded at least once
+// since the service was started.
 func (c *Class) hasLostDaemon(ctx context.Context, name string, u unit) bool {
 	if u.service.script == "" || u.active != "active" {
 		return false
@@ -39,8 +42,9 @@ func (c *Class) hasLostDaemon(ctx context.Context, name string, u unit) bool {
 	return statusWorks && r.Status == agents.StatusDone && r.Exit == agents.NotRunning
 }
 
-// askScript runs the status action of an init script for at most half of the remaining time. It does not run a script
-// without that action, because such a script may ignore its argument and start the service.
+// askScript runs the status action of an init script, with a timeout of half the time that remains in ctx. A
+// script that lacks a status action is not run, because such a script might ignore its argument and start the
+// service.
 func (c *Class) askScript(ctx context.Context, path string) agents.Result {
 	text, err := os.ReadFile(path) //nolint:gosec // systemd has named the file.
 	if err != nil || !statusAction().Match(text) {
@@ -49,9 +53,10 @@ func (c *Class) askScript(ctx context.Context, path string) agents.Result {
 	return c.runDirectly(ctx, path, "status", time.Until(halfway(ctx)), lsb.StatusCode)
 }
 
-// mayRunHalfStarted reports whether the daemon of an init script runs although its start did not succeed. The argument s
-// describes that start, and u is the unit's present state. The script's status action decides, because the daemon may run in
-// another control group. If the script cannot tell, any remaining process of the unit may be the daemon.
+// mayRunHalfStarted reports whether the daemon of an init script might be running even though the script's start
+// did not succeed. The argument s describes the service after that start, and u is the unit's current state. The
+// answer comes from the script's status action, because the daemon might run outside the unit's control group. If
+// the status action is inconclusive, any remaining process of the unit is assumed to be the daemon.
 func (c *Class) mayRunHalfStarted(ctx context.Context, s service, u unit) bool {
 	if s.script == "" || !s.isHalfStarted {
 		return false
@@ -64,10 +69,12 @@ func halfStartedResult(name string) agents.Result {
 	return agents.Failed(agents.GenericError, agents.StatusDone, "systemd unit %s failed to start, but its daemon may be running", name)
 }
 
-// undoStart runs the stop action of an init script whose start has not succeeded. systemd neither runs that action nor kills the
-// processes of such a unit, although the script may have launched its daemon.
+// undoStart runs the stop action of an init script whose start has not succeeded. The script might have launched
+// its daemon anyway. However, after an unsuccessful start, systemd neither runs the script's stop action nor kills
+// the unit's processes.
 //
-// If the stop succeeds, undoStart resets the unit's failed state, so that later probes do not suspect the start again.
+// If the stop succeeds, undoStart resets the unit's failed state. Otherwise later probes would see the failed
+// start again and check for a leftover daemon.
 func (c *Class) undoStart(ctx context.Context, name, path string) agents.Result {
 	deadline, _ := ctx.Deadline()
 	r := c.runDirectly(ctx, path, "stop", time.Until(deadline), func(code int) agents.ExitCode { return agents.ExitCode(code) })

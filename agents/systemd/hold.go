@@ -17,30 +17,37 @@ import (
 	"github.com/quorate/quorate/agents"
 )
 
-// When the machine shuts down, systemd stops all units at once unless they are ordered. Each resource therefore gets a
-// "hold unit": a transient service that does nothing, and is ordered after the resource's units and before the
-// controller. It changes none of their settings, and needs no daemon reload. It also stops with the cluster, because that
-// stops a unit with Requires=corosync.service too.
+// When the machine shuts down, systemd stops all units at once, except where ordering dependencies apply. Each
+// resource therefore gets a "hold unit": a transient service that does nothing, and that is ordered after the
+// resource's units and before the controller. Units stop in the reverse order, so systemd leaves the resource's
+// units running until the controller has exited. A hold unit changes no settings of the resource's units, and
+// needs no daemon reload. The hold unit also gets a stop job whenever the cluster is stopped. That is needed
+// because stopping the cluster makes systemd stop any unit that has Requires=corosync.service.
 //
-// The resource's units are not ordered before the controller directly, because a restart of the controller would then
-// wait for their jobs. Nor does the order name pacemaker.service. That unit can be inactive while the controller runs, and
-// it precedes multi-user.target, so a unit that follows that target would form a cycle.
+// The resource's units are not ordered before the controller directly, because a restart of the controller would
+// then wait for the jobs of those units. The hold unit is not ordered before pacemaker.service either, for two
+// reasons. First, pacemaker.service can be inactive while the controller runs. Second, pacemaker.service starts
+// before multi-user.target, so a resource's unit that starts after multi-user.target would create an ordering
+// cycle.
 
 const (
 	holdPrefix = "cluster-hold-"
 	// holdTimeout limits how long the creation or removal of a hold unit can delay an action.
 	holdTimeout = 3 * time.Second
-	// lateHoldTimeout limits a second attempt to create a hold unit.
+	// lateHoldTimeout is the timeout for the second attempt to create a hold unit, which runs in the background.
 	lateHoldTimeout = 2 * time.Minute
 )
 
-// holdName returns the name of a unit's hold unit. It contains a hash, because unit names are limited in length.
+// holdName returns the name of the hold unit for the given unit. The result contains a hash of the given name
+// instead of the name itself, because unit names are limited in length.
 func holdName(name string) string {
 	sum := sha256.Sum256([]byte(name))
 	return fmt.Sprintf("%s%x.service", holdPrefix, sum[:8])
 }
 
-// track keeps the set of resources, the hold unit and the activation record of a unit current after an action.
+// track does the bookkeeping after a successful action on a unit. After a stop, it removes the unit from the set
+// of resources and deletes the unit's activation record. After any other action, it adds the unit to the set and
+// creates the hold unit if necessary.
 func (c *Class) track(ctx context.Context, req agents.Request, name string, r agents.Result) {
 	if !isSuccess(r) {
 		return
@@ -54,12 +61,13 @@ func (c *Class) track(ctx context.Context, req agents.Request, name string, r ag
 		ok := c.changeHold(ctx, name, c.mgr.hold)
 		c.resources.Store(name, ok)
 		if !ok && req.Interval == 0 {
-			go c.holdLate(context.WithoutCancel(ctx), name) // The resource may have no monitor that would try again.
+			go c.holdLate(context.WithoutCancel(ctx), name) // The resource might have no recurring monitor to retry.
 		}
 	}
 }
 
-// holdLate creates a hold unit without delaying an action. A daemon reload can keep systemd busy for many seconds.
+// holdLate retries the creation of a hold unit with a long timeout. It runs in the background in order not to
+// delay an action. The retry is needed because a daemon reload can keep systemd busy for many seconds.
 func (c *Class) holdLate(ctx context.Context, name string) {
 	ctx, cancel := context.WithTimeout(ctx, lateHoldTimeout)
 	defer cancel()
@@ -69,8 +77,8 @@ func (c *Class) holdLate(ctx context.Context, name string) {
 	}
 }
 
-// changeHold creates or removes a hold unit, and reports whether that succeeded. A failure is only logged, because it
-// says nothing about the resource.
+// changeHold creates or removes a hold unit, and reports whether that succeeded. A failure is only logged, because
+// it does not mean that the resource has failed.
 func (c *Class) changeHold(ctx context.Context, name string, change func(context.Context, string) error) bool {
 	ctx, cancel := context.WithTimeout(ctx, holdTimeout)
 	defer cancel()
@@ -105,7 +113,8 @@ func (b *bus) hold(ctx context.Context, name string) error {
 	return err
 }
 
-// unitsToHold returns an active unit and its parts, except for those that start after the controller.
+// unitsToHold returns the units that a hold unit must keep running: the named unit and its parts. Units that start
+// after the controller are omitted. The result is empty if the named unit is not active.
 func (c *connection) unitsToHold(ctx context.Context, name string) ([]string, error) {
 	p, err := c.GetUnitPropertiesContext(ctx, name)
 	if state, _ := p["ActiveState"].(string); err != nil || !isActive(unit{active: state}) {
@@ -117,12 +126,14 @@ func (c *connection) unitsToHold(ctx context.Context, name string) ([]string, er
 	}
 	id, _ := p["Id"].(string)
 	units = append(units, id)
-	// Holding a unit that starts after the controller would create a cycle, so the shutdown would hang or lose a job.
+	// Ordering the hold unit after a unit that starts after the controller would create an ordering cycle. The
+	// shutdown would then hang, or systemd would drop a job.
 	later, err := walk(controllerUnits, func(name string) ([]string, error) { return c.before(ctx, name) })
 	return slices.DeleteFunc(units, func(name string) bool { return slices.Contains(later, name) }), err
 }
 
-// before returns the Before property of a unit. It lists the units that start later and stop earlier.
+// before returns the Before property of the named unit. The property lists the units that start after the named
+// unit and stop before it.
 func (c *connection) before(ctx context.Context, name string) ([]string, error) {
 	p, err := c.GetUnitPropertyContext(ctx, name, "Before")
 	if err != nil {

@@ -13,7 +13,8 @@ import (
 	"github.com/quorate/quorate/agents"
 )
 
-// reloadingSystemd is a fake systemd that creates no hold unit until its daemon reload has ended.
+// reloadingSystemd is a fake systemd that is busy with a daemon reload. A request to create a hold unit blocks
+// until the reload has ended.
 type reloadingSystemd struct {
 	*fake
 	reloadEnds <-chan time.Time
@@ -30,7 +31,9 @@ func (s reloadingSystemd) hold(ctx context.Context, _ string) error {
 	}
 }
 
-// A resource without a recurring monitor has no later action that could create its hold unit.
+// This test checks that a hold unit is created in the background if a long daemon reload makes the first attempt
+// time out. The background attempt matters for a resource without a recurring monitor, because no later action
+// would create the hold unit.
 func TestHoldUnitIsCreatedAfterLongReload(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const reload = 10 * holdTimeout

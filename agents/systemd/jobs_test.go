@@ -11,9 +11,9 @@ import (
 	"github.com/quorate/quorate/agents"
 )
 
-// waitingSystemd is a fake systemd whose unit has a start job that is waiting for a slow dependency. As in
-// real systemd, the unit stays inactive during the wait. The job stays queued even if its client gives up,
-// until a stop job replaces it.
+// waitingSystemd is a fake systemd in which the unit's start job waits for a slow dependency. As in real systemd,
+// the unit stays inactive during the wait. The start job stays queued until a stop job replaces it, even if the
+// client that requested the start has timed out.
 type waitingSystemd struct {
 	*fake
 	startQueued bool
@@ -68,7 +68,9 @@ func TestUnitWithQueuedStartJobIsNotReportedAsStopped(t *testing.T) {
 	}
 }
 
-// A unit keeps its processes when its file is removed or becomes invalid and systemd is reloaded.
+// This test checks that a stop does not succeed while the unit is still activating or deactivating, even if the
+// unit file is missing or invalid. A unit keeps its processes if its file is removed or becomes invalid and
+// systemd is then reloaded.
 func TestStopWaitsForUnitToSettleEvenIfUnitFileIsGone(t *testing.T) {
 	for _, tc := range []struct{ name, load, active string }{
 		{"control", "loaded", "deactivating"},

@@ -15,14 +15,16 @@ import (
 	"github.com/quorate/quorate/internal/procstate"
 )
 
-// A mainProcess identifies the main process of a service. It may run outside the unit's control group, as it does after
-// "su -". systemd then does not list it, and may not notice its exit. The zero value stands for no process.
+// A mainProcess identifies the main process of a service. The process can run outside the unit's control group,
+// for example if it was started with "su -". In that case systemd does not list the process, and might not notice
+// when it exits. The zero value means that there is no process.
 type mainProcess struct {
 	pid     uint32
 	knownAt uint64 // the monotonic time at which systemd learned of the process, in microseconds
 }
 
-// mainProcessOf returns the main process of a service with the given properties, unless systemd has seen it exit.
+// mainProcessOf returns the main process of the service with the given properties. It returns the zero value if
+// systemd has seen that process exit.
 func mainProcessOf(properties map[string]any) (m mainProcess) {
 	if properties["ExecMainCode"] == int32(0) {
 		m.pid, _ = properties["ExecMainPID"].(uint32)
@@ -31,9 +33,10 @@ func mainProcessOf(properties map[string]any) (m mainProcess) {
 	return m
 }
 
-// currentMainProcess returns the main process of an active service. If the process that systemd knows has ended, it
-// returns the running process that the PID file names. A process that started after the file was written has only reused
-// the PID, and is ignored.
+// currentMainProcess returns the main process of an active service. Normally that is the process that systemd
+// reports. If that process has ended, but the service's PID file names a running process, the process from the PID
+// file is returned instead. A process that started after the PID file was written has merely reused the PID, and
+// is ignored.
 func currentMainProcess(properties map[string]any) mainProcess {
 	known := mainProcessOf(properties)
 	pidFile, _ := properties["PIDFile"].(string)
@@ -51,11 +54,13 @@ func currentMainProcess(properties map[string]any) mainProcess {
 	return known
 }
 
-// isRunning reports whether the process still exists. A process that has reused its PID is ignored.
+// isRunning reports whether the process still exists. It returns false if the PID has been reused by another
+// process.
 func (m mainProcess) isRunning() bool {
 	const (
 		tick = 10 * time.Millisecond // the unit of the times in /proc
-		// systemd may take its timestamp just before it creates the process.
+		// slack is a tolerance for comparing start times, because systemd might take its timestamp just before it
+		// creates the process.
 		slack = time.Second
 	)
 	if m.pid == 0 {
@@ -71,16 +76,17 @@ func (m mainProcess) isRunning() bool {
 	return stat.IsAlive() && age+slack >= timeSince(m.knownAt)
 }
 
-// hasLostMainProcess reports whether the main process of a running service has ended without systemd noticing it. A daemon may
-// replace its main process, so the function also checks the PID file.
+// hasLostMainProcess reports whether the main process of a running service has ended and systemd has not noticed.
+// A daemon can replace its main process with a new one, so the result is false if the PID file names a running
+// process.
 func hasLostMainProcess(properties map[string]any) bool {
 	main := mainProcessOf(properties)
 	pidFile, _ := properties["PIDFile"].(string)
 	return main.pid != 0 && pidFile != "" && !main.isRunning() && !namesLiveProcess(pidFile)
 }
 
-// namesLiveProcess reports whether a PID file names a running process. systemd does not track such a process if it runs in
-// another control group, as it does after "su -".
+// namesLiveProcess reports whether a PID file contains the PID of a running process. systemd does not track that
+// process if it runs in another control group, for example because it was started with "su -".
 func namesLiveProcess(pidFile string) bool {
 	pid := readPID(pidFile)
 	return pid > 0 && !errors.Is(unix.Kill(int(pid), 0), unix.ESRCH)

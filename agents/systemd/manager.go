@@ -27,7 +27,8 @@ type unit struct {
 	abandoned    bool     // the unit is not active, but processes that systemd should have ended still run
 	service      service  // mostly empty unless the unit is a service that is active or has failed
 	runningParts []member // the running members that are not resources themselves
-	// forgetsFailure is set if systemd unloads the unit when it fails, so that it seems to have stopped cleanly.
+	// forgetsFailure is set if systemd unloads the unit as soon as the unit fails. A failed unit then looks like a
+	// unit that has stopped cleanly.
 	forgetsFailure bool
 	// These two fields are set only for an active umbrella unit; see [judgeParts].
 	startingPart, deadPart string
@@ -36,7 +37,8 @@ type unit struct {
 	killMode     string
 	survivors    []uint32 // the PIDs of the processes that remain in the unit's control group
 	stoppingPart string   // name of a part or worker that is still stopping
-	// hasStoppingClient is set if another dependent unit is still stopping.
+	// hasStoppingClient is set if a client (a dependent unit that is neither a part nor a worker) is still
+	// stopping.
 	hasStoppingClient bool
 }
 
@@ -52,10 +54,12 @@ type manager interface {
 	reload(ctx context.Context) error
 	resetFailed(ctx context.Context, name string) error
 	files(ctx context.Context) ([]string, error)
-	// hold creates the hold unit of an active unit, if it needs one. unhold removes the hold unit, if there is one.
+	// The hold method creates the hold unit for an active unit that needs one. The unhold method removes the hold
+	// unit, if there is one.
 	hold(ctx context.Context, name string) error
 	unhold(ctx context.Context, name string) error
-	// stopJobs returns the jobs that matter to the stop of a unit. It returns none unless the cluster is shutting down.
+	// stopJobs returns the stop jobs of a unit and its dependents, and all jobs that those jobs wait for. The
+	// result is empty unless the cluster is shutting down.
 	stopJobs(ctx context.Context, name string) (jobGraph, error)
 	// expedite makes the stop job of a unit run without waiting for other jobs.
 	expedite(ctx context.Context, name string) error
@@ -135,7 +139,8 @@ func (b *bus) unit(ctx context.Context, name string) (unit, error) {
 	return u, nil
 }
 
-// typesWithProcesses maps the suffixes of the units that run processes to their D-Bus interfaces.
+// typesWithProcesses maps a unit suffix to the name of its D-Bus interface, for each unit type that runs
+// processes.
 var typesWithProcesses = map[string]string{".service": "Service", ".socket": "Socket", ".mount": "Mount", ".swap": "Swap"}
 
 // A process is an entry in the reply to GetUnitProcesses.
@@ -152,9 +157,9 @@ func sparesChildren(killMode string) bool { return killMode == "process" || kill
 // systemd leaves processes behind if they survive SIGKILL or if the unit has SendSIGKILL=no. The
 // TasksCurrent property is not used, because it is available only with task accounting.
 func (c *connection) readSurvivors(ctx context.Context, name string, u *unit) error {
-	// A service is checked even if it stopped cleanly, because it can still leave processes behind. Other
-	// unit types are checked only if they failed, because they may leave harmless helpers, as an NFS mount
-	// does.
+	// Check a service even if it stopped cleanly, because a service can leave processes behind in that case too.
+	// Check a unit of any other type only if it has failed. After a clean stop, such a unit can leave harmless
+	// helper processes behind, as an NFS mount does.
 	typ := typesWithProcesses[filepath.Ext(name)]
 	mayHaveSome := typ != "" && u.active == "failed" || typ == "Service" && u.active == "inactive" && u.load == "loaded"
 	if !mayHaveSome {

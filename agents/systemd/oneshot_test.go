@@ -16,8 +16,9 @@ import (
 	"github.com/quorate/quorate/internal/clock"
 )
 
-// The units stop concurrently, as they do on a node in standby, so the daemon reload after one stop
-// interrupts the others.
+// This test checks that the stop of a oneshot service fails only if an ExecStop= or ExecStopPost= command fails.
+// It uses the real systemd. All units are stopped concurrently, as they are when a node goes into standby. The
+// daemon reload that follows one unit's stop therefore happens while other units are still stopping.
 func TestRealOneshotStopFailsOnlyIfAStopCommandFails(t *testing.T) {
 	if _, err := os.Stat("/run/systemd/private"); err != nil || os.Geteuid() != 0 {
 		t.Skip("this test needs root and a running systemd")

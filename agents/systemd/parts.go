@@ -13,11 +13,14 @@ import (
 	sd "github.com/coreos/go-systemd/v22/dbus"
 )
 
-// A target or a unit such as postgresql.service may have no processes of its own. The work is done by its
-// "parts", which are the units that name it in PartOf=. When the unit is stopped, systemd stops its parts
-// too, but reports the stop job as done without waiting for them. The same holds for its other "dependents",
-// which name it in BindsTo=, Requires= or Requisite=. Such a dependent is a "worker" if it uses BindsTo=, or if the
-// unit also starts it. Any other dependent is only a client, such as a metrics exporter, and cannot fail the stop.
+// A target, or a unit such as postgresql.service, may have no processes of its own. The work of such a main unit
+// is done by its "parts", which are the units that name the main unit in PartOf=. When the main unit is stopped,
+// systemd stops the parts too, but reports the stop job as done without waiting for the parts.
+//
+// systemd treats the main unit's other "dependents" in the same way. Those are the units that name the main unit
+// in BindsTo=, Requires= or Requisite=. Such a dependent is a "worker" if it uses BindsTo=, or if the main unit
+// also starts it. Any other dependent is a "client", such as a metrics exporter. A client never causes the
+// resource's stop action to fail.
 
 // namesIn returns the unit names that the given properties list.
 func namesIn(properties map[string]any, keys ...string) []string {
@@ -34,7 +37,8 @@ func partsOf(properties map[string]any) []string {
 	return namesIn(properties, "ConsistsOf", "PropagatesStopTo")
 }
 
-// walk visits the given units and, recursively, the units that next returns. It returns the names of all of them.
+// walk calls next for each of the given units and, recursively, for each unit that next returns. It returns the
+// names of all visited units.
 func walk(names []string, next func(name string) ([]string, error)) ([]string, error) {
 	var visited []string
 	for queue := slices.Clone(names); len(queue) > 0; queue = queue[1:] {
@@ -59,16 +63,19 @@ func (c *connection) allParts(ctx context.Context, properties map[string]any) ([
 	})
 }
 
-// dependentsOf returns the units to which systemd passes on the stop of a unit, given the unit's properties. It omits
-// the targets that merely require the unit, because a target such as local-fs.target stands for much of the machine.
+// dependentsOf returns the units that systemd also stops when it stops the unit with the given properties. It
+// omits targets that merely require the unit, because a target such as local-fs.target represents a large part of
+// the machine.
 func dependentsOf(properties map[string]any) []string {
 	names := namesIn(properties, "RequiredBy", "RequisiteOf")
 	names = slices.DeleteFunc(names, func(name string) bool { return strings.HasSuffix(name, ".target") })
 	return slices.DeleteFunc(slices.Concat(namesIn(properties, "BoundBy"), names, partsOf(properties)), isClusterUnit)
 }
 
-// unitsStoppedWhenUnneeded returns the units with StopWhenUnneeded=yes that a unit or its parts start, directly or through
-// each other. systemd stops them after the unit unless something else needs them. Other resources are left out.
+// unitsStoppedWhenUnneeded returns the units that have StopWhenUnneeded=yes and are started by the given unit or
+// its parts. The result also includes such units if another unit in the result starts them. systemd stops all
+// these units after the given unit, unless something else needs them. Units that are cluster resources themselves
+// are omitted.
 func (c *connection) unitsStoppedWhenUnneeded(
 	ctx context.Context, properties map[string]any, parts []string, resources *resourceSet,
 ) ([]string, error) {
@@ -89,14 +96,15 @@ func (c *connection) unitsStoppedWhenUnneeded(
 	return found, err
 }
 
-// A dependent is a unit to which systemd passes on the stop of a resource's unit.
+// A dependent is a unit that systemd also stops when it stops a resource's unit.
 type dependent struct {
 	name string
 	role jobRole // workerUnit, clientUnit or otherResource
 }
 
-// allDependents returns the direct and indirect dependents of a unit, given the unit's properties. The search ends at
-// other resources, because each has its own stop action, timeout and place in the cluster's order.
+// allDependents returns the direct and indirect dependents of the unit with the given properties. If a dependent
+// is a cluster resource itself, the search does not continue to its dependents. Such a resource has its own stop
+// action, its own timeout and its own place in the cluster's stop order.
 func (c *connection) allDependents(ctx context.Context, properties map[string]any, resources *resourceSet) ([]dependent, error) {
 	var dependents []dependent
 	members := map[string][]string{}
@@ -131,7 +139,8 @@ func (c *connection) allDependents(ctx context.Context, properties map[string]an
 	return dependents, err
 }
 
-// relatives lists the units that stop along with a resource's unit. Starts, monitors and stops all use these lists.
+// relatives lists the units that stop along with a resource's unit. The start, monitor and stop actions all use
+// these lists.
 type relatives struct {
 	parts      []string
 	unneeded   []string // see [connection.unitsStoppedWhenUnneeded]
@@ -154,7 +163,8 @@ func (r relatives) hasRole(name string, role jobRole) bool {
 	return slices.Contains(r.dependents, dependent{name, role})
 }
 
-// stoppedUnits returns the parts and workers, which systemd always stops with the unit.
+// stoppedUnits returns the names of the parts and workers. systemd always stops these units when it stops the
+// resource's unit.
 func (r relatives) stoppedUnits() []string {
 	names := slices.Clone(r.parts)
 	for _, d := range r.dependents {
@@ -165,17 +175,19 @@ func (r relatives) stoppedUnits() []string {
 	return names
 }
 
-// possibleWorkers returns a unit's parts, the units that are bound to it, and the units that systemd starts with it.
+// possibleWorkers returns the units that might be workers of the unit with the given properties. These are the
+// unit's parts, the units that name it in BindsTo=, and the units that systemd starts together with it.
 func possibleWorkers(properties map[string]any) []string {
 	return append(partsOf(properties), namesIn(properties, "BoundBy", "Wants", "Requires", "BindsTo", "Upholds", "Triggers")...)
 }
 
-// A resourceSet holds the names of the units that the cluster has started or found, and has not yet stopped. The value
-// for each name is true if its hold unit is in place.
+// A resourceSet holds the names of the units that are active cluster resources. A unit is added when the cluster
+// starts it or finds it running, and is removed when the cluster stops it. The value for a name is true if the
+// hold unit for that unit has been created.
 type resourceSet struct{ sync.Map }
 
-// contains reports whether the unit with the given properties is a resource. The drop-in identifies a resource that
-// an earlier process has started.
+// contains reports whether the unit with the given properties is a cluster resource. A resource that was started
+// before this process began is not in the set, but is recognized by its drop-in file.
 func (s *resourceSet) contains(properties map[string]any) bool {
 	names, _ := properties["Names"].([]string)
 	for _, name := range names {
@@ -187,8 +199,8 @@ func (s *resourceSet) contains(properties map[string]any) bool {
 	return slices.ContainsFunc(dropIns, func(path string) bool { return filepath.Base(path) == dropInName })
 }
 
-// readDependents records in u whether a related unit is still stopping or has processes that survived its stop. The
-// surviving processes of clients are ignored. The properties are those of the unit.
+// readDependents checks the relatives of the unit with the given properties. It records in u whether a relative is
+// still stopping, or has stopped but left processes running. Processes that a client has left running are ignored.
 func (c *connection) readDependents(ctx context.Context, properties map[string]any, resources *resourceSet, u *unit) error {
 	related, err := c.relativesOf(ctx, properties, resources)
 	if err != nil || len(related.parts)+len(related.unneeded)+len(related.dependents) == 0 {
@@ -226,13 +238,13 @@ func (c *connection) readDependents(ctx context.Context, properties map[string]a
 	return nil
 }
 
-// isManager reports whether s describes one of the cluster's own units.
+// isManager reports whether s describes pacemaker.service or a controller unit (see managerUnits).
 func isManager(s sd.UnitStatus) bool { return slices.Contains(managerUnits, s.Name) }
 
-// firstStopping returns the name of the first dependent unit that is stopping, or "". The
-// argument also contains the states of the cluster's own units. If one of those is to stop, the cluster is
-// shutting down. Queued stop jobs are then ignored, because they may be waiting for that shutdown to
-// finish.
+// firstStopping returns the name of the first dependent unit that is stopping, or "" if there is none. The
+// argument holds the states of the dependent units and of the units in managerUnits. If a unit in managerUnits has
+// a stop or restart job, the cluster is shutting down. In that case, a dependent whose stop job is only queued
+// does not count as stopping, because the job might be waiting for the cluster's shutdown to finish.
 func firstStopping(states []sd.UnitStatus) string {
 	clusterStopping := slices.ContainsFunc(states, func(s sd.UnitStatus) bool {
 		return isManager(s) && (s.JobType == "stop" || s.JobType == "restart")

@@ -13,6 +13,8 @@ import (
 	"github.com/quorate/quorate/agents"
 )
 
+// This test checks that a dependent unit counts as stopping if it is deactivating or has a queued stop job. A
+// queued stop job is ignored while the cluster is shutting down.
 func TestDependentUnitDelaysStopOnlyWhileItIsStopping(t *testing.T) {
 	for name, c := range map[string]struct {
 		state, job, clusterJob string
@@ -35,7 +37,8 @@ func TestDependentUnitDelaysStopOnlyWhileItIsStopping(t *testing.T) {
 	}
 }
 
-// Neither a stop nor a monitor may report a unit as stopped while a dependent (PartOf=) unit is still stopping.
+// This test checks that neither a stop nor a monitor reports a unit as stopped while a dependent (PartOf=) unit is
+// still stopping.
 func TestUnitIsActiveWhileDependentUnitStops(t *testing.T) {
 	for _, action := range []string{"stop", "monitor"} {
 		synctest.Test(t, func(t *testing.T) {

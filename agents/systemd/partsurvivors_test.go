@@ -17,8 +17,8 @@ import (
 	"github.com/quorate/quorate/agents"
 )
 
-// answerForPart returns systemd's reply to a call. The inactive unit web.service has one part, which has
-// failed and still has the given processes.
+// answerForPart returns the reply of a fake systemd to a D-Bus call. In the fake, the unit web.service is inactive
+// and has one part, main.service. That part has failed and still has the given processes.
 func answerForPart(call *dbus.Message, killMode string, processes []process) any {
 	path, _ := call.Headers[dbus.FieldPath].Value().(dbus.ObjectPath)
 	switch call.Headers[dbus.FieldMember].Value() {
@@ -60,8 +60,9 @@ func serveCalls(conn net.Conn, answer func(*dbus.Message) any) {
 	}
 }
 
-// A dependent (PartOf=) unit can leave processes behind if they survive SIGKILL or if it has
-// SendSIGKILL=no. systemd no longer waits for them, but the resource must not count as stopped.
+// This test checks that a resource does not count as stopped while a dependent (PartOf=) unit still has processes.
+// Processes can remain if they survive SIGKILL or if the dependent unit has SendSIGKILL=no. systemd stops waiting
+// for such processes.
 func TestUnitIsActiveWhileDependentUnitHasProcesses(t *testing.T) {
 	for name, tc := range map[string]struct {
 		killMode  string

@@ -12,7 +12,8 @@ import (
 	"github.com/quorate/quorate/agents"
 )
 
-// A pausedFake imitates an executor that is paused during one request, until after the deadline.
+// A pausedFake is a fake systemd that simulates a pause of the executor. The pause begins during one request and
+// ends after the action's deadline.
 type pausedFake struct {
 	*fake
 	pauseQuery bool   // the pause hits the first query instead of the job

@@ -12,22 +12,24 @@ import (
 	"github.com/quorate/quorate/agents"
 )
 
-// RunScript calls run, which runs an action of an init script, and returns its result. Many scripts pass their
-// actions on to the unit with the same name. RunScript keeps that unit running during a shutdown of the machine until
-// the cluster stops the resource.
+// RunScript performs an action of an init script by calling the function run, and returns the action's result.
+// Many init scripts delegate their actions to the systemd unit with the same name. During a shutdown of the
+// machine, RunScript keeps that unit running until the cluster stops the resource.
 func (c *Class) RunScript(ctx context.Context, req agents.Request, run func(agents.Request) agents.Result) agents.Result {
 	name := strings.TrimSuffix(req.Type, ".sh") + ".service"
 	if !isRunnableUnitName(name) {
 		return run(req)
 	}
 	var r agents.Result
-	// If systemd is absent or does not answer, the script has to stop the service without help.
+	// If systemd is absent or does not answer, the hold unit cannot be removed, and the script's stop action is
+	// simply run.
 	if req.Action == "stop" && c.changeHold(ctx, name, c.mgr.unhold) {
 		r = c.stopScript(ctx, req, name, run)
 	} else {
 		r = run(req)
 	}
-	// A script that asks systemd reports its service as stopped if systemd is re-executing itself at that moment.
+	// A script that gets its status from systemd wrongly reports "not running" while systemd re-executes itself.
+	// Therefore, run the monitor again if systemd says that the service is running.
 	if req.Action == "monitor" && r.Status == agents.StatusDone && r.Exit == agents.NotRunning && c.isRunning(ctx, name) {
 		r = run(req)
 	}
@@ -38,8 +40,10 @@ func (c *Class) RunScript(ctx context.Context, req agents.Request, run func(agen
 	return r
 }
 
-// confirmStatus returns r, the result of a monitor, unless the script's unit is active without its daemon, or has ended
-// and left its daemon or a part running. A script that asks systemd notices neither.
+// confirmStatus compares r, the result of an init script's monitor action, with the state of the script's unit. It
+// returns a failure in two cases: the unit is active but its daemon has ended, or the unit has ended but its
+// daemon or one of its parts is still running. A script that gets its status from systemd misses both cases. In
+// any other case, confirmStatus returns r.
 func (c *Class) confirmStatus(ctx context.Context, req agents.Request, name string, r agents.Result) agents.Result {
 	ctx, cancel := context.WithTimeout(ctx, timeoutOf(req)-r.Ended.Sub(r.Started))
 	defer cancel()
@@ -64,10 +68,11 @@ func (c *Class) confirmStatus(ctx context.Context, req agents.Request, name stri
 	return failed
 }
 
-// stopScript stops an init script whose hold unit has just been removed. During a shutdown of the machine, the removal
-// lets systemd stop the script's unit, which may run the script itself. stopScript waits for that first, because a
-// script has to tolerate a repeated stop, but not two stops at once. It does not repeat a stop that has worked, because
-// both would have to fit into one timeout.
+// stopScript runs the stop action of an init script whose hold unit has just been removed. During a shutdown of
+// the machine, removing the hold unit lets systemd stop the script's unit, and systemd might run the script to do
+// so. stopScript first waits for systemd's stop job, because a script must tolerate a repeated stop but need not
+// tolerate two concurrent stops. If systemd has stopped the service successfully, stopScript does not run the stop
+// action again, because both stops would have to fit into one timeout.
 func (c *Class) stopScript(ctx context.Context, req agents.Request, name string, run func(agents.Request) agents.Result) agents.Result {
 	began, timeout := c.cfg.Clock.Wall(), timeoutOf(req)
 	ctx, cancel := context.WithTimeout(ctx, timeout)
@@ -101,7 +106,8 @@ func (c *Class) stopScript(ctx context.Context, req agents.Request, name string,
 	return r
 }
 
-// isRunning reports whether systemd says within a short time that a unit has a running daemon.
+// isRunning reports whether the unit has a running daemon, according to systemd. It returns false if systemd does
+// not answer within a short time.
 func (c *Class) isRunning(ctx context.Context, name string) bool {
 	u, err := c.currentState(ctx, name)
 	return err == nil && u.sub == "running"
@@ -114,7 +120,8 @@ func (c *Class) currentState(ctx context.Context, name string) (unit, error) {
 	return c.unitState(ctx, name)
 }
 
-// hasStoppedCleanly reports whether a unit is inactive. If its stop command had failed, it would be marked as failed.
+// hasStoppedCleanly reports whether a unit is in the state "inactive". A unit whose stop command has failed is in
+// the state "failed" instead.
 func (c *Class) hasStoppedCleanly(ctx context.Context, name string) bool {
 	u, err := c.mgr.unit(ctx, name)
 	return err == nil && u.active == "inactive"

@@ -9,8 +9,8 @@ import (
 	"time"
 )
 
-// A service holds the properties that show whether a service depends on its stop commands, which are those of
-// ExecStop= and ExecStopPost=.
+// A service holds the properties of a service unit that show whether the service can be stopped only by running
+// its stop commands. The stop commands are those in ExecStop= and ExecStopPost=.
 type service struct {
 	activated      uint64 // ActiveEnterTimestampMonotonic, which identifies an activation
 	script         string // the init script from which the unit was generated, or ""
@@ -19,15 +19,17 @@ type service struct {
 	remains        bool // RemainAfterExit=yes
 	hasStopCommand bool
 	hasDaemon      bool // a daemon runs or has run; set only for an active service that can remain without one
-	// hasYoungProcess is set if the service has no main process, and other processes that may be short-lived helpers.
+	// hasYoungProcess is set if the service has processes but no main process, and became active less than
+	// maxSetupTime ago. Those processes might be short-lived helpers.
 	hasYoungProcess bool
-	// hasExited is set if the service is active, but its daemon is known to have ended. If hidesExit is
-	// set instead, the service has a process whose exit could not be told from the end of a setup command.
+	// hasExited is set if the service is active, but its daemon is known to have ended. hidesExit is set if the
+	// service still has a process, but the exit of a daemon would go unnoticed, because it would look like the
+	// normal end of a setup command.
 	hasExited, hidesExit bool
 	hasLostMain          bool // the main process has ended, but systemd has not noticed
 	isHalfStarted        bool // the start is still in progress, or has failed
-	// stopUnproven is set if the service has failed after a successful start, and its stop commands
-	// were not seen to succeed.
+	// stopUnproven is set if the service started successfully and is now in the failed state, and there is no
+	// evidence that its stop commands succeeded.
 	stopUnproven bool
 }
 
@@ -37,7 +39,7 @@ const maxSetupTime = time.Minute
 // These codes say how a process has ended. They are CLD_EXITED and CLD_KILLED.
 const exited, killed int32 = 1, 2
 
-// readService fills in u.service. The properties are those of the unit.
+// readService fills in u.service. The argument properties holds the properties of the named unit.
 func (c *connection) readService(ctx context.Context, name string, properties map[string]any, u *unit) error {
 	s := &u.service
 	if source, _ := properties["SourcePath"].(string); filepath.Base(filepath.Dir(source)) == "init.d" {
@@ -64,7 +66,8 @@ func (c *connection) readService(ctx context.Context, name string, properties ma
 		id, _ := properties["Id"].(string)
 		proven := (len(commands) == 0 || c.stops.hasSucceeded(id, s.activated)) && haveSucceeded(postCommands)
 		s.stopUnproven = !proven && !s.isHalfStarted && p["Result"] != "oom-kill"
-		// systemd neither knows nor kills the daemon of an init script, so any survivor may be that daemon.
+		// systemd does not know which process is the daemon of an init script, and does not kill that daemon. Any
+		// remaining process might therefore be the daemon.
 		if s.stopUnproven && s.remains && p["Type"] == "forking" && p["ExecMainPID"] == uint32(0) && len(u.survivors) > 0 {
 			u.abandoned = true
 		}
@@ -73,7 +76,9 @@ func (c *connection) readService(ctx context.Context, name string, properties ma
 		isYoung := len(processes) > 0 && p["MainPID"] == uint32(0) && timeSince(s.activated) < maxSetupTime
 		s.hasYoungProcess, s.hasDaemon = isYoung, showsDaemon(p, len(processes) > 0 && !isYoung)
 		if pidFile, _ := p["PIDFile"].(string); pidFile != "" {
-			// Only a forking service cannot start with a wrong PID file.
+			// A forking service fails to start if its PID file is wrong, so its PID file can be trusted. Other
+			// types of service can start with a wrong PID file, so they count as exited only if no process
+			// remains.
 			s.hasExited = u.sub == "exited" && (len(processes) == 0 || p["Type"] == "forking") && !namesLiveProcess(pidFile)
 		} else {
 			s.hasExited = u.sub == "exited" && len(processes) == 0 && p["ExecMainCode"] == killed
@@ -84,8 +89,9 @@ func (c *connection) readService(ctx context.Context, name string, properties ma
 	return nil
 }
 
-// haveSucceeded reports whether every command of a property such as ExecStopPost has exited with status 0 or is allowed
-// to fail. A daemon reload erases the exit statuses, and a command without one does not count as successful.
+// haveSucceeded reports whether all commands in a property such as ExecStopPost have succeeded. A command has
+// succeeded if it has exited with status 0 or is allowed to fail. A daemon reload erases the exit statuses, and a
+// command that has no exit status does not count as having exited with status 0.
 func haveSucceeded(commands [][]any) bool {
 	const mayFail, code, status = 2, 8, 9 // positions in systemd's description of a command
 	for _, c := range commands {
@@ -96,9 +102,9 @@ func haveSucceeded(commands [][]any) bool {
 	return true
 }
 
-// hasStarted reports whether the last attempt to start a unit succeeded. Each attempt begins with a check of the
-// unit's conditions. It can then fail without the unit ever becoming "activating", for example if an
-// EnvironmentFile= is missing.
+// hasStarted reports whether the last attempt to start a unit succeeded. The time of the last attempt is taken in
+// part from the check of the unit's conditions, with which every attempt begins. That is necessary because an
+// attempt can fail before the unit becomes "activating", for example if an EnvironmentFile= is missing.
 func hasStarted(properties map[string]any) bool {
 	attempted, _ := properties["ConditionTimestampMonotonic"].(uint64)
 	began, _ := properties["InactiveExitTimestampMonotonic"].(uint64)
@@ -109,7 +115,8 @@ func hasStarted(properties map[string]any) bool {
 // showsDaemon reports whether an active service has or had a daemon, given its properties.
 func showsDaemon(p map[string]any, hasLastingProcess bool) bool {
 	if pid, _ := p["MainPID"].(uint32); pid != 0 {
-		// Services of these types are active while a setup command is still running.
+		// A service of type simple, exec or idle is active as soon as its main process starts. That process might
+		// be only a setup command, so it does not prove that there is a daemon.
 		return p["Type"] != "simple" && p["Type"] != "exec" && p["Type"] != "idle"
 	}
 	began, _ := p["ExecMainStartTimestampMonotonic"].(uint64)

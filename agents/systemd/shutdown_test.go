@@ -12,6 +12,10 @@ import (
 	"github.com/godbus/dbus/v5"
 )
 
+// This test checks which waiting stop jobs are expedited, before and after half of the stop timeout has passed. A
+// resource's job is expedited at once if it only waits for jobs that are blocked by the cluster's shutdown. After
+// half of the timeout, a job also stops waiting for another resource, and a worker's job stops waiting for a slow
+// unit. The jobs of other resources and of unrelated units are never expedited.
 func TestStopJobIsExpeditedOnlyIfWaitingCannotHelp(t *testing.T) {
 	for name, tc := range map[string]struct {
 		role        jobRole
@@ -41,7 +45,7 @@ func TestStopJobIsExpeditedOnlyIfWaitingCannotHelp(t *testing.T) {
 	}
 }
 
-// relations holds the list properties of a unit.
+// relations holds those properties of a unit whose values are lists, such as Before and RequiredBy.
 type relations map[string][]string
 
 // connectToFakeUnits connects to a fake systemd that has the given active units.

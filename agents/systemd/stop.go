@@ -24,7 +24,8 @@ func (c *Class) stop(ctx context.Context, name string) agents.Result {
 	}
 	a := c.activations.observe(name, u, true)
 	if isActive(u) && a.needsStopCommand() && !u.service.hasStopCommand {
-		// The unit is left active, so that probes find it and a later stop can still run the command.
+		// Leave the unit active. Probes will then find the unit, and a later stop can run the stop command once
+		// the unit file has been restored.
 		return agents.Failed(agents.GenericError, agents.StatusDone,
 			"systemd unit %s has lost its stop command (%s); unmask or restore the unit, and then run a cleanup", name, u.load)
 	}
@@ -39,9 +40,9 @@ func (c *Class) stop(ctx context.Context, name string) agents.Result {
 	}
 	defer func() { c.removeDropIn(ctx, name, stopDropInName) }()
 	if clusterStopping {
-		// Remove the drop-in first to avoid a deadlock. systemd is stopping the cluster's service,
-		// and that service is waiting for this unit to stop. But the drop-in of an older release tells
-		// systemd to stop this unit only after the cluster's service has stopped.
+		// Remove the drop-in before the stop to avoid a deadlock. systemd is stopping the cluster's service, and
+		// that service is waiting for this unit to stop. If an older Quorate release wrote the drop-in, the
+		// drop-in tells systemd to stop this unit only after the cluster's service has stopped.
 		c.removeDropIn(ctx, name, dropInName)()
 	} else {
 		// Remove the drop-in after the stop. The stop's result does not depend on the daemon
@@ -60,12 +61,13 @@ func (c *Class) stop(ctx context.Context, name string) agents.Result {
 	return c.checkStopped(ctx, name, result, u)
 }
 
-// checkStopped returns the result of a stop whose job has ended with the given result. The last argument describes the
-// unit before the stop.
+// checkStopped returns the result of a stop action after systemd's stop job has ended. The argument result is the
+// result of that job, and the last argument is the unit's state before the stop.
 func (c *Class) checkStopped(ctx context.Context, name, result string, before unit) agents.Result {
 	limit := halfway(ctx)
 	u, err := c.waitUntilSettled(ctx, name)
-	// A unit that looks like a client may be a worker that a command has started, so it gets some time too.
+	// Wait for stopping clients too, but for at most half of the remaining time. A unit that looks like a client
+	// might really be a worker that was started by a command instead of by a dependency.
 	for err == nil && u.hasStoppingClient && time.Now().Before(limit) && c.pause(ctx, deadlockPoll) {
 		u, err = c.waitUntilSettled(ctx, name)
 	}
@@ -97,9 +99,9 @@ func (c *Class) checkStopped(ctx context.Context, name, result string, before un
 	return agents.Result{}
 }
 
-// awaitMainProcesses waits for the main processes that a stopped unit and its parts had before the stop. systemd forgets
-// them when it unloads the units. A part that is still active is skipped, because its stop may be waiting for the cluster to
-// shut down.
+// awaitMainProcesses waits until the main processes of a stopped unit and its parts have exited. The processes are
+// taken from the unit's state before the stop, because systemd discards that information when it unloads a unit. A
+// part that is still active is skipped, because its stop job might be waiting for the cluster to shut down.
 func (c *Class) awaitMainProcesses(ctx context.Context, before unit) error {
 	processes := []mainProcess{before.service.main}
 	for _, m := range before.runningParts {
@@ -122,8 +124,9 @@ func (c *Class) awaitMainProcesses(ctx context.Context, before unit) error {
 	return nil
 }
 
-// warnOfTriggers logs a warning for each active unit that can start a stopped unit again. Those units are not stopped,
-// because they may be resources themselves, and other services may require them.
+// warnOfTriggers logs a warning for each active trigger, that is, each active unit that can start the stopped unit
+// again. The triggers are left running, because they might be resources themselves, and other services might
+// require them.
 func (c *Class) warnOfTriggers(ctx context.Context, name string, triggers []string) {
 	for _, trigger := range triggers {
 		if u, err := c.mgr.unit(ctx, trigger); err == nil && isActive(u) {
@@ -133,8 +136,9 @@ func (c *Class) warnOfTriggers(ctx context.Context, name string, triggers []stri
 	}
 }
 
-// awaitReload waits for the reload of a service to end, because systemd skips ExecStop= if it interrupts a reload.
-// If a signal can stop the service too, the wait ends after half of the timeout.
+// awaitReload waits until a service has finished reloading, because systemd skips ExecStop= if a stop interrupts a
+// reload. If the service can also be stopped by a signal, without its stop commands, awaitReload waits for at most
+// half of the timeout.
 func (c *Class) awaitReload(ctx context.Context, name string) (unit, error) {
 	limit := halfway(ctx)
 	for wait := minPoll; ; wait = min(2*wait, maxPoll) {
@@ -157,8 +161,8 @@ func halfway(ctx context.Context) time.Time {
 	return deadline.Add(-time.Until(deadline) / 2)
 }
 
-// hasFailedStop reports whether a unit may still be in effect after a stop, because it depends on stop commands
-// that were not seen to succeed.
+// hasFailedStop reports whether a service might still be active after a stop. That is the case if only the
+// service's stop commands can stop it, and there is no evidence that those commands succeeded.
 func (c *Class) hasFailedStop(name string, u unit) bool {
 	return u.service.stopUnproven && c.activations.observe(name, u, true).needsStopCommand()
 }

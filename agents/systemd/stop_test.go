@@ -11,7 +11,7 @@ import (
 	"github.com/quorate/quorate/agents"
 )
 
-// stoppingSystemd is a fake systemd whose unit takes on a given state in a job.
+// stoppingSystemd is a fake systemd in which any job puts the unit into a given state.
 type stoppingSystemd struct {
 	*fake
 	stopped unit
@@ -29,7 +29,9 @@ func remainingService(active, sub string, s service) unit {
 	return unit{load: "loaded", active: active, sub: sub, service: s}
 }
 
-// Each action runs in a new Class, as it would after a restart of the executor.
+// This test checks that the result of a stop depends on everything that was observed since the service became
+// active, and not only on the unit's current state. Each case runs a probe, a stop and another probe. Each action
+// runs in a new Class, as it would after a restart of the executor.
 func TestStopIsJudgedByTheWholeActivation(t *testing.T) {
 	var (
 		exited    = remainingService("active", "exited", service{})

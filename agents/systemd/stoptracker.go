@@ -13,9 +13,10 @@ import (
 // A stopTracker learns from systemd's signals whether the ExecStop= commands of a service have succeeded.
 // The zero value is ready for use.
 //
-// That cannot be queried after the stop. The service's Result property does not say which step failed, and
-// systemd forgets the exit status of each command in a daemon reload. However, Result keeps the first
-// failure. If it is still "success" in the step that follows ExecStop=, those commands have succeeded.
+// The signals are needed because the outcome of the commands cannot be queried after the stop. The service's
+// Result property does not say which step of the stop failed, and a daemon reload erases the exit status of each
+// command. However, Result always holds the first failure. If Result is still "success" when the step after
+// ExecStop= begins, the ExecStop= commands have succeeded.
 type stopTracker struct {
 	mu    sync.Mutex
 	units map[dbus.ObjectPath]*stopProgress // the watched services; guarded by mu
@@ -29,12 +30,14 @@ type stopProgress struct {
 	succeeded uint64 // the last activation whose ExecStop= commands have succeeded
 }
 
-// unitPath returns the object path in a unit's signals. The id is the unit's name, and must not be an alias.
+// unitPath returns the D-Bus object path that systemd uses in the signals for a unit. The argument id must be the
+// unit's primary name and not an alias.
 func unitPath(id string) dbus.ObjectPath {
 	return dbus.ObjectPath("/org/freedesktop/systemd1/unit/" + sd.PathBusEscape(id))
 }
 
-// watch starts to track a service. Other units are ignored, because a machine can create any number of them.
+// watch starts to track the service with the given name. The tracker ignores the signals of all units that were
+// not passed to watch, because a machine can create any number of units.
 func (t *stopTracker) watch(id string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -46,7 +49,8 @@ func (t *stopTracker) watch(id string) {
 	}
 }
 
-// hasSucceeded reports whether the ExecStop= commands were seen to succeed for an activation of a service.
+// hasSucceeded reports whether the signals showed that a service's ExecStop= commands succeeded at the end of the
+// given activation.
 func (t *stopTracker) hasSucceeded(id string, activation uint64) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -54,8 +58,9 @@ func (t *stopTracker) hasSucceeded(id string, activation uint64) bool {
 	return p != nil && activation != 0 && p.succeeded == activation
 }
 
-// observe handles a message from systemd. It must get all messages of one socket in order, because systemd
-// reports each change in two signals: first the service's result, and then the unit's state.
+// observe handles a message from systemd. The caller must pass all messages from one socket in their original
+// order. The order matters because systemd reports each change in two signals: the first carries the service's
+// result, and the second carries the unit's state.
 func (t *stopTracker) observe(m *dbus.Message) {
 	if m.Type != dbus.TypeSignal || m.Headers[dbus.FieldMember].Value() != "PropertiesChanged" || len(m.Body) < 2 {
 		return
@@ -84,11 +89,13 @@ func (p *stopProgress) enter(state string, activation uint64) {
 	case "stop":
 		p.began = activation
 	case "stop-sigterm", "stop-sigkill", "stop-post", "final-sigterm", "final-sigkill":
-		// systemd skips ExecStop= if it stops a service that is starting or reloading.
+		// Check that the ExecStop= commands have begun. systemd skips them when it stops a service that is
+		// starting or reloading.
 		if p.began == activation && p.result == "success" {
 			p.succeeded = activation
 		}
-		// Only the first report counts, because "systemctl reset-failed" can clear the result later.
+		// Only the first state after ExecStop= is evaluated, because "systemctl reset-failed" can later reset the
+		// result to "success".
 		p.began = 0
 	}
 	p.result = ""

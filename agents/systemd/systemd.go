@@ -43,10 +43,11 @@ type Config struct {
 	Log   *slog.Logger
 	// DropInDir is the directory for drop-in files. The default is /run/systemd/system.
 	DropInDir string
-	// StateDir is the directory for the records of services that must outlast this process. If it is empty,
-	// the records are kept only in memory.
+	// StateDir is the directory in which the activation records of services are saved, so that the records survive
+	// a restart of this process. If StateDir is empty, the records are kept only in memory.
 	StateDir string
-	// Env is the environment of the init scripts that a monitor runs.
+	// Env is the environment for the init scripts that the Class runs directly, for example to check their status
+	// during a monitor action.
 	Env []string
 }
 
@@ -260,7 +261,8 @@ func (c *Class) monitor(ctx context.Context, name string) agents.Result {
 	a := c.activations.observe(name, u, false)
 	switch {
 	case a.StopRequested && c.hasFailedStop(name, u):
-		// The state "failed" alone is not enough, because a successful stop can leave that state too.
+		// Report a failed stop only if the cluster has requested a stop. The state "failed" alone is not enough,
+		// because a unit can be in that state after a successful stop too.
 		return failedStopResult(name)
 	// In the next three cases the unit needs a stop, so it must not be reported as stopped.
 	case awaitsRestart(u):
@@ -277,8 +279,8 @@ func (c *Class) monitor(ctx context.Context, name string) agents.Result {
 	return c.checkDaemon(ctx, name, u)
 }
 
-// checkDaemon fails if a unit is active although its daemon has ended. It does not report the service as stopped, because the
-// unit needs a stop before it can start again.
+// checkDaemon returns a failure if a unit is active although its daemon has ended. The result is not "not running"
+// in that case, because the unit must be stopped before it can be started again.
 func (c *Class) checkDaemon(ctx context.Context, name string, u unit) agents.Result {
 	switch {
 	case u.deadPart != "":
@@ -300,16 +302,18 @@ func isActive(u unit) bool {
 	return u.active == "active" || u.active == "reloading" || u.active == "refreshing"
 }
 
-// isStopped reports whether a unit is not running and will not start. A unit stays inactive
-// while its start job waits for other units, and that job outlives the client that queued it.
+// isStopped reports whether a unit is not running and will not start. The state "inactive" is not enough. A unit
+// stays inactive while its start job waits for other units, and the job stays queued even after the client that
+// requested the start has gone.
 func isStopped(u unit) bool {
 	return !isActive(u) && u.active != "activating" && u.active != "deactivating" && !u.hasJob && !u.abandoned && u.stoppingPart == ""
 }
 
 func isSettled(u unit) bool { return isActive(u) || isStopped(u) }
 
-// awaitsRestart reports whether a service is down until its Restart= setting starts it again. The drop-in does not rule
-// that out, because a unit that a probe has found has none, and other drop-ins can override it.
+// awaitsRestart reports whether a service has ended and is waiting for systemd to restart it because of Restart=.
+// That can happen although the cluster's drop-in file sets Restart=no. A unit that a probe found already running
+// does not have that file, and other drop-in files can override the setting.
 func awaitsRestart(u unit) bool {
 	return u.active == "activating" && strings.HasPrefix(u.sub, "auto-restart")
 }

@@ -262,10 +262,10 @@ func TestDropInFileMatchesUnitType(t *testing.T) {
 	}
 }
 
-// "systemctl stop pacemaker" waits for the cluster to stop its resources. The drop-in
-// orders a resource's unit before pacemaker.service, so systemd would not stop the unit
-// until pacemaker.service has stopped. To avoid this deadlock, the stop action must remove
-// the drop-in first.
+// This test checks that a stop action removes the unit's drop-in file and reloads systemd before it stops the
+// unit, if the cluster is shutting down. "systemctl stop pacemaker" waits for the cluster to stop its resources. A
+// drop-in file from an older Quorate release orders the resource's unit before pacemaker.service. With that file
+// in place, systemd would not stop the unit until pacemaker.service has stopped, which would be a deadlock.
 func TestStopDoesNotDeadlockWithPacemakerShutdown(t *testing.T) {
 	f := &fake{u: unit{load: "loaded", active: "active"}, jobResult: "done", leaving: true}
 	c := class(t, f)
@@ -325,6 +325,8 @@ func TestDropInFileExistsWhileUnitIsStarted(t *testing.T) {
 	}
 }
 
+// This test checks that UnitName appends ".service" to a name that has no unit suffix, that List omits that
+// suffix, and that Metadata includes the description of the unit.
 func TestUnitsAreNamedListedAndDescribed(t *testing.T) {
 	for in, want := range map[string]string{"web": "web.service", "web.service": "web.service", "x.socket": "x.socket", "a.b": "a.b.service", "t@i": "t@i.service"} {
 		if got := UnitName(in); got != want {

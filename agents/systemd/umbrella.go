@@ -11,26 +11,30 @@ import (
 	"slices"
 )
 
-// An umbrella unit does nothing itself, and only starts and stops its parts. Debian's postgresql.service is an example.
-// systemd reports such a unit as active whatever happens to the parts, so the state of the resource depends on them.
+// An umbrella unit does nothing itself, and only starts and stops its parts. Debian's postgresql.service is an
+// example. systemd reports an umbrella unit as active even if its parts have failed, so the state of the resource
+// must be derived from the parts.
 
 var errPartStarting = errors.New("a part of the unit is still starting")
 
-// isUmbrella reports whether an active unit is a target, or a oneshot service that has nothing to undo.
+// isUmbrella reports whether an active unit is an umbrella unit, that is, a target or a oneshot service without
+// stop commands.
 func isUmbrella(name string, u unit) bool {
 	return filepath.Ext(name) == ".target" || u.service.oneshot && !u.service.hasStopCommand
 }
 
-// A memberKind says how closely a member is tied to the resource's unit.
+// A memberKind says how closely a [member] (a unit that does some of a resource's work) is tied to the resource's
+// unit.
 type memberKind int
 
 const (
-	// A partMember names the resource's unit in PartOf=, directly or through other parts.
+	// A partMember is a member that names the resource's unit in PartOf=, directly or through other parts.
 	partMember memberKind = iota
-	// A directMember is not a part, but has a direct dependency on or from the resource's unit, such as BindsTo=.
+	// A directMember is a member that is not a part, but is linked to the resource's unit by a direct dependency,
+	// such as BindsTo=. The dependency can point in either direction.
 	directMember
-	// An indirectMember is any other member, including every mount that is not a part. It may be only a prerequisite
-	// or a metrics exporter.
+	// An indirectMember is any other member. A mount unit that is not a part is always of this kind. An indirect
+	// member might be merely a prerequisite or a metrics exporter.
 	indirectMember
 )
 
@@ -52,8 +56,9 @@ type member struct {
 	isOwnPart bool // it is not a cluster resource itself
 	isWanted  bool // the resource's unit starts it, directly or through other parts
 	isRunning bool // it is an active service, or a part that is an active mount
-	// hasEnded is set if the member has failed, could not be started or has lost its main process. For a part, a successful
-	// exit counts too. It is not set if a socket or similar unit starts the member on demand.
+	// hasEnded is set if the member has failed, could not be started or has lost its main process. For a part,
+	// hasEnded is also set after a successful exit. hasEnded is not set if a socket or similar unit starts the
+	// member on demand.
 	hasEnded   bool
 	isStarting bool
 	isTask     bool // it is a starting oneshot service that will not remain active
@@ -79,16 +84,18 @@ func memberOf(name string, p map[string]any, isOwnPart bool) member {
 	}
 }
 
-// hasNeverRun reports whether a unit has never left the inactive state, although no condition has told systemd to skip it.
-// A unit whose dependency or assertion fails stays inactive, and is not marked as failed.
+// hasNeverRun reports whether a unit has never left the state "inactive" and has no job. That is how a unit looks
+// after one of its dependencies or assertions has failed, because systemd does not mark such a unit as failed. The
+// result is false for a unit that systemd skipped because of an unmet condition.
 func hasNeverRun(p map[string]any) bool {
 	checked, _ := p["ConditionTimestampMonotonic"].(uint64)
 	isSkipped := checked > 0 && p["ConditionResult"] == false
 	return p["ActiveState"] == "inactive" && p["InactiveExitTimestampMonotonic"] == uint64(0) && !isJob(p["Job"]) && !isSkipped
 }
 
-// membersOf returns a unit's parts and workers at any depth, the units with StopWhenUnneeded=yes that it starts, and the
-// other resources that would otherwise be its workers.
+// membersOf returns the members of the unit with the given properties. These are the unit's direct and indirect
+// parts and workers, and the units with StopWhenUnneeded=yes that the unit starts. The result also includes units
+// that would be workers if they were not cluster resources themselves.
 func (c *connection) membersOf(ctx context.Context, properties map[string]any, resources *resourceSet) ([]member, error) {
 	related, err := c.relativesOf(ctx, properties, resources)
 	if err != nil {
@@ -106,7 +113,7 @@ func (c *connection) membersOf(ctx context.Context, properties map[string]any, r
 		m.mayStay = !slices.Contains(related.stoppedUnits(), name)
 		m.kind = kindOf(name, properties, related)
 		if m.kind != partMember && p["ActiveState"] == "inactive" && !hasNeverRun(p) {
-			m.hasEnded = false // It may be a job that is meant to end.
+			m.hasEnded = false // The member might be a task that is meant to exit.
 		}
 		if m.isOwnPart {
 			starts[name] = namesIn(p, "Wants", "Requires")
@@ -122,8 +129,8 @@ func (c *connection) membersOf(ctx context.Context, properties map[string]any, r
 	return members, err
 }
 
-// readMemberService completes the description of a member that is a starting or running service. The properties are those of
-// its unit.
+// readMemberService fills in the service-specific fields of m, if m is a service that is starting or running. The
+// argument properties holds the properties of the member's unit.
 func (c *connection) readMemberService(ctx context.Context, properties map[string]any, m *member) error {
 	if filepath.Ext(m.name) != ".service" || !m.isStarting && !m.isRunning {
 		return nil
@@ -137,9 +144,11 @@ func (c *connection) readMemberService(ctx context.Context, properties map[strin
 	return err
 }
 
-// readParts records in u what the parts of a unit say about the resource. The properties are those of the unit.
+// readParts examines the parts of the named unit, and records in u which parts are starting, are running or have
+// ended. The argument properties holds the properties of the named unit.
 func (c *connection) readParts(ctx context.Context, name string, properties map[string]any, resources *resourceSet, u *unit) error {
-	// systemd stops the parts only if the unit gets a stop job, and not if its daemon exits.
+	// Parts can still be running after the unit has ended. systemd stops the parts when the unit gets a stop job,
+	// but not when the unit's daemon exits by itself.
 	hasEnded := u.active == "failed" || u.active == "inactive" && resources.contains(properties)
 	isActiveUmbrella := u.active == "active" && isUmbrella(name, *u)
 	if !hasEnded && !isActiveUmbrella && (!isActive(*u) || len(dependentsOf(properties)) == 0) {
@@ -160,12 +169,17 @@ func (c *connection) readParts(ctx context.Context, name string, properties map[
 	return err
 }
 
-// judgeParts returns the name of a part that the start must wait for, and of a wanted part that has ended while no
-// substitute runs. Each name is "" if there is no such part. One failure among several members is ignored, because it may
-// be a helper or an unused instance. Likewise, a task such as warming a cache is not awaited once a service runs.
+// judgeParts derives the state of an umbrella unit from its members, and returns two unit names. The first is a
+// part that is still starting, and for which a start action must wait. The second is a member that has ended
+// although the umbrella unit wants or requires it, provided that no other member is running or starting. Each name
+// is "" if there is no such unit.
 //
-// A running [indirectMember] does not hide the failure of a [partMember]. A start waits only for members of kind
-// [partMember].
+// The failure of one member is ignored while another member runs, because the failed member might be only a helper
+// or an unused instance. Likewise, once a service is running, a start action does not wait for a oneshot task such
+// as warming a cache.
+//
+// As an exception, the failure of a [partMember] is reported even if an [indirectMember] is running. A start
+// action waits only for members of kind [partMember].
 func judgeParts(members []member) (starting, dead string) {
 	anyRuns := slices.ContainsFunc(members, func(m member) bool { return m.isRunning && m.kind != indirectMember })
 	for _, m := range members {
@@ -183,8 +197,8 @@ func judgeParts(members []member) (starting, dead string) {
 	return starting, dead
 }
 
-// awaitParts waits until no part of an umbrella unit is starting, and returns the unit's state. The argument u is its
-// last known state.
+// awaitParts waits until no part of an umbrella unit is starting, and returns the unit's state. The argument u is
+// the last known state of the unit.
 func (c *Class) awaitParts(ctx context.Context, name string, u unit) (unit, error) {
 	for wait := minPoll; u.startingPart != ""; wait = min(2*wait, maxPoll) {
 		if !c.pause(ctx, wait) {

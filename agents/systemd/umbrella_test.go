@@ -38,7 +38,8 @@ func TestUmbrellaUnitIsDeadOnlyIfNothingRuns(t *testing.T) {
 	}
 }
 
-// None of these units works, but each needs a stop. The result must be neither a success nor "not running".
+// This test checks that a unit is reported as failed if it does not provide its service but still has to be
+// stopped. For such a unit, the result must be neither success nor "not running".
 func TestUnitThatNeedsAStopIsReportedAsFailed(t *testing.T) {
 	for _, c := range []struct {
 		action, reason string

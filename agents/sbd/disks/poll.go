@@ -112,8 +112,8 @@ func Tables(ctx context.Context, c clock.Clock, devices []string) ([]sbd.Table, 
 	return readTables(ctx, c, devices, len(devices))
 }
 
-// MajorityOfTables is like [Tables], but returns as soon as a majority of the devices is usable. A node that can be
-// fenced has a slot on at least one of those.
+// MajorityOfTables is like [Tables], but returns as soon as it has usable tables from a majority of the devices.
+// Any node that can be fenced has a slot in at least one of those tables.
 func MajorityOfTables(ctx context.Context, c clock.Clock, devices []string) ([]sbd.Table, []error) {
 	return readTables(ctx, c, devices, sbd.Majority(len(devices)))
 }
@@ -159,8 +159,9 @@ func Vacate(ctx context.Context, c clock.Clock, devices []string, node string) e
 	return sbd.Describe(devices, faults)
 }
 
-// Allocate assigns a slot on a disk to a node, unless the node already has one. It refuses a node that has freed its
-// slot, because a poison pill would then count as delivered although nothing reads it.
+// Allocate assigns a slot on a disk to a node, unless the node already has one. Allocate returns an error if the
+// node has freed its slot on that disk. Such a node might be running without watching the disk, so a poison pill
+// in a new slot would count as delivered although the node never reads the pill.
 func Allocate(ctx context.Context, c clock.Clock, path, node string) error {
 	if err := sbd.CheckName(node); err != nil {
 		return err

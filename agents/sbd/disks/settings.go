@@ -32,9 +32,8 @@ func readVariables(node paths.Tree, files ...string) (sbd.Variables, error) {
 	return nil, nil
 }
 
-// The Configured function returns the settings that a node needs to send SBD messages. If no
-// devices are given, it uses the disks that are configured on the node, either for lrmd or for the
-// sbd daemon.
+// The Configured function returns the settings that a node needs to send SBD messages. If the devices argument is
+// empty, the function uses the disks that are configured on the node, either for lrmd or for the sbd daemon.
 func Configured(node paths.Tree, devices []string) (sbd.Settings, error) {
 	v, err := Ours(node)
 	if err == nil && len(v.Devices()) == 0 {
