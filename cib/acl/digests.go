@@ -53,8 +53,8 @@ func (a Access) countHiddenParams(e *etree.Element) int {
 	return n
 }
 
-// markSecretOps adds each operation history entry in the subtree of e to the map. The stored value is
-// true if the user may not read some parameter of the entry's resource.
+// markSecretOps adds each operation history entry in the subtree of e to the map. The stored value is true if the
+// entry's resource has a parameter that the user may not read.
 func markSecretOps(list map[*etree.Element]bool, e *etree.Element, secret func(resource string) bool, within bool) {
 	for c := range document.Children(e, "") {
 		switch c.Tag {

@@ -8,11 +8,11 @@
 // selected by XPath, id or tag. ACLs apply while the cluster option enable-acl is true, to everyone except
 // root and the daemons' user.
 //
-// A permission applies to the selected elements and their descendants, unless a permission on a deeper
-// element overrides it. If several permissions select the same element, deny takes precedence over write,
-// and write over read. Write includes read, and a read permission below a write permission does not
-// restrict it. Anything that no permission covers is denied, so a user whom the ACLs do not mention has no
-// access.
+// A permission applies to the selected elements and their descendants, unless a permission on a deeper element
+// overrides it. If several permissions select the same element, deny takes precedence over write, and write over
+// read. Write access includes read access. A read permission on a descendant does not reduce the write access that
+// the descendant inherits. Anything that no permission covers is denied, so a user whom the ACLs do not mention
+// has no access.
 //
 //	rules, bound := acl.Of(root, acl.User{Name: "alice"})
 //	if bound {
@@ -23,12 +23,14 @@
 // appears with only its id. If the user cannot read all parameters of a resource, the digests are removed
 // from the resource's operation history.
 //
-// A [Guard] enforces the rules on a write. The write is applied to a copy in which unreadable values are
-// replaced by placeholders, so neither its result nor its error can depend on those values. The user then
-// needs write access to every difference: to modified elements both before and after the change, to deleted
-// elements and their descendants before it, and to created elements after it. The rules are always taken
-// from the document before the change. An element that has only an id may be created as the ancestor of a
-// writable one.
+// A [Guard] enforces the rules on a write. The write is applied to a copy of the document in which unreadable
+// values are replaced by placeholders. Therefore, neither the result of the write nor its error can depend on
+// those values.
+//
+// The user then needs write access to every element that the write has affected. A modified element is checked in
+// both the old and the new document. A deleted element and its descendants are checked in the old document, and a
+// created element is checked in the new document. The rules are always taken from the old document. An element
+// that has only an id may be created without write access if it is the ancestor of a writable element.
 //
 // Every decision depends only on the document, the user and the change, so all replicas decide alike.
 package acl

@@ -30,8 +30,8 @@ type Guard struct {
 // document or request can contain it.
 const placeholder = "\x00"
 
-// publicRootAttrs are the attributes of the root element that operations need to read.
-// They are never hidden from a user, since every reply includes the version anyway.
+// publicRootAttrs lists the root element's attributes that CIB operations need to read. These attributes are never
+// hidden from a user, because every reply includes the CIB version anyway.
 var publicRootAttrs = []string{"admin_epoch", "epoch", "num_updates", "validate-with", "crm_feature_set"}
 
 // Guard returns a guard for one write to root. It does not modify root.

@@ -82,9 +82,9 @@ func List(root *etree.Element, u User) Rules {
 	return p.rules
 }
 
-// Enabled reports whether ACLs are enabled. It does not evaluate date rules, because the replicas' clocks differ and
-// all replicas must get the same result. In an option set that has a rule, enable-acl=true therefore always counts,
-// and enable-acl=false is always ignored.
+// Enabled reports whether ACLs are enabled. It does not evaluate date rules, because the replicas' clocks differ
+// and all replicas must get the same result. Instead, if a cluster_property_set has a rule, enable-acl=true in
+// that set always takes effect, and enable-acl=false in that set is always ignored.
 func Enabled(root *etree.Element) bool {
 	const option = "enable-acl"
 	config := document.Section(root, "crm_config")

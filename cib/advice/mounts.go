@@ -9,8 +9,9 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// checkMountPoints finds Filesystem resources that have the same directory. The agent identifies a file system only by
-// its mount point, so each of those resources takes the other's mount for its own, even if it is disabled.
+// checkMountPoints finds Filesystem resources that have the same directory. The agent identifies a file system
+// only by its mount point, so one such resource would mistake the mount of another for its own. That happens even
+// if one of the resources is disabled.
 func (c *checker) checkMountPoints() {
 	owners, resources := map[string]string{}, document.Section(c.root, "resources")
 	for primitive := range document.All(resources, "primitive") {

@@ -26,7 +26,7 @@ type edge struct {
 	text string
 }
 
-// checkOrders checks for cycles of order constraints, which keep their resources from starting.
+// checkOrders checks for cycles of order constraints. The resources in such a cycle cannot start.
 func (c *checker) checkOrders() {
 	edges := map[event][]edge{}
 	add := func(from, to event, by *etree.Element, text string) {

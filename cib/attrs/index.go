@@ -110,7 +110,8 @@ func identify(t etree.Token) pairIdentity {
 // hasID reports whether one of the node's nvpairs has the given ID.
 func (n *nodeIndex) hasID(id string) bool { return n != nil && n.ids[id] }
 
-// pair returns the nvpair with the given name and its set, or nil.
+// pair returns the nvpair that has the given name, and the set that contains the nvpair. Both results are nil if
+// there is no such nvpair.
 func (n *nodeIndex) pair(name string) (nv, set *etree.Element) {
 	if n == nil {
 		return nil, nil

@@ -81,9 +81,8 @@ func (t *Table) updateOneOld(root *etree.Element, up Update, name string, eff *E
 	return nil
 }
 
-// hasRoomOld reports whether the table has space for another attribute. If the table
-// is full, the method first drops the entries for deleted attributes, which then no longer
-// appear in queries.
+// hasRoomOld reports whether the table has space for another attribute. If the table is full, the method first
+// drops the entries of deleted attributes. From then on, queries do not list those attributes.
 func (t *Table) hasRoomOld(key Key, deletion bool) bool {
 	if _, had := t.entries[key]; had || len(t.entries) < MaxEntries {
 		return true

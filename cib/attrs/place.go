@@ -180,7 +180,7 @@ func (p Place) setID() string {
 // Always reports whether a set applies unconditionally, that is, whether it has no rule.
 func Always(set *etree.Element) bool { return document.Child(set, "rule") == nil }
 
-// IsShared reports whether an element of the configuration refers to the set with id-ref.
+// IsShared reports whether any element of the configuration has an id-ref that points to the given set.
 func IsShared(root, set *etree.Element) bool {
 	for e := range document.All(document.Child(root, "configuration"), set.Tag) {
 		if ref, ok := document.Lookup(e, "id-ref"); ok && ref == document.ID(set) {
@@ -190,12 +190,13 @@ func IsShared(root, set *etree.Element) bool {
 	return false
 }
 
-// HomeSet returns the ID of the attribute set that should receive a new nvpair. The set may not exist
-// yet. If anySet is true and the owner element has sets, the first one is chosen. Otherwise the set
-// with the usual ID is preferred.
+// HomeSet returns the ID of the attribute set that should receive a new nvpair. The set might not exist yet. If
+// anySet is true and the owner element has sets, the first set is chosen. Otherwise HomeSet prefers the set whose
+// ID is given by the argument named usual.
 //
-// HomeSet never chooses a set that is only a reference to another set. It also skips a set that has a rule, because
-// the nvpair might not take effect there, and a shared set, because the nvpair would affect other elements too.
+// HomeSet never chooses three kinds of set. The first is a set that is only a reference to another set. The second
+// is a set that has a rule, because the nvpair might not take effect there. The third is a set that other elements
+// refer to, because the nvpair would affect those elements too.
 func HomeSet(root, owner *etree.Element, tag, usual string, anySet bool) string {
 	return homeSet(root, owner, tag, usual, anySet, func(*etree.Element) bool { return true })
 }
@@ -251,9 +252,9 @@ func firstFreeID(usual string, taken func(id string) bool) string {
 	return id
 }
 
-// Update builds a modify request that assigns a value to the nvpair at p. It returns the section
-// and the data for the request. See [Place.NeedsCreate] for its CanCreate flag. An existing nvpair is
-// updated in place.
+// Update builds a modify request that assigns a value to the nvpair at p. It returns the section and the data for
+// the request. [Place.NeedsCreate] determines the request's CanCreate flag. An existing nvpair is updated in
+// place.
 func (p Place) Update(root *etree.Element, value string) (section string, data *etree.Element) {
 	set, id := document.New(p.setTag(), "id", p.setID()), p.ID
 	if found, in := p.find(root, p.Set == "" && p.ID == ""); len(found) > 0 {
@@ -271,8 +272,8 @@ func (p Place) Update(root *etree.Element, value string) (section string, data *
 		set = SetForNewPair(root, p.owner(root), set.Tag, document.ID(set), p.Name, p.Scope == ScopeNodes || p.Scope == ScopeUtilization)
 	}
 	if id == "" && p.Scope == ScopeCrmConfig {
-		// If the set has the option under another name, rename that nvpair. One of two nvpairs would have no effect until
-		// the other is deleted.
+		// If the set already has an nvpair for this option under a synonym, reuse and rename that nvpair. If the
+		// set had nvpairs for both names, one nvpair would override the other.
 		id = document.ID(options.Synonym(document.ChildWith(p.owner(root), set.Tag, "id", document.ID(set)), p.Name))
 	}
 	if id == "" {
@@ -305,9 +306,9 @@ func (p Place) Update(root *etree.Element, value string) (section string, data *
 	return string(p.Scope), set
 }
 
-// NeedsCreate reports whether a request from [Place.Update] must set CanCreate. It must not if it is for a node entry
-// that exists in root, because it would restore that entry after a simultaneous removal of the node. The cluster would
-// then fence the removed node.
+// NeedsCreate reports whether a request from [Place.Update] must set CanCreate. The result is false if the request
+// updates a node entry that already exists in root. With CanCreate, such a request would recreate the entry if the
+// node were removed concurrently, and the cluster would then fence the removed node.
 func (p Place) NeedsCreate(root *etree.Element) bool {
 	return p.Scope != ScopeNodes && p.Scope != ScopeUtilization ||
 		document.ChildWith(document.Section(root, "nodes"), "node", "id", p.NodeID) == nil
