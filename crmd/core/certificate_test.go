@@ -19,9 +19,9 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// checkNoRefusal fails the test if a controller rejects the safety certificate of an action. A
-// rejection keeps the cluster safe, but it would hide a bug in the DC or the scheduler. Tests that
-// inject faulty plans are exempt.
+// checkNoRefusal fails the test if a controller has rejected the safety certificate of an action. A rejection
+// keeps the cluster safe, so without this check, the bug in the DC or the scheduler that caused the rejection
+// would go unnoticed. The check is skipped in tests that inject faulty plans on purpose.
 func (c *cluster) checkNoRefusal(l step.Log) {
 	if l.Msg == "certificate refused" && !c.faultyPlans {
 		c.check.violation = fmt.Sprint("a certificate was refused: ", l.Attrs)
@@ -74,8 +74,9 @@ func TestStartCertificateContainsSafetyEvidence(t *testing.T) {
 	}
 }
 
-// The test corrupts the transition graph so that starts no longer wait for stops or fencing. Those starts must be
-// refused, and the refusal must not count as a resource failure.
+// This test checks that a faulty plan cannot make a resource active on two nodes. It corrupts the transition graph
+// so that start actions do not wait for stops or fencing. Those starts must be refused, and a refusal must not
+// count as a resource failure.
 func TestPlanWithoutOrderingCannotStartAResourceTwice(t *testing.T) {
 	for _, fault := range []func(*cluster, int){(*cluster).requestShutdown, func(c *cluster, i int) { c.split(map[int]int{i: 1}) }} {
 		c := formedCluster(t, 10, fencedConfig())

@@ -13,8 +13,9 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// Programs such as a lock manager take a successful fencing to mean that the machine is off. That is false while the
-// machine is in the ring, even if the cluster runs nothing there.
+// This test checks that a client's fencing request fails if the fence device reports success but the target stays
+// in the ring. Clients such as a lock manager take a successful fencing to mean that the machine is off. A machine
+// that is in the ring is not off, even if the cluster runs no resources there.
 func TestClientIsToldOfSuccessOnlyIfTargetLeavesRing(t *testing.T) {
 	for title, prepare := range map[string]func(*cluster, *simNode){
 		"member":              func(*cluster, *simNode) {},
@@ -43,7 +44,8 @@ func TestClientIsToldOfSuccessOnlyIfTargetLeavesRing(t *testing.T) {
 	}
 }
 
-// The target reboots so quickly that it is never missing from the ring, and does not start its controller.
+// This test checks that a client's fencing request succeeds if the target reboots so quickly that the other nodes
+// never see a ring without the target. The target runs no controller before or after the reboot.
 func TestClientIsToldOfSuccessAfterQuickReboot(t *testing.T) {
 	c := formedCluster(t, 641, fencedConfig())
 	c.devicesLie = true

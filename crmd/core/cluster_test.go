@@ -166,8 +166,8 @@ func TestNodeStopsItsResourcesBeforeItLeaves(t *testing.T) {
 	}
 }
 
-// The machine powers off right after its controller has left. The DC must not consider it lost, even if that
-// machine was the previous DC.
+// This test checks that a node is not fenced if its machine powers off right after its controller has shut down
+// cleanly. The DC must not consider that node lost, even if the node was the previous DC.
 func TestPowerOffAfterCleanShutdownCausesNoFencing(t *testing.T) {
 	for i := range 3 {
 		for _, off := range []time.Duration{0, 3 * time.Millisecond, 20 * time.Millisecond, time.Second} {
@@ -234,8 +234,8 @@ func TestNodeWithoutDCStopsItsOwnResources(t *testing.T) {
 	}
 }
 
-// Without fencing, a partitioned node must stop its resources before the other nodes start them. The DC of the
-// majority gives it time to do so.
+// This test checks that, with fencing disabled, the DC of the majority waits for an isolated node to stop its
+// resources. The majority must not start those resources before the isolated node has had time to stop them.
 func TestMajorityWaitsForAnIsolatedNodeToStopResources(t *testing.T) {
 	for seed := range uint64(30) {
 		c := formedCluster(t, 100+seed, unfencedConfig())
@@ -255,8 +255,9 @@ func TestMajorityWaitsForAnIsolatedNodeToStopResources(t *testing.T) {
 
 // A newly formed majority must give the nodes of the previous majority time to stop their resources.
 //
-// The DC is isolated first. Later it forms a majority with a second node, and the third node is isolated instead. The
-// DC lost contact with the third node long ago, but that node has only just lost quorum.
+// First the DC is isolated, and the other two nodes form the majority. Later the DC forms a new majority with one
+// of those two nodes, and the remaining node is isolated. The DC must wait for the newly isolated node: although
+// the DC lost contact with that node long ago, the node has only just lost quorum.
 func TestNewMajorityWaitsForTheOldMajority(t *testing.T) {
 	for seed := range uint64(10) {
 		c := formedCluster(t, 130+seed, unfencedConfig())
@@ -271,8 +272,9 @@ func TestNewMajorityWaitsForTheOldMajority(t *testing.T) {
 	}
 }
 
-// An operation that is running when the controller is killed has no result yet. The next controller must report
-// the operation anyway.
+// This test checks that a restarted controller reports a start operation that is still running. The node's
+// controller is killed during a slow start of r0, so the start has no result yet. The node is then put in standby,
+// and r0 must move to another node without being active on two nodes.
 func TestRunningStartSurvivesAControllerCrash(t *testing.T) {
 	for seed := range uint64(10) {
 		c := newCluster(t, 200+seed, 3, unfencedConfig())
@@ -295,8 +297,9 @@ func TestRunningStartSurvivesAControllerCrash(t *testing.T) {
 	}
 }
 
-// A node that joins a new DC reports its operation history, and the CIB shows that history a little
-// later. An operation result that arrives in between must not be lost.
+// This test checks that an operation result is not lost if it arrives while the node is joining a new DC. During a
+// join, the node reports its operation history, and that history reaches the CIB a little later. The test tries to
+// make a start finish between these two moments.
 func TestResultThatArrivesDuringJoinIsNotLost(t *testing.T) {
 	here := ""
 	for _, r := range all {

@@ -14,8 +14,9 @@ import (
 
 // An administrator's confirmation that a node is down must not apply to a later boot of that node.
 //
-// The DC's machine is paused before it has read the confirmation. Meanwhile the node boots, takes over r0 and is lost
-// again. The DC then resumes and announces the outdated confirmation.
+// A node crashes, and an administrator confirms that the node is down. The DC's machine is paused before the DC
+// has read the confirmation. During the pause, the crashed node boots, takes over r0 and is lost again. The DC
+// then resumes and announces the outdated confirmation. The lost node must still be fenced.
 func TestDelayedConfirmationDoesNotApplyToTheNextBoot(t *testing.T) {
 	c, dc, witness, host := idleDCCluster(t)
 	c.deadDevice = "fence"

@@ -15,12 +15,13 @@ import (
 // start resources. The controller must therefore distrust its records of absent nodes whenever the other nodes may
 // have had quorum without it. This is called a missed quorum.
 //
-// A missed quorum can occur even if the controller is never told that it has lost quorum. For example, a paused machine
-// goes from one quorate ring straight to the next, although the other nodes may have formed their own ring in between.
+// A missed quorum can occur even if the controller is never told that it has lost quorum. For example, a machine
+// that is paused and later resumed sees one quorate ring followed directly by another. During the pause, the other
+// nodes might have formed a quorate ring without that machine.
 
-// keptQuorum reports whether this node had quorum throughout a change of the ring. It counts only the votes of nodes
-// that are known to have stayed in the same ring as this node. That knowledge comes from the controllers' process
-// group, so the votes of nodes without a controller are not counted.
+// keptQuorum reports whether this node had quorum throughout a change of the ring. It counts the vote of another
+// node only if that node is known to have stayed in the same ring as this node. The only evidence for this is the
+// membership of the controllers' process group, so the vote of a node that runs no controller is not counted.
 func (c *Core) keptQuorum(left []messaging.MemberChange) bool {
 	v := c.view
 	var doubtful uint32
@@ -33,24 +34,25 @@ func (c *Core) keptQuorum(left []messaging.MemberChange) bool {
 	return doubtful == 0 || v.Quorum.TotalVotes >= v.Quorum.Quorum+doubtful
 }
 
-// hasOldMemberWithoutController reports whether any node is in both the previous and the current ring but runs no
-// controller. Such a node could have joined another ring in between without being noticed, and given that ring the
-// quorum to fence the local node. Nodes that have just entered the ring are ignored, because the local node's earlier
-// quorum did not depend on their votes.
+// hasOldMemberWithoutController reports whether any node that belongs to both the previous and the current ring
+// runs no controller. Between the two rings, such a member could have joined a third ring unnoticed, and its vote
+// could have given that third ring the quorum to fence the local node. Nodes that have just entered the ring are
+// ignored, because the local node's earlier quorum did not depend on their votes.
 func (c *Core) hasOldMemberWithoutController(entered []*peer.Node) bool {
 	return slices.ContainsFunc(c.view.Peers.All(), func(n *peer.Node) bool {
 		return n.Ring && !n.Online() && !slices.Contains(entered, n)
 	})
 }
 
-// noteMissedQuorum records that a quorum may have existed without this node until now.
+// noteMissedQuorum records that, up to this moment, other nodes might have had quorum in a partition that did not
+// include this node.
 func (c *Core) noteMissedQuorum() {
 	v := c.view
 	c.distrustRecords()
 	c.noteMissedOrders()
 	v.Fences.NoteMissedQuorum()
 	c.node.DoubtAccess()
-	// The absent nodes may have had quorum until now, and may still be stopping their resources.
+	// The absent nodes might have had quorum until now, and might still be stopping their resources.
 	for _, n := range v.Peers.All() {
 		if !n.Ring {
 			v.Record(n).Isolated = nodes.MarkAt(v.Now.Mono)
@@ -58,8 +60,9 @@ func (c *Core) noteMissedQuorum() {
 	}
 }
 
-// distrustRecords marks this controller's node records as unverified, so that the CIB decides which nodes are down.
-// It compares the records with the CIB at once, because another partition's CIB may have arrived already.
+// distrustRecords marks this controller's node records as unverified, so that the CIB, and not the records,
+// determines which nodes count as down. It compares the records with the CIB immediately, because the CIB of
+// another partition might have arrived already.
 func (c *Core) distrustRecords() {
 	c.view.Nodes.Distrust()
 	if c.view.Root != nil {

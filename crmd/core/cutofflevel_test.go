@@ -23,8 +23,9 @@ func cutOffNode3(t *testing.T, config string) (*cluster, *simNode) {
 	return c, c.nodes[2]
 }
 
-// returnWithRunningServices restarts the stack of a node that was cut off. The simulation fails the test if the
-// node regains its disks while r0 still runs there.
+// returnWithRunningServices heals the partition and restarts the cluster stack of a node that was fenced from
+// storage. The simulation fails the test if the node regains access to its disks while r0 is still running on that
+// node.
 func (c *cluster) returnWithRunningServices(n *simNode) {
 	c.heal()
 	c.runFor(time.Second)
@@ -37,8 +38,8 @@ func harmlessConfig(level string) string {
 	return strings.Replace(powerAndDiskConfig(level), "fence_sim", harmlessAgent, 1)
 }
 
-// A fencing level with a storage device and a power device marks the node as fenced from storage, whichever device
-// comes first.
+// This test checks that a node counts as fenced from storage after a fencing level has run both a storage device
+// and a power device. The order of the two devices in the level must not matter.
 func TestStorageFencingCountsInAnyDeviceOrder(t *testing.T) {
 	for _, level := range []string{"port,fence", "fence,port"} {
 		t.Run(level, func(t *testing.T) {
@@ -48,9 +49,10 @@ func TestStorageFencingCountsInAnyDeviceOrder(t *testing.T) {
 	}
 }
 
-// A node stays fenced from storage when a client powers it on.
+// This test checks that a node remains fenced from storage after a client has switched the node's power on.
 func TestPowerOnDoesNotEndStorageFencing(t *testing.T) {
-	// The power switch forms the second fencing level. It is the only device that can run "on" for an absent node.
+	// The power switch is configured as the second fencing level. Of the two devices, only the power switch can
+	// run the "on" action for a node that is absent.
 	config := strings.NewReplacer(
 		"fence_port", "fence_disk",
 		"</fencing-topology>", `<fencing-level id="l2" target-pattern="node.*" index="2" devices="fence"/></fencing-topology>`,
@@ -80,8 +82,8 @@ func TestPartlyFencedNodeIsUnfencedAfterADCChange(t *testing.T) {
 	}
 }
 
-// If the fence device lacks provides=unfencing, the cluster does not unfence nodes by itself. A fenced node must
-// count as cut off from storage until an administrator unfences it.
+// This test checks that a node that was fenced from storage counts as cut off until an administrator unfences it.
+// The fence device lacks provides=unfencing, so the cluster does not unfence nodes automatically.
 func TestManualUnfencingEndsStorageFencing(t *testing.T) {
 	c := newCluster(t, 2, 3, strings.Replace(fencedConfig(), "fence_sim", "fence_disk", 1)).bootAndSettle()
 	n := c.nodes[(c.dc().i+1)%3]

@@ -12,11 +12,12 @@ import (
 	"github.com/quorate/quorate/crmd/wire"
 )
 
-// A rolling upgrade must not make the cluster forget that node3 was fenced from storage while it still runs r0. When
-// the cluster stack on node3 starts again, the machine must reset itself instead of being unfenced.
+// This test checks that the cluster still knows of a storage fencing after a rolling upgrade. Node3 is fenced from
+// storage and keeps running r0, and the other nodes are then upgraded. When the cluster stack on node3 starts
+// again, node3 must reset itself instead of being unfenced.
 //
-// The fencing happens while all nodes run Quorate's second release. That release records storage fencing neither in
-// the cut_off attribute nor in the fencing history's list of cut-off nodes.
+// At the time of the fencing, the nodes imitate Quorate's second release. That release does not set the cut_off
+// attribute after a storage fencing, and its fencing history has no list of cut-off nodes.
 func TestUpgradeDoesNotUnfenceNodeThatStillRunsServices(t *testing.T) {
 	for name, upgraded := range map[string][]int{"control without an upgrade": nil, "all peers upgraded": {0, 1, 3, 4}} {
 		t.Run(name, func(t *testing.T) {

@@ -21,10 +21,10 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// This file escalates the outage of a local daemon. The supervisor restarts a daemon that
-// dies or hangs. If that does not help, the node reports the daemon in the cluster status and
-// hands over the DC role. If the daemon is the executor or the CIB, without which the node
-// cannot manage its resources, the node finally withdraws from the cluster.
+// This file handles the outage of a local daemon in escalating steps. First, the supervisor restarts a daemon that
+// has died or hangs. If the restart does not help, the node reports the outage in the cluster status and hands
+// over the DC role. Finally, if the failed daemon is the executor or the CIB daemon, the node withdraws from the
+// cluster, because a node needs both of these daemons to manage its resources.
 
 const (
 	timerDaemons = "daemons"
@@ -42,7 +42,8 @@ const (
 	avoidDCFor = 2 * time.Minute
 	// handoverInterval is the least time between two attempts to hand over the DC role.
 	handoverInterval = 10 * time.Second
-	// dropOutAfter is how long a node waits after requesting its own fencing, so that the request reaches the DC.
+	// dropOutAfter is how long the controller waits before it exits, after it has asked for its own node to be
+	// fenced. The delay gives the request time to reach the DC.
 	dropOutAfter = 2 * time.Second
 )
 
@@ -56,8 +57,8 @@ type daemons struct {
 	handOverAt time.Duration // when this node may next try to hand over the DC role
 	dropOutAt  time.Duration // when this controller exits after asking to be fenced, or 0 if it has not asked
 	runFailed  time.Duration // when the latest scheduler run failed, or 0 if it succeeded
-	// peers holds the outages that the other nodes have reported. They cannot be read from
-	// the status section, which is not updated while CIB daemons are down.
+	// peers holds the outages that the other nodes have reported in messages. The status section cannot be used as
+	// the source, because it is not updated while CIB daemons are down.
 	peers map[messaging.NodeID]peerOutage
 }
 
@@ -76,8 +77,8 @@ func newDaemons() *daemons {
 	return d
 }
 
-// unusableNames returns the names of the given daemons that have been unusable for at least the duration limit. The
-// names are separated by spaces.
+// unusableNames returns a space-separated list of the daemons in among whose outage has lasted for limit or
+// longer.
 func (d *daemons) unusableNames(now, limit time.Duration, among ...step.Daemon) string {
 	var names []string
 	for _, name := range among {
@@ -119,8 +120,8 @@ func (c *Core) observeDaemons(ev step.Event) {
 		if c.dc == nil || !c.dc.EndsSchedulerRun(ev.Name) {
 			return
 		}
-		// The scheduler run has already blocked the cluster for a long time, so the outage
-		// is reported at once.
+		// The scheduler run has timed out, so it has already blocked the cluster for a long time. Backdate the
+		// outage so that it is reported at once.
 		of[step.SchedulerDaemon].Down(now-reportAfter, outage.Failing)
 		of[step.SchedulerDaemon].Up(now, outage.Failing)
 	case step.TransitionLost:
@@ -132,8 +133,8 @@ func (c *Core) observeDaemons(ev step.Event) {
 		if ev.Msg.JoinConfirm == nil || ev.From != c.view.Member || c.daemonsInStatus() == "" {
 			return
 		}
-		// The cluster status still shows an outage that this node's previous controller
-		// reported.
+		// This controller has just joined, and the cluster status still shows an outage that the previous
+		// controller process on this node reported. Set the timer so that the next check updates the status.
 	default:
 		return
 	}
@@ -153,8 +154,8 @@ func (c *Core) notePeerOutage(from messaging.MemberID, daemons string) {
 	}
 }
 
-// observeRun records the result of a scheduler run. Consecutive failures are one outage,
-// however long each run takes.
+// observeRun records the result of a scheduler run. Consecutive failed runs count as a single outage, no matter
+// how long each run takes.
 func (d *daemons) observeRun(now time.Duration, err error) {
 	switch scheduler := d.outages[step.SchedulerDaemon]; {
 	case err == nil:
@@ -179,7 +180,7 @@ func (c *Core) setDaemonTimer() {
 	}
 }
 
-// daemonsInStatus returns the daemons of this node that the cluster status shows as unusable.
+// daemonsInStatus returns the names of the local daemons that the cluster status shows as unusable.
 func (c *Core) daemonsInStatus() string {
 	return c.view.Seen.Attr(c.view.UUID(), crmd.AttrUnusableDaemons)
 }
@@ -205,9 +206,10 @@ func (c *Core) checkDaemons() {
 	c.setDaemonTimer()
 }
 
-// escalateLongOutages takes the irreversible steps after a long daemon outage, such as withdrawing the node from the
-// cluster or requesting its fencing. It begins those steps only if the daemon is still failing. An outage formally
-// continues until the daemon has stayed up for a while, and by then the recovered node may be running new resources.
+// escalateLongOutages takes the irreversible steps that follow a long daemon outage, such as withdrawing the node
+// from the cluster or asking for the node to be fenced. It begins those steps only if the daemon is still failing.
+// The length of the outage is not a sufficient test, because an outage counts as ongoing until the daemon has
+// stayed up for a while. During that time, the recovered node might already have started new resources.
 func (c *Core) escalateLongOutages() {
 	now, d := c.view.Now.Mono, c.daemons
 	if d.unusableNames(now, withdrawAfter, step.CIBDaemon, step.ExecutorDaemon) == "" {
@@ -216,15 +218,16 @@ func (c *Core) escalateLongOutages() {
 	}
 	switch vital := d.failingNames(now, step.CIBDaemon, step.ExecutorDaemon); {
 	case vital != "" && c.canBeReplaced():
-		// Wait withdrawAfter from the start of the executor's own outage, even if the CIB daemon failed earlier. The
-		// stops wait for the executor meanwhile.
+		// The node counts as able to stop its resources until the executor itself has been failing for
+		// withdrawAfter, even if the CIB daemon failed earlier. Until then, any stop operations wait for the
+		// executor to return.
 		if c.node.Withdraw(vital, d.failingNames(now, step.ExecutorDaemon) == "") {
 			c.requestOwnFencing(vital)
 		}
 	case c.dc != nil && d.unusableNames(now, withdrawAfter, step.SchedulerDaemon, step.TransitionDaemon) != "",
 		c.dc != nil && vital != "":
-		// This node is still the DC but cannot do the DC's work. If it is asked to shut down, it must therefore stop
-		// its resources on its own.
+		// This node is still the DC but cannot do the DC's work. If the node is asked to shut down, no DC will
+		// schedule the stops, so the node must stop its resources by itself.
 		c.node.ShutDownWithoutDC()
 	}
 	// A node that has asked to be fenced is about to exit anyway.
@@ -233,9 +236,10 @@ func (c *Core) escalateLongOutages() {
 	}
 }
 
-// requestOwnFencing asks the DC to fence this node because a local daemon is unusable. In case the DC cannot fence the
-// node, the controller also exits a little later. The request is needed because exiting may not get the node fenced. If
-// the daemon works between its crashes, the restarted controller rejoins before the node counts as lost.
+// requestOwnFencing asks the DC to fence this node because a local daemon is unusable. The controller also exits a
+// little later, as a fallback for the case that the DC cannot fence the node. Exiting alone would not reliably get
+// the node fenced: if the failing daemon works between its crashes, the restarted controller rejoins the cluster
+// before the node counts as lost.
 func (c *Core) requestOwnFencing(names string) {
 	v, d := c.view, c.daemons
 	switch {
@@ -254,9 +258,9 @@ func (c *Core) requestOwnFencing(names string) {
 	}
 }
 
-// reportDaemons logs any change in the list of unusable daemons, and asks the DC to write the list
-// to the status section. The DC does the write because this node's CIB daemon may be unusable. If a
-// member runs an older release, the DC may not understand the request, so the node also writes the list itself.
+// reportDaemons logs any change in the list of unusable daemons, and asks the DC to write the list to the status
+// section. The write is left to the DC because this node's own CIB daemon might be unusable. If any member runs an
+// older release, the DC might not understand the request, so this node then also writes the list itself.
 func (c *Core) reportDaemons(names string) {
 	v, d := c.view, c.daemons
 	switch {
@@ -284,7 +288,8 @@ func (c *Core) reportDaemons(names string) {
 	}
 }
 
-// hasCIBOutage reports whether the local CIB daemon is down, hung or crashing, so that the CIB may be outdated.
+// hasCIBOutage reports whether the local CIB daemon is down, hung or crashing. If so, this controller's copy of
+// the CIB might be outdated.
 func (c *Core) hasCIBOutage() bool { return c.daemons.outages[step.CIBDaemon].Ongoing(c.view.Now.Mono) }
 
 // canBeReplaced reports whether other nodes could take over if this one withdrew.
@@ -292,8 +297,8 @@ func (c *Core) canBeReplaced() bool {
 	return c.view.Quorum.Quorate && c.anyPeer(func(unusable string) bool { return !hasVitalOutage(unusable) })
 }
 
-// anyPeer calls ok once for each other online node, passing the names of that node's
-// unusable daemons. It reports whether any call returned true.
+// anyPeer reports whether ok returns true for any other online node. The argument of ok is the list of that node's
+// unusable daemons.
 func (c *Core) anyPeer(ok func(unusable string) bool) bool {
 	v := c.view
 	return slices.ContainsFunc(v.Peers.All(), func(n *peer.Node) bool {

@@ -8,8 +8,9 @@ import (
 	"time"
 )
 
-// Many agents finish an action such as demote or stop by running their monitor and returning its exit code. These
-// tests cover exit code 190, which a monitor returns for a degraded service.
+// These tests cover demote and stop actions that return exit code 190, which normally is a monitor's code for a
+// degraded service. Many agents can return this code from other actions, because they end an action by running
+// their monitor and returning the monitor's exit code.
 
 func TestDegradedExitCodeFromDemoteCountsAsSuccess(t *testing.T) {
 	c, promoted := withPromotedInstance(t)

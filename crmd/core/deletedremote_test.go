@@ -11,11 +11,12 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// In these tests, the simulation's checker reports it if r0 starts elsewhere while it still runs on the remote node.
+// The simulation's checker fails these tests if r0 starts elsewhere while it still runs on the remote node.
 
 const farConnection = "//primitive[@id='far']"
 
-// powerCycleClusterNodes restarts all cluster nodes without the status section. The remote node keeps running.
+// powerCycleClusterNodes crashes all cluster nodes and boots them with a CIB whose status section is empty. The
+// remote node keeps running.
 func (c *cluster) powerCycleClusterNodes() {
 	stored := document.Clone(c.dc().root)
 	stored.RemoveChild(document.Child(stored, "status"))

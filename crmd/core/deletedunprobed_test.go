@@ -60,8 +60,9 @@ func TestResourceIsStoppedIfItIsDeletedBeforeItsProbe(t *testing.T) {
 	c.checkHistoriesMatchCIB()
 }
 
-// An administrator deletes a resource in maintenance mode and then refreshes it. Its service must keep running after
-// maintenance mode ends.
+// This test checks that the cluster leaves a service running if an administrator deletes its resource in
+// maintenance mode and then refreshes that resource. The service must keep running even after maintenance mode has
+// ended.
 func TestDeletedResourceKeepsRunningAfterRefresh(t *testing.T) {
 	withAndWithout(t, "deletion before a probe", func(t *testing.T, refresh bool) {
 		c := newCluster(t, 2, 3, preferNode(fencedConfig(), "node1", "r1")).bootAndSettle()

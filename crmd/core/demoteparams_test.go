@@ -15,9 +15,10 @@ func dbState(value string) string {
 	return `<instance_attributes id="p"><nvpair id="p1" name="state" value="` + value + `"/></instance_attributes>`
 }
 
-// After a parameter change, a demotion must use the old parameters. The agent finds its service by the parameter
-// "state", so a demotion with the new value would leave the instance promoted. The test checks that r0, which the
-// promoted instance depends on, stops only after a real demotion.
+// This test checks that a demotion after a parameter change uses the old parameters. The agent identifies its
+// service by the parameter "state". If the demotion used the new value, the agent would report "not running" and
+// the real instance would stay promoted. The promoted instance depends on r0, so the test verifies that the
+// instance has really been demoted by the time r0 stops.
 func TestDemotionFindsItsInstanceAfterParameterChange(t *testing.T) {
 	config := strings.Replace(withPromotable(fencedConfig(), ""), `type="Stateful">`, `type="Stateful">`+dbState("old"), 1)
 	config = strings.Replace(config, "<constraints/>",
@@ -60,8 +61,9 @@ func TestDemoteAndNotifyUseParametersOfRunningInstance(t *testing.T) {
 	}
 }
 
-// When cibsecret moves a secret parameter back into the CIB, it deletes the stored secret. A demotion must then get
-// the new value, because the old reference to the secret no longer works.
+// This test checks that a demotion uses the new value of a parameter whose old value was a reference to a secret.
+// When cibsecret moves a secret parameter back into the CIB, it deletes the stored secret, so the old reference
+// cannot be resolved.
 func TestDemotionWorksAfterSecretIsDeleted(t *testing.T) {
 	config := strings.Replace(withPromotable(fencedConfig(), ""), `type="Stateful">`, `type="Stateful">`+dbState("lrm://"), 1)
 	c := newCluster(t, 8, 3, config).bootAndSettle()

@@ -10,8 +10,10 @@ import (
 	"github.com/quorate/quorate/cib"
 )
 
-// The target of a migration shuts down in maintenance mode. Only the history of the source node shows that the
-// resource may run on the target. If that history is lost, the cluster must not conclude that the target is idle.
+// This test checks that the target node of a migration is fenced even if the record of the migration is lost. The
+// target, node2, shuts down in maintenance mode while the migration is in progress. Only the source node's history
+// shows that the resource might be running on node2, and the test then erases the status section. The cluster must
+// not conclude that node2 is idle, and must fence node2 when maintenance mode ends.
 func TestDepartedMigrationTargetIsFencedAfterStatusLoss(t *testing.T) {
 	for name, restart := range map[string]bool{"same controllers": false, "restarted controllers": true} {
 		t.Run(name, func(t *testing.T) {

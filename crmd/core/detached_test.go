@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// A node shuts down in maintenance mode and leaves its resources running. It must be fenced when maintenance mode
-// ends, and not before.
+// This test checks the fencing of a node that has shut down in maintenance mode and left its resources running.
+// The node must be fenced when maintenance mode ends, and not before.
 func TestDetachedNodeIsFencedAfterMaintenance(t *testing.T) {
 	for _, reboots := range []bool{false, true} {
 		c := formedOnNode3(t, 2)

@@ -18,7 +18,8 @@ type devicePair struct {
 	winner *simNode // the device votes for this node's partition
 }
 
-// newDevicePair starts a cluster that runs r0 on its first node, which the device favors.
+// newDevicePair starts a cluster of two nodes and a quorum device. The resource r0 runs on node1. The quorum
+// device votes for the partition that contains node1.
 func newDevicePair(t *testing.T, config string, flags ...string) *devicePair {
 	c := &devicePair{cluster: newCluster(t, 54, 2, config)}
 	c.winner = c.nodes[0]
@@ -50,9 +51,10 @@ func sbdPairConfig() string { return strings.Replace(fencedConfig(), "fence_sim"
 // A node that shuts down with running resources must leave its watchdog armed if an absent peer could still get the
 // quorum device's vote.
 //
-// Node2 is isolated but idle, so it survives its watchdog fencing. Node1 then stops its cluster stack in maintenance
-// mode, and node2 gets the vote. Node2 has seen none of this, so it still assumes that node1's watchdog will fire.
-// The simulation fails the test if r0 runs on both nodes.
+// First node2 is isolated. It runs no resources, so its watchdog does not reset it. Node1 then stops its cluster
+// stack in maintenance mode, and the quorum device gives its vote to node2. Node2 does not know that node1 has
+// shut down, so node2 assumes that node1's watchdog will fire. The simulation fails the test if r0 runs on both
+// nodes.
 func TestWatchdogStaysArmedIfAbsentNodeCanGetDeviceVote(t *testing.T) {
 	c := newDevicePair(t, watchdogConfig())
 	first, second := c.nodes[0], c.nodes[1]

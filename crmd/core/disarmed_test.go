@@ -39,13 +39,14 @@ func (c *cluster) wantWatchdog(uuid string, timeout time.Duration, note string) 
 }
 
 func TestCleanShutdownClearsWatchdog(t *testing.T) {
-	// Each iteration shuts down a different node, so one iteration shuts down the DC. The next DC
-	// must then clear the former DC's watchdog record.
+	// This test checks that the CIB shows a node's watchdog as disarmed after the node has shut down cleanly. Each
+	// iteration shuts down a different node, so one iteration shuts down the DC. In that case, the next DC must
+	// clear the former DC's watchdog record.
 	for i, uuid := range []string{"1", "2", "3"} {
 		c := formedCluster(t, 1, watchdogConfig())
 		c.runFor(5 * time.Second)
 		c.wantWatchdog(uuid, 5*time.Second, "/dev/watchdog")
-		// The update that the node itself writes while leaving is lost.
+		// Drop the watchdog update that the leaving node writes itself, so that the DC has to update the record.
 		c.dropWrite = func(by *simNode, req cib.Request) bool {
 			return by.i == i && strings.Contains(string(req.Data), fencing.WatchdogNote)
 		}

@@ -24,7 +24,7 @@ func reservationCluster(t *testing.T) (*cluster, *simNode) {
 	return c, c.nodes[2]
 }
 
-// placeNode3At reports a nodelist in which node3 has the given position.
+// placeNode3At sends every controller a nodelist in which node3 has the given position.
 func (c *cluster) placeNode3At(position int) {
 	for _, n := range c.nodes {
 		n.deliverLater("nodelist", 0, step.NodeList{Positions: map[string]int{"node1": 0, "node2": 1, "node3": position}})

@@ -10,8 +10,9 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// A node reboots after it was cut off from its disks. The agent of a VM reports an error if it is probed on a node that
-// cannot read them. The VM, which runs elsewhere, must not be disturbed.
+// This test checks that a healthy VM on node1 is not disturbed when node3 reboots after being fenced from storage.
+// The VM's agent returns an error on any node that cannot read the VM's disks. A probe of the VM on node3 would
+// therefore fail until node3 has been unfenced.
 func TestProbeWithoutDisksDoesNotRestartHealthyVM(t *testing.T) {
 	for name, tc := range map[string]struct {
 		migrates string

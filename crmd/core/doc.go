@@ -15,8 +15,9 @@
 // The first events are the quorum view and the snapshots of the executor and the CIB, in any order. The core then
 // joins the controllers' group, and an election follows.
 //
-// This package keeps the view of the cluster up to date, holds elections, and dispatches all other events. Package
-// crmd/local handles the duties of every node, crmd/dc exists only while this node is the DC, and crmd/calls
-// tracks the API calls that wait for other nodes. Only this package checks whether the node is the DC. The
-// packages local and dc communicate through group messages, even when the DC is this node.
+// This package keeps the view of the cluster up to date, holds elections, and dispatches all other events to three
+// packages. Package crmd/local does the work that every node has to do. Package crmd/dc does the work of the DC,
+// and is in use only while this node is the DC. Package crmd/calls tracks the API calls that wait for other nodes.
+// Of these four packages, only core checks whether the node is the DC. Packages local and dc communicate through
+// group messages, even when this node is the DC.
 package core

@@ -27,8 +27,8 @@ func (c *cluster) allLeft() bool {
 	return true
 }
 
-// Each node requests its shutdown slightly after the previous one. All shutdowns must complete, even if a request
-// goes to a DC that is already leaving.
+// This test checks that all nodes complete their shutdown if they request it one shortly after another. A request
+// can then reach a DC that is already leaving.
 func TestStaggeredShutdownsAllComplete(t *testing.T) {
 	for seed := range uint64(60) {
 		c := formedCluster(t, 700+seed, unfencedConfig())
@@ -45,7 +45,8 @@ func TestStaggeredShutdownsAllComplete(t *testing.T) {
 	}
 }
 
-// A shutdown request stays in force when the DC role moves, even to the node that made it.
+// This test checks that a node's shutdown request stays in force when the DC changes, even if the node that is
+// shutting down becomes the new DC.
 func TestShutdownRequestSurvivesAChangeOfDC(t *testing.T) {
 	for i := range 2 {
 		c := formedCluster(t, 760+uint64(i), unfencedConfig())
@@ -61,7 +62,8 @@ func TestShutdownRequestSurvivesAChangeOfDC(t *testing.T) {
 	}
 }
 
-// The node sets its shutdown attribute again if it is lost, for example because the CIB was replaced.
+// This test checks that a node sets its shutdown attribute again if the attribute disappears during the shutdown.
+// That can happen when the CIB is replaced, for example.
 func TestLostShutdownRequestIsRepeated(t *testing.T) {
 	c := formedCluster(t, 770, unfencedConfig())
 	for _, r := range all {
@@ -83,8 +85,7 @@ func TestLoneNodeShutsDownWithoutDelay(t *testing.T) {
 	n := c.nodes[0]
 	n.shutDown()
 	c.waitFor("shutdown", time.Second, n.hasLeft)
-	// The node must also shut down at once if it is asked to do so before it has become
-	// the DC.
+	// The shutdown must also be immediate if it is requested before the node has become the DC.
 	c = newCluster(t, 781, 3, unfencedConfig())
 	c.boot(0)
 	n = c.nodes[0]
@@ -129,8 +130,8 @@ func TestBlockedShutdownReportsTheReasonAndGivesUp(t *testing.T) {
 	}
 }
 
-// A node that fails to stop a resource on its own must not leave cleanly, or the other nodes would assume that the
-// resource has stopped.
+// This test checks that a node does not leave cleanly if it has to stop its resources without a DC and one stop
+// fails. After a clean exit, the other nodes would assume that the resource had stopped.
 func TestFailedStopPreventsCleanExitOfAnIsolatedNode(t *testing.T) {
 	c := formedCluster(t, 791, unfencedConfig())
 	on := c.runningOn("r0")
@@ -150,8 +151,8 @@ func TestFailedStopPreventsCleanExitOfAnIsolatedNode(t *testing.T) {
 
 const unmanagedR0 = `<primitive id="r0"><meta_attributes id="r0a"><nvpair id="r0a1" name="is-managed" value="false"/></meta_attributes></primitive>`
 
-// The other nodes recover the resources of a node that has lost its messaging daemon, even if that node was
-// shutting down.
+// This test checks that the other nodes recover the resources of a node that loses its messaging daemon in the
+// middle of its shutdown.
 func TestShutdownWithoutMessagingStopsResourcesInTime(t *testing.T) {
 	for _, config := range []string{unfencedConfig(), fencedConfig()} {
 		for i := range 3 {
@@ -184,7 +185,8 @@ func TestIsolatedNodeStopsNothingInMaintenanceMode(t *testing.T) {
 	}
 }
 
-// A node is partitioned while it shuts down. Its unmanaged resources keep running and do not block the shutdown.
+// This test checks the shutdown of a node that becomes isolated after it has requested the shutdown. The node's
+// unmanaged resource must keep running, and must not block the shutdown.
 func TestIsolatedShutdownLeavesUnmanagedResourcesRunning(t *testing.T) {
 	for seed := range uint64(6) {
 		c := formedCluster(t, 1120+seed, unfencedConfig())

@@ -37,8 +37,9 @@ func (c *Core) beginRound(round string) {
 	c.awaitVotes()
 }
 
-// awaitVotes casts this controller's vote if the round lacks it, and sets the deadline of the round.
-// It must be called whenever the election becomes undecided, so that no round waits forever.
+// awaitVotes sends this controller's vote if that vote is missing from the current election round, and sets the
+// deadline of the round. It must be called whenever the election becomes undecided, so that no round waits
+// forever.
 func (c *Core) awaitVotes() {
 	v := c.view
 	if slices.Contains(v.Election.Missing(), v.Member) {
@@ -47,9 +48,9 @@ func (c *Core) awaitVotes() {
 	v.Emit(step.SetTimer{Name: timerElection, At: v.Now.Mono + v.Options.Duration("election-timeout")})
 }
 
-// shrinkRound removes departed members from the current election round. If the DC has left, the round needs a vote
-// from every remaining member to choose a successor. If the round was decided by timeout earlier, some of those votes
-// may be missing, and the round waits for them again.
+// shrinkRound removes departed members from the current election round. If the DC is among them, a successor can
+// be chosen only with a vote from every remaining member. Some of those votes can be missing if the round was
+// decided by a timeout earlier. In that case, the controller waits for the missing votes again.
 func (c *Core) shrinkRound() {
 	e := c.view.Election
 	wasDecided := e.Decided()
@@ -72,8 +73,8 @@ func (c *Core) ownVote() *wire.Vote {
 	if v.Cfg.BootAge > 0 {
 		vote.BootAge = v.Cfg.BootAge + vote.Uptime
 	}
-	// The controller with the longest uptime wins the election. To avoid the DC role, a node therefore reports an
-	// uptime of zero. This method works with controllers of every release.
+	// The controller with the longest uptime wins the election. A node that wants to avoid the DC role therefore
+	// reports an uptime of zero or less. This technique works with controllers of every release.
 	switch why := c.unfitReason(); why {
 	case "":
 	case reasonRecentOutage:
@@ -114,8 +115,8 @@ func (c *Core) onElectionTimeout() {
 	v.Send(&wire.Message{Force: &wire.Force{Round: v.Election.Round()}})
 }
 
-// onForce decides an election round in which a member has not voted. All members have
-// received the same votes when this request arrives, so they choose the same DC.
+// onForce handles a request to decide an election round although some member has not voted. By the time the
+// request is delivered, all members have received the same votes, so they all choose the same DC.
 func (c *Core) onForce(f *wire.Force) {
 	if f.Round != c.view.Election.Round() {
 		return
@@ -158,12 +159,13 @@ func (c *Core) cannotStore(n *peer.Node) bool {
 	return c.view.Seen.Attr(n.UUID(), cib.AttrStorage) != ""
 }
 
-// reasonRecentOutage is the reason that a node gives for avoiding the DC role after a daemon outage
-// has ended. Such a node still ranks above nodes that have a current problem.
+// reasonRecentOutage is the reason that a node gives for avoiding the DC role after a daemon outage has ended. In
+// an election, such a node still ranks above nodes that have an ongoing problem.
 const reasonRecentOutage = "one of its daemons was unusable recently"
 
-// reasonLeaving is a node's reason for avoiding the DC role while it is leaving, or is stopping its resources without
-// a DC. Such a node would do none of the DC's work, so it ranks below all other nodes.
+// reasonLeaving is the reason that a node gives for avoiding the DC role while the node is leaving the cluster, or
+// is stopping its resources without a DC. Such a node would do none of the DC's work, so it ranks below all other
+// nodes in an election.
 const reasonLeaving = "it is leaving the cluster"
 
 // unfitReason returns why this node should not be the DC, or "" if there is no such reason.
@@ -175,9 +177,9 @@ func (c *Core) unfitReason() string {
 	case c.node.Leaving():
 		return reasonLeaving
 	case c.dc != nil && c.daemons.reported == "" && c.dc.IsFencing():
-		// While a fencing is in progress, the DC keeps its role unless one of its daemons is
-		// unusable. A new DC that has just joined would not know of the fencing, and would fence
-		// the target again.
+		// While a fencing is in progress, the DC keeps its role unless one of its daemons is unusable. If the role
+		// went to a node that has just joined, that node would not know of the fencing and would fence the target
+		// again.
 		return ""
 	case c.cannotStore(v.Peers.Get(v.Cfg.Self)):
 		return "it cannot store the CIB"
@@ -251,10 +253,10 @@ func (c *Core) setDC(member messaging.MemberID, cause string) {
 	}
 }
 
-// An upgraded node takes the DC role from a node of an older release if fencing is enabled and no-quorum-policy is
-// "freeze". With those settings, a node without quorum starts nothing, but an older scheduler would still stop a
-// resource in order to move it to such a node. The upgraded node wins the election by casting a vote that all
-// releases rank first.
+// During a rolling upgrade, an upgraded node takes over the DC role from a node that runs an older release, if
+// fencing is enabled and no-quorum-policy is "freeze". With these settings, a node without quorum starts no
+// resources. The scheduler of an older release would nevertheless stop a resource in order to move it to such a
+// node. To win the election, the upgraded node casts a vote that every release ranks first.
 
 const (
 	// frozenMovesSince is the first protocol version in which a DC does not move resources within a frozen partition.
@@ -275,22 +277,23 @@ func (c *Core) followsOlderDC() bool {
 	return c.dc == nil && version > 0 && version < frozenMovesSince
 }
 
-// preferOverOlderReleases changes this node's vote so that it beats the votes of older releases, if the configuration
-// requires that. The vote is changed even if the current DC is to keep its role, because the same votes decide the
-// successor when that DC leaves.
+// preferOverOlderReleases changes this node's vote so that it beats the votes of nodes that run older releases. It
+// does so only if the configuration calls for an upgraded DC. The vote is changed even if the current DC will keep
+// its role, because the votes of this round also determine the successor when the current DC leaves.
 func (c *Core) preferOverOlderReleases(vote *wire.Vote) {
-	// A node that has just booted is often alone in its ring, and therefore a DC. When it joins the cluster, it must
-	// not displace the cluster's DC.
+	// A node that has just booted is often alone in its ring, and is therefore its own DC. When such a node joins
+	// the cluster, it must not displace the cluster's DC.
 	isNewcomer := c.dc != nil && !c.view.Settled
 	if !isNewcomer && c.outranksOlderReleases() {
 		vote.FeatureSet = preferredFeatureSet
-		// The election favors the current DC, so a vote can beat the DC's vote only if it also claims the role.
+		// The election favors the current DC. To beat the DC's vote, this node must therefore claim in its own
+		// vote that it is a DC too.
 		vote.DC = vote.DC || c.followsOlderDC() && c.view.Now.Mono < c.replacesDCUntil
 	}
 }
 
-// replaceOlderDC starts an election if this node should take the role from the DC. It lets the DC finish its work
-// first, unless quorum is lost.
+// replaceOlderDC starts an election if the DC runs an older release and this node should take over the role. While
+// the partition has quorum, the election is postponed until the DC is idle.
 func (c *Core) replaceOlderDC() {
 	v := c.view
 	isDue := v.Now.Mono >= c.replacesDCUntil && (c.dcState.Idle || !v.Quorum.Quorate)

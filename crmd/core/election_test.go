@@ -10,8 +10,9 @@ import (
 	"github.com/quorate/quorate/crmd/wire"
 )
 
-// The votes of two members are lost, so the election is decided by timeout with only the DC's vote. When the DC then
-// crashes, the two members must vote again and elect a successor promptly.
+// This test checks that a new DC is elected promptly if the only node that voted in the last election crashes. The
+// votes of two members are lost, so the first election is decided by a timeout, with only the DC's vote. The DC
+// then crashes, and the two members must vote again.
 func TestDCIsReplacedIfOnlyLateVotersRemain(t *testing.T) {
 	c := formedCluster(t, 1, fencedConfig())
 	old := c.dc()

@@ -8,8 +8,9 @@ import (
 	"time"
 )
 
-// A node without quorum begins to fence itself. If quorum returns during the fence device's delay, the fencing must
-// be canceled.
+// This test checks that a node cancels its own fencing if quorum returns in time. With no-quorum-policy=suicide,
+// the node begins to fence itself when it loses quorum. The other nodes then return during the fence device's
+// delay.
 func TestSelfFencingIsCanceledWhenQuorumReturnsDuringTheDelay(t *testing.T) {
 	c := newCluster(t, 1, 3, withOption(fencedConfig(), "no-quorum-policy", "suicide")).bootAndSettle()
 	c.configure("resources", deviceParameter("pcmk_delay_base", "30s"))
@@ -24,8 +25,8 @@ func TestSelfFencingIsCanceledWhenQuorumReturnsDuringTheDelay(t *testing.T) {
 	c.wantFencings(survivor.name, 0)
 }
 
-// A lost node returns while the fence device hangs, and then shuts down cleanly. There is then no reason to retry the
-// fencing.
+// This test checks that a fencing is not retried once its cause has ended. A node is lost, and the fence device
+// hangs. Meanwhile the node returns and then shuts down cleanly, so there is no reason left to fence it.
 func TestNodeThatReturnedAndShutDownIsNotFenced(t *testing.T) {
 	c := newCluster(t, 1, 5, fencedConfig()).bootAndSettle()
 	dc := c.dc()

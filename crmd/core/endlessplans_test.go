@@ -10,7 +10,8 @@ import (
 	"time"
 )
 
-// expectNoActionsAfterReplanning changes an unrelated option three times, and checks that the new plans do nothing.
+// expectNoActionsAfterReplanning triggers three scheduler runs by changing an unrelated option, and checks that
+// those runs cause no actions.
 func expectNoActionsAfterReplanning(t *testing.T, w *orderWatch) {
 	t.Helper()
 	w.c.runFor(time.Minute)
@@ -25,7 +26,8 @@ func expectNoActionsAfterReplanning(t *testing.T, w *orderWatch) {
 	}
 }
 
-// A unique clone without stickiness prefers one node with a score of INFINITY, as after "crm resource move". Its instances must settle.
+// This test checks that the instances of a globally unique clone do not keep moving between nodes. The clone has
+// no stickiness, and prefers one node with a score of INFINITY, as it would after "crm resource move".
 func TestUniqueInstancesSettleAfterAMove(t *testing.T) {
 	withControl(t, "move", func(t *testing.T, move bool) {
 		l := layout{basicLayout: basicLayout{
@@ -41,8 +43,9 @@ func TestUniqueInstancesSettleAfterAMove(t *testing.T) {
 	})
 }
 
-// An asymmetrical order puts the stop of a promotable clone after the start of a disabled resource. Nothing asks the clone to
-// stop, so its promoted instance must be left alone.
+// This test checks that a promoted instance is not demoted merely because the stop of its clone would be blocked.
+// An asymmetrical order constraint allows the clone to stop only after a disabled resource has started. Nothing
+// requires the clone to stop, so the scheduler must leave the promoted instance alone.
 func TestBlockedStopDoesNotDemoteInEachPlan(t *testing.T) {
 	withControl(t, "disabled", func(t *testing.T, disabled bool) {
 		l := layout{basicLayout: basicLayout{

@@ -15,13 +15,13 @@ import (
 	"github.com/quorate/quorate/crmd/wire"
 )
 
-// noteEvacuationProgress extends the time allowed for an evacuation, which moves all resources off a node whose
-// controller keeps crashing. It does so if the node still has resources and the cluster is making progress. Progress
-// means that an operation is running or has completed. Operations on other nodes count too, because the node's stops
-// may have to wait for them.
+// noteEvacuationProgress extends the deadline of a node's evacuation. An evacuation moves all resources off a node
+// whose controller keeps crashing. The deadline is extended if the node still has resources and the cluster is
+// making progress, which means that an operation is running or has completed since the last call. Operations on
+// other nodes count too, because the stops on the evacuated node might have to wait for those operations.
 //
-// The node's own operations are taken from its join report, not from the CIB. If the node's controller always crashes
-// before it can write a result, the CIB shows an operation as pending forever.
+// The operations of the evacuated node are read from its join report, not from the CIB. The CIB would show an
+// operation as pending forever if the node's controller always crashed before it could write the result.
 func (c *Core) noteEvacuationProgress(n *peer.Node, report *wire.JoinConfirm) {
 	v := c.view
 	if !v.Record(n).Evacuating() || !c.mayRun(n.UUID()) {
@@ -53,9 +53,9 @@ func (c *Core) noteEvacuationProgress(n *peer.Node, report *wire.JoinConfirm) {
 	}
 }
 
-// noteImmovableResources extends the deadline for moving resources off a node if the DC is idle and resources remain
-// there. An idle DC has decided to leave those resources in place, for example because they are unmanaged or blocked.
-// No recovery is waiting for the node, so the deadline should not expire.
+// noteImmovableResources extends the deadline of a node's evacuation if the DC is idle although the node still has
+// resources. In that case, the DC has decided to leave those resources in place, for example because they are
+// unmanaged or blocked. No recovery is waiting for the node, so the deadline should not expire.
 func (c *Core) noteImmovableResources() {
 	v := c.view
 	for _, n := range v.Peers.All() {

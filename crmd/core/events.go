@@ -54,8 +54,8 @@ func (c *Core) handle(ev step.Event) {
 	}
 }
 
-// dispatchToNode passes an event from an executor or an agent to the local node. It returns
-// false for other events.
+// dispatchToNode passes an event from an executor or an agent to the local node, and returns true. For any other
+// kind of event, it returns false.
 func (c *Core) dispatchToNode(ev step.Event) bool {
 	if on := machineOf(ev); on != 0 {
 		c.node.OfRemote(on, ev)

@@ -31,8 +31,8 @@ func slowR0(action string) string {
 	return strings.Replace(preferNode(fencedConfig(), "node3", "r0"), `<op id="r0m"`, op+`<op id="r0m"`, 1)
 }
 
-// While a slow start is running, the node's controller restarts and the resource is then refreshed. The node must not
-// be fenced.
+// This test checks that a node is not fenced if, during a slow start of r0, the node's controller restarts and r0
+// is then refreshed.
 func TestRefreshDuringSlowStartCausesNoFencing(t *testing.T) {
 	c := newCluster(t, 2, 3, slowR0("start")).bootAndSettle()
 	c.slow["r0 start"] = 8 * time.Minute
@@ -44,8 +44,8 @@ func TestRefreshDuringSlowStartCausesNoFencing(t *testing.T) {
 	c.runWithoutFencing(9 * time.Minute)
 }
 
-// While a slow stop is running, first the node's controller crashes, and then its executor. The node must not be
-// fenced.
+// This test checks that a node is not fenced if, during a slow stop of r0, first the node's controller and then
+// its executor crash.
 func TestDaemonCrashesDuringStopCauseNoFencing(t *testing.T) {
 	c := newCluster(t, 2, 3, slowR0("stop")).bootAndSettle()
 	c.slow["r0 stop"] = 2 * time.Minute
@@ -95,7 +95,8 @@ func TestPromotedInstanceStaysAfterExecutorRestart(t *testing.T) {
 	c.checkMonitors()
 }
 
-// orderedPromotion returns a cluster with "start r2, then promote dbs", and the promoted node.
+// orderedPromotion returns a cluster that has the order constraint "start r2, then promote dbs". It also returns
+// the node that runs the promoted instance.
 func orderedPromotion(t *testing.T) (*cluster, *simNode) {
 	config := strings.Replace(withPromotable(fencedConfig(), ""), `<constraints/>`,
 		`<constraints><rsc_order id="o9" first="r2" first-action="start" then="dbs" then-action="promote"/></constraints>`, 1)

@@ -15,8 +15,8 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// describeFence returns the metadata of the fake agents. The agent fence_disk behaves like fence_scsi, and
-// fence_port like a network switch, whose ports any node can reopen.
+// describeFence delivers the metadata of a simulated fence agent to the controller. The agent fence_disk behaves
+// like fence_scsi. The agent fence_port behaves like a network switch: any node can reopen the target's port.
 func (n *simNode) describeFence(e step.DescribeFence) {
 	info := fence.Info{Actions: []string{"on", "off"}, OnTarget: e.Agent == "fence_disk" || e.Agent == "fence_scsi"}
 	info.OnAutomatic = info.OnTarget || e.Agent == "fence_port"
@@ -26,8 +26,8 @@ func (n *simNode) describeFence(e step.DescribeFence) {
 	n.deliverLater("describe "+e.Agent, n.c.slow[e.Agent+" metadata"], step.FenceDescribed{Agent: e.Agent, Info: info})
 }
 
-// fabricConfig returns a configuration with two devices that cut nodes off. Only the first one
-// declares provides=unfencing.
+// fabricConfig returns a configuration with two fence devices: "fence" cuts a node off from its disks, and "port"
+// cuts it off from the network. Only "fence" declares provides=unfencing.
 func fabricConfig(level string) string {
 	return strings.NewReplacer("fence_sim", "fence_disk",
 		"</resources>", `<primitive id="port" class="stonith" type="fence_port"/></resources>`,
@@ -35,8 +35,8 @@ func fabricConfig(level string) string {
 	).Replace(withStorageFencing(fencedConfig()))
 }
 
-// isDevice reports whether a resource is a fence device. Such a resource may start
-// elsewhere before its former node is fenced.
+// isDevice reports whether a resource is a fence device. Unlike other resources, a fence device is allowed to
+// start on a new node before its previous node has been fenced.
 func isDevice(rsc string) bool { return rsc == "fence" || rsc == "port" }
 
 func deviceParameter(name, value string) string {
@@ -52,7 +52,7 @@ func (c *cluster) bootAndSettle() *cluster {
 	return c
 }
 
-// wantRuns checks the list of device actions that were run against a node.
+// wantRuns checks which fence devices were run against a node, with which actions, and in which order.
 func (c *cluster) wantRuns(n *simNode, want string) {
 	c.t.Helper()
 	var got []string
@@ -119,8 +119,8 @@ func TestPartlyFencedNodeIsUnfencedAgain(t *testing.T) {
 	c.wantRuns(n, "fence off, port off, port off, fence on by itself, port on")
 }
 
-// With these random seeds, a DC requests a storage fencing and loses its role before the fence device acts. The next
-// DC must still unfence the target.
+// This test checks that a new DC unfences a node whose storage fencing was requested by the previous DC. With the
+// chosen random seeds, the DC role moves after the request and before the fence device acts.
 func TestNewDCUnfencesANodeAfterLateStorageFencing(t *testing.T) {
 	for _, seed := range []uint64{1047, 1054} {
 		c := newCluster(t, seed, 3+int(seed%3), fabricConfig("fence,port"))
@@ -128,8 +128,9 @@ func TestNewDCUnfencesANodeAfterLateStorageFencing(t *testing.T) {
 	}
 }
 
-// With this random seed, the executor dies during a start, and the node's daemons are restarted before any controller
-// learns of the start. A probe must then find out whether the resource is running.
+// This test checks that a probe determines whether a resource is running after its start was interrupted. With the
+// chosen random seed, the executor dies during a start, and the node's daemons are restarted before any controller
+// has learned of that start.
 func TestProbeResolvesAnInterruptedStart(t *testing.T) {
 	newCluster(t, 1550, 5, fabricConfig("fence,port")).runRandomFabricFaults()
 }
@@ -154,7 +155,8 @@ func (c *cluster) runRandomFabricFaults() {
 	c.runRandomFaults(c.injectFault)
 }
 
-// Both nodes of a split two-node cluster try to fence each other, and the delay decides which one survives.
+// This test checks that a fencing delay decides which node survives when a two-node cluster splits and each node
+// tries to fence the other. The delay comes from pcmk_delay_base or from priority-fencing-delay.
 func TestFencingDelayDecidesATwoNodeFencingRace(t *testing.T) {
 	for seed := range uint64(8) {
 		c := newCluster(t, 2610+seed, 2, withOption(fencedConfig(), "no-quorum-policy", "ignore")).bootAndSettle()

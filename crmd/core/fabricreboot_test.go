@@ -22,9 +22,9 @@ func (c *cluster) failStopOn(n *simNode) {
 	delete(c.failures, "r0 stop "+n.name)
 }
 
-// A node is to be fenced from storage after a failed stop, but it reboots and rejoins during the fence device's
-// delay. The fencing must be canceled, because the reboot has stopped the resource and the fence agent has not
-// started yet.
+// This test checks that a storage fencing is canceled if the target reboots and rejoins during the fence device's
+// delay. The cause of the fencing is a failed stop. The reboot has stopped the resource, and the fence agent has
+// not started yet, so the fencing is unnecessary and can be canceled.
 func TestDelayedStorageFencingIsCanceledAfterAReboot(t *testing.T) {
 	c := newCluster(t, 1, 3, withStorageFencing(fencedConfig())).bootAndSettle()
 	c.configure("resources", deviceParameter("pcmk_delay_base", "60s"))
@@ -38,8 +38,9 @@ func TestDelayedStorageFencingIsCanceledAfterAReboot(t *testing.T) {
 	c.wantFencings(n.name, 0)
 }
 
-// A stop fails, and the DC ends up in a minority during the delay of a storage fence device. Only the
-// majority may fence the node.
+// This test checks that a DC cancels a delayed storage fencing when it loses quorum. A stop fails on one node, and
+// the cluster splits during the fence device's delay, with the DC in the minority. The node must be fenced only
+// once, by the majority.
 func TestMinorityCancelsDelayedFencingAfterFailedStop(t *testing.T) {
 	c := newCluster(t, 1, 5, withStorageFencing(fencedConfig())).bootAndSettle()
 	dc := c.dc()
@@ -53,12 +54,14 @@ func TestMinorityCancelsDelayedFencingAfterFailedStop(t *testing.T) {
 	c.wantFencings(n.name, 1)
 }
 
-// A stop fails, the fence device hangs, and the DC ends up in a minority. The majority fences the node, which reboots
-// and returns to service. The minority must not fence the node again.
+// This test checks that a minority partition does not repeat a fencing that the majority has completed. A stop
+// fails on one node, the fence device hangs, and the cluster splits with the DC in the minority. The majority
+// fences the node on which the stop failed, and that node reboots and returns to service.
 //
-// With some seeds, the fenced node is the majority's DC, and it crashes before it has handed over that role. The
-// remaining nodes then lose quorum before the fencing is recorded. When the rebooted node restores quorum, the new DC
-// must wait for that node's controller to join, instead of fencing the node again for the old failed stop.
+// With some seeds, the target of the fencing is also the DC of the majority, and crashes before it has handed over
+// the DC role. The rest of the majority then loses quorum before the fencing is recorded. Quorum returns when the
+// target has rebooted. The new DC must then wait for the target's controller to join, instead of fencing the
+// target again for the old failed stop.
 func TestMinorityDoesNotRepeatTheFencingForAFailedStop(t *testing.T) {
 	for seed := uint64(1); seed <= 10; seed++ {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) { fenceForFailedStopAcrossSplit(t, seed) })

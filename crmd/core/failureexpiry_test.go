@@ -8,8 +8,9 @@ import (
 	"time"
 )
 
-// withExpiringFailure returns a cluster in which r0 has failed once and was recovered. A scheduler run has just begun,
-// and will find that failure expired. Any recovery of r0 has to wait for the slow stop of r1.
+// withExpiringFailure returns a cluster in which r0 has failed once and has been recovered. A scheduler run has
+// just begun, and that run will find that the failure has expired. The resource r1 is ordered after r0 and is slow
+// to stop, which delays any further recovery of r0.
 func withExpiringFailure(t *testing.T, schedulerDelay time.Duration) *cluster {
 	t.Helper()
 	c := newCluster(t, 2, 3, withFastMonitors(r0OnNode1())).bootAndSettle()
@@ -24,8 +25,9 @@ func withExpiringFailure(t *testing.T, schedulerDelay time.Duration) *cluster {
 	return c
 }
 
-// A resource fails again just as its first failure expires. The executor reports the second failure only once, so
-// clearing the first one must not erase it.
+// This test checks that clearing an expired failure does not erase a new failure of the same resource. The
+// resource fails again just as its first failure expires. The executor reports the new failure only once, so the
+// resource would never be recovered if that report were erased.
 func TestExpiryOfFailureDoesNotEraseTheNextOne(t *testing.T) {
 	for name, delay := range map[string]func(t *testing.T) *cluster{
 		"slow scheduler": func(t *testing.T) *cluster { return withExpiringFailure(t, 1500*time.Millisecond) },
@@ -46,17 +48,19 @@ func TestExpiryOfFailureDoesNotEraseTheNextOne(t *testing.T) {
 	}
 }
 
-// Clearing an expired failure of r0 must not delay the recovery of r1. In this test, the transition that clears the
-// failure ends while the next scheduler run is in progress. The transition does not wait for the clearing to finish.
+// This test checks that clearing an expired failure of r0 does not delay the recovery of r1. The transition that
+// clears the failure does not wait for the clearing to finish. The test is timed so that this transition ends
+// while the next scheduler run is in progress.
 func TestExpiryOfFailureDoesNotDelayRelatedResources(t *testing.T) {
 	c := withExpiringFailure(t, 1500*time.Millisecond)
 	c.crashResource("r1")
 	c.waitFor("the recovery of r1", 30*time.Second, c.runsOnce("r1"))
 }
 
-// The scheduler normally clears a resource's failures if its parameters have changed since it started. An unmanaged
-// resource is never restarted, so its failure must be kept. Otherwise the scheduler would keep clearing the failure
-// in a loop.
+// This test checks that an unmanaged resource keeps its failure after a parameter change. The scheduler normally
+// clears the failures of a resource whose parameters have changed since the resource started. An unmanaged
+// resource is never restarted, so that condition would stay true, and the scheduler would clear the failure in an
+// endless loop.
 func TestUnmanagedResourceWithChangedParametersKeepsItsFailure(t *testing.T) {
 	c := newCluster(t, 2, 3, r0OnNode1()).bootAndSettle()
 	c.setMeta("r0", "is-managed", "false")
@@ -76,7 +80,9 @@ func TestUnmanagedResourceWithChangedParametersKeepsItsFailure(t *testing.T) {
 	c.waitFor("the recovery of r0", time.Minute, c.runsOnce("r0"))
 }
 
-// A reload is recorded as a start, so one that was planned before a failure must not count as the recovery.
+// This test checks that a reload does not hide a failure. The resource r0 fails, and a parameter changes before
+// the DC has seen the failure, so the DC plans a reload. A reload is recorded as a start, which would look like a
+// recovery. The node must therefore not run the reload, and r0 must really be recovered.
 func TestReloadDoesNotHideFailureThatTheDCHasNotSeen(t *testing.T) {
 	c := newCluster(t, 2, 3, withFastMonitors(r0OnNode1())).bootAndSettle()
 	c.writeTakes = map[string]time.Duration{"node1": 5 * time.Second}

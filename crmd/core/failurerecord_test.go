@@ -9,8 +9,9 @@ import (
 	"time"
 )
 
-// An administrator corrects a parameter, which clears a failed start. The executor still has the failed result, and
-// reports it again when the controller or the executor restarts. The failure must stay cleared.
+// This test checks that a cleared failure stays cleared when the controller or the executor restarts. A start
+// fails, and an administrator corrects a parameter, which clears the failure. The executor still stores the result
+// of the failed start, and reports that result again after the restart.
 func TestClearedFailureStaysClearedAfterARestart(t *testing.T) {
 	restarts := map[string]func(c *cluster){
 		"controller": func(c *cluster) { c.killCRM(0, 100*time.Millisecond) },
@@ -43,8 +44,9 @@ func TestClearedFailureStaysClearedAfterARestart(t *testing.T) {
 	}
 }
 
-// Both monitors of r0 fail before the scheduler runs, and one of them has on-fail=ignore. The other monitor's failure
-// must still cause a recovery.
+// This test checks that an ignored failure does not hide another failure. Both monitors of r0 fail before the
+// scheduler runs, and only one monitor has on-fail=ignore. The failure of the monitor without that setting must
+// cause a recovery.
 func TestIgnoredFailureDoesNotHideAnother(t *testing.T) {
 	const first = `<op id="r0m" name="monitor" interval="10s"/>`
 	const ignored = `<op id="r0n" name="monitor" interval="11s" on-fail="ignore"/>`

@@ -44,17 +44,17 @@ func (c *cluster) bootWithoutControllerIfDown(i int) {
 	}
 }
 
-// fakeFencingSuccess makes all fence devices report success without acting, for a while. The
-// devices still really fence a partitioned node, because the cluster could not detect a
-// false success for such a node.
+// fakeFencingSuccess makes all fence devices report success without acting, for a limited time. If the target is
+// in another partition, the devices do fence it, because the cluster would have no way to detect a false success
+// for such a target.
 func (c *cluster) fakeFencingSuccess(int) {
 	c.tracef("fence devices lie")
 	c.devicesLie = true
 	c.after(c.jitter(20*time.Second), func() { c.devicesLie = false })
 }
 
-// hasRecentFalseSuccess reports whether a fence device has just reported a false success. A node
-// that left the ring now would seem to have been fenced.
+// hasRecentFalseSuccess reports whether a fence device has just reported success without acting. If the target
+// left the ring at this moment, the cluster would wrongly conclude that the fencing had worked.
 func (c *cluster) hasRecentFalseSuccess() bool {
 	return c.falseSuccessAt > 0 && c.now < c.falseSuccessAt+c.fenceAnswerDelay+view.MinLossDetection
 }

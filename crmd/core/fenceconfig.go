@@ -9,8 +9,9 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// announceFenceConfig notifies the other controllers if the fence devices or levels have just changed. The package
-// crmd/internal/fenceconfig explains why.
+// announceFenceConfig notifies the other controllers if the fence devices or fencing levels have just changed. A
+// controller whose CIB daemon is down or hung learns in this way that its fencing configuration is outdated. See
+// package crmd/internal/fenceconfig.
 func (c *Core) announceFenceConfig() {
 	v := c.view
 	hasChanged := v.FenceConfig.Observe(v.Root, v.Version)

@@ -11,7 +11,8 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// Rules that select a fence device's delay and timeout are evaluated for the node that runs the device.
+// This test checks that the rules that select a fence device's delay and timeout are evaluated for the node that
+// runs the device.
 func TestFenceDeviceRulesApplyToExecutingNode(t *testing.T) {
 	for ruleNode, applies := range map[string]bool{"node1": true, "node2": false} {
 		c := newCluster(t, 1, 3, fencedConfig()).bootAndSettle()

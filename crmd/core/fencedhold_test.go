@@ -10,8 +10,9 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// A new ring may wait for the quorum device before it reports that a fenced member has left. The DC must allow for
-// that wait, and must not conclude that the member survived and has to be fenced again.
+// This test checks that a fenced node is not fenced again merely because its departure is reported late. A new
+// ring can wait for the quorum device's vote before it reports that a member has left. The DC must allow for that
+// waiting time before it concludes that the member has survived the fencing.
 func TestWaitForQuorumDoesNotRepeatFencing(t *testing.T) {
 	const token, consensus = 800 * time.Millisecond, 960 * time.Millisecond
 	for _, hold := range []time.Duration{0, 8500 * time.Millisecond, 18 * time.Second, time.Minute} {
@@ -26,8 +27,8 @@ func TestWaitForQuorumDoesNotRepeatFencing(t *testing.T) {
 	}
 }
 
-// If a fenced node stays in the ring for longer than the ring's timeouts can explain, it may have survived. It must
-// then be fenced again.
+// This test checks that a node is fenced a second time if it stays in the ring for too long after its fencing.
+// When the ring's timeouts cannot explain the delay, the node might have survived the first fencing.
 func TestFencingIsRepeatedIfTheNodeLeavesTooLate(t *testing.T) {
 	for _, hold := range []time.Duration{0, 18 * time.Second} {
 		t.Run(hold.String(), func(t *testing.T) {
@@ -41,8 +42,9 @@ func TestFencingIsRepeatedIfTheNodeLeavesTooLate(t *testing.T) {
 	}
 }
 
-// failStopAndDelayDeparture has node3 fenced for a failed stop of r0. The ring reports the node's departure after
-// the given delay. The method then waits for the recovery.
+// failStopAndDelayDeparture makes the stop of r0 fail on node3, so that node3 is fenced. It keeps the ring from
+// reporting the departure of node3 until the given delay has passed, and then waits for the resources to be
+// recovered.
 func (c *cluster) failStopAndDelayDeparture(delay time.Duration) {
 	c.failures["r0 stop node3"] = 1
 	c.setAttr("node3", "standby", "on")

@@ -11,8 +11,9 @@ import (
 	"github.com/quorate/quorate/crmd/wire"
 )
 
-// The DC sends its fencing history just after it has announced a new fencing, so the history does not list that
-// fencing yet. A member that receives the history must not conclude that the new fencing was abandoned.
+// This test checks that a member does not consider a fencing abandoned merely because the DC's fencing history
+// lacks it. The DC sends its history just after it has announced a new fencing, at a moment when the history does
+// not list that fencing yet. The fencing must stay pending on the member.
 func TestNewFencingStaysPendingAfterHistorySync(t *testing.T) {
 	c := formedCluster(t, 1, fencedConfig())
 	dc := c.dc()

@@ -10,9 +10,9 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// A node asks to be fenced because its executor is down. During the fencing delay, the node that runs the fence
-// device ends up in a minority. That node must cancel the fencing, because it can no longer see whether the target
-// has recovered.
+// This test checks that the node that runs a fence device cancels a delayed fencing when it loses quorum. The
+// target has asked to be fenced because its executor is down. During the fencing delay, the node that runs the
+// device is isolated, and from then on cannot see whether the target has recovered.
 func TestMinorityCancelsDelayedFencingAfterDaemonOutage(t *testing.T) {
 	c := newCluster(t, 1, 5, fencedConfig()).bootAndSettle()
 	n := c.nodeRunning("r1")
@@ -32,8 +32,8 @@ func TestMinorityCancelsDelayedFencingAfterDaemonOutage(t *testing.T) {
 	c.wantFencings(n.name, 0)
 }
 
-// isolateRunner places a fence device with a long delay on the given node and calls request to cause a fencing. It
-// then isolates that node during the delay.
+// isolateRunner configures a long delay for the fence device and places the device on the given node. It then
+// calls request, which must cause a fencing, and isolates the given node during the delay.
 func (c *cluster) isolateRunner(runner *simNode, request func()) {
 	c.t.Helper()
 	c.configure("resources", deviceParameter("pcmk_delay_base", "60s"))

@@ -70,7 +70,8 @@ func TestMemberIsFencedIfTerminateIsClearedAndSetAgain(t *testing.T) {
 	c.wantFencings(n.name, 1)
 }
 
-// A new plan that still fences the node must not restart the delay.
+// This test checks that a fencing delay does not start over when the scheduler runs again and plans the same
+// fencing.
 func TestUnrelatedChangesDoNotPostponeADelayedFencing(t *testing.T) {
 	c, n := withDelayedFencing(t)
 	c.crash(n.i)
@@ -82,8 +83,9 @@ func TestUnrelatedChangesDoNotPostponeADelayedFencing(t *testing.T) {
 	c.wantFencings(n.name, 1)
 }
 
-// A client may request a fencing without quorum, although the scheduler would not. New scheduler runs must neither
-// cancel nor delay the client's fencing.
+// This test checks that scheduler runs neither cancel nor delay a fencing that a client has requested in a
+// partition without quorum. A client is allowed to make such a request, although the scheduler itself would not
+// fence without quorum.
 func TestSchedulerRunsDoNotDelayClientFencingInMinority(t *testing.T) {
 	withControl(t, "new plans", func(t *testing.T, replans bool) {
 		c, n := withDelayedFencing(t)

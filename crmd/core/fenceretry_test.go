@@ -23,8 +23,9 @@ func TestOldFencingFailuresDoNotPreventRetries(t *testing.T) {
 	c.awaitRecovery(time.Minute)
 }
 
-// The cluster has reached stonith-max-attempts, and an administrator corrects the fence device during the backoff
-// after the last attempt. The cluster must then try the device again.
+// This test checks that the cluster tries a repaired fence device again after fencing has failed
+// stonith-max-attempts times. An administrator corrects a parameter of the device during the backoff that follows
+// the last attempt.
 func TestRepairedDeviceIsTriedAfterTheLastBackoff(t *testing.T) {
 	c := formedOnNode3(t, 2)
 	c.fenceOK = func(string) bool { return false }

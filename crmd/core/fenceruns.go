@@ -13,17 +13,18 @@ import (
 	"github.com/quorate/quorate/crmd/wire"
 )
 
-// RecheckFence returns an error if the DC's order to run a fence device is no longer valid. A run can execute its fence
-// agent several times, for queries and retries, and the target may rejoin in between. Call RecheckFence before each
-// execution that could fence or unfence the target.
+// RecheckFence returns an error if the DC's command to run a fence device is no longer valid. One run of a device
+// can execute the fence agent several times, for queries and retries, and the target can rejoin the cluster
+// between two executions. Call RecheckFence before each execution that could fence or unfence the target.
 func (c *Core) RecheckFence(a step.RunFence) error { return c.node.RecheckFence(a) }
 
-// ownRuns returns the fence device runs that this node reports in its vote, or nil if it has none.
+// ownRuns returns this node's runs of fence devices, in the form in which the node reports them in its election
+// vote. It returns nil if there are no runs to report.
 //
-// Each report includes the target's boot ID only if that ID is certain to be current. Normally it is: had the target
-// rebooted and started resources, this controller would have seen the reboot or been fenced by the target's
-// partition. With watchdog or storage fencing, however, this controller could have survived being fenced, so the boot
-// ID is omitted.
+// The report of a run includes the target's boot ID only if that ID is certain to be current. With power fencing,
+// the ID is current: if the target had rebooted and started resources, this controller would either have seen the
+// reboot or have been killed when the target's partition fenced this node. With watchdog or storage fencing, this
+// controller could have survived being fenced, so the boot ID is omitted.
 func (c *Core) ownRuns() *wire.FenceRuns {
 	v := c.view
 	runs := v.Fences.OwnRuns(v.Now.Mono)

@@ -18,8 +18,8 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// recordDeviceRun records each run of a fence device and its result, so that this node can
-// continue the fencing operation if it becomes the DC.
+// recordDeviceRun records that a run of a fence device has begun or ended, if the message says so. With these
+// records, this node can continue the fencing operation if it becomes the DC.
 func (c *Core) recordDeviceRun(from messaging.MemberID, sender *peer.Node, m *wire.Message) {
 	v := c.view
 	switch {
@@ -60,8 +60,8 @@ func (c *Core) onFenceEvent(from messaging.MemberID, e fencing.Event) {
 	e.Back = e.Back || v.IsHearsay(from, e)
 	orderedAt, ordered := v.Fences.OrderedAt(e.ID)
 	answeredAt := v.Fences.SwitchedOffAt(v.Now.Mono, e.ID)
-	// If this node is the target, it may have recorded the operation as failed while it was isolated. It must still
-	// react if the device then reports success.
+	// If this node is the target of the fencing, it might have recorded the operation as failed while it was
+	// isolated. The node must still react to being fenced if the fence device later reports success.
 	overruled := strings.EqualFold(e.Target, v.Cfg.Name) && v.Fences.Overrules(e)
 	news := v.Fences.Record(v.Now.Mono, e) || overruled
 	if e.State == fencing.StatePending {
@@ -96,9 +96,8 @@ func (c *Core) onFenceEvent(from messaging.MemberID, e fencing.Event) {
 	c.handOver()
 }
 
-// onFenceHistory merges a received fencing history into the local one. The DC sends its
-// history after a join, and a member sends its own if it knows of operations that the DC
-// does not.
+// onFenceHistory merges a fencing history from another node into the local history. The DC sends its history after
+// a node has joined. Any other member sends its history if that history has operations that the DC does not know.
 func (c *Core) onFenceHistory(from messaging.MemberID, h *wire.FenceHistory) {
 	var told []fencing.Event
 	for _, e := range slices.Concat(h.Events, h.Heard) {
@@ -124,7 +123,8 @@ func (c *Core) onFenceHistory(from messaging.MemberID, h *wire.FenceHistory) {
 
 const (
 	timerDescribe = "describe"
-	// metadataRetryDelay is the delay before retrying an agent that returned no metadata.
+	// metadataRetryDelay is how long to wait before requesting a fence agent's metadata again after a failed
+	// request.
 	metadataRetryDelay = 30 * time.Second
 )
 

@@ -31,13 +31,14 @@ func (c *cluster) checkNoPendingFencing() {
 	}
 }
 
-// isFencing reports whether the DC has a fencing in progress. Even an idle
-// cluster can have one if a device answers late.
+// isFencing reports whether the DC has a fencing in progress. That can be the case even in an idle cluster, if a
+// fence device is slow to answer.
 func (c *cluster) isFencing() bool {
 	return slices.ContainsFunc(c.dc().core.FenceHistory("*"), func(e crmd.FenceEvent) bool { return e.State == fencing.StatePending })
 }
 
-// The DC begins its own fencing and is killed before it receives the result. The client must be told of the success,
+// This test checks that a DC is fenced only once when a client asks for the DC's node to be fenced. The DC begins
+// the fencing, and is killed by it before the result arrives. The client must be told that the fencing succeeded,
 // and the next DC must not repeat the fencing.
 func TestDCIsFencedOnlyOnce(t *testing.T) {
 	for seed := range uint64(20) {
@@ -62,8 +63,8 @@ func TestDCIsFencedOnlyOnce(t *testing.T) {
 	}
 }
 
-// The DC is fenced because a stop failed on its node, and is killed before it receives the result. The next DC must
-// not repeat the fencing.
+// This test checks that a DC is fenced only once after a stop has failed on the DC's own node. The fencing kills
+// the DC before the result arrives, and the next DC must not repeat the fencing.
 func TestDCIsFencedOnceAfterAFailedStop(t *testing.T) {
 	for seed := range uint64(20) {
 		c := formedCluster(t, 530+seed, fencedConfig())
@@ -93,8 +94,8 @@ func TestDCIsFencedOnceAfterAFailedStop(t *testing.T) {
 	}
 }
 
-// The DC's controller dies during a fencing, possibly while it is running the fence device itself. The fencing must
-// still complete, and must not remain pending on any node.
+// This test checks that a fencing completes if the DC's controller dies in the middle of it. In some runs, the
+// DC's own node is running the fence device at that time. Afterward, no node may list the fencing as pending.
 func TestDCCrashLeavesNoFencingPending(t *testing.T) {
 	for seed := range uint64(30) {
 		c := formedCluster(t, 560+seed, fencedConfig())
@@ -113,8 +114,9 @@ func TestDCCrashLeavesNoFencingPending(t *testing.T) {
 	}
 }
 
-// A node that learns of its own fencing must stop its controller or reset itself, as fence-reaction says. A node can
-// survive its fencing if the device only cuts off its storage or network, or reports a false success.
+// This test checks that a node that survives its own fencing stops its controller or resets itself, depending on
+// the fence-reaction option. A node can survive if the fence device only cuts off its storage or network, or if
+// the device falsely reports success.
 func TestFencedNodeStaysOutOfTheCluster(t *testing.T) {
 	for reaction, resets := range map[string]int{"stop": 0, "panic": 1} {
 		config := strings.Replace(fencedConfig(), `<nvpair id="o1"`, `<nvpair id="o9" name="fence-reaction" value="`+reaction+`"/><nvpair id="o1"`, 1)
@@ -132,8 +134,8 @@ func TestFencedNodeStaysOutOfTheCluster(t *testing.T) {
 	}
 }
 
-// If the first fencing level hangs, the second level is tried after one timeout. The first level
-// is not retried from every node first.
+// This test checks that the second fencing level is tried as soon as the first level has timed out once. The
+// cluster must not retry the hung first level from every node before it moves on.
 func TestHungFirstFencingLevelIsTriedOnlyOnce(t *testing.T) {
 	config := strings.Replace(fencedConfig(), "<constraints/>", `<constraints/><fencing-topology>
 <fencing-level id="l1" target-pattern="node.*" index="1" devices="fence"/><fencing-level id="l2" target-pattern="node.*" index="2" devices="spare"/></fencing-topology>`, 1)
@@ -174,9 +176,9 @@ func TestFencingHistoryIsClearedOnAllNodes(t *testing.T) {
 	}
 }
 
-// The machine reboots and joins before its fence device answers. It must not be marked as
-// down, told to stay out of the cluster, or fenced by a retry. If it is lost again later,
-// it must be fenced again.
+// This test checks that a fenced node stays a member if it reboots and rejoins before the fence device reports
+// success. The late result must not cause the node to be marked as down, to be told to stay out of the cluster, or
+// to be fenced by a retry. When the node crashes later, it must be fenced again.
 func TestRebootedNodeStaysAMemberAfterLateFencingResult(t *testing.T) {
 	for seed := range uint64(12) {
 		c := formedCluster(t, 610+seed, fencedConfig())
@@ -205,8 +207,9 @@ func TestRebootedNodeStaysAMemberAfterLateFencingResult(t *testing.T) {
 	}
 }
 
-// The fencing target reboots and joins before the fence device reports success. The target must stay a member,
-// although the DC never saw its previous boot, which was in another partition.
+// This test checks that a fenced node stays a member if it reboots and joins before the fence device reports
+// success. Before the reboot, the node was in another partition, so the DC has never seen the boot that was
+// fenced.
 func TestUnseenNodeStaysAMemberAfterLateFencingResult(t *testing.T) {
 	for seed := range uint64(6) {
 		c := newCluster(t, 650+seed, 3, fencedConfig())
@@ -231,8 +234,8 @@ func TestUnseenNodeStaysAMemberAfterLateFencingResult(t *testing.T) {
 	}
 }
 
-// The DC shuts down cleanly while a slow fence device is rebooting another node. That node must be fenced only once,
-// and the DC not at all.
+// This test checks that a fencing is not repeated if the DC shuts down cleanly while a slow fence device is
+// rebooting another node. The target must be fenced exactly once, and the DC must not be fenced.
 func TestFencingIsNotRepeatedAfterDCShutdown(t *testing.T) {
 	for seed := range uint64(16) {
 		c := formedCluster(t, 630+seed, fencedConfig())

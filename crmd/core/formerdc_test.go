@@ -12,8 +12,8 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// A DC's writes can reach the CIB after another DC has taken over. This happens if the writes wait for a hung CIB
-// daemon, or if they are made just as two partitions merge.
+// These tests cover CIB writes that a DC makes, but that reach the CIB only after another DC has taken over. A
+// write can be that late if it waits for a hung CIB daemon, or if it is made just as two partitions merge.
 
 // formedUnderNode1 returns a cluster in which node1 is the DC and r0 prefers node3.
 func formedUnderNode1(t *testing.T, seed uint64) *cluster {
@@ -28,12 +28,13 @@ func formedUnderNode1(t *testing.T, seed uint64) *cluster {
 	return c
 }
 
-// hangTime is how long a CIB daemon hangs. The service manager restarts it before the node would withdraw.
+// hangTime is how long a CIB daemon hangs in these tests before the service manager restarts the daemon. The time
+// is too short for the node to withdraw from the cluster.
 const hangTime = 14 * time.Second
 
-// fenceNode3WhileTheCIBOfTheDCHangs lets the DC fence node3 while the DC's CIB daemon hangs. It returns once node3
-// has rebooted and runs r0 again under another DC. At that point, the former DC's write that records the fencing has
-// not reached the CIB yet.
+// fenceNode3WhileTheCIBOfTheDCHangs lets the DC fence node3 while the DC's CIB daemon hangs. It returns once
+// another node has become the DC, and node3 has rebooted and runs r0 again. At that point, the former DC's record
+// of the fencing is still waiting to be written to the CIB.
 func fenceNode3WhileTheCIBOfTheDCHangs(t *testing.T) *cluster {
 	c := formedUnderNode1(t, 2)
 	former, n := c.dc(), c.nodes[2]
@@ -71,8 +72,9 @@ func TestFormerDCDoesNotEraseAttributesOfRebootedNode(t *testing.T) {
 	}
 }
 
-// Node3 is fenced while the DC's CIB daemon hangs. It reboots and is lost again. The former DC must not mark node3 as
-// fenced, so r0 must not start elsewhere.
+// This test checks that a delayed record of an earlier fencing does not count for a later loss of the same node.
+// Node3 is fenced while the DC's CIB daemon hangs. Node3 then reboots, runs r0 and crashes again, and this time
+// fencing fails. The former DC's delayed write must not mark node3 as fenced, so r0 must not start elsewhere.
 func TestFormerDCsFencingDoesNotCoverSecondFailure(t *testing.T) {
 	c := fenceNode3WhileTheCIBOfTheDCHangs(t)
 	c.fenceOK = func(string) bool { return false }
@@ -119,9 +121,9 @@ func TestMemberIsNotFencedWhenCIBRefusesNodeStateWrite(t *testing.T) {
 	}
 }
 
-// A new DC must keep node3's transient attributes even if it has missed node3's join. It misses the join because it
-// is isolated while node3's controller restarts. After the partition heals, it takes over before the previous DC has
-// become idle.
+// This test checks that a new DC keeps the transient attributes of a node whose join it has missed. The future DC
+// is isolated while node3's controller restarts and rejoins. The partition then heals, and the current DC crashes
+// before it has become idle. The node that was isolated takes over, and must keep node3's promotion score.
 func TestNewDCKeepsTheAttributesOfANodeWhoseJoinItMissed(t *testing.T) {
 	c := formedUnderNode1(t, 2)
 	dc, next, n := c.dc(), c.nodes[1-c.dc().i], c.nodes[2]

@@ -11,9 +11,10 @@ import (
 
 // The simulation fails these tests if a resource runs on two nodes.
 
-// With no-quorum-policy=freeze, a minority must not move a resource to a node that has just booted. Here node5 boots
-// into a minority with node4. The majority still considers node5 shut down, and fences only node4, with a delayed SBD
-// poison pill.
+// This test checks that, with no-quorum-policy=freeze, a minority does not move a resource to a node that has just
+// booted. Node4 runs r0 and is split from the majority, and node5 then boots on node4's side. The majority still
+// believes that node5 is shut down, so it fences only node4, with a delayed SBD poison pill. If r0 moved to node5,
+// it would survive that fencing.
 func TestFrozenMinorityMovesNoResourceToNewlyBootedNode(t *testing.T) {
 	for name, boots := range map[string]bool{"control": false, "node boots": true} {
 		t.Run(name, func(t *testing.T) {

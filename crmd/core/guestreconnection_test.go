@@ -11,8 +11,8 @@ import (
 	"github.com/quorate/quorate/crmd"
 )
 
-// An orderedRemote is a cluster in which a service runs on a remote or guest node, and r2 is ordered after that service
-// on another node.
+// An orderedRemote is a cluster in which a service runs on a remote or guest node. The resource r2 runs on another
+// node, and is ordered after that service.
 type orderedRemote struct {
 	*cluster
 	node         *simNode
@@ -58,7 +58,8 @@ func (s *orderedRemote) setOwnMeta(rsc, name string, value any) {
 <nvpair id="%[1]s-x-%[2]s" name="%[2]s" value="%v"/></meta_attributes></primitive>`, rsc, name, value))
 }
 
-// setMaintenance begins or ends the maintenance of the cluster or of the host.
+// setMaintenance turns maintenance on or off. If scope is "cluster", it sets maintenance-mode for the whole
+// cluster. Otherwise it sets the maintenance attribute of the node s.host.
 func (s *orderedRemote) setMaintenance(scope string, on bool) {
 	if scope == "cluster" {
 		s.setClusterOption("maintenance-mode", fmt.Sprint(on))
@@ -68,8 +69,9 @@ func (s *orderedRemote) setMaintenance(scope string, on bool) {
 <nvpair id="up-%[1]d-1" name="maintenance" value="%[3]t"/></instance_attributes></node>`, s.host.i+1, s.host.name, on))
 }
 
-// A remote or guest node loses its service and its network during maintenance, and is disconnected. While the cluster
-// tries to connect again, an unrelated change causes a new plan. The service's dependent must still wait.
+// This test checks that r2 does not start until its prerequisite, a service on a remote or guest node, is known to
+// run. During maintenance, the service dies and the node's network fails, which disconnects the node. After the
+// maintenance, while the cluster is trying to reconnect, an unrelated change triggers another scheduler run.
 func TestDependentWaitsForPendingReconnection(t *testing.T) {
 	for _, tc := range [][2]string{{"inner", "cluster"}, {"inner", "host"}, {"far", "cluster"}, {"far", "host"}} {
 		t.Run(tc[0]+" "+tc[1], func(t *testing.T) {
@@ -97,7 +99,8 @@ func TestDependentWaitsForPendingReconnection(t *testing.T) {
 	}
 }
 
-// A guest is migrated by hand in maintenance mode, and its former host dies. The guest must outlast the maintenance.
+// This test checks that a healthy guest is not switched off when maintenance mode ends. During the maintenance, an
+// administrator migrates the guest by hand, and the guest's former host then crashes.
 func TestGuestOutlivesHolderThatAwaitsFencing(t *testing.T) {
 	withControl(t, "the former host dies", func(t *testing.T, dies bool) {
 		s := newOrderedRemote(t, "inner")
@@ -120,7 +123,9 @@ func TestGuestOutlivesHolderThatAwaitsFencing(t *testing.T) {
 	})
 }
 
-// A guest crashes while its container is in maintenance, and the administrator cleans up the failures.
+// This test checks that r2 does not start while its prerequisite r1, which belongs in a guest, is not running. The
+// guest crashes while its container is in maintenance, and an administrator cleans up the failures before the
+// maintenance ends.
 func TestDependentWaitsAfterCleanupOfCrashedGuest(t *testing.T) {
 	withControl(t, "cleanup", func(t *testing.T, cleans bool) {
 		s := newOrderedRemote(t, "inner")
@@ -140,16 +145,17 @@ func TestDependentWaitsAfterCleanupOfCrashedGuest(t *testing.T) {
 	})
 }
 
-// banContainer forces the guest to restart on another host. It also slows down the stop of r2, so that a missing
-// ordering shows.
+// banContainer forces the guest to restart on another host. It also slows down the stop of r2, so that the test
+// notices if the guest's service is stopped without waiting for r2.
 func (s *orderedRemote) banContainer() {
 	s.slow["r2 stop"] = 2 * time.Second
 	s.setOwnMeta("vm", "allow-migrate", false)
 	s.modify("constraints", `<rsc_location id="ban" rsc="vm" node="`+s.host.name+`" score="-INFINITY"/>`)
 }
 
-// A healthy guest was disconnected by a network outage during maintenance, and has to move when the maintenance ends.
-// Its service must outlast a dependent on another node.
+// This test checks that the service r1 in a guest stops only after its dependent r2, which runs on another node. A
+// network outage during maintenance has disconnected the healthy guest, and a ban forces the guest to move when
+// the maintenance ends.
 func TestGuestStopsInOrderAfterOutageInMaintenance(t *testing.T) {
 	withControl(t, "outage", func(t *testing.T, outage bool) {
 		s := newOrderedRemote(t, "inner")
@@ -168,8 +174,9 @@ func TestGuestStopsInOrderAfterOutageInMaintenance(t *testing.T) {
 	})
 }
 
-// A guest is disconnected during maintenance and has to move afterwards. Whatever else happens, everything must be
-// recovered, and a service that was still running must outlast its dependent.
+// This test checks the recovery of a guest that is disconnected during maintenance and has to move afterward. Each
+// subtest adds one more event before the maintenance ends. In the end, all resources must be running. If the
+// service r1 in the guest has survived the event, it must stop only after its dependent r2.
 func TestDisconnectedGuestMovesAfterFurtherEvents(t *testing.T) {
 	for name, event := range map[string]func(*orderedRemote){
 		"the history is erased": func(s *orderedRemote) { s.cleanUp(crmd.CleanupRequest{}) },

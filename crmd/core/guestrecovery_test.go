@@ -8,8 +8,9 @@ import (
 	"time"
 )
 
-// The service r1 runs in a guest, beside an instance of an unmanaged clone. The guest fails and is slow to boot. The
-// other nodes have healthy instances, so r1 can recover there at once.
+// This test checks that the recovery of r1 does not wait for a failed guest that is slow to boot. The resource r1
+// runs in the guest, and is colocated with an unmanaged clone. The clone has healthy instances on the other nodes,
+// so r1 can start on one of those nodes at once.
 func TestServiceRecoversBesideAnotherUnmanagedInstanceWhileItsGuestBoots(t *testing.T) {
 	c := newCluster(t, 1, 3, fencedConfig()).withRemotes("").bootAndSettle()
 	c.runFor(time.Minute)

@@ -10,8 +10,9 @@ import (
 	"github.com/quorate/quorate/crmd"
 )
 
-// In maintenance mode, an administrator migrates a guest node's virtual machine by hand and refreshes the resources.
-// The guest stays connected throughout. When maintenance mode ends, the guest and its resources must keep running.
+// This test checks that a guest and its resources keep running after the guest has been migrated by hand. In
+// maintenance mode, an administrator migrates the guest's virtual machine and refreshes the resources. The guest
+// stays connected throughout, and must not be restarted when maintenance mode ends.
 func TestGuestSurvivesMigrationByHandInMaintenanceMode(t *testing.T) {
 	for _, probe := range []time.Duration{0, 5 * time.Second} {
 		withControl(t, "a migration, and probes of "+probe.String(), func(t *testing.T, migrates bool) {
@@ -36,8 +37,8 @@ func TestGuestSurvivesMigrationByHandInMaintenanceMode(t *testing.T) {
 	}
 }
 
-// Maintenance mode ends while the probe of a guest node's container is pending. The guest must count as running until
-// the probe has finished.
+// This test checks that a guest counts as running until the probe of its container has finished. Maintenance mode
+// ends while that probe is pending.
 func TestGuestSurvivesAnInterruptedProbeOfItsContainer(t *testing.T) {
 	for name, interrupt := range map[string]func(c *cluster, host *simNode){
 		"second refresh":     func(c *cluster, _ *simNode) { c.cleanUp(crmd.CleanupRequest{}) },

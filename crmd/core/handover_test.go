@@ -8,9 +8,10 @@ import (
 	"time"
 )
 
-// A migration of r0 away from the remote node "far" is abandoned, and the cluster node that hosts the connection to
-// "far" shuts down at the same time. The connection must move to another node. The resource must stop on both the
-// source and the target, and start again on "far".
+// This test checks the recovery from an abandoned migration whose source is the remote node "far". Just as the
+// migration of r0 is abandoned, the cluster node that hosts the connection to "far" shuts down. The connection
+// must move to another cluster node. Then r0 must be stopped on both the source and the target of the migration,
+// and be started again on "far".
 func TestMigrationSurvivesShutdownOfRemoteConnectionHost(t *testing.T) {
 	c := clusterMidMigration(t, "far")
 	c.wantR0On("far")

@@ -8,9 +8,9 @@ import (
 	"github.com/quorate/quorate/crmd/internal/nodes"
 )
 
-// noteIdleNodes checks the nodes whose controllers exited cleanly while resources may have been active. It marks such a
-// node as stopped once the CIB shows that nothing is active on it. The result of the last stop can arrive after the
-// controller's exit.
+// noteIdleNodes checks each node whose controller exited cleanly while resources might still have been active
+// there. It marks such a node as stopped once the CIB shows no active resource on the node. The check has to be
+// repeated after the exit, because the result of the node's last stop operation can reach the CIB later.
 func (c *Core) noteIdleNodes() {
 	v := c.view
 	for _, r := range v.Nodes.All() {
@@ -20,9 +20,9 @@ func (c *Core) noteIdleNodes() {
 	}
 }
 
-// showsIdle reports whether the CIB shows that nothing is active on a node. A node without
-// a history counts as idle only if the CIB marks it as down. The missing history alone
-// proves nothing, because the status section may have been lost.
+// showsIdle reports whether the CIB shows that no resource is active on a node. A node that has no operation
+// history counts as idle only if the CIB marks the node as down. A missing history alone proves nothing, because
+// the status section might have been lost.
 func (c *Core) showsIdle(uuid string) bool {
 	v := c.view
 	if !v.HasHistory(uuid) {
@@ -31,6 +31,6 @@ func (c *Core) showsIdle(uuid string) bool {
 	return !c.mayRun(uuid)
 }
 
-// mayRun reports whether the CIB shows a resource that may be active on a node. A resource that is
-// migrating to the node appears only in the history of its source.
+// mayRun reports whether, according to the CIB, a resource might be active on a node. This includes a resource
+// that is migrating to the node, although such a resource appears only in the history of the source node.
 func (c *Core) mayRun(uuid string) bool { return c.view.Runs(uuid) || c.view.IsMigrationTarget(uuid) }

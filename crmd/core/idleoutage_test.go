@@ -12,8 +12,9 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// forEachIdleOutage runs a test for each daemon without which a node cannot probe, and for each way to make r0
-// unmanaged. Node3 runs no resources. The function fail makes its daemon unusable.
+// forEachIdleOutage runs a test for each combination of a daemon that probes require (the CIB daemon or the
+// executor) and a way to make r0 unmanaged. Node3 runs no resources. The test receives two functions: fail makes
+// the daemon unusable on node3, and setManaged makes r0 managed or unmanaged.
 func forEachIdleOutage(t *testing.T, test func(c *cluster, fail func(), setManaged func(bool))) {
 	settings := map[string]func(c *cluster, managed bool){
 		"is-managed":       func(c *cluster, managed bool) { c.setMeta("r0", "is-managed", fmt.Sprint(managed)) },
@@ -32,8 +33,10 @@ func forEachIdleOutage(t *testing.T, test func(c *cluster, fail func(), setManag
 	}
 }
 
-// An administrator relies on a refresh to find a service that was started by hand. The refresh must therefore fail if
-// node3 cannot probe, and must not succeed merely because node3 has left as an idle node.
+// This test checks that a refresh fails if node3 cannot probe, because an administrator relies on a refresh to
+// find a service that was started by hand. Here the unmanaged r0 has been moved to node3 by hand, and a daemon on
+// node3 is unusable. Node3 must not leave the cluster as if it were idle, because the refresh would then succeed
+// without finding r0.
 func TestRefreshFailsIfANodeThatMayRunAnUnmanagedServiceCannotProbe(t *testing.T) {
 	forEachIdleOutage(t, func(c *cluster, fail func(), setManaged func(bool)) {
 		setManaged(false)

@@ -9,8 +9,9 @@ import (
 	"time"
 )
 
-// A stop is queued behind a slow start when the DC changes. The new DC must wait for the start's original timeout,
-// even if the timeout has since been lowered or the resource deleted.
+// This test checks that a new DC honors the timeout with which a running operation was started. A stop is queued
+// behind a slow start when the DC changes. The new DC must allow for the start's original timeout, even if the
+// timeout has been lowered or the resource has been deleted in the meantime.
 func TestNewDCHonorsOriginalTimeoutOfRunningOperation(t *testing.T) {
 	for name, edit := range map[string]func(c *cluster){
 		"resource deleted": func(c *cluster) {
@@ -41,8 +42,9 @@ func TestNewDCHonorsOriginalTimeoutOfRunningOperation(t *testing.T) {
 	}
 }
 
-// Stops are queued behind slow notifications when the DC changes. The new DC must not let the stops time out,
-// although it cannot see the notifications, which the CIB does not record as pending.
+// This test checks that a new DC does not time out stops that are queued behind slow notify operations. The notify
+// operations began under the previous DC. The new DC cannot see them, because the CIB does not record notify
+// operations as pending.
 func TestNewDCWaitsForStopsThatAreQueuedBehindNotifications(t *testing.T) {
 	config := withPromotable(fencedConfig(), `<nvpair id="dbs-notify" name="notify" value="true"/>`)
 	config = strings.Replace(config, `<op id="db-promoted"`, `<op id="n" name="notify" interval="0" timeout="600s"/><op id="db-promoted"`, 1)
@@ -59,8 +61,9 @@ func TestNewDCWaitsForStopsThatAreQueuedBehindNotifications(t *testing.T) {
 	}
 }
 
-// A probe is repeated after an executor restart, and then the controller restarts too and loses the probe's
-// transition key. When the probe finds the resource running, that result must not count as a failure.
+// This test checks that a probe result of "running" does not count as a failure if the probe's transition key has
+// been lost. The executor restarts during a probe, so the controller repeats the probe. The controller then
+// restarts too, and loses the key. The resource must keep running.
 func TestResourceKeepsRunningWhenRepeatedProbeFindsItActive(t *testing.T) {
 	c := newCluster(t, 2, 3, preferNode(fencedConfig(), "node3", "r0")).bootAndSettle()
 	c.setMeta("r0", "migration-threshold", "1")

@@ -9,8 +9,8 @@ import (
 	"time"
 )
 
-// withAndWithout runs a scenario in two subtests. The first is a baseline. The second adds the condition that
-// provokes the bug under test, and is named after that condition.
+// withAndWithout runs a scenario twice, in two subtests. The first subtest is a baseline. The second subtest adds
+// the condition that is being tested, and is named after that condition.
 func withAndWithout(t *testing.T, ingredient string, scenario func(t *testing.T, with bool)) {
 	t.Run("control", func(t *testing.T) { scenario(t, false) })
 	t.Run(ingredient, func(t *testing.T) { scenario(t, true) })
@@ -49,8 +49,8 @@ func r0OnNode1() string {
 	return preferNode(preferNode(fencedConfig(), "node1", "r0"), "node2", "r1", "r2", "fence")
 }
 
-// An administrator refreshes a running resource whose monitor and stop both fail. The refresh erases the history, but
-// the failed stop must still get the node fenced.
+// This test checks that a failed stop causes fencing even after a refresh has erased the resource's history. An
+// administrator refreshes a running resource whose monitor and stop actions both fail.
 func TestFailedStopAfterRefreshCausesFencing(t *testing.T) {
 	withAndWithout(t, "refresh", func(t *testing.T, refresh bool) {
 		c := newCluster(t, 2, 3, r0OnNode1()).bootAndSettle()
@@ -66,9 +66,10 @@ func TestFailedStopAfterRefreshCausesFencing(t *testing.T) {
 	})
 }
 
-// A refresh deletes r0's history. Until the new probe ends, only the controller's memory shows that
-// r0 is running. If the node is cut off from its storage meanwhile, it must still stop r0 or reset
-// itself, and must not leave cleanly before that.
+// This test checks that node1 knows that r0 is running while r0 is being refreshed, even if node1's controller
+// restarts. The refresh deletes r0's history, so the CIB does not show r0 as running until the new probe ends.
+// During that probe, node1 is fenced from storage. Node1 must then stop r0 or reset itself, and must not leave
+// cleanly while r0 is active.
 func TestRestartedControllerKnowsARefreshedResource(t *testing.T) {
 	withAndWithout(t, "controller restart", func(t *testing.T, restart bool) {
 		config := strings.Replace(withStorageFencing(r0OnNode1()), `id="r0m"`, `id="r0m" timeout="60s"`, 1)
@@ -92,8 +93,8 @@ func TestRestartedControllerKnowsARefreshedResource(t *testing.T) {
 	})
 }
 
-// After a refresh, the probe of a running resource returns "invalid parameter" or "not installed". The cluster must
-// stop the resource on that node before it starts the resource elsewhere.
+// This test checks that a running resource is stopped if its probe after a refresh returns "invalid parameter" or
+// "not installed". The cluster must stop the resource on that node before it starts the resource elsewhere.
 func TestResourceIsStoppedIfProbeFailsAfterRefresh(t *testing.T) {
 	for _, exit := range []int{2, 5} {
 		c := newCluster(t, 2, 3, r0OnNode1()).bootAndSettle()

@@ -23,7 +23,8 @@ func (c *cluster) reloadPromotable() {
 <nvpair id="db-fake" name="fake" value="new"/></instance_attributes></primitive></clone>`)
 }
 
-// The checker fails the test if another instance is promoted before this one is demoted.
+// The simulation's checker fails this test if a second instance is promoted before the degraded instance has been
+// demoted.
 func TestReloadKeepsTheRoleOfDegradedInstance(t *testing.T) {
 	c, promoted := withPromotedInstance(t)
 	c.failures["db monitor "+promoted.name] = 191
@@ -40,8 +41,8 @@ func TestReloadKeepsTheRoleOfDegradedInstance(t *testing.T) {
 	}
 }
 
-// The scheduler must still know that an instance is promoted after the instance has failed. The test checks this with
-// r0, which depends on the promoted role and must therefore stop before the instance does.
+// This test checks that a promoted instance that has failed is demoted before it is stopped. The scheduler must
+// still know the instance's role after the failure, because r0 depends on the promoted role and has to stop first.
 func TestFailedInstanceIsDemotedBeforeItStops(t *testing.T) {
 	reload := func(c *cluster, n *simNode) {
 		c.slow["db reload-agent"] = 5 * time.Second

@@ -8,12 +8,14 @@ import (
 	"time"
 )
 
-// newSlowlyStoppingCluster returns a cluster that fences nodes without quorum, and whose node3 needs 150 s to stop a resource.
+// newSlowlyStoppingCluster returns a cluster with no-quorum-policy=suicide, in which node3 needs 150 s to stop a
+// resource.
 func newSlowlyStoppingCluster(t *testing.T) *cluster {
 	return newCluster(t, 1, 3, withOption(fencedConfig(), "no-quorum-policy", "suicide")).withSlowStops(1, 150*time.Second).bootAndSettle()
 }
 
-// All stacks stop at once. node3 is the last to finish, so it loses quorum while it still runs a resource.
+// This test checks that the last node to finish a cluster-wide shutdown does not fence itself. All nodes shut down
+// at about the same time. Node3 takes longest, so it loses quorum while it is still stopping a resource.
 func TestLastNodeToShutDownDoesNotFenceItself(t *testing.T) {
 	c := newSlowlyStoppingCluster(t)
 	c.nodes[2].shutDown()

@@ -10,9 +10,10 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// While a fencing operation waits for an agent's "on" action, another node is briefly isolated. As the DC of its own
-// partition, that node closes the operation as abandoned, and its message is delivered after the merge. The real DC
-// must still recover the target's resources.
+// This test checks that the DC recovers a crashed node's resources even if another DC declares a pending fencing
+// operation abandoned. While the operation waits for a fence agent's "on" action, a third node is briefly isolated
+// and becomes the DC of its own partition. That node announces that the operation is abandoned, and the
+// announcement is delivered after the partitions have merged.
 func TestRecoveryContinuesIfAnotherDCAbandonsFencing(t *testing.T) {
 	for early := time.Duration(0); early <= 4*time.Millisecond; early += time.Millisecond {
 		c := newCluster(t, 1, 5, fencedConfig()).bootAndSettle()

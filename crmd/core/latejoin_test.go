@@ -69,8 +69,9 @@ func TestMemberJoinsAfterItsDeadlineIfFencingFails(t *testing.T) {
 	}
 }
 
-// The DC sends a shutdown command to a controller that has just died. The restarted controller receives the command
-// before it knows which node is the DC, so it ignores the command and keeps running.
+// This test checks that a restarted controller ignores a shutdown command that was meant for the previous
+// controller process. The DC sends the command just after that process has died. The restarted controller receives
+// the command before it knows which node is the DC, and must keep running.
 func TestShutdownCommandDoesNotApplyToRestartedController(t *testing.T) {
 	c := formedCluster(t, 2, fencedConfig())
 	dc := c.dc()

@@ -14,8 +14,9 @@ import (
 	"github.com/quorate/quorate/crmd/wire"
 )
 
-// remoteBesideStorageFencing returns a cluster whose nodes are fenced from storage, and whose remote node "far" has a
-// power switch. The DC runs that switch, and keeps its role after a merge.
+// remoteBesideStorageFencing returns a cluster and its DC. The cluster nodes use storage fencing, and the remote
+// node "far" is fenced by a power switch. The DC runs the power switch. The DC also has the oldest controller, so
+// it keeps the DC role when partitions merge.
 func remoteBesideStorageFencing(t *testing.T, size int) (c *cluster, dc *simNode) {
 	t.Helper()
 	c = newCluster(t, 1, size, fencedConfig()).withRemotes("")
@@ -44,7 +45,8 @@ func remoteBesideStorageFencing(t *testing.T, size int) (c *cluster, dc *simNode
 // A DC that returns from isolation must not apply an outdated fencing result to a remote node.
 //
 // The DC is isolated while it waits for the remote node's slow power switch. The other nodes complete the fencing,
-// reconnect the rebooted node and start r0 there. The DC receives the switch's answer only after it has returned.
+// reconnect to the rebooted remote node and start r0 there. The partition then heals, and only afterward does the
+// DC receive the answer of the power switch.
 func TestReturningDCDoesNotApplyOldFencingToRemoteNode(t *testing.T) {
 	for name, size := range map[string]int{"three nodes": 3, "two_node": 2} {
 		t.Run(name, func(t *testing.T) {
@@ -74,8 +76,8 @@ func (c *cluster) fenceFailsOn(n *simNode) {
 	c.dropMessage = func(_, to *simNode, m *wire.Message) bool { return to == n && m.FenceRun != nil }
 }
 
-// announceAsFormerDC announces a successful fencing that the cluster has never heard of. It imitates the DC of
-// another partition whose fence device answers just as the partitions merge.
+// announceAsFormerDC makes a node announce a successful fencing that no other node knows of. The node imitates the
+// DC of another partition whose fence device answers just as the partitions merge.
 func (c *cluster) announceAsFormerDC(from *simNode, target string) {
 	c.send(from, &wire.Message{FenceEvent: &wire.FenceEvent{
 		ID: "old", Target: target, Action: "reboot", Device: "fence", Client: "stonith_admin", Origin: from.name,
@@ -83,8 +85,8 @@ func (c *cluster) announceAsFormerDC(from *simNode, target string) {
 	}})
 }
 
-// The DC of another partition announces an old fencing result for a remote node that is connected. The remote node
-// must keep its resources.
+// This test checks that a connected remote node keeps its resources when the DC of another partition announces an
+// old fencing result for that remote node.
 func TestOldFencingDoesNotApplyToConnectedRemoteNode(t *testing.T) {
 	c := withEditedRemotes(t)
 	c.announceAsFormerDC(c.nodes[(c.dc().i+1)%3], "far")
@@ -94,9 +96,10 @@ func TestOldFencingDoesNotApplyToConnectedRemoteNode(t *testing.T) {
 	}
 }
 
-// An old fencing result for a member arrives from another partition. The result has no boot ID, so the cluster cannot
-// tell that it is outdated. The member is then isolated before it has stopped its resources. The cluster must fence
-// the member, instead of taking its departure as proof that the old fencing worked.
+// This test checks that a member's departure from the ring does not count as proof that an old fencing worked. An
+// old fencing result for the member arrives from another partition. The result has no boot ID, so the cluster
+// cannot tell that the result is outdated. The member is then isolated before it has stopped its resources, and
+// the cluster must fence it.
 func TestNodeDepartureDoesNotConfirmOldFencing(t *testing.T) {
 	for name, config := range map[string]string{"power": fencedConfig(), "storage": withStorageFencing(fencedConfig())} {
 		t.Run(name, func(t *testing.T) {

@@ -10,7 +10,7 @@ import (
 	"strings"
 )
 
-// commonLayouts returns configurations that people often run.
+// commonLayouts returns configurations that are common in real clusters.
 func commonLayouts() []basicLayout {
 	const il, pr = "interleave=true", "promotable=true"
 	g := groupXML("g", "a", "b", "c")
@@ -216,7 +216,8 @@ func commonLayouts() []basicLayout {
 	}
 }
 
-// randomLayout returns three or four resources of random kinds. Each but the first is ordered after an earlier one.
+// randomLayout returns a layout with three or four resources of random kinds. Every resource except the first is
+// ordered after one of the resources before it.
 func randomLayout(rng *rand.Rand) layout {
 	type top struct {
 		id                             string

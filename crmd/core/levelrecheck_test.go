@@ -11,8 +11,10 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// The last check before a fence agent starts must notice that the target has rebooted and rejoined. It must do so for
-// every power device of a level, and without a recall from the DC, which a slow scheduler delays here.
+// This test checks that RecheckFence, the last check before a fence agent starts, refuses the run if the target
+// has rebooted and rejoined. The check must work even if the power device is not the first device of its fencing
+// level. It must also work before the DC has canceled the run, so the test delays that cancellation with a slow
+// scheduler.
 func TestRecheckRefusesLaterDeviceAfterTargetHasRebooted(t *testing.T) {
 	withControl(t, "second device", func(t *testing.T, hasFirst bool) {
 		c := levelCluster(t, harmlessAgent, hasFirst)

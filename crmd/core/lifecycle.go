@@ -42,8 +42,8 @@ func (c *Core) setController(n *peer.Node) {
 	}
 }
 
-// notifyIfBack notifies the DC if a fencing target has returned, so that the DC no longer waits for proof that the
-// target is down. Call it for a node that was in the state [nodes.Unconfirmed] before the current event.
+// notifyIfBack notifies the DC if a fencing target has returned, so that the DC stops waiting for proof that the
+// target is down. Call it only if the record was in the state [nodes.Unconfirmed] before the current event.
 func (c *Core) notifyIfBack(r *nodes.Record) {
 	if c.dc != nil && !r.Is(nodes.Unconfirmed) {
 		e := r.Report().Event
@@ -58,9 +58,9 @@ func (c *Core) checkCrashLoop(n *peer.Node) {
 	c.checkCrashLoops()
 }
 
-// checkCrashLoops ends each crash loop or evacuation in which the node's controller has stayed up long enough. It then
-// sets the timer for the earliest remaining deadline. That way, a node whose controller keeps restarting does not delay
-// another node's return to service.
+// checkCrashLoops ends the crash loop or evacuation of each node whose controller has stayed up for long enough.
+// It then sets the timer, which all nodes share, to the earliest remaining deadline. As a result, a node whose
+// controller keeps restarting does not delay another node's return to service.
 func (c *Core) checkCrashLoops() {
 	var first nodes.Mark
 	for _, n := range c.view.Peers.All() {
@@ -90,8 +90,8 @@ func (c *Core) updateCrashLoop(n *peer.Node) (next nodes.Mark) {
 	return next
 }
 
-// noteRemoteContact stops treating a remote node as down once the DC sends an action to it or
-// starts its connection.
+// noteRemoteContact stops treating a remote node as down once the DC sends an action to that node or starts the
+// node's connection resource.
 func (c *Core) noteRemoteContact(a *graph.Action) {
 	v := c.view
 	switch {
@@ -102,9 +102,10 @@ func (c *Core) noteRemoteContact(a *graph.Action) {
 	}
 }
 
-// noteMissedJoins records the joins that this controller missed during a partition. It acts only while the DC is
-// idle, because the members have then completed their joins. Without these records, this controller would consider
-// those members absent after becoming the DC, and would delete their transient attributes.
+// noteMissedJoins marks members as joined if this controller missed their joins during a partition. It acts only
+// while the DC is idle, because an idle DC implies that the members have completed their joins. Without this step,
+// if this controller later became the DC, it would consider those members absent and would delete their transient
+// attributes.
 func (c *Core) noteMissedJoins() {
 	if !c.dcState.Idle {
 		return
@@ -112,15 +113,15 @@ func (c *Core) noteMissedJoins() {
 	v := c.view
 	own := v.Nodes.Get(v.UUID())
 	for _, n := range v.Peers.All() {
-		// Skip a controller that is very new: the DC may have announced that it was idle
-		// before seeing that controller.
+		// Skip a member whose controller has started very recently. The DC might not have seen that controller yet
+		// when the DC announced that it was idle.
 		if r := v.Record(n); r.Away() && r.Working() && r.StartedBeforeJoinOf(own) {
 			r.Joined(v.Now.Mono)
 		}
 	}
 }
 
-// noteActivation records the nodes on which an action may make a resource active.
+// noteActivation records on which nodes a resource might become active as a result of an action.
 func (c *Core) noteActivation(inv *wire.Invoke) {
 	v, a := c.view, &inv.Action
 	isProbe := a.Operation == "monitor" && cmp.Or(a.Attr("CRM_meta_interval"), "0") == "0"
@@ -146,8 +147,8 @@ func (c *Core) noteMissedOrders() {
 	}
 }
 
-// reconcile compares the node lifecycle records with the CIB's status section. The caller specifies
-// whether the whole CIB was replaced.
+// reconcile updates the node lifecycle records from the CIB's status section. The argument replaced is true if the
+// whole CIB has just been replaced.
 func (c *Core) reconcile(replaced bool) {
 	v := c.view
 	for _, r := range v.Nodes.All() {
@@ -173,9 +174,9 @@ func (c *Core) reconcile(replaced bool) {
 func (c *Core) reconcileAccess(r *nodes.Record, state *etree.Element, isDown, replaced bool) {
 	v := c.view
 	unfenced := v.Seen.Attr(r.ID, nodes.UnfencedAttr)
-	// The cut_off attribute may be stale, because a DC of an older release does not clear it. Trust the attribute in
-	// two cases only: the node is down and has no resource history, so it has not rejoined; or its unfencing is
-	// marked as revoked.
+	// The cut_off attribute might be stale, because a DC of an older release does not clear it. Trust the
+	// attribute in only two cases. In the first case, the node is down and has no resource history, which shows
+	// that it has not rejoined. In the second case, the CIB marks the node's unfencing as revoked.
 	if document.Get(state, nodes.CutOffAttr) == "true" && (isDown && !v.HasHistory(r.ID) || unfenced == "0") {
 		r.AwaitsUnfencing = true
 	}

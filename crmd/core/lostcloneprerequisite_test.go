@@ -9,8 +9,9 @@ import (
 	"time"
 )
 
-// The node of a prerequisite is fenced, and rejoins while the dependent group is stopping on another node. The whole
-// group must still stop before the prerequisite returns, whatever the kind of the prerequisite.
+// This test checks that a dependent group stops completely before its lost prerequisite becomes active again.
+// Node3, which runs the prerequisite, is fenced, and rejoins while the group is still stopping on node2. The
+// prerequisite is a promoted instance, the only instance of a clone, or a resource set with require-all=false.
 func TestDependentsRestartAfterACloneOrSetLostItsOnlyInstance(t *testing.T) {
 	const order = `<rsc_order id="after" first="r0" then="g"/>`
 	const onNode3 = `<rsc_location id="home" rsc="dbs" node="node3" score="1000"/>`
@@ -50,8 +51,8 @@ func TestDependentsRestartAfterACloneOrSetLostItsOnlyInstance(t *testing.T) {
 	}
 }
 
-// The promotion of db is ordered after r0, and the group after that promotion. The node of r0 is fenced, and rejoins while
-// the group is stopping. The instance must still be demoted before r0 returns.
+// This test checks that db is demoted before its lost prerequisite r0 starts again. The order is: start r0, then
+// promote db, then start a group. Node3, which runs r0, is fenced, and rejoins while the group is still stopping.
 func TestInstanceIsDemotedAfterItsPrerequisiteWasLost(t *testing.T) {
 	withControl(t, "the node rejoins", func(t *testing.T, rejoins bool) {
 		c := newCluster(t, 1, 3, strings.Replace(withDependentGroup(withPromotable(fencedConfig(), "")),
@@ -77,7 +78,8 @@ func TestInstanceIsDemotedAfterItsPrerequisiteWasLost(t *testing.T) {
 	})
 }
 
-// A prerequisite whose history is erased is not lost. Its dependents must keep running while it is probed.
+// This test checks that a prerequisite does not count as lost merely because its operation history was erased. The
+// resources that depend on the prerequisite must keep running while the prerequisite is probed.
 func TestErasedHistoryOfPrerequisiteRestartsNoDependent(t *testing.T) {
 	const promotedOn = `<rsc_location id="home" rsc="dbs" role="Promoted" node="NODE" score="1000"/>
 <rsc_order id="upper" first="dbs" first-action="promote" then="g" then-action="start"/>`

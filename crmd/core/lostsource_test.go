@@ -10,8 +10,9 @@ import (
 	"github.com/quorate/quorate/crmd/wire"
 )
 
-// The executor on the source node of an abandoned migration restarts cleanly, which erases the record of the
-// migration without any fencing. The cluster must still find the resource on the target node.
+// This test checks that the cluster finds a resource on the target node of an abandoned migration, even if the
+// record of the migration is lost. The executor on the source node restarts cleanly, which erases that record
+// although no node is fenced.
 func TestMigrationTargetIsProbedAfterTheSourceLosesItsHistory(t *testing.T) {
 	for _, target := range []string{"node2", "far"} {
 		t.Run(target, func(t *testing.T) {
@@ -24,8 +25,9 @@ func TestMigrationTargetIsProbedAfterTheSourceLosesItsHistory(t *testing.T) {
 	}
 }
 
-// The source node of an abandoned migration is also the DC. It stops r0 locally, and its controller dies before the
-// target node is told to stop r0. The next DC must still find r0 on the target.
+// This test checks that a new DC finds r0 on the target node of an abandoned migration. The source node, node3, is
+// also the DC. Node3 stops r0 locally, and its controller dies before the target node has received the command to
+// stop r0.
 func TestMigrationTargetIsProbedAfterSourceStopsAndDies(t *testing.T) {
 	c := clusterMidMigration(t, "node2")
 	c.dropMessage = func(_, _ *simNode, m *wire.Message) bool {

@@ -67,8 +67,9 @@ func (c *Core) onConfigChange(cc *messaging.ConfigChange) {
 				c.node.NoteMissedOrders()
 			}
 		case len(cc.Joined) > 0 && (!v.Quorum.Quorate || v.MayHaveRivals()):
-			// The new members may have had quorum without this node. Record that now, because a fence device may return
-			// its result before the quorum view of the merged ring arrives.
+			// The new members might have had quorum without this node. Record that possibility now instead of
+			// waiting for the quorum view of the merged ring, because the result of a fence device can arrive
+			// before that view.
 			v.RejoinedRing = cc.Ring.Seq
 			v.Fences.NoteMissedQuorum()
 			c.node.DoubtAccess()
@@ -124,8 +125,8 @@ func (c *Core) onMemberLeft(l messaging.MemberChange) {
 	wasUnconfirmed, wasLooping := r.Is(nodes.Unconfirmed), r.Is(nodes.CrashLooping)
 	r.Depart(in, v.Now.Mono)
 	if r.Is(nodes.Restarting) {
-		// The controller may only have lost its messaging daemon. If so, it will return, and its fence agents may
-		// still be running.
+		// The controller might still be running, and might only have lost its messaging daemon. In that case the
+		// controller will return, and the fence agents that it started might still be running.
 		v.Fences.Interrupted(n.Name, v.Now.Mono+v.Cfg.Grace)
 	} else {
 		v.Fences.Lost(n.Name)
@@ -150,10 +151,10 @@ func (c *Core) onMemberLeft(l messaging.MemberChange) {
 	}
 }
 
-// isStillLost reports whether a node was lost with active resources, and has returned but not joined yet. If the
-// controller of such a node exits cleanly, the exit does not prove that the resources have stopped, because they may
-// belong to an earlier boot. Ignoring the exit is safe: the node is then treated as if its controller had exited just
-// before the node returned.
+// isStillLost reports whether a node that was lost with active resources has returned but has not completed its
+// join. If the controller of such a node exits cleanly, the exit does not prove that the resources have stopped,
+// because they might have been started during an earlier boot of the node. It is safe to ignore such an exit. The
+// effect is the same as if the controller had exited just before the node returned.
 func (c *Core) isStillLost(n *peer.Node) bool {
 	v := c.view
 	r := v.Record(n)
@@ -185,7 +186,9 @@ func (c *Core) onGraceExpired() {
 	c.setGraceTimer()
 }
 
-// remainingQuorum returns the new value of [view.Cluster.LastQuorum] after a change of the quorum view.
+// remainingQuorum returns the nodes that were in this node's last quorate ring and have not left the ring since
+// then. The argument last is the previous result, which is stored in [view.Cluster.LastQuorum], and q is the new
+// quorum view.
 func remainingQuorum(last []messaging.NodeID, q messaging.QuorumView) []messaging.NodeID {
 	var ids []messaging.NodeID
 	for _, n := range q.Nodes {
@@ -200,8 +203,8 @@ func remainingQuorum(last []messaging.NodeID, q messaging.QuorumView) []messagin
 func (c *Core) onQuorum(q messaging.QuorumView) {
 	v := c.view
 	if !slices.ContainsFunc(q.Nodes, func(n messaging.Node) bool { return n.Member }) {
-		// A messaging daemon that has just started has no ring yet, and does not even count
-		// itself as a member. Its view is unknown, which is not the same as a lost quorum.
+		// A messaging daemon that has just started has no ring yet, and does not even list its own node as a
+		// member. Such a view means that the quorum state is unknown, not that quorum has been lost.
 		v.HaveQuorum = false
 		return
 	}
@@ -258,8 +261,9 @@ func (c *Core) onQuorum(q messaging.QuorumView) {
 	c.warnIfNoFencing()
 }
 
-// learnAbsentNodes adds the nodes that only the CIB lists to the peer cache, and fills in missing node names from the
-// CIB. The controller can then track the state of every cluster node, and can find a fencing target by name.
+// learnAbsentNodes completes the peer cache from the CIB. It adds the nodes that are listed only in the CIB, and
+// fills in missing node names. The controller can then track the state of every cluster node, and can find a
+// fencing target by name.
 func (c *Core) learnAbsentNodes() {
 	v := c.view
 	listed := document.Section(v.Root, "nodes")

@@ -14,8 +14,8 @@ import (
 	"github.com/quorate/quorate/crmd/wire"
 )
 
-// healLate heals the partition, and merges the CIBs only after the groups have merged. That happens when the CIB
-// replicas need extra time to synchronize.
+// healLate heals the partition, but merges the CIBs only after the process groups have merged. In a real cluster,
+// this order occurs when the CIB replicas need extra time to synchronize.
 func (c *cluster) healLate(by time.Duration) {
 	c.part = map[int]int{}
 	c.membership()
@@ -47,8 +47,9 @@ func (c *cluster) allJoined() bool {
 	return true
 }
 
-// All nodes must join promptly after a merge, whenever the CIBs are merged. If the CIB is replaced during the
-// election, both DCs send join offers, and the winner's offer arrives before the loser is ready to accept it.
+// This test checks that all nodes join promptly after two partitions merge, regardless of when their CIBs are
+// merged. If the CIB is replaced during the election, the DCs of both partitions send join offers. The offer of
+// the DC that wins the election then arrives before the losing DC is ready to accept it.
 func TestAllNodesJoinAfterPartitionsMerge(t *testing.T) {
 	for seed := range uint64(40) {
 		c := formedCluster(t, 500+seed, unfencedConfig())
@@ -61,7 +62,7 @@ func TestAllNodesJoinAfterPartitionsMerge(t *testing.T) {
 	}
 }
 
-// The join is retried no matter which of its messages is lost.
+// This test checks that a join is retried if any one of its four messages is lost.
 func TestJoinIsRetriedAfterALostMessage(t *testing.T) {
 	lost := map[string]func(*wire.Message) bool{
 		"offer":   func(m *wire.Message) bool { return m.Offer != nil && len(m.Offer.To) > 0 },
@@ -99,7 +100,8 @@ func TestJoinIsRetriedAfterALostMessage(t *testing.T) {
 	}
 }
 
-// A member that has lost its join state announces itself, and the DC invites it again.
+// This test checks that a member that considers itself not joined announces itself, and that the DC then sends it
+// a new join offer.
 func TestUnjoinedMemberAnnouncesItself(t *testing.T) {
 	c := formedCluster(t, 601, unfencedConfig())
 	for _, n := range c.nodes {
@@ -133,7 +135,8 @@ func TestSilentMemberDoesNotBlockAnElection(t *testing.T) {
 	c.waitFor("recovery", 10*time.Minute, func() bool { return c.isIdle() && c.allRunning() })
 }
 
-// A new member dies during its join, and the DC stops waiting for it.
+// This test checks that the DC stops waiting for a join if the joining node crashes. The unfinished join must not
+// delay the recovery of an unrelated resource.
 func TestJoinEndsWhenTheMemberDies(t *testing.T) {
 	for what, match := range map[string]func(*wire.Message) bool{
 		"request": func(m *wire.Message) bool { return m.JoinRequest != nil },

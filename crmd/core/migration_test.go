@@ -42,8 +42,8 @@ func TestMigrationTargetIsProbedAfterSourceIsFenced(t *testing.T) {
 				c.fatalf("r2 is not migrating from %s", source.name)
 			}
 
-			// The first fencing attempt fails. Just before the second attempt succeeds, r2 arrives
-			// on the migration target.
+			// The first attempt to fence the source node fails. Just before the second attempt succeeds, the
+			// migration completes and r2 becomes active on the target node.
 			attempts := 0
 			c.fenceOK = func(string) bool {
 				attempts++
@@ -66,8 +66,9 @@ func TestMigrationTargetIsProbedAfterSourceIsFenced(t *testing.T) {
 	}
 }
 
-// A migrating resource arrives on the target node, and the source node is lost before it has recorded a result. The
-// cluster must probe the target to find the resource.
+// This test checks that the cluster probes the target node of a migration after the source node has been lost. The
+// migrating resource becomes active on the target, but the source crashes before it has recorded a result. Only a
+// probe can then find the resource.
 func TestMigrationTargetIsProbedAfterSourceIsLost(t *testing.T) {
 	for name, tc := range map[string]struct {
 		config     string

@@ -23,8 +23,10 @@ func putInStandby(c *cluster, n *simNode) {
 <nvpair id="%[2]s-standby" name="standby" value="on"/></instance_attributes></node>`, n.i+1, n.name))
 }
 
-// An interleaved order ties each instance to the prerequisite on its own node. The prerequisite's instance must therefore
-// stay on a node until the dependent instance there has stopped or been demoted, even if it can migrate.
+// This test checks that an instance of a prerequisite clone does not migrate away while the dependent instance on
+// the same node still needs it. With an interleaved order, each dependent instance relies on the prerequisite
+// instance on its own node. The migration must therefore wait until the dependent instance has stopped or has been
+// demoted.
 func TestInterleavedPrerequisiteMigratesAfterItsDependentHasEnded(t *testing.T) {
 	for _, test := range []struct{ ending, role, xml string }{
 		{"stop", "", cloneXML("apps", plainXML("clapp"), "interleave=true", "clone-max=2")},
@@ -60,8 +62,8 @@ func TestInterleavedPrerequisiteMigratesAfterItsDependentHasEnded(t *testing.T) 
 	}
 }
 
-// The order "stop batch, then start vm" keeps the machine from becoming active before the batch job has made room for it.
-// That must also hold if the machine arrives by live migration.
+// This test checks that the order "stop batch, then start vm" also applies if vm arrives by live migration instead
+// of being started. The resource vm must not become active on node2 before batch has stopped there.
 func TestMigrationWaitsForTheStopThatItsStartIsOrderedAfter(t *testing.T) {
 	for _, symmetrical := range []string{"false", "true"} {
 		t.Run("symmetrical="+symmetrical, func(t *testing.T) {

@@ -34,8 +34,8 @@ func switchStandby(c *cluster, n *simNode, value string) {
 <nvpair id="%[2]s-standby" name="standby" value="%s"/></instance_attributes></node>`, n.i+1, n.name, value))
 }
 
-// A machine needs the storage clone on its own node. When its preferred node returns from standby, the machine must not
-// migrate there until the storage has started.
+// This test checks that a virtual machine does not migrate to a node before the storage clone has started on that
+// node. The migration is triggered when the virtual machine's preferred node, node1, returns from standby.
 func TestMigrationWaitsForACloneWithAMinimum(t *testing.T) {
 	forEachOrderForm(t, "vm", "", func(t *testing.T, order string, meta []string) {
 		l := layout{basicLayout: basicLayout{
@@ -57,8 +57,9 @@ func TestMigrationWaitsForACloneWithAMinimum(t *testing.T) {
 	})
 }
 
-// An interleaved order ties each instance to the prerequisite on its own node. If the storage fails to start on node1, the
-// application must not start there.
+// This test checks that an order between two clones stays interleaved when the first clone has clone-min. Each
+// instance of the application clone needs the storage instance on its own node. The storage fails to start on
+// node1, so the application must not start on node1.
 func TestOrderAfterACloneWithAMinimumStaysInterleaved(t *testing.T) {
 	forEachOrderForm(t, "apps", "", func(t *testing.T, order string, meta []string) {
 		l := layout{basicLayout: basicLayout{
@@ -79,7 +80,8 @@ func TestOrderAfterACloneWithAMinimumStaysInterleaved(t *testing.T) {
 	})
 }
 
-// An asymmetrical order only delays a start. Stopping the prerequisite must leave the dependent resource running.
+// This test checks that stopping a prerequisite leaves the dependent resource running if the order is
+// asymmetrical. Such an order only delays the start of the dependent resource.
 func TestAsymmetricalOrderAfterACloneWithAMinimumStopsNothing(t *testing.T) {
 	forEachOrderForm(t, "app", `symmetrical="false"`, func(t *testing.T, order string, meta []string) {
 		l := layout{basicLayout: basicLayout{
@@ -97,8 +99,8 @@ func TestAsymmetricalOrderAfterACloneWithAMinimumStopsNothing(t *testing.T) {
 	})
 }
 
-// The option clone-min counts running instances. Three instances run and one is promoted, so a resource that is ordered after
-// the promotion must start.
+// This test checks that clone-min counts running instances, not promoted ones. A clone with clone-min=2 has three
+// running instances, of which one is promoted. A resource that is ordered after the promotion must start.
 func TestOrderAfterThePromotionOfACloneWithAMinimumCanBeMet(t *testing.T) {
 	withControl(t, "clone-min", func(t *testing.T, hasMinimum bool) {
 		meta := []string{"promotable=true"}
@@ -121,7 +123,8 @@ func TestOrderAfterThePromotionOfACloneWithAMinimumCanBeMet(t *testing.T) {
 	})
 }
 
-// If the storage fails on one node, the interleaved application must restart on that node.
+// This test checks that an instance of an interleaved application clone restarts when the storage instance on the
+// same node fails.
 func TestInterleavedDependentOfACloneWithAMinimumRestarts(t *testing.T) {
 	forEachOrderForm(t, "apps", "", func(t *testing.T, order string, meta []string) {
 		l := layout{basicLayout: basicLayout{

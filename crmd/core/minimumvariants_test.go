@@ -8,8 +8,10 @@ import (
 	"time"
 )
 
-// The known limits say that a mandatory colocation of two clones keeps their instances paired despite clone-min. That must
-// also hold if the colocation points the other way, or if its set has a third clone between the two.
+// This test checks that any mandatory colocation of two clones keeps their order interleaved despite clone-min, as
+// docs/operations/limits.md promises. In one subtest, the prerequisite is colocated with the dependent clone
+// instead of the reverse. In the other subtest, the colocation is a resource set with a third clone between the
+// two clones.
 func TestAnyMandatoryColocationKeepsAnOrderWithAMinimumInterleaved(t *testing.T) {
 	for name, colocation := range map[string]string{
 		"reversed": `<rsc_colocation id="beside" rsc="stores" with-rsc="apps" score="INFINITY"/>`,
@@ -36,7 +38,9 @@ func TestAnyMandatoryColocationKeepsAnOrderWithAMinimumInterleaved(t *testing.T)
 	}
 }
 
-// An asymmetrical order only delays a start, even if its first set has require-all=false.
+// This test checks that stopping all prerequisites of an asymmetrical order leaves the dependent resource running,
+// even if the prerequisites are a resource set with require-all=false. Such an order only delays the start of the
+// dependent resource.
 func TestAsymmetricalOrderAfterASetThatDoesNotRequireAllStopsNothing(t *testing.T) {
 	for kind, all := range map[string]string{"control": "true", "require-all=false": "false"} {
 		t.Run(kind, func(t *testing.T) {
@@ -57,8 +61,9 @@ func TestAsymmetricalOrderAfterASetThatDoesNotRequireAllStopsNothing(t *testing.
 	}
 }
 
-// Three instances run and one is promoted. A resource that an order without sets places after the promotion must start, or the
-// scheduler must warn that it never can.
+// This test checks a plain order constraint (without resource sets) that starts a resource after the promotion of
+// a clone with clone-min=2. Three instances of the clone run, and one is promoted. Either the resource must start,
+// or the scheduler must issue a warning.
 func TestOrderAfterPromotionWithCloneMinIsSatisfiedOrWarns(t *testing.T) {
 	for kind, minimum := range map[string]string{"control": "clone-min=0", "clone-min": "clone-min=2"} {
 		t.Run(kind, func(t *testing.T) {

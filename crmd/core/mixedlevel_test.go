@@ -11,8 +11,8 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// powerAndDiskConfig returns a configuration with one level that has a power switch and a device
-// that cuts nodes off from storage.
+// powerAndDiskConfig returns a configuration with two fence devices: "fence" is a power switch, and "port" cuts a
+// node off from storage. The argument level lists the devices of the only fencing level.
 func powerAndDiskConfig(level string) string {
 	return strings.NewReplacer(
 		"</resources>", `<primitive id="port" class="stonith" type="fence_port">

@@ -12,8 +12,9 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// A stale cut_off attribute must not make a node reset itself when its cluster stack restarts in maintenance mode.
-// The attribute goes stale if the node is unfenced by a DC of an earlier release, which does not know the attribute.
+// This test checks that a stale cut_off attribute does not make a node reset itself when the node's cluster stack
+// restarts in maintenance mode. The attribute becomes stale if the DC that unfences the node runs an earlier
+// release, because such a DC does not know of the attribute.
 func TestStaleStorageFencingAttributeCausesNoReset(t *testing.T) {
 	for name, cutOff := range map[string]string{"control with a cleared attribute": "false", "stale attribute": "true"} {
 		t.Run(name, func(t *testing.T) {
@@ -53,8 +54,9 @@ func TestUnusableDaemonIsShownWhileAnOlderNodeIsAMember(t *testing.T) {
 	c.waitFor("the end of the report", 10*time.Second, func() bool { return c.attrOf(n.name, crmd.AttrUnusableDaemons) == "" })
 }
 
-// Upgraded nodes must not rely on the watchdog of a node that shut down in maintenance mode before the upgrade. In
-// that case, Quorate's second release disarms the watchdog but leaves it recorded as armed in the CIB.
+// This test checks that upgraded nodes do not rely on the watchdog of a node that shut down in maintenance mode
+// before the upgrade. During such a shutdown, Quorate's second release disarms the watchdog, but the CIB continues
+// to show the watchdog as armed.
 func TestWatchdogDoesNotFenceANodeThatDetachedBeforeAnUpgrade(t *testing.T) {
 	c := armedCluster(t, watchdogConfig())
 	c.pinToNode3()

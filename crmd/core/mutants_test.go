@@ -54,7 +54,8 @@ var mutants = []struct{ name, file, old, planted string }{
 	{"what is under way is fired again", "transition/machine/machine.go", "if a.done || a.fired {", "if a.done {"},
 }
 
-// This test notices at once if a mutant no longer matches the code, without running the slow mutation tests.
+// This test checks that each mutant can still be applied to the code. It is fast, because it does not run the
+// mutation tests themselves.
 func TestMutantsStillApply(t *testing.T) {
 	for _, m := range mutants {
 		testkit.Changed(t, filepath.Join("..", "..", m.file), m.old, m.planted)

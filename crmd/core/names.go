@@ -15,8 +15,9 @@ import (
 
 // This file tracks changes in the mapping from node IDs to node names.
 
-// setRingView passes a quorum view to the peer cache, and returns the nodes that have left and entered the ring. If an
-// absent node's ID gets another name, its lifecycle record is dropped, because it may describe another machine.
+// setRingView passes a quorum view to the peer cache, and returns the nodes that have left the ring and the nodes
+// that have entered it. If the view assigns a new name to the ID of an absent node, the lifecycle record for that
+// ID is dropped, because the record might describe a different machine.
 func (c *Core) setRingView(q messaging.QuorumView) (left, entered []*peer.Node) {
 	v := c.view
 	before := c.nodeNames()
@@ -41,11 +42,12 @@ func (c *Core) nodeNames() map[messaging.NodeID]string {
 	return names
 }
 
-// learnName updates a node's name from its election vote. The vote overrides the local nodelist, which may still name
-// a machine that has been replaced. With the outdated name, the cluster would fence the wrong machine.
+// learnName updates a node's name from that node's election vote. The name in the vote overrides the name in the
+// local nodelist, because the nodelist might still name a machine that has been replaced. With the outdated name,
+// the cluster would fence the wrong machine.
 //
-// A vote from an older release is used only if the node has no name yet, because such a release keeps sending its old
-// name after a rename.
+// If the voter runs an older release, the name in its vote is used only if no name is known for the voter yet. The
+// reason is that an older release keeps sending its old name after the node has been renamed.
 func (c *Core) learnName(n *peer.Node, vote *wire.Vote) {
 	v := c.view
 	switch {

@@ -12,7 +12,8 @@ import (
 	"github.com/quorate/quorate/crmd/wire"
 )
 
-// loseNodeWithoutFencing crashes a node that runs r0, and keeps all fence devices from running. It returns that node.
+// loseNodeWithoutFencing crashes a node that runs r0, and returns that node. It also prevents all fence devices
+// from running, so the node is not fenced.
 func (c *cluster) loseNodeWithoutFencing() *simNode {
 	n := c.nodes[(c.dc().i+1)%3]
 	c.placeR0(n.name)
@@ -47,7 +48,8 @@ func TestLostNodeIsFencedEvenIfItsEntryIsDeleted(t *testing.T) {
 	})
 }
 
-// A lost node has not been fenced. Once its removal is requested, its entry must stay deleted.
+// This test checks that an administrator can remove a lost node that has not been fenced. After the removal, the
+// cluster must not restore the node's entry in the nodes section.
 func TestLostNodeCanBeRemovedWithoutFencing(t *testing.T) {
 	c := formedCluster(t, 1, fencedConfig())
 	n := c.loseNodeWithoutFencing()

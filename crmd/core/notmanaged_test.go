@@ -14,7 +14,7 @@ func (c *cluster) shutDownWithoutDC(n *simNode) {
 	c.waitFor("shutdown", time.Minute, n.hasLeft)
 }
 
-// releaseR0 removes r0 from the cluster's control and leaves its service running.
+// releaseR0 deletes the resource r0 from the cluster in such a way that its service keeps running.
 func (c *cluster) releaseR0() {
 	c.setClusterOption("maintenance-mode", "true")
 	c.deleteElement("prefer-r0")
@@ -46,8 +46,9 @@ func TestShutdownWithoutDCDoesNotStopServiceRemovedFromCluster(t *testing.T) {
 	}
 }
 
-// The nodes shut down one at a time, so the last node has no quorum. It still runs a service that the cluster no
-// longer manages. That service must not cause a watchdog reset.
+// This test checks that a service whose resource was removed from the cluster does not cause a watchdog reset. The
+// nodes shut down one at a time, so node3, which is the last, loses quorum while that service is still running
+// there.
 func TestServiceRemovedFromClusterDoesNotKeepWatchdogArmed(t *testing.T) {
 	c := armedCluster(t, onlyR0OnNode3(watchdogConfig()))
 	c.releaseR0()

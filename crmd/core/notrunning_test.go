@@ -9,8 +9,8 @@ import (
 	"time"
 )
 
-// withUnusableR0 returns a cluster in which the agent of r0 answers every probe and stop on node3 with the given exit
-// code. That node runs nothing.
+// withUnusableR0 returns a cluster in which every probe and every stop of r0 on node3 returns the given exit code.
+// Node3 runs no resources.
 func withUnusableR0(t *testing.T, config string, exitCode int) *cluster {
 	t.Helper()
 	c := newCluster(t, 2, 3, preferNode(config, "node1", all...))
@@ -19,8 +19,9 @@ func withUnusableR0(t *testing.T, config string, exitCode int) *cluster {
 	return c
 }
 
-// The scheduler considers a resource stopped if its probe returns "invalid parameter" or "not installed". The node's
-// controller must do the same, so that the node can shut down cleanly.
+// This test checks that a node can shut down cleanly after a probe on that node has returned "invalid parameter"
+// or "not installed". The scheduler considers the resource stopped after such a result, and the node's controller
+// must consider it stopped too.
 func TestUnrunnableResourceDoesNotDisturbShutdown(t *testing.T) {
 	for name, exitCode := range map[string]int{"invalid parameter": 2, "not installed": 5} {
 		t.Run(name+"/watchdog", func(t *testing.T) { withUnusableR0(t, watchdogConfig(), exitCode).stopNodesInTurn() })
@@ -35,8 +36,8 @@ func TestUnrunnableResourceDoesNotDisturbShutdown(t *testing.T) {
 	}
 }
 
-// An administrator clears a probe failure by disabling probes on that node and refreshing the resource. The node must
-// then be able to shut down cleanly.
+// This test checks that a node can shut down cleanly after a failed probe on that node has been cleared. An
+// administrator clears the failure by setting resource-discovery=never for the node and refreshing the resource.
 func TestClearedProbeFailureDoesNotDisturbTheShutdown(t *testing.T) {
 	for _, restart := range []string{"none", "controller"} {
 		for _, dc := range []string{"with a DC", "without a DC"} {

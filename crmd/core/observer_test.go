@@ -16,14 +16,14 @@ import (
 
 // These constants limit how long the checks tolerate an inconsistency during faults.
 const (
-	// maxUnrecordedTime is how long a resource may run while the CIB shows it as stopped. A
-	// probe may hang for its whole timeout before it corrects the CIB.
+	// maxUnrecordedTime is how long a resource is allowed to run while the CIB shows it as stopped. The limit
+	// allows for a probe that hangs for its whole timeout before the CIB is corrected.
 	maxUnrecordedTime = 25 * time.Second
 	checkInterval     = 250 * time.Millisecond
 )
 
-// checkPeriodically periodically checks that the CIB matches the resources that really run
-// on the members.
+// checkPeriodically checks at regular intervals that the CIB shows the resources that are really running on the
+// members.
 func (c *cluster) checkPeriodically() {
 	for _, n := range c.nodes {
 		n.hasLongLackedQuorum()
@@ -81,8 +81,8 @@ func (c *cluster) checkFencingJustified(node string) {
 	}
 }
 
-// checkMemberStates checks that the CIB shows each node as a listed, joined member without a
-// shutdown request.
+// checkMemberStates checks that, according to the CIB, each node has an entry in the nodes section, has joined the
+// cluster, and has no shutdown request.
 func (c *cluster) checkMemberStates() {
 	d := c.dc()
 	nodes := document.Section(d.root, "nodes")

@@ -12,9 +12,10 @@ import (
 	"github.com/quorate/quorate/crmd/wire"
 )
 
-// A node of an older release must not be trusted to run SBD or watchdog fencing, because it reports success without
-// checking that the target can reset itself. Here the fence device is started on such a node. The target, node3, has
-// shut down in maintenance mode and no longer uses its watchdog or the SBD disks.
+// This test checks that the cluster does not trust SBD or watchdog fencing that is run by a node of an older
+// release. Such a node reports success without checking that the target is able to reset itself. Here the fence
+// device is placed on node2, which imitates the older release. The target, node3, has shut down in maintenance
+// mode, and has stopped using its watchdog and the SBD disks.
 func TestOlderReleaseDoesNotFenceDisarmedNode(t *testing.T) {
 	watchdog := fmt.Sprintf(head, "true", `<primitive id="fence" class="stonith" type="fence_watchdog"/>`)
 	for name, config := range map[string]string{

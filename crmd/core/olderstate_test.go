@@ -11,8 +11,9 @@ import (
 	"github.com/quorate/quorate/crmd/wire"
 )
 
-// A DC of the second release does not update a node's boot ID attribute after a reboot, so the node's new attributes
-// seem to belong to an earlier boot. An upgraded DC that is elected later must not delete them.
+// This test checks that an upgraded DC keeps the transient attributes that were set under a DC of Quorate's second
+// release. A DC of that release does not update a node's boot ID attribute after the node has rebooted. Attributes
+// that were set after the reboot therefore seem to belong to an earlier boot.
 func TestAttributesSetUnderAnOlderDCSurviveTheNextDC(t *testing.T) {
 	c, isOlder := newCluster(t, 910, 3, unfencedConfig()), true
 	c.dropMessage = func(_, _ *simNode, m *wire.Message) bool {

@@ -11,7 +11,9 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// A machine needs one of two storage paths on its own node. It must not migrate to a node before a path has started there.
+// This test checks that a migration waits for a resource set with require-all=false. A virtual machine needs at
+// least one of two storage paths on its own node, so it must not migrate to a node before one of the paths has
+// started there.
 func TestMigrationWaitsForASetThatDoesNotRequireAll(t *testing.T) {
 	withControl(t, "allow-migrate", func(t *testing.T, migrates bool) {
 		l := layout{basicLayout: basicLayout{
@@ -40,7 +42,8 @@ func TestMigrationWaitsForASetThatDoesNotRequireAll(t *testing.T) {
 	})
 }
 
-// The order "stop batch, then start vm" must also hold for a migration if the stop of the batch job fails or cannot run.
+// This test checks that the order "stop batch, then start vm" blocks a live migration of vm if the stop of batch
+// fails.
 func TestMigrationWaitsForAStopThatDoesNotSucceed(t *testing.T) {
 	blocking := `<primitive id="batch" class="ocf" provider="pacemaker" type="Dummy"><operations>
 <op id="batch-stop" name="stop" interval="0" on-fail="block"/></operations></primitive>`
@@ -77,8 +80,10 @@ func TestMigrationWaitsForAStopThatDoesNotSucceed(t *testing.T) {
 	}
 }
 
-// An asymmetrical order blocks the stop or demotion of a resource, because its first resource is disabled. The action must stay
-// blocked however it becomes necessary, the prerequisite must stay too, and no second instance may take the role.
+// This test checks that a blocked stop or demotion never runs, whichever event makes it necessary. An asymmetrical
+// order allows the action only after "spare" has started, and "spare" is disabled. The blocked resource also has a
+// prerequisite, which the cluster must not stop while the blocked resource needs it. No second instance may take
+// over the role of the blocked resource.
 func TestBlockedActionStaysBlockedWhenAPrerequisiteRequiresIt(t *testing.T) {
 	kinds := []struct{ name, xml, then, role, ending string }{
 		{"primitive", plainXML("b"), "b", "b", "stop"},
@@ -147,7 +152,8 @@ func TestBlockedActionStaysBlockedWhenAPrerequisiteRequiresIt(t *testing.T) {
 	}
 }
 
-// The order "stop vm, then start batch" keeps the batch job from starting until the machine has left, even if it migrates.
+// This test checks that the order "stop vm, then start batch" also applies if vm migrates instead of stopping. The
+// resource batch must not start on node1 until vm has left node1.
 func TestStartWaitsForTheMigrationThatMakesRoomForIt(t *testing.T) {
 	vm := func(migrates bool) string { return plainXML("vm", fmt.Sprint("allow-migrate=", migrates)) }
 	for _, symmetrical := range []string{"false", "true"} {

@@ -17,8 +17,8 @@ func isCloneName(name string) bool {
 	return strings.HasPrefix(name, "cl") && (!strings.HasSuffix(name, " promoted") || strings.HasPrefix(name, "cldual"))
 }
 
-// A need says that "then" requires "first", on the same node if local is set. A name that ends in "+" stands for the
-// promoted role.
+// A need is a dependency between two resources: "then" requires "first". If local is set, both must be on the same
+// node. A resource name that ends in "+" stands for the promoted role of that resource.
 type need struct {
 	first, then string
 	local       bool
@@ -120,7 +120,7 @@ func chainOf(local bool, names ...string) (list []need) {
 	return list
 }
 
-// An orderWatch compares each action of an agent with the mandatory orders.
+// An orderWatch checks each action of a resource agent against the mandatory order constraints of a layout.
 type orderWatch struct {
 	c      *cluster
 	l      layout
@@ -220,7 +220,8 @@ func (w *orderWatch) powerOff(n *simNode) {
 	w.c.crash(n.i)
 }
 
-// story returns the events and the actions of the agents.
+// story returns the log lines that help to explain a failed test: the injected events, the agents' actions and the
+// violated order constraints.
 func (w *orderWatch) story() string {
 	lines := slices.DeleteFunc(slices.Clone(w.c.log), func(l string) bool {
 		return !strings.Contains(l, "AGENT") && !strings.Contains(l, "EVENT") && !strings.Contains(l, "BROKEN")
@@ -238,7 +239,8 @@ func watchLayout(c *cluster, l layout) *orderWatch {
 	return w
 }
 
-// checkSettled checks that everything runs, with its prerequisites and its monitor.
+// checkSettled checks that both resources of every dependency are running, that each running resource has its
+// prerequisites, and that each running instance has exactly one recurring monitor.
 func (w *orderWatch) checkSettled() {
 	for _, d := range w.l.needs {
 		for _, name := range []string{d.first, d.then} {

@@ -11,9 +11,10 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// The DC's machine is paused just after a node was fenced from storage. During the pause, that node stops its
-// resources, rejoins, takes over r0 and is lost again. When the DC resumes, it sees only that the node has left. It
-// must not take that as confirmation of the old fencing.
+// This test checks that a DC that was paused does not take a node's departure as confirmation of an old fencing.
+// The DC's machine is paused just after another node has been fenced from storage. During the pause, the fenced
+// node stops its resources, rejoins, takes over r0 and is lost again. When the DC resumes, it sees only that this
+// node has left the ring. The node must be fenced a second time.
 func TestDepartureDuringPauseDoesNotConfirmOldFencing(t *testing.T) {
 	c, dc, witness, host := idleDCCluster(t)
 	c.slow["r0 stop"] = 3 * time.Second

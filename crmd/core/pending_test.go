@@ -30,7 +30,8 @@ func withoutPendingRecords(config string) string {
 		<nvpair id="ops-pending" name="record-pending" value="false"/></meta_attributes></op_defaults></configuration>`, 1)
 }
 
-// banPromoted bans the promoted role from the node that has it, and returns that node.
+// banPromoted bans the promoted role from the node that currently runs the promoted instance, and returns that
+// node.
 func (c *cluster) banPromoted() *simNode {
 	n := c.nodeRunning(promotedOf(cloned))
 	c.modify("constraints", `<rsc_location id="ban" rsc="dbs" role="Promoted" node="`+n.name+`" score="-INFINITY"/>`)
@@ -97,8 +98,8 @@ func TestParameterChangeSurvivesAbortAfterDemotion(t *testing.T) {
 	}
 }
 
-// A start is still queued in the controller when the executor restarts. The CIB must keep showing the start as
-// pending, so that a new DC knows of it.
+// This test checks that the CIB keeps showing a start as pending if the executor restarts while the start is still
+// queued in the controller. A new DC learns of the start only from that pending record.
 func TestPendingStartStaysRecordedWhenTheExecutorRestarts(t *testing.T) {
 	c := formedCluster(t, 5, withFastMonitors(fencedConfig()))
 	n := c.nodes[(c.dc().i+1)%3]
@@ -206,8 +207,9 @@ func TestFencingReleasesShutdownLockWithoutDelay(t *testing.T) {
 	c.waitFor("recovery of r0", time.Minute, c.runsOnce("r0"))
 }
 
-// A restarted controller rebuilds its operation history from the executor, which keeps fewer records than the CIB
-// has. A later monitor failure must still cause a recovery.
+// This test checks that a monitor failure causes a recovery after the node's controller has restarted. A restarted
+// controller rebuilds its operation history from the executor, and the executor keeps fewer records than the CIB
+// does.
 func TestMonitorFailureIsCountedAfterAControllerRestart(t *testing.T) {
 	c := formedCluster(t, 9, preferNode(fencedConfig(), "node3", "r0"))
 	c.runFor(time.Minute)

@@ -17,8 +17,9 @@ func withDependentGroup(config string) string {
 	).Replace(preferNode(preferNode(config, "node3", "r0"), "node2", "g"))
 }
 
-// The resource r0 is lost, and the DC plans again while the dependent group is stopping. The whole group must still stop
-// before r0 starts again. Otherwise a further plan finds r0 running, and never restarts the rest of the group.
+// This test checks that a dependent group stops completely before its lost prerequisite r0 starts again. The
+// scheduler runs again while the group is still stopping. If r0 started too early, a later scheduler run would
+// find r0 running, and would never restart the remaining members of the group.
 func TestDependentsRestartAfterTheirPrerequisiteWasLost(t *testing.T) {
 	cases := map[string]struct{ fault, event func(*cluster) }{
 		"node is lost":   {func(c *cluster) { c.crash(2) }, func(c *cluster) { c.boot(2) }},

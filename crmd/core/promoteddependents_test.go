@@ -12,8 +12,10 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// A promotion is ordered after a clone and colocated with it. The clone's instance fails on the promoted node, and the
-// administrator clears the failure while the group above is stopping. The instance must still be demoted.
+// This test checks that a promoted instance is demoted after its prerequisite has failed, even if the failure is
+// cleaned up early. The promoted role of cldb is ordered after the clone of clnet and colocated with it, and a
+// group depends on the promoted role. The clnet instance on the promoted node fails, and an administrator cleans
+// up the failure while the group is still stopping.
 func TestInstanceIsDemotedAfterItsLocalPrerequisiteWasCleanedUp(t *testing.T) {
 	for _, interleave := range []string{"interleave=true", "interleave=false"} {
 		t.Run(interleave, func(t *testing.T) {
@@ -41,8 +43,9 @@ func TestInstanceIsDemotedAfterItsLocalPrerequisiteWasCleanedUp(t *testing.T) {
 	}
 }
 
-// A promotion is ordered after a resource that can run only on node1. That node loses power, and the DC plans again while
-// the group above is stopping. The instance must still be demoted, because its prerequisite stays stopped.
+// This test checks that a promoted instance is demoted if its prerequisite is lost and cannot start anywhere else.
+// The promotion of cldb is ordered after "store", which can run only on node1, and a group depends on the promoted
+// role. Node1 loses power, and the scheduler runs again while the group is still stopping.
 func TestInstanceIsDemotedIfItsLostPrerequisiteCannotReturn(t *testing.T) {
 	const onlyNode1 = `<rsc_location id="only" rsc="store"><rule id="rule" score="-INFINITY">
 <expression id="other" attribute="#uname" operation="ne" value="node1"/></rule></rsc_location>
@@ -72,7 +75,8 @@ func TestInstanceIsDemotedIfItsLostPrerequisiteCannotReturn(t *testing.T) {
 	})
 }
 
-// The prerequisite runs on enough nodes throughout, so the order holds and the instance has to stay promoted.
+// This test checks that an instance stays promoted as long as its prerequisite, a clone, runs on enough nodes to
+// satisfy the order constraint.
 func TestInstanceStaysPromotedWhileItsPrerequisiteIsAvailable(t *testing.T) {
 	const home = `<rsc_location id="home" rsc="ms" role="Promoted" node="node2" score="1000"/>`
 	for name, test := range map[string]struct {

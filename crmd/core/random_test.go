@@ -26,8 +26,9 @@ var (
 	simFrom  = flag.Uint64("sim.from", 1000, "seed of the first random cluster")
 )
 
-// This test injects random faults into clusters. An outside checker sees every start, stop and crash as it
-// happens. Once the faults end, each cluster must settle with all resources running.
+// This test injects random faults into simulated clusters. A checker outside the cluster sees every start, stop
+// and crash as it happens, and fails the test if a resource is active twice. Once the faults end, each cluster
+// must settle with all resources running.
 func TestRandomFaultsNeverMakeAResourceActiveTwice(t *testing.T) {
 	forEachSeed(t, *simSeeds, randomCluster)
 }
@@ -191,8 +192,8 @@ func (c *cluster) restartAbsentNodes() {
 	}
 }
 
-// checkHistoriesMatchCIB checks that the CIB has the same history for each node as the node
-// itself. Otherwise a lost result would mislead the scheduler forever.
+// checkHistoriesMatchCIB checks that each node's operation history in the CIB matches the history that the node
+// itself keeps. A result that is missing from the CIB would mislead the scheduler forever.
 func (c *cluster) checkHistoriesMatchCIB() {
 	c.runFor(5 * time.Millisecond) // Let all nodes catch up with the DC's CIB.
 	for _, n := range c.nodes {
@@ -220,6 +221,6 @@ func (c *cluster) checkHistoriesMatchCIB() {
 	}
 }
 
-// With this seed, a DC hands over its role in the middle of its own join, and the next DC happens to use the same
-// join ID. The former DC must still be able to join.
+// This test checks that a former DC can join its successor. With the chosen seed, the DC hands over its role while
+// its own join is unfinished, and the successor happens to reuse the ID of that join.
 func TestFormerDCJoinsAfterAnEarlyHandover(t *testing.T) { randomCluster(t, 91004) }

@@ -11,10 +11,10 @@ import (
 )
 
 // readmitUnderAnotherDC returns a cluster in which node5 was fenced from storage, has been unfenced, and runs r0
-// again. It also returns the witness, which is the only node that remembers the fencing.
+// again. It also returns node1, called the witness, which is the only node whose controller saw the fencing.
 //
-// Node5 has no controller during the fencing, and the other three controllers restart afterward. One of those three
-// is the DC when node5 rejoins.
+// Node5 has no controller at the time of the fencing, and the controllers of node2, node3 and node4 restart
+// afterward. One of these three nodes is the DC when node5 rejoins.
 func readmitUnderAnotherDC(t *testing.T) (c *cluster, witness *simNode) {
 	t.Helper()
 	c = diskCluster(t, 5, "stop")
@@ -40,9 +40,9 @@ func readmitUnderAnotherDC(t *testing.T) (c *cluster, witness *simNode) {
 	return c, witness
 }
 
-// electWitness ensures that the next DC is the witness returned by readmitUnderAnotherDC. The witness last voted
-// while it was unfit to be the DC, so the method restarts a controller to cause a new election. The witness's new
-// vote wins as soon as the current DC leaves.
+// electWitness ensures that the next DC will be the witness that readmitUnderAnotherDC returned. The witness cast
+// its latest vote while it was unfit to be the DC, so electWitness restarts another controller to make all nodes
+// vote again. With its new vote, the witness becomes the DC as soon as the current DC leaves.
 func (c *cluster) electWitness() {
 	c.killCRM(3, 100*time.Millisecond)
 	c.runFor(5 * time.Second)

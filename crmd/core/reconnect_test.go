@@ -12,8 +12,8 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// withControl runs a scenario in two subtests. The first is a baseline. The second adds the condition that provokes
-// the bug under test, and is named after that condition.
+// withControl runs a scenario twice, in two subtests. The first subtest is a baseline. The second subtest adds the
+// condition that is being tested, and is named after that condition.
 func withControl(t *testing.T, ingredient string, scenario func(t *testing.T, decisive bool)) {
 	t.Helper()
 	t.Run("control", func(t *testing.T) { scenario(t, false) })
@@ -67,8 +67,8 @@ func TestGuestSurvivesAnUnrelatedChangeDuringItsLiveMigration(t *testing.T) {
 	}
 }
 
-// In maintenance mode, a guest node's daemon announces its shutdown, and all resources are then refreshed. The healthy
-// guest must not be switched off when maintenance mode ends.
+// This test checks that a healthy guest is not switched off when maintenance mode ends. During the maintenance,
+// the guest's remote daemon announces that it is shutting down, and an administrator then refreshes all resources.
 func TestGuestSurvivesRefreshAfterItsDaemonRestarts(t *testing.T) {
 	withControl(t, "a refresh", func(t *testing.T, refreshes bool) {
 		c := withEditedRemotes(t)

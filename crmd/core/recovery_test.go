@@ -26,8 +26,8 @@ func (c *cluster) runsOnce(rsc string) func() bool {
 	return func() bool { return len(c.check.where(rsc)) == 1 }
 }
 
-// withFastMonitors changes a configuration so that resources are monitored every second, a start
-// of r1 may take ten minutes, and a rule uses the node attribute "load".
+// withFastMonitors makes three changes to a configuration. Resources are monitored every second, the start of r1
+// gets a timeout of ten minutes, and a rule refers to the node attribute "load".
 func withFastMonitors(config string) string {
 	return strings.NewReplacer(`interval="10s"`, `interval="1s"`,
 		`<op id="r1m"`, `<op id="r1s" name="start" interval="0" timeout="600s"/><op id="r1m"`,
@@ -70,8 +70,9 @@ func (c *cluster) churnConfiguration(every time.Duration) {
 	next()
 }
 
-// All layers must parse booleans in the same way. If the scheduler considers fencing disabled, the controller has
-// to wait for a partitioned node to stop its resources.
+// This test checks that the controller and the scheduler accept the same spellings of "false" for stonith-enabled.
+// Whenever the scheduler considers fencing disabled, the controller must wait for an isolated node to stop its
+// resources.
 func TestEverySpellingOfFalseDisablesFencingSafely(t *testing.T) {
 	for i, word := range []string{"False", "NO", "Off", "n", "0", "FALSE", "no", "oFF", "N", "false"} {
 		for seed := range uint64(3) {
@@ -83,7 +84,8 @@ func TestEverySpellingOfFalseDisablesFencingSafely(t *testing.T) {
 	}
 }
 
-// A scheduler run takes 200 ms here, and an attribute changes every 100 ms.
+// This test checks that a failed resource is recovered promptly even if a node attribute changes faster than the
+// scheduler can run. A scheduler run takes 200 ms, and the attribute changes every 100 ms.
 func TestRecoveryProceedsWhileAttributesChange(t *testing.T) {
 	c := formedCluster(t, 40, withFastMonitors(unfencedConfig()))
 	c.schedulerDelay = 200 * time.Millisecond
@@ -154,8 +156,8 @@ func TestOneFailureCausesOneSchedulerRun(t *testing.T) {
 	}
 }
 
-// Monitoring agents write attributes constantly. Only an attribute that the configuration uses may trigger a
-// scheduler run.
+// This test checks that a change to a node attribute triggers a scheduler run only if the configuration uses that
+// attribute. Monitoring agents write other attributes constantly.
 func TestUnusedAttributeDoesNotTriggerTheScheduler(t *testing.T) {
 	c := formedCluster(t, 865, withFastMonitors(unfencedConfig()))
 	graphs := c.graphs
@@ -209,7 +211,8 @@ func TestRepeatedRefreshesDoNotDelayMonitors(t *testing.T) {
 	}
 }
 
-// A monitor whose first run is hours away delays neither a recovery nor the shutdown of a node.
+// This test checks that a monitor whose first run is delayed by hours blocks neither the recovery of a resource
+// nor the shutdown of a node.
 func TestDelayedMonitorBlocksNothing(t *testing.T) {
 	config := strings.Replace(withFastMonitors(unfencedConfig()), `<op id="r1m" name="monitor" interval="1s"/>`,
 		`<op id="r1m" name="monitor" interval="24h" start-delay="3h"/>`, 1)
@@ -223,8 +226,9 @@ func TestDelayedMonitorBlocksNothing(t *testing.T) {
 	c.waitFor("shutdown", 10*time.Second, n.hasLeft)
 }
 
-// The record of a canceled monitor may be deleted before or after the node's acknowledgment. Neither order may
-// abort the transition that canceled it.
+// This test checks that canceling a monitor does not abort the transition that cancels it. The monitor's record
+// can be deleted from the CIB either before or after the node acknowledges the cancellation, and both cases must
+// work.
 func TestCanceledMonitorDoesNotAbortTransition(t *testing.T) {
 	for seed := range uint64(30) {
 		c := formedCluster(t, 1000+seed, unfencedConfig())
@@ -250,8 +254,8 @@ func TestHungSchedulerRunTimesOut(t *testing.T) {
 	c.waitFor("recovery", 3*time.Minute, c.runsOnce("r0"))
 }
 
-// Scripts load configurations in many small steps and write permanent attributes.
-// Such a stream of changes must not delay a recovery.
+// This test checks that a continuous stream of configuration changes does not delay a recovery. Such a stream
+// occurs when a script loads a configuration in many small steps, or writes permanent attributes.
 func TestRecoveryProceedsWhileTheConfigurationChanges(t *testing.T) {
 	c := formedCluster(t, 45, withFastMonitors(unfencedConfig()))
 	c.schedulerDelay = 200 * time.Millisecond

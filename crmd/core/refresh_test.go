@@ -12,8 +12,8 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// The executor cancels a monitor when its resource is refreshed. The transition that started the monitor must not
-// wait for its result.
+// This test checks that a transition stops waiting for the result of a monitor if the monitor's resource is
+// refreshed. The executor cancels the monitor during a refresh.
 func TestRefreshDoesNotWaitForAPendingMonitor(t *testing.T) {
 	c := newCluster(t, 800, 3, unfencedConfig())
 	c.slow["r0 monitor"] = 2 * time.Second
@@ -35,9 +35,10 @@ func TestRefreshDoesNotWaitForAPendingMonitor(t *testing.T) {
 	c.waitFor("refresh", 10*time.Second, func() bool { return c.isIdle() && c.allRunning() })
 }
 
-// The DC deletes the history of a removed resource, and ignores the resulting CIB change. Soon afterwards, an
-// administrator adds the resource again and refreshes it. The DC must not ignore this second deletion of the history,
-// but must probe the resource.
+// This test checks that a refresh triggers a probe even if the DC has recently deleted the same resource's history
+// itself. When a resource is removed, the DC deletes its history and ignores the resulting CIB change. Soon
+// afterward, an administrator adds the resource again and refreshes it. The DC must not ignore this second
+// deletion of the history.
 func TestRefreshSoonAfterADeletionTriggersAProbe(t *testing.T) {
 	c := formedCluster(t, 810, unfencedConfig())
 	d := c.dc()

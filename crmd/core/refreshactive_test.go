@@ -76,8 +76,8 @@ func TestDisablingDiscoveryEndsFailedProbes(t *testing.T) {
 	}
 }
 
-// A running resource gets a new parameter or agent and is then refreshed. The old instance must still be stopped, with
-// its old definition.
+// This test checks that a running resource is stopped with its old definition if its parameters or its agent are
+// changed and the resource is then refreshed.
 func TestRefreshDoesNotForgetRedefinedResource(t *testing.T) {
 	state := func(value string) string {
 		return `<instance_attributes id="p"><nvpair id="p1" name="state" value="` + value + `"/></instance_attributes>`

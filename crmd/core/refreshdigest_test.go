@@ -9,8 +9,9 @@ import (
 	"time"
 )
 
-// A parameter change must restart an instance even if its history was erased during a demotion. In that case, the
-// demotion's result becomes the only history, and no probe runs to record the instance's parameters.
+// This test checks that a parameter change restarts an instance whose history was erased during a demotion. The
+// result of the demotion is then the only entry in the history, and no probe runs that would record the instance's
+// parameters.
 func TestParameterChangeIsAppliedAfterHistoryLoss(t *testing.T) {
 	for name, erase := range map[string]func(c *cluster, n *simNode){
 		"refresh": func(c *cluster, _ *simNode) { c.startRefresh(cloned) },
@@ -39,8 +40,10 @@ func TestParameterChangeIsAppliedAfterHistoryLoss(t *testing.T) {
 	}
 }
 
-// A probe runs with the configured parameters, so it cannot tell which ones the service was started with. Only an
-// unmanaged service may have been restarted by hand.
+// This test checks that a refresh does not cancel the restart that a parameter change requires, unless the
+// resource is unmanaged. A probe runs with the configured parameters, so it cannot show which parameters the
+// service was started with. The cluster assumes that the service uses the new parameters only if the resource is
+// unmanaged, because only then might an administrator have restarted the service by hand.
 func TestRefreshAdoptsNewParametersOnlyIfUnmanaged(t *testing.T) {
 	state := func(value string) string {
 		return `<instance_attributes id="p"><nvpair id="p1" name="state" value="` + value + `"/></instance_attributes>`

@@ -8,8 +8,9 @@ import (
 	"time"
 )
 
-// The result of a notify or reload operation does not show whether an instance is promoted. Such a result must not be
-// the only record after a refresh. It would suppress the probe, and a promoted instance would count as unpromoted.
+// This test checks that an instance still counts as promoted if it is refreshed during a notify or reload
+// operation. The result of these operations does not show the instance's role. If such a result were the only
+// record after the refresh, no probe would run, and the promoted instance would count as unpromoted.
 func TestRefreshDuringNotifyOrReloadKeepsThePromotedRole(t *testing.T) {
 	setParameter := func(c *cluster, value string) {
 		c.modify("resources", `<clone id="dbs"><primitive id="db"><instance_attributes id="db-params">
@@ -35,7 +36,8 @@ func TestRefreshDuringNotifyOrReloadKeepsThePromotedRole(t *testing.T) {
 				if restarts {
 					c.killCRM(promoted.i, 100*time.Millisecond)
 				}
-				// The checker fails the test if this instance is not demoted before another one is promoted.
+				// The simulation's checker fails the test if a second instance is promoted before the refreshed
+				// instance has been demoted.
 				c.modify("constraints", `<rsc_location id="move" rsc="dbs" role="Promoted" node="`+promoted.name+`" score="-INFINITY"/>`)
 				c.runWithoutFencing(2 * time.Minute)
 				if now := c.runningOn(promotedOf(cloned)); now == "" || now == promoted.name {

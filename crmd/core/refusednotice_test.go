@@ -14,8 +14,9 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// A member can lack a quorum device's vote while the DC has it. The DC keeps planning starts on that member, so the status
-// must say why they do not happen.
+// This test checks that the cluster status explains why a member refuses to start resources when only that member
+// lacks quorum. This can happen if the DC has the vote of a quorum device and the member does not. The DC then
+// keeps planning starts on the member.
 func TestStatusShowsMemberThatAloneLacksQuorum(t *testing.T) {
 	c := formedCluster(t, 17, watchdogConfig())
 	c.runFor(5 * time.Second)

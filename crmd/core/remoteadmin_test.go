@@ -19,7 +19,8 @@ func (c *cluster) setRemoteNodeAttr(name, value string) {
 	c.runFor(5 * time.Second)
 }
 
-// The removal may be refused while the connection is configured, but it must not fence the node.
+// This test checks that a request to remove an idle remote node does not get that node fenced. The cluster is
+// allowed to refuse the request while the node's connection resource is still configured.
 func TestRemovalOfEmptiedRemoteNodeCausesNoFencing(t *testing.T) {
 	withControl(t, "the disabled connection is still configured", func(t *testing.T, configured bool) {
 		c := withEditedRemotes(t)

@@ -10,8 +10,9 @@ import (
 	"github.com/quorate/quorate/crmd"
 )
 
-// needsAttr keeps r0 and r1 on the nodes that have the transient attribute "ready", as a rule on
-// connectivity or a promotion score would.
+// needsAttr sets the transient attribute "ready" on the remote and guest nodes, and bans r0 and r1 from all nodes
+// that lack this attribute. A connectivity rule or a promotion score would depend on a transient attribute in the
+// same way.
 func (c *cluster) needsAttr() {
 	c.setAttr("far", "ready", "1")
 	c.setAttr("inner", "ready", "1")
@@ -73,8 +74,9 @@ func TestRemoteNodeLosesItsAttributesWhenItReboots(t *testing.T) {
 	}
 }
 
-// The cluster node that hosts the connection to an unmanaged remote node dies. The simulation's checker fails this
-// test if r0 starts on a second node.
+// This test checks that r0 is not started twice if its remote node loses the connection while the connection
+// resource is unmanaged. The cluster node that hosts the connection crashes. The simulation's checker fails the
+// test if r0 then starts on a second node.
 func TestConnectionHostFailureCausesNoDuplicateStart(t *testing.T) {
 	c := withEditedRemotes(t)
 	c.setMeta("far", "is-managed", "false")

@@ -63,7 +63,8 @@ func withDependentOf(t *testing.T, rsc string) *cluster {
 <rsc_location id="apart" rsc="r2" node="node3" score="1000"/></constraints>`)
 }
 
-// A resource depends on a resource on an unmanaged remote node. It must keep running while that node is disconnected.
+// This test checks that r2 keeps running while the unmanaged remote or guest node that runs its prerequisite is
+// disconnected.
 func TestDependentSurvivesDisconnectionOfRemoteNode(t *testing.T) {
 	for _, u := range upkeeps {
 		t.Run(u.String(), func(t *testing.T) {
@@ -76,7 +77,8 @@ func TestDependentSurvivesDisconnectionOfRemoteNode(t *testing.T) {
 	}
 }
 
-// A resource depends on a resource on an unmanaged remote node. It must not start until that node is connected.
+// This test checks that r2 does not start while the unmanaged remote node that runs its prerequisite is
+// disconnected. Once the remote node is connected again, r2 must start.
 func TestDependentStartWaitsForRemoteConnection(t *testing.T) {
 	c := withDependentOf(t, "r0")
 	upkeep{"far", "maintenance", "daemon stops"}.run(c)

@@ -135,8 +135,9 @@ func TestFailedStartOnDisconnectedNodeBlocksItsDependents(t *testing.T) {
 	}
 }
 
-// Maintenance mode begins while an operation is running on a remote or guest node, and that node's daemon then
-// restarts. Nothing on the node may count as failed afterward.
+// This test checks that a restart of the remote daemon in maintenance mode causes no failures. Maintenance mode
+// begins while an operation is running on a remote or guest node, and that node's daemon then restarts. Afterward,
+// no resource on the node may count as failed.
 func TestRemoteDaemonRestartInMaintenanceFailsNothing(t *testing.T) {
 	for action, begin := range map[string]func(c *cluster, rsc string){
 		"stop":    func(c *cluster, rsc string) { c.setMeta(rsc, "target-role", "Stopped") },
@@ -181,8 +182,9 @@ func TestRemoteNodeSurvivesOutageDuringProbeInMaintenance(t *testing.T) {
 	}
 }
 
-// The result of an operation on a remote node is lost during maintenance. The simulation's checker fails this test if
-// r0 starts elsewhere while it is active on the remote node.
+// This test checks the recovery after a network outage in maintenance mode has caused the result of a start or
+// stop on a remote node to be lost. The remote node must be reconnected if the outage has ended, and fenced
+// otherwise. The simulation's checker fails the test if r0 starts elsewhere while it is active on the remote node.
 func TestRemoteNodeIsReconnectedAfterLostResult(t *testing.T) {
 	for action, roles := range map[string][2]string{"start": {"Stopped", "Started"}, "stop": {"Started", "Stopped"}} {
 		t.Run(action, func(t *testing.T) {

@@ -10,7 +10,8 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// The holder of a connection is put in standby while the remote node awaits its fencing. One fencing must be enough.
+// This test checks that a remote node is fenced only once if the cluster node that hosts its connection is put in
+// standby while the fencing is pending.
 func TestRemoteNodeIsFencedOnceIfItsHolderEntersStandby(t *testing.T) {
 	for title, cause := range map[string]func(*cluster){
 		"operator": func(c *cluster) { c.dc().handleEvent(step.Fence{Token: 1 << 41, Node: "far", Action: "reboot"}) },

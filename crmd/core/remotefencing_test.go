@@ -40,8 +40,8 @@ func (c *cluster) setMeta(rsc, name, value string) {
 // The simulation's checker fails this test if r1 starts elsewhere while it is still active in
 // the guest.
 func TestCleanupOfAContainerDoesNotFenceItsGuest(t *testing.T) {
-	// Only stickiness keeps r1 in the guest and keeps the resource "vm" on node2. The
-	// resource r2 depends on "vm" and takes 15 s to stop.
+	// Location constraints would move r1 out of the guest and move the container "vm" away from node2, but
+	// stickiness keeps both in place. The resource r2 is ordered after "vm", and takes 15 s to stop.
 	prepare := func(t *testing.T) (*cluster, *simNode) {
 		c := withEditedRemotes(t)
 		c.modify("constraints", `<rsc_location id="l1" rsc="r1" node="node3" score="5"/><rsc_location id="l2" rsc="vm" node="node1" score="9"/>
@@ -99,7 +99,7 @@ func TestRemoteNodeIsNotUnfencedWhileItRunsResources(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			// The device is a switch port, which any node can close and open.
+			// The fence device imitates a network switch. Any node can close or reopen the target's port.
 			c := withEditedRemotes(t, "node5 far", "node5 far inner", `type="fence_sim">`,
 				`type="fence_port"><meta_attributes id="fm">
 <nvpair id="fm1" name="provides" value="unfencing"/></meta_attributes>`)

@@ -69,9 +69,9 @@ func TestOrderlyRemoteDaemonStopCausesNoFencing(t *testing.T) {
 	})
 }
 
-// withAddressedRemote forms a cluster in which the connection to the remote node "far" has a server address. The
-// parameter "state" holds the address too, so that a new address restarts the connection. The simulated agents would
-// handle a change of any other parameter with a reload.
+// withAddressedRemote forms a cluster in which the connection resource of the remote node "far" has a server
+// address. The address is also copied to the parameter "state", so that a change of address restarts the
+// connection. The copy is needed because the simulated agents can reload every parameter except "state".
 func withAddressedRemote(t *testing.T) *cluster {
 	t.Helper()
 	return withEditedRemotes(t, `<instance_attributes id="far-p">`, `<instance_attributes id="far-p">`+
@@ -83,7 +83,8 @@ func (c *cluster) changeAddress(server string) {
 		`<nvpair id="far-a" value="`+server+`"/><nvpair id="far-s" value="changed"/></instance_attributes></primitive>`)
 }
 
-// replaceRemote makes later connections lead to a new machine. The former machine keeps running.
+// replaceRemote assigns the name "far" to a new simulated machine, so that later connections reach the new
+// machine. The former machine keeps running.
 func (c *cluster) replaceRemote() {
 	former := c.remote("far")
 	former.name = "former"
@@ -128,9 +129,10 @@ func TestResourcesSurviveReconnectionToSameAddress(t *testing.T) {
 	}
 }
 
-// If a remote node's address changes to a different machine, the connection must fail while the old machine still
-// runs resources. In this test, the connection's host dies before those resources can be stopped, so the next host
-// tries the new address at once.
+// This test checks that the cluster refuses to connect to a different machine under a remote node's name while the
+// old machine still runs resources. The cluster node that hosts the connection crashes, and the remote node's
+// address is changed. The resources on the old machine have thus not been stopped when another cluster node tries
+// the new address.
 func TestNewRemoteMachineIsRefusedWhileOldOneIsActive(t *testing.T) {
 	withControl(t, "the address belongs to another machine", func(t *testing.T, replaced bool) {
 		c := withAddressedRemote(t)
@@ -167,8 +169,9 @@ func TestUnmanagedRemoteNodeSurvivesLossOfConnectionHost(t *testing.T) {
 	})
 }
 
-// The cluster node that hosts a remote connection crashes while it is in maintenance. Once that node is fenced, the
-// connection must start elsewhere without disturbing the remote node.
+// This test checks that a remote connection moves to another cluster node if its host crashes while the host is in
+// maintenance. The connection must start elsewhere once the host has been fenced, and the remote node must not be
+// disturbed.
 func TestRemoteConnectionMovesOffFencedNode(t *testing.T) {
 	c := withEditedRemotes(t)
 	far := c.remote("far")
@@ -183,8 +186,8 @@ func TestRemoteConnectionMovesOffFencedNode(t *testing.T) {
 	c.checkRemoteWasLeftAlone()
 }
 
-// A remote connection is migrating when the target node crashes. A resource must still be able to move off the remote
-// node, which must not be fenced.
+// This test checks that a remote node stays usable if its connection is migrating and the target of that migration
+// crashes. The remote node must not be fenced, and it must still be possible to move r0 off the remote node.
 func TestRemoteNodeSurvivesFailedConnectionMigration(t *testing.T) {
 	for _, action := range []string{"migrate_to", "migrate_from"} {
 		t.Run(action, func(t *testing.T) {

@@ -20,8 +20,9 @@ func bootWithEditedRemotes(t *testing.T, edits ...string) *cluster {
 	return c
 }
 
-// A remote connection is ordered after r2, which stands for a route or the remote node's virtual machine. All
-// resources must start, even if r2 has to be probed on the remote node. A constraint bans r2 from running there.
+// This test checks that all resources start if a remote connection is ordered after r2, which stands for a network
+// route or for the remote node's virtual machine. A constraint bans r2 from the remote node. The connection must
+// start even if r2 still has to be probed on the remote node.
 func TestConnectionStartsAfterTheResourceThatItNeeds(t *testing.T) {
 	withControl(t, "r2 may be probed on the remote node", func(t *testing.T, probed bool) {
 		discovery := map[bool]string{false: "never", true: "always"}[probed]
@@ -32,8 +33,9 @@ func TestConnectionStartsAfterTheResourceThatItNeeds(t *testing.T) {
 	})
 }
 
-// A guest node's container is ordered after r2, which stands for its storage. When r2's node crashes, r2 must be
-// recovered and the container restarted at most once, even if no constraint bans r2 from the guest.
+// This test checks the recovery of r2 if a guest node's container is ordered after r2, which stands for the
+// container's storage. When the node that runs r2 crashes, r2 must be recovered, and the container must restart at
+// most once. Both must hold even if no constraint bans r2 from the guest.
 func TestContainerDoesNotStartWithoutTheResourceThatItNeeds(t *testing.T) {
 	withControl(t, "r2 is allowed in the guest", func(t *testing.T, allowed bool) {
 		constraints := `<rsc_location id="l1" rsc="r1" node="node1" score="1000"/><rsc_order id="ord" first="r2" then="vm"/>

@@ -9,8 +9,8 @@ import (
 	"time"
 )
 
-// forEachConnectionMaintenance runs a test for each way to put the connection of a remote or guest node
-// into maintenance, which cancels its monitor.
+// forEachConnectionMaintenance runs a test for each way to put the connection of a remote or guest node into
+// maintenance. Maintenance cancels the connection's recurring monitor.
 func forEachConnectionMaintenance(t *testing.T, test func(c *cluster, r *simNode, set func(on bool))) {
 	t.Helper()
 	for _, mode := range []struct{ node, scope string }{
@@ -60,8 +60,9 @@ func TestUnreachableRemoteNodeIsFencedAfterMaintenance(t *testing.T) {
 	})
 }
 
-// The resources on a remote node must still be monitored after a connection failure that is ignored. The outage falls
-// between two monitors of the connection, so the executor never reports a change.
+// This test checks that the resources on a remote node are still monitored after a network outage if the
+// connection's monitor has on-fail=ignore. The outage begins and ends between two runs of that monitor, so the
+// executor never reports a changed result.
 func TestRemoteMonitorsResumeAfterIgnoredOutage(t *testing.T) {
 	c := withEditedRemotes(t, `interval="20s" timeout="10s"`, `interval="60s" timeout="10s" on-fail="ignore"`)
 	far := c.remote("far")
@@ -71,8 +72,9 @@ func TestRemoteMonitorsResumeAfterIgnoredOutage(t *testing.T) {
 	c.waitFor("recovery of r0", time.Minute, c.allRunning)
 }
 
-// Fencing is disabled, and the outage happens during maintenance. The simulation's checker fails this test if a
-// resource starts elsewhere during the outage.
+// This test checks that a network outage of a remote or guest node during maintenance does not make a resource
+// start elsewhere, even though fencing is disabled. The simulation's checker fails the test if a resource starts
+// on a second node.
 func TestRemoteOutageCausesNoDuplicateStart(t *testing.T) {
 	forEachConnectionMaintenance(t, func(c *cluster, r *simNode, set func(bool)) {
 		c.modify("crm_config", `<cluster_property_set id="o"><nvpair id="o1" value="false"/></cluster_property_set>`)

@@ -25,8 +25,8 @@ func TestFrozenPartitionCausesNoDuplicateStartOnRemoteNode(t *testing.T) {
 		c.modify("constraints", `<rsc_location id="home" rsc="r2" node="`+holder.name+`" score="1000"/>`)
 		c.runFor(5 * time.Second)
 
-		// The remote node and the cluster node that holds its connection are on the same side of
-		// the partition. Fencing fails for 15 s.
+		// Make every new connection to the remote node fail, as if the remote node were on the same side of the
+		// partition as the cluster node that hosts its connection. Fencing fails for the first 15 s.
 		c.slow["far start"] = 19 * time.Second
 		for _, n := range c.nodes {
 			c.failures["far start "+n.name] = 1
@@ -58,9 +58,9 @@ func TestFrozenPartitionRestartsNothingOnARemoteNode(t *testing.T) {
 	})
 }
 
-// A fencing race must not cause r2 to run twice. Quorum is ignored, so both halves of the split cluster may run
-// resources. Just before the split, the host of a remote connection is told to start r2 on the remote node, or to
-// migrate r2 there. That host then loses the race.
+// This test checks that a fencing race does not make r2 run twice. Quorum is ignored, so both nodes of the split
+// cluster are allowed to run resources. Just before the split, the node that hosts the remote connection is told
+// to start r2 on the remote node, or to migrate r2 there. That host then loses the fencing race.
 func TestFencingRaceCausesNoDuplicateStartOnRemoteNode(t *testing.T) {
 	for _, action := range []string{"start", "migrate_to"} {
 		t.Run(action, func(t *testing.T) {

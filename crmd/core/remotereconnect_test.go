@@ -23,8 +23,8 @@ func (c *cluster) loseRemoteUntilFenced() (far *simNode, holder int) {
 	return far, holder
 }
 
-// A remote node has failed, been fenced and reconnected. Adding reconnect_interval must not fence it again for that
-// old failure.
+// This test checks that adding reconnect_interval to a connection does not get the remote node fenced again for an
+// old failure. Before the change, the remote node has failed, has been fenced and has been reconnected.
 func TestAddingReconnectIntervalCausesNoFencing(t *testing.T) {
 	moveAway := func(c *cluster, holder int) {
 		c.modify("constraints", `<rsc_location id="ban" rsc="far" node="`+c.nodes[holder].name+`" score="-INFINITY"/>`)
@@ -53,8 +53,9 @@ func TestAddingReconnectIntervalCausesNoFencing(t *testing.T) {
 	}
 }
 
-// During a remote node's reconnect_interval, the former connection host shuts down or the status section is lost. The
-// remote node must still be reconnected.
+// This test checks that a fenced remote node is reconnected even if the cluster changes while it waits for
+// reconnect_interval. In one subtest, the cluster node that hosted the connection shuts down. In the other
+// subtest, the status section is lost.
 func TestClusterChangeDoesNotPreventReconnection(t *testing.T) {
 	for name, change := range map[string]func(c *cluster, holder int){
 		"the former holder shuts down": (*cluster).requestShutdown,

@@ -28,7 +28,8 @@ func TestRemoteNodeIsNotAssumedIdleIfItLeavesAfterRefresh(t *testing.T) {
 	})
 }
 
-// A remote node leaves after a refresh. It must be fenced if it does not return.
+// This test checks that a remote node is fenced if it disconnects right after a refresh in maintenance mode, and
+// is still unreachable when maintenance mode ends.
 func TestAbsentRemoteNodeIsFencedAfterRefresh(t *testing.T) {
 	c := withEditedRemotes(t)
 	far := c.remote("far")
@@ -43,8 +44,9 @@ func TestAbsentRemoteNodeIsFencedAfterRefresh(t *testing.T) {
 	c.waitFor("r0 elsewhere", 10*time.Minute, func() bool { return !far.up && c.allRunning() })
 }
 
-// When a remote node disconnects in maintenance mode, its history is erased but its resources keep running. The
-// cluster must find them after it reconnects, even with resource-discovery=never.
+// This test checks that the cluster finds the running resources of a remote or guest node after a reconnection,
+// even with resource-discovery=never. The node disconnects in maintenance mode, which erases its operation history
+// but leaves its resources running.
 func TestResourceWithoutDiscoveryIsFoundAfterAReconnection(t *testing.T) {
 	for _, name := range []string{"far", "inner"} {
 		withControl(t, "resource-discovery=never on "+name, func(t *testing.T, never bool) {

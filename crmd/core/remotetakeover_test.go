@@ -8,9 +8,9 @@ import (
 	"time"
 )
 
-// The host of a remote connection loses quorum, and stops r2 and then r0, which runs on the remote node. The majority
-// does not see those stops. Because r2 depends on r0, the majority must not start r2 until r0 is really running
-// again.
+// This test checks that r2 does not start until its prerequisite r0, which runs on a remote node, is really
+// running. The cluster node that hosts the remote connection is isolated and loses quorum, so it stops r2 and then
+// r0. The majority does not see these stops, and must not rely on its outdated record that r0 is running.
 func TestDependentResourceWaitsUntilStateOfRemoteNodeIsKnown(t *testing.T) {
 	for name, config := range map[string][]string{
 		"the holder has released the node":  nil,

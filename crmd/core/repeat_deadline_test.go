@@ -9,8 +9,8 @@ import (
 	"time"
 )
 
-// An operation's timeout begins when its agent starts. A stop that the controller repeats after an executor crash
-// therefore gets its whole timeout again.
+// This test checks that a stop gets its full timeout again if the controller repeats the stop after an executor
+// crash. An operation's timeout begins when its agent starts.
 func TestRepeatedStopGetsItsWholeTimeout(t *testing.T) {
 	for name, crashAfter := range map[string]time.Duration{"early crash": time.Minute, "late crash": 5 * time.Minute} {
 		t.Run(name, func(t *testing.T) {
@@ -27,7 +27,9 @@ func TestRepeatedStopGetsItsWholeTimeout(t *testing.T) {
 	}
 }
 
-// A node that stops its resources without a DC waits for the repeated stop, and then stops the rest.
+// This test checks that a repeated stop gets its full timeout on a node that is stopping its resources without a
+// DC. The executor crashes during the stop of r0. The node must wait for the repeated stop of r0 before it stops
+// r2, on which r0 depends.
 func TestRepeatedStopGetsItsWholeTimeoutWithoutADC(t *testing.T) {
 	config := strings.Replace(slowR0("stop"), `<constraints>`, `<constraints><rsc_order id="o9" first="r2" then="r0"/>`, 1)
 	c := newCluster(t, 2, 3, preferNode(config, "node3", "r2")).bootAndSettle()

@@ -8,9 +8,10 @@ import (
 	"time"
 )
 
-// A stop on a remote node is repeated because the executor died. The second attempt succeeds while the network is
-// down, and the executor then restarts again. The controller must learn of the success from the new executor's
-// snapshot, so that the node is not fenced.
+// This test checks that the result of a repeated stop on a remote node is not lost. The remote executor dies
+// during a stop, so the controller repeats the stop. The second attempt succeeds while the network is down, and
+// the remote executor then restarts again. The controller must learn of the success from the new executor's
+// snapshot, and the remote node must not be fenced.
 func TestResultOfRepeatedStopSurvivesAnotherExecutorRestart(t *testing.T) {
 	c, far := formedWithRemotes(t, 1, "")
 	c.slow["r0 stop"] = 2 * time.Second

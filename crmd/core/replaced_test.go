@@ -11,8 +11,8 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// A node writes its operation history to its own copy of the CIB only, and that copy is then replaced with the DC's.
-// The node must write its history again.
+// This test checks that a node writes its operation history again after its copy of the CIB has been replaced. The
+// node's first write reaches only the node's own copy, and the DC's copy then overwrites that copy.
 func TestNodeRestoresHistoryAfterLocalCIBReplacement(t *testing.T) {
 	c := formedCluster(t, 1, fencedConfig())
 	n := c.nodes[(c.dc().i+1)%3]

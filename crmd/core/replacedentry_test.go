@@ -13,8 +13,9 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// The DC gives a node's entry to the machine that has replaced the node. An attribute that an administrator sets at
-// the same moment must be kept.
+// This test checks that a node attribute is not lost while the DC changes the ID in a node's entry. The node
+// crashes and returns with a new node ID, as a replacement machine would. An administrator sets the attribute just
+// as the DC rewrites the entry.
 func TestChangeOfNodeIDKeepsConcurrentAttribute(t *testing.T) {
 	c := formedCluster(t, 941, unfencedConfig())
 	n := c.nodes[(c.dc().i+1)%3]

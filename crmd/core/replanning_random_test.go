@@ -25,7 +25,8 @@ func (c *cluster) modifyElement(xml string) {
 	}
 }
 
-// disturb injects one fault or runs one command. It returns a description and a function that undoes it.
+// disturb injects one random fault or runs one random administrative command. It returns the name of the
+// disturbance and a function that undoes the disturbance, or nil if there is nothing to undo.
 func (w *orderWatch) disturb(rng *rand.Rand, first bool) (string, func()) {
 	c := w.c
 	prims := w.l.primitives()
@@ -150,7 +151,8 @@ func (w *orderWatch) disturb(rng *rand.Rand, first bool) (string, func()) {
 	return kind, nil
 }
 
-// Common and random configurations are disturbed, and the recovery is interrupted at a random moment.
+// This test checks that order constraints hold if a recovery is interrupted at a random moment. It applies two or
+// three random faults or commands in quick succession, to both common and random configurations.
 func TestOrdersSurviveRandomInterruptions(t *testing.T) {
 	layouts := commonLayouts()
 	for seed := range *replanSeeds {

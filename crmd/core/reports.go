@@ -18,9 +18,10 @@ import (
 	"github.com/quorate/quorate/crmd/wire"
 )
 
-// applyFencing applies a fencing result to the target's lifecycle record. It returns the result, and sets its Back
-// field if the target has rebooted since the fencing. The "ordered" argument is the time at which the first fence
-// device was told to act, and answeredAt is the time at which the last one reported that the target was off.
+// applyFencing applies a fencing result to the target's lifecycle record. It returns a copy of the result in which
+// Back is set if the target has rebooted since the fencing. The argument ordered is the time at which the first
+// fence device was told to act. The argument answeredAt is the time at which the last fence device reported that
+// the target was off.
 func (c *Core) applyFencing(e fencing.Event, ordered nodes.Mark, answeredAt time.Duration) fencing.Event {
 	v := c.view
 	n, succeeded := v.Peers.ByName(e.Target), e.State == fencing.StateSuccess
@@ -35,8 +36,9 @@ func (c *Core) applyFencing(e fencing.Event, ordered nodes.Mark, answeredAt time
 	case e.Action == "on":
 		r.AwaitsUnfencing = r.AwaitsUnfencing && !v.EndsCutOff(e)
 	case !succeeded:
-		// Only the DC's rejection of a device's reported success cancels that success; see announceVerdict. Such a
-		// rejection is recognized as a failure that names a device and is neither manual nor withdrawn.
+		// After a fence device has reported success, only one kind of failure cancels that success: a rejection of
+		// the report by the DC (see announceVerdict). A failure counts as such a rejection if it names a device,
+		// is not a manual confirmation, and was not caused by a withdrawal of the fencing request.
 		if e.Device != "" && !e.Manual() && !e.Withdrawn() {
 			r.Apply(nodes.FenceFailed, v.Now.Mono)
 		}
@@ -55,10 +57,13 @@ func (c *Core) applyFencing(e fencing.Event, ordered nodes.Mark, answeredAt time
 	return e
 }
 
-// hasBootedSinceOrder reports whether a successful fencing that names no boot is about an earlier boot than that of the
-// target's present controller. The result of a startup fencing names none, and a DC that was paused can announce it
-// before it has read that the target is back. A controller that has missed the order assumes that the target has booted
-// since. That is safe, because such a result confirms nothing.
+// hasBootedSinceOrder reports whether the target of a successful fencing has booted since the fencing was ordered,
+// in which case the result does not apply to the target's current controller. The method is meant for results that
+// have no boot ID, such as the result of a startup fencing. A DC that was paused can announce such a result before
+// it learns that the target is back.
+//
+// If this controller did not see the command to run the fence device, it assumes that the target has booted. That
+// assumption is safe, because the result then does not count as proof that the target is down.
 func (c *Core) hasBootedSinceOrder(n *peer.Node, e fencing.Event, ordered nodes.Mark) bool {
 	if e.BootID != "" || !n.Online() || e.Manual() || e.IsClientPowerOff() || c.view.HasCutOff(e) {
 		return false
@@ -79,9 +84,10 @@ func (c *Core) newFencingReport(e fencing.Event) nodes.Report {
 	}
 }
 
-// confirmLateFencing handles a fencing result that arrived after its target had rebooted. If the target has since
-// been lost again, the fence device may have caused that second loss. [nodes.Record.ConfirmLate] decides whether it
-// is safe to assume so, and marks the node as fenced. The method reports whether the node was marked.
+// confirmLateFencing handles a fencing result that arrived after the target had already rebooted. If the cluster
+// has lost the target a second time since that reboot, the fence device might have caused the second loss.
+// [nodes.Record.ConfirmLate] decides whether it is safe to assume so and, if it is, marks the target as fenced.
+// confirmLateFencing reports whether the target was marked as fenced.
 func (c *Core) confirmLateFencing(n *peer.Node) bool {
 	v := c.view
 	r := v.Record(n)
@@ -94,16 +100,17 @@ func (c *Core) confirmLateFencing(n *peer.Node) bool {
 	return confirmed
 }
 
-// notifyIfDown notifies the DC if a node's fencing is now confirmed. Call it for a node that was still waiting for that
-// confirmation before the current event.
+// notifyIfDown notifies the DC if the fencing of a node has been confirmed. Call it only if the fencing was still
+// unconfirmed before the current event.
 func (c *Core) notifyIfDown(n *peer.Node) {
 	if r := c.view.Record(n); c.dc != nil && r.Is(nodes.Fenced, nodes.CutOff) {
 		c.dc.Down(n, r.Report().Event)
 	}
 }
 
-// confirmIdleTargets confirms the fencing of each target that kept running, but has since stopped its resources and its
-// controller. The result of the last stop can arrive after the controller's exit.
+// confirmIdleTargets confirms the fencing of each target that survived its fencing but has since stopped its
+// resources and its controller. The check has to be repeated after the controller's exit, because the result of
+// the target's last stop operation can reach the CIB later.
 func (c *Core) confirmIdleTargets() {
 	v := c.view
 	for _, n := range v.Peers.All() {
@@ -114,8 +121,8 @@ func (c *Core) confirmIdleTargets() {
 	}
 }
 
-// reviewReports checks each node that is still present although a fence device has reported success for it. The DC
-// announces the outcome of each check.
+// reviewReports checks each node that is still present although a fence device has reported that the node was
+// fenced. If this node is the DC, it announces the outcome of each check to all controllers.
 func (c *Core) reviewReports() {
 	v := c.view
 	c.confirmIdleTargets()
@@ -140,8 +147,8 @@ func (c *Core) reviewReports() {
 	}
 }
 
-// announceVerdict sends a new fencing result, which tells all controllers whether the
-// DC accepts a device's report of success.
+// announceVerdict tells all controllers whether the DC accepts a fence device's report of success. The verdict is
+// sent as a fencing result with a new ID.
 func (c *Core) announceVerdict(report fencing.Event, verdict nodes.Verdict) {
 	e := wire.FenceEvent(report)
 	e.ID = c.view.Cfg.NewID()
@@ -159,8 +166,8 @@ func (c *Core) announceVerdict(report fencing.Event, verdict nodes.Verdict) {
 	c.view.Send(&wire.Message{FenceEvent: &e})
 }
 
-// noteCutOff checks whether a received fencing history lists this node as fenced from its storage or network, and not
-// yet unfenced. If so, it notifies package crmd/local.
+// noteCutOff notifies package crmd/local if a received fencing history shows that this node was fenced from its
+// storage or network and has not been unfenced yet.
 func (c *Core) noteCutOff(h *wire.FenceHistory) {
 	c.view.InheritCutOffs()
 	if !h.ListsCutOff {

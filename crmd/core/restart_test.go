@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// The executor dies while a resource moves, either alone or together with the controller.
-// The running operation then has no result, and must not count as failed.
+// This test checks that an operation does not count as failed if the executor dies before the operation has a
+// result. The executor dies while r0 is moving to another node. In half of the runs, the controller dies too.
 func TestExecutorCrashDuringAnOperationCausesNoFencing(t *testing.T) {
 	for seed := range uint64(40) {
 		c := formedCluster(t, 1300+seed, fencedConfig())
@@ -36,7 +36,8 @@ func TestExecutorCrashDuringAnOperationCausesNoFencing(t *testing.T) {
 	}
 }
 
-// A restarted controller is told to stop before it has joined the cluster. It must still leave cleanly.
+// This test checks that a restarted controller leaves cleanly if it is told to shut down before it has joined the
+// cluster.
 func TestControllerStoppedDuringStartupLeavesCleanly(t *testing.T) {
 	for i := range 3 {
 		for _, after := range []time.Duration{0, time.Millisecond, 4 * time.Millisecond, 7 * time.Millisecond} {

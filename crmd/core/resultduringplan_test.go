@@ -8,8 +8,10 @@ import (
 	"time"
 )
 
-// A controller restarts while its node stops r0. The stop then fails while the DC is running the scheduler, and while an
-// unrelated start keeps the previous transition open. The node must be fenced before r0 starts elsewhere.
+// This test checks that a failed stop causes fencing even if the result arrives during a scheduler run. The
+// controller of node1 restarts while node1 is stopping r0. The stop fails during the scheduler run that follows,
+// while the previous transition is still waiting for an unrelated start. Node1 must be fenced before r0 starts
+// elsewhere.
 func TestStopThatFailsDuringASchedulerRunGetsTheNodeFenced(t *testing.T) {
 	withControl(t, "the stop fails during the scheduler run", func(t *testing.T, during bool) {
 		c := newCluster(t, 1, 3, preferNode(preferNode(fencedConfig(), "node1", "r0"), "node2", "r1")).bootAndSettle()

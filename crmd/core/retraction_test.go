@@ -11,9 +11,10 @@ import (
 	"github.com/quorate/quorate/crmd/fencing"
 )
 
-// The last node to shut down in maintenance mode must stop its SBD watcher and avoid a reset, even if it cannot
-// record that in the CIB. The node still has quorum, because the other nodes' messaging daemons keep voting. Their
-// CIB daemons have stopped, however, so configuration changes may be refused.
+// This test checks that the last node to shut down in maintenance mode stops its SBD watcher, and so avoids a
+// reset, even if it cannot record the watcher's stop in the CIB. The last node still has quorum, because the
+// messaging daemons of the other nodes keep voting. However, the CIB daemons of those nodes have stopped, so a
+// configuration change can be refused.
 func TestLastNodeStopsSBDWatcherEvenIfCIBWriteFails(t *testing.T) {
 	for name, tt := range map[string]struct {
 		size    int
@@ -43,8 +44,9 @@ func TestLastNodeStopsSBDWatcherEvenIfCIBWriteFails(t *testing.T) {
 	}
 }
 
-// Nodes that only vote receive no CIB writes. If they could get quorum by themselves, they would wait for the old
-// timeout.
+// This test checks that a node does not raise its watchdog timeout while the stopped nodes could form a quorum by
+// themselves. A stopped node still votes through its messaging daemon, but receives no CIB updates. If such nodes
+// later formed a quorum, they would wait only for the old timeout before they considered the running node fenced.
 func TestWatchdogKeepsItsTimeoutWhileQuorumDependsOnStoppedNodes(t *testing.T) {
 	for stopped, want := range map[int]time.Duration{1: time.Minute, 2: 5 * time.Second} {
 		c := armedCluster(t, watchdogConfig())

@@ -8,8 +8,9 @@ import (
 	"time"
 )
 
-// An administrator removes a resource from the cluster but leaves its service running, and later creates a different
-// resource with the same name. The cluster must not stop the old service.
+// This test checks that reusing a resource name does not stop the service that had the name before. An
+// administrator removes r0 from the cluster but leaves its service running, and later creates a different resource
+// that is also named r0.
 func TestReusingResourceNameDoesNotStopOldService(t *testing.T) {
 	withAndWithout(t, "restart", func(t *testing.T, restart bool) {
 		c := newCluster(t, 2, 3, withAddress(r0OnNode1())).bootAndSettle()
@@ -40,8 +41,9 @@ func TestReusingResourceNameDoesNotStopOldService(t *testing.T) {
 	})
 }
 
-// A resource that is deleted in maintenance mode must be stopped when maintenance mode ends, even if a cluster
-// restart has erased its history. Its service is left running only if an administrator has refreshed the resource.
+// This test checks that a resource that was deleted in maintenance mode is stopped when maintenance mode ends,
+// even if a cluster restart has erased the resource's history. If an administrator has refreshed the deleted
+// resource, its service must be left running instead.
 func TestDeletedResourceIsStoppedUnlessRefreshed(t *testing.T) {
 	withAndWithout(t, "refresh", func(t *testing.T, refresh bool) {
 		c := newCluster(t, 2, 3, withAddress(r0OnNode1())).bootAndSettle()

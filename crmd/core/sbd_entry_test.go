@@ -11,9 +11,9 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// Node1 has quorum throughout a restart of node2, so it must remain able to survive a loss of its SBD disks. That
-// must hold even if the quorum device's vote is missing from the first quorum view after node2 returns. The vote is
-// usually late, because a ring with both nodes does not wait for it.
+// This test checks that node1 remains able to survive a loss of its SBD disks while node2 reboots, because node1
+// has quorum throughout. That must hold even if the first quorum view after node2's return lacks the vote of the
+// quorum device. The vote usually arrives late, because a ring that contains both nodes does not wait for it.
 func TestSBDDisksAreNotRequiredWhenAPeerEntersTheRing(t *testing.T) {
 	for _, voteIsLate := range []bool{false, true} {
 		t.Run(fmt.Sprint("vote is late: ", voteIsLate), func(t *testing.T) {
@@ -39,9 +39,9 @@ func TestSBDDisksAreNotRequiredWhenAPeerEntersTheRing(t *testing.T) {
 	}
 }
 
-// Node3 must not run without its SBD disks if its quorum depends on node2, which has no controller. When node1
-// disappears, node3 cannot tell whether node2 briefly formed a quorum with node1, which could then have sent node3 a
-// poison pill.
+// This test checks that node3 needs its SBD disks if its quorum depends on node2, which runs no controller. When
+// node1 disappears, node3 cannot tell whether node1 and node2 briefly formed a quorum without node3. If they did,
+// node1 could have sent node3 a poison pill.
 func TestSBDDisksAreRequiredIfPeerHasNoController(t *testing.T) {
 	c := withSBD(t, fencedConfig(), "lrmd")
 	c.requestShutdown(1)

@@ -9,9 +9,10 @@ import (
 	"time"
 )
 
-// After a two_node cluster splits, each node must require its SBD disks, because its peer may be sending a poison
-// pill. That must hold even while the node's quorum view still lists the peer. The node keeps receiving its own
-// messages in the new ring, but that does not prove that the peer receives them.
+// This test checks that both nodes of a two_node cluster need their SBD disks after a split, because each node
+// might be sending the other a poison pill. That must hold even for node2, whose quorum view is delayed and still
+// lists node1. Node2 keeps receiving its own messages in its new ring, but that does not prove that node1 receives
+// them too.
 func TestSBDDisksAreRequiredWhileQuorumViewLags(t *testing.T) {
 	c := newCluster(t, 53, 2, strings.Replace(fencedConfig(), "fence_sim", "fence_sbd", 1))
 	c.twoNode, c.deadDevice = true, "fence"

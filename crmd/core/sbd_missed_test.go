@@ -11,8 +11,8 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// reportReturnOf tells n that the given nodes have returned from another ring. It delivers one membership change that
-// lists them as having both left and joined.
+// reportReturnOf tells n that the given nodes have returned from another ring. It delivers a single membership
+// change that lists each of those nodes both as having left and as having joined.
 func (n *simNode) reportReturnOf(others ...*simNode) {
 	change := &messaging.ConfigChange{Ring: messaging.RingID{Rep: 1, Seq: n.c.ring}, Members: n.known()}
 	for _, o := range others {
@@ -43,9 +43,10 @@ func TestSBDDisksAreRequiredIfReturningMemberCouldFenceAlone(t *testing.T) {
 	}
 }
 
-// The messaging daemon of node3 stalls, and the other nodes send node3 a poison pill. Node3 then goes from one
-// quorate ring straight to the next, so it never notices its absence. It has lost its SBD disks and cannot read the
-// pill, so its controller must not tell the executor that the node is safe.
+// This test checks that a node needs its SBD disks after an absence from the ring that the node itself did not
+// notice. The messaging daemon of node3 stalls, and the other nodes send node3 a poison pill. When the daemon
+// resumes, node3 sees one quorate ring followed directly by another. If node3 has lost its SBD disks, it cannot
+// read the pill, so its controller must not tell the executor that node3 may run without the disks.
 func TestSBDDisksAreRequiredAfterAnUnnoticedAbsence(t *testing.T) {
 	c := withSBD(t, fencedConfig(), "lrmd")
 	n := c.nodes[2]

@@ -10,10 +10,11 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// An SBD fencing must succeed if the target reboots within msgwait and enters the ring without a controller. In these
-// two-node clusters, the survivor cannot rule out that the target had quorum in between, which normally invalidates a
-// fencing result. A second poison pill would not help, however. It would keep the target's controller from starting,
-// and would count as failed because the target stays in the ring.
+// This test checks that an SBD fencing succeeds if the target reboots within msgwait and enters the ring without a
+// controller. In these two-node clusters, the surviving node cannot rule out that the target had quorum while the
+// two were apart. Such a doubt normally invalidates a fencing result, but here a second poison pill would not
+// help. The second pill would keep the target's controller from starting, and the second fencing would count as
+// failed because the target would stay in the ring.
 func TestTwoNodeSBDFencingSucceedsIfTargetRebootsQuickly(t *testing.T) {
 	config := withOption(sbdPairConfig(), "stonith-timeout", "150s")
 	t.Run("quorum is ignored", func(t *testing.T) {
@@ -28,7 +29,8 @@ func TestTwoNodeSBDFencingSucceedsIfTargetRebootsQuickly(t *testing.T) {
 	t.Run("quorum device and watchdogs", func(t *testing.T) {
 		c := newDevicePair(t, withOption(config, "stonith-watchdog-timeout", "10s"))
 		c.rebootPeerDuringMsgWait(func() {
-			// The quorum device's vote arrives late, because a ring with both nodes does not wait for it.
+			// The vote of the quorum device arrives late, because a ring that contains both nodes does not wait
+			// for that vote.
 			withVote := c.editView
 			c.editView = func(v *messaging.QuorumView) { withVote(v); v.TotalVotes-- }
 			c.bootWithoutController(1)

@@ -8,9 +8,10 @@ import (
 	"time"
 )
 
-// Three nodes have been together for two minutes, and may run without their SBD disks. Raising stonith-timeout must not
-// change that, because no fencing can have been ordered with the new value. Otherwise all nodes are reset at once if the
-// disks are unavailable. In the control, the value is lowered.
+// This test checks that raising stonith-timeout does not make nodes depend on their SBD disks. Three nodes have
+// been in the same ring for two minutes, so they are allowed to run without the disks. That must stay true after
+// the change, because no fencing can have been ordered with the new timeout. Otherwise, all nodes would be reset
+// at once if the disks were unavailable. The subtest "control" lowers the timeout instead of raising it.
 func TestRaisingTheFencingTimeoutSparesNodesWithoutSBDDisks(t *testing.T) {
 	for name, timeout := range map[string]string{"control": "30s", "raised": "300s"} {
 		t.Run(name, func(t *testing.T) {

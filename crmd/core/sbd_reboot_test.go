@@ -8,9 +8,9 @@ import (
 	"time"
 )
 
-// withSlowSBD returns a cluster in which r0 runs on node3 and a poison pill takes two minutes. In this cluster, a
-// pill does not reset a node that is in the ring. That imitates a node whose watcher is waiting for an older pill to
-// expire.
+// withSlowSBD returns a cluster in which r0 runs on node3, and an SBD fencing takes two minutes to report success.
+// A poison pill does not reset a node that is in the ring. This imitates a rebooted node whose SBD watcher is
+// waiting for an earlier pill to expire.
 func withSlowSBD(t *testing.T) *cluster {
 	t.Helper()
 	c := withSBD(t, withOption(fencedConfig(), "stonith-timeout", "150s"), "lrmd")
@@ -19,9 +19,9 @@ func withSlowSBD(t *testing.T) *cluster {
 	return c
 }
 
-// One poison pill must suffice if the target reboots within msgwait. The target's messaging daemon enters the ring at
-// once, but its executor and controller do not start until the pill has expired. A second pill would only delay them
-// again.
+// This test checks that one poison pill is enough if the target reboots within msgwait. After the reboot, the
+// target's messaging daemon enters the ring at once, but the target's executor and controller do not start until
+// the pill has expired. A second pill would only delay these two daemons again.
 func TestPoisonPillFencesNodeThatRebootsBeforeMsgWaitEnds(t *testing.T) {
 	c := withSlowSBD(t)
 	c.crash(2)

@@ -18,7 +18,8 @@ func (c *cluster) stopAndPowerOff(i int) {
 	c.runFor(20 * time.Second)
 }
 
-// restartBy restarts the controller or the whole stack of a node, or does nothing.
+// restartBy restarts the controller of node i if how is "controller", or the node's whole cluster stack if how is
+// "stack". For any other value, it restarts nothing. It then runs the cluster for two minutes.
 func (c *cluster) restartBy(how string, i int) {
 	switch how {
 	case "controller":
@@ -32,7 +33,9 @@ func (c *cluster) restartBy(how string, i int) {
 	c.runFor(2 * time.Minute)
 }
 
-// The peer has shut down cleanly, so stopping the stack in maintenance mode must not reset the remaining node.
+// This test checks that the remaining node of a two_node cluster is not reset when it stops its cluster stack in
+// maintenance mode. Its peer has shut down cleanly or has been fenced. The remaining node must know that the peer
+// is down even after a restart of its own controller or stack.
 func TestRestartedSBDNodeRemembersThatItsPeerIsDown(t *testing.T) {
 	for _, peer := range []string{"stopped", "fenced"} {
 		for _, how := range []string{"nothing", "controller", "stack"} {
@@ -63,7 +66,9 @@ func TestRestartedSBDNodeRemembersThatItsPeerIsDown(t *testing.T) {
 	}
 }
 
-// The nodes shut down one at a time. The last one loses quorum and stops its resources, and must not be reset.
+// This test checks that the watchdog does not reset the last node when the nodes shut down one at a time. The last
+// node, node3, loses quorum and stops its resources. Node3 must know that its peers are down even if its
+// controller or stack restarted between their shutdowns.
 func TestRestartedWatchdogNodeRemembersThatItsPeersAreDown(t *testing.T) {
 	for _, how := range []string{"nothing", "controller", "stack"} {
 		t.Run(how, func(t *testing.T) {
@@ -80,7 +85,8 @@ func TestRestartedWatchdogNodeRemembersThatItsPeersAreDown(t *testing.T) {
 	}
 }
 
-// While the SBD disks are lost, a routine event on one node must not reset any running node.
+// This test checks that the running nodes remain able to run without their SBD disks when one node stops, reboots
+// or crashes. Otherwise, such a routine event would reset those nodes while the disks are unavailable.
 func TestRoutineEventsSpareNodesWithoutSBDDisks(t *testing.T) {
 	for title, event := range map[string]func(c *cluster, i int){
 		"stop":   func(c *cluster, i int) { c.stopAndPowerOff(i) },

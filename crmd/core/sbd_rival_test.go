@@ -9,9 +9,9 @@ import (
 	"time"
 )
 
-// A node that shuts down in maintenance mode must keep its SBD watcher running if another partition is able to fence
-// it. That applies even if the node has quorum. The other partition would not learn that the watcher has stopped, and
-// would still rely on a poison pill.
+// This test checks that a node that shuts down in maintenance mode keeps its SBD watcher running if another
+// partition is able to fence the node. The rule applies even if the node has quorum. If the watcher stopped, the
+// other partition would not learn of it, and would still rely on a poison pill.
 func TestSBDWatcherIsKeptIfAnotherPartitionCanFence(t *testing.T) {
 	for name, size := range map[string]int{"two_node": 2, "quorum is ignored": 3} {
 		t.Run(name, func(t *testing.T) {
@@ -43,7 +43,8 @@ func TestSBDWatcherIsKeptIfAnotherPartitionCanFence(t *testing.T) {
 	}
 }
 
-// Both nodes shut down in maintenance mode, together or one after the other. Both must let their SBD watchers stop.
+// This test checks that both nodes of a two_node cluster let their SBD watchers stop when they shut down in
+// maintenance mode, either together or one after the other.
 func TestTwoNodeShutdownReleasesSBDWatchers(t *testing.T) {
 	for name, pause := range map[string]time.Duration{"together": 0, "in turn": 20 * time.Second} {
 		t.Run(name, func(t *testing.T) {

@@ -47,7 +47,8 @@ func TestSBDDisksAreNotRequiredDuringPeerEvents(t *testing.T) {
 	}
 }
 
-// The executor begins to watch SBD disks before a fence device is configured. The controller must notice that.
+// This test checks that the controller notices when the executor begins to watch SBD disks, even though no SBD
+// fence device is configured yet.
 func TestControllerNoticesNewSBDWatcher(t *testing.T) {
 	for name, restart := range map[string]bool{"control with a new controller": true, "only the executor restarts": false} {
 		t.Run(name, func(t *testing.T) {
@@ -83,7 +84,8 @@ func TestRestartedMigrationTargetKeepsItsWatchdog(t *testing.T) {
 	}
 }
 
-// The last node of a cleanly stopped cluster is idle, and must survive a restart of its controller.
+// This test checks that the watchdog does not reset the idle node3 when its controller restarts after all other
+// nodes have shut down cleanly.
 func TestLastIdleNodeSurvivesControllerRestart(t *testing.T) {
 	for _, allowMigrate := range []string{"false", "true"} {
 		t.Run("allow-migrate="+allowMigrate, func(t *testing.T) {

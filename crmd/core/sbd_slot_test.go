@@ -9,8 +9,8 @@ import (
 	"time"
 )
 
-// The SBD agent reports success even if it writes the poison pill to a slot that the target does not read. The
-// cluster must not rely on such a pill.
+// This test checks that the cluster does not rely on a poison pill unless the target watches the slot to which the
+// pill is written. The SBD agent reports success even if it has written to a slot that the target does not read.
 func TestPoisonPillRequiresThatTheTargetWatchesItsSlot(t *testing.T) {
 	const other = "node3.example.org"
 	device := func(id, name, value string) string {

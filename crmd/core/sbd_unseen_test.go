@@ -11,9 +11,9 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// An isolated, idle node must keep its SBD watcher at shutdown if any resource allows live migration. The node cannot
-// know whether a resource is migrating to it. Without the watcher, a poison pill would count as successful while that
-// resource kept running.
+// This test checks that an isolated, idle node keeps its SBD watcher running at shutdown if any resource allows
+// live migration. The isolated node cannot know whether a resource is migrating to it. If the watcher stopped, a
+// poison pill would count as successful although the migrated resource would keep running.
 func TestPossibleMigrationTargetKeepsItsSBDWatcher(t *testing.T) {
 	for name, tt := range map[string]struct {
 		size                  int
@@ -59,8 +59,8 @@ func TestLastNodeOfStoppedClusterReleasesItsSBDWatcher(t *testing.T) {
 	}
 }
 
-// A node that has not had quorum since it started must let its SBD watcher stop at shutdown, because no resource can
-// be migrating to it.
+// This test checks that a node lets its SBD watcher stop at shutdown if the node has never had quorum since it
+// started. No resource can be migrating to such a node.
 func TestNodeThatNeverHadQuorumReleasesItsSBDWatcher(t *testing.T) {
 	c := sbdClusterWithIdleNode2(t, 3, "true")
 	n := c.nodes[1]
@@ -92,9 +92,10 @@ func sbdClusterWithIdleNode2(t *testing.T, size int, allowMigrate string) *clust
 	return c
 }
 
-// A client delays a fencing for longer than the configuration would. The target's controller restarts meanwhile, so
-// the new controller has not seen the command to run the fence device. Even so, it must not tell the executor that
-// the node may keep running without its SBD disks.
+// This test checks that the target of a delayed fencing needs its SBD disks throughout the delay. A client
+// requests a fencing with a longer delay than the configuration specifies. The target's controller restarts during
+// the delay, so the new controller has not seen the command to run the fence device. Even so, the new controller
+// must not tell the executor that the node may run without its SBD disks.
 func TestSBDDisksAreRequiredWhileClientDelaysFencing(t *testing.T) {
 	c := withSBD(t, fencedConfig(), "lrmd")
 	c.killCRM(2, 100*time.Millisecond) // Another node becomes the DC.

@@ -19,7 +19,8 @@ func TestResourceIsRecoveredWhenItsMigrationTargetShutsDown(t *testing.T) {
 	c.modify("constraints", `<rsc_location id="from" rsc="r2" node="node3" score="100"/>`)
 	c.runFor(10 * time.Second)
 	c.slow["r2 migrate_to"] = 10 * time.Second
-	// Like a virtual machine, r2 runs on the target as soon as it has left the source.
+	// Make r2 behave like a virtual machine: it becomes active on the target node as soon as it has left the
+	// source node.
 	var arrive func()
 	arrive = func() {
 		if c.nodes[2].lrm.active["r2"] {

@@ -8,8 +8,10 @@ import (
 	"time"
 )
 
-// A network outage falls between two monitors of a connection. Afterward, the node must have been fenced or be connected.
-// In the faulty case, the same monitor has failed and recovered earlier, while the connection was unmanaged.
+// This test checks that the cluster notices a network outage of a remote node that begins and ends between two
+// runs of the connection's monitor. Afterward, the remote node must either be connected or have been fenced, so
+// that a failure of r0 is still recovered. In the subtest "fault", the monitor has already failed and recovered
+// once, during an earlier outage while the connection was unmanaged.
 func TestSecondOutageOfRemoteNodeIsNoticed(t *testing.T) {
 	for title, first := range map[string]time.Duration{"control": 0, "fault": 150 * time.Second} {
 		t.Run(title, func(t *testing.T) {
@@ -35,7 +37,9 @@ func TestSecondOutageOfRemoteNodeIsNoticed(t *testing.T) {
 	}
 }
 
-// The same holds for a guest node with the default timeouts, whose container was unmanaged during the first outage.
+// This test checks that the cluster notices a second network outage of a guest node that uses the default
+// timeouts. The guest's container was unmanaged during the first outage. After the second outage, a failure of r1
+// in the guest must still be recovered.
 func TestSecondOutageOfGuestNodeIsNoticed(t *testing.T) {
 	for title, first := range map[string]time.Duration{"control": 0, "fault": 100 * time.Second} {
 		t.Run(title, func(t *testing.T) {

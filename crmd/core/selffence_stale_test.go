@@ -10,8 +10,9 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// The fencing target records in the CIB that it no longer resets itself. The nodes that could run the fence device
-// miss that change, because their CIB daemons are dead or hung. They must not rely on their outdated CIB. The
+// This test checks that a node with an outdated CIB does not assume that a fencing target will reset itself. Node3
+// shuts down in maintenance mode, and records in the CIB that it will not reset itself. A node that could run the
+// fence device misses that change, because its CIB daemon is dead or hung. Node3 must not count as fenced, and the
 // simulation fails the test if r0 runs on two nodes.
 func TestSelfFencingRecordIsNotTrustedOnAnOutdatedCIB(t *testing.T) {
 	for name, dies := range map[string]bool{"dies": true, "hangs": false} {

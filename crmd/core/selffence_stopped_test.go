@@ -11,8 +11,9 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// A node that has stopped its stack neither arms a watchdog nor watches the SBD disks. A client that asks to fence it may
-// depend on the reset, so the request must fail. A node that has crashed can be fenced.
+// This test checks that a client's request for watchdog or SBD fencing fails if the target has stopped its cluster
+// stack. Such a node has no armed watchdog and does not watch the SBD disks, so it would not be reset, and the
+// client might depend on the reset. If the target has crashed instead, the request must succeed.
 func TestClientCannotFenceAStoppedNodeByWatchdogOrSBD(t *testing.T) {
 	for method, start := range map[string]func(*testing.T) *cluster{
 		"watchdog": func(t *testing.T) *cluster { return clusterWithResourcesOnNode1(t, watchdogConfig()) },

@@ -120,7 +120,8 @@ func TestColdStartRecoversFromADeadNodeOfTheSecondRelease(t *testing.T) {
 	}
 }
 
-// Node3 shuts down before watchdog fencing is enabled. The other nodes must recover from a cold start without it.
+// This test checks that node1 and node2 start the resources after a cold start without node3. Node3 had shut down
+// cleanly before watchdog fencing was enabled.
 func TestColdStartRecoversWithoutCleanlyStoppedNode(t *testing.T) {
 	c := formedCluster(t, 44, fencedConfig())
 	c.fenceOK = func(string) bool { return false }
@@ -133,8 +134,9 @@ func TestColdStartRecoversWithoutCleanlyStoppedNode(t *testing.T) {
 	c.waitFor("recovery", 2*time.Minute, c.allRunning)
 }
 
-// Node3 shuts down in maintenance mode, which leaves its resources running and turns off its self-fencing. After a
-// cold start, the other nodes must not assume that node3 has reset itself.
+// This test checks that node1 and node2 do not assume after a cold start that node3 has reset itself. Before the
+// cold start, node3 shuts down in maintenance mode, which leaves its resources running and turns off its
+// self-fencing.
 func TestDetachedNodeIsNotFencedAfterColdStart(t *testing.T) {
 	forEachMethod(t, func(c *cluster) {
 		c.pinToNode3()
@@ -149,8 +151,9 @@ func TestDetachedNodeIsNotFencedAfterColdStart(t *testing.T) {
 	})
 }
 
-// Node3 shuts down with an unmanaged resource, but gets no answer to the CIB write that says it no longer fences
-// itself. The other nodes may thus still rely on its watchdog or SBD watcher, so it must leave them active.
+// This test checks that a node leaves its watchdog or SBD watcher active unless the other nodes are known to have
+// stopped relying on it. Node3 shuts down while it runs an unmanaged resource. Node3 tries to record in the CIB
+// that it will not fence itself, but that write is never acknowledged.
 func TestLeavingNodeStaysArmedUntilItsWriteIsAcknowledged(t *testing.T) {
 	forEachMethod(t, func(c *cluster) {
 		c.pinToNode3()
@@ -202,8 +205,8 @@ func TestLastNodeToStopInMaintenanceModeReleasesItsSBDWatcher(t *testing.T) {
 	}
 }
 
-// Node3 boots without a watchdog, but the CIB still says that it has one. Node3 must start no resources until it has
-// corrected the CIB.
+// This test checks that node3 starts no resources while the CIB wrongly says that node3 has a watchdog. Node3
+// reboots without its watchdog, and may start resources only after it has corrected the CIB.
 func TestNodeWithMissingWatchdogDelaysStarts(t *testing.T) {
 	c := armedCluster(t, watchdogConfig())
 	c.pinToNode3()
@@ -219,8 +222,8 @@ func TestNodeWithMissingWatchdogDelaysStarts(t *testing.T) {
 	c.waitFor("start", time.Minute, func() bool { return c.runningOn("r0") == "node3" })
 }
 
-// The target stops watching the SBD disks while a poison pill is being sent. The fencing must not count as
-// successful, because the target may never read the pill.
+// This test checks that an SBD fencing does not count as successful if the target stops watching the SBD disks
+// while the poison pill is being sent. The target might never read the pill.
 func TestPoisonPillFailsIfTheTargetStopsWatchingMeanwhile(t *testing.T) {
 	c := withSBD(t, withOption(fencedConfig(), "no-quorum-policy", "freeze"), "lrmd")
 	c.killCRM(2, 100*time.Millisecond) // Another node becomes the DC.

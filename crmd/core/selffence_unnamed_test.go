@@ -31,8 +31,9 @@ func omitAbsentNodes(v *messaging.QuorumView) {
 	v.Nodes = slices.DeleteFunc(v.Nodes, func(n messaging.Node) bool { return !n.Member })
 }
 
-// Node3 shuts down in maintenance mode and records in the CIB that it no longer watches the SBD disks. A poison pill
-// must not count as fencing node3, even after a cold start in which the quorum view lacks node3's name.
+// This test checks that a poison pill does not count as fencing a node that has stopped watching the SBD disks,
+// even if the quorum view lacks that node's name. Node3 shuts down in maintenance mode, and records in the CIB
+// that it has stopped watching the disks. The other nodes then go through a cold start without node3.
 func TestPoisonPillDoesNotFenceUnnamedDetachedNode(t *testing.T) {
 	for name, edit := range map[string]viewEdit{"no names": omitAbsentNames, "no nodelist": omitAbsentNodes} {
 		t.Run(name, func(t *testing.T) {
@@ -68,8 +69,8 @@ func TestColdStartWithoutNodelistRecoversBySBD(t *testing.T) {
 	c.waitFor("recovery", 2*time.Minute, c.allRunning)
 }
 
-// When a two_node cluster splits, each node has quorum and may send the other a poison pill. Both nodes must
-// therefore require their SBD disks, even if there is no nodelist to show that a peer is missing.
+// This test checks that both nodes of a two_node cluster need their SBD disks after a split, even if there is no
+// nodelist to show that the peer is missing. Each node still has quorum, and might send the other a poison pill.
 func TestTwoNodesWithoutNodelistNeedSBDDisksDuringSplit(t *testing.T) {
 	c := newCluster(t, 54, 2, strings.Replace(fencedConfig(), "fence_sim", "fence_sbd", 1))
 	c.twoNode = true
@@ -86,9 +87,9 @@ func TestTwoNodesWithoutNodelistNeedSBDDisksDuringSplit(t *testing.T) {
 	c.wantSafeFromFencing(false, false)
 }
 
-// The watchdog must reset an isolated node that could be a migration target, even after its controller has restarted.
-// Without a nodelist, the new controller sees no other nodes in the quorum view, but those nodes still rely on the
-// reset.
+// This test checks that the watchdog resets an isolated node that could be the target of a migration, even after
+// that node's controller has restarted. Without a nodelist, the new controller sees no other nodes in the quorum
+// view. The other nodes nevertheless rely on the reset.
 func TestPossibleMigrationTargetIsResetWithoutNodelist(t *testing.T) {
 	c := clusterWithIdleNode3(t, "true")
 	c.editView = omitAbsentNodes

@@ -9,8 +9,9 @@ import (
 	"time"
 )
 
-// The node that runs the SBD fence device has a hung CIB daemon, so it does not see that fencing has been enabled.
-// Its poison pill must still not count as fencing node3, which does not watch the SBD disks.
+// This test checks that a poison pill does not count as fencing node3, which does not watch the SBD disks, even if
+// the sender of the pill has an outdated CIB. The CIB daemon of the node that runs the SBD fence device hangs, so
+// that node does not see that fencing has been enabled.
 func TestPoisonPillSenderDoesNotTrustOutdatedCIB(t *testing.T) {
 	c := withSBD(t, withOption(fencedConfig(), "no-quorum-policy", "freeze"), "lrmd")
 	c.killCRM(2, 100*time.Millisecond) // Another node becomes the DC.
@@ -27,8 +28,9 @@ func TestPoisonPillSenderDoesNotTrustOutdatedCIB(t *testing.T) {
 	c.wantNode3Unfenced()
 }
 
-// Node3 does not know of a new SBD device, because its CIB daemon hangs. Once it sees the DC's command to fence it
-// with that device, it must require its SBD disks. Without the disks, it could not read the poison pill.
+// This test checks that node3 needs its SBD disks as soon as it sees the DC's command to fence node3, even if the
+// command names an unknown device. The SBD device is new, and node3 does not know of it because node3's CIB daemon
+// hangs. Without the disks, node3 could not read the poison pill.
 func TestNodeWithOutdatedCIBNeedsSBDDisksWhileBeingFenced(t *testing.T) {
 	c := newCluster(t, 55, 3, strings.Replace(unfencedConfig(), `value="false"`, `value="true"`, 1))
 	for i, n := range c.nodes {
@@ -51,9 +53,10 @@ func TestNodeWithOutdatedCIBNeedsSBDDisksWhileBeingFenced(t *testing.T) {
 	c.wantSafeFromFencing(true, true, false)
 }
 
-// Node3 is isolated just as it shuts down in maintenance mode, so only its own CIB says that it no longer fences
-// itself. Its cluster stack is then started and stopped again. The second controller must leave the watchdog armed,
-// because the other nodes still rely on it. The simulation fails the test if r0 runs on two nodes.
+// This test checks that a new controller does not disarm the watchdog on the basis of a record that exists only in
+// the local CIB. Node3 is isolated just as it shuts down in maintenance mode, so only node3's copy of the CIB says
+// that node3 will not fence itself. Node3's cluster stack is then started and stopped again. The watchdog must
+// stay armed, because the other nodes still rely on it. The simulation fails the test if r0 runs on two nodes.
 func TestNewControllerDistrustsLocalSelfFencingRecord(t *testing.T) {
 	c := armedCluster(t, withOption(fencedConfig(), "stonith-watchdog-timeout", "60s"))
 	c.fenceOK = func(string) bool { return false }
@@ -77,8 +80,8 @@ func TestNewControllerDistrustsLocalSelfFencingRecord(t *testing.T) {
 	}
 }
 
-// Node3 is isolated while it runs an unmanaged resource. It must keep its SBD watcher at shutdown, even if its
-// controller has restarted since the isolation.
+// This test checks that node3 keeps its SBD watcher running at shutdown if node3 is isolated and runs an unmanaged
+// resource. That must hold even if node3's controller has restarted since node3 became isolated.
 func TestIsolatedNodeKeepsItsSBDWatcherAfterControllerRestart(t *testing.T) {
 	c := withSBD(t, fencedConfig(), "lrmd")
 	c.pinToNode3()
@@ -96,8 +99,8 @@ func TestIsolatedNodeKeepsItsSBDWatcherAfterControllerRestart(t *testing.T) {
 	}
 }
 
-// With no-quorum-policy=ignore, node3 boots in isolation and without an SBD watcher. It must start no resources,
-// because it cannot tell the other nodes that a poison pill would no longer stop it.
+// This test checks that node3 starts no resources if it boots in isolation and without an SBD watcher, even with
+// no-quorum-policy=ignore. Node3 has no way to tell the other nodes that a poison pill would not reset it.
 func TestIsolatedNodeStartsNothingWithoutSBDWatcher(t *testing.T) {
 	c := withSBD(t, withOption(fencedConfig(), "no-quorum-policy", "ignore"), "lrmd")
 	n := c.nodes[2]

@@ -18,8 +18,9 @@ func (n *simNode) shutDownCutOff() {
 	n.c.after(0, n.shutDown)
 }
 
-// The constraint is "start r2, then promote dbs". If the demotion fails, the instance is promoted
-// until it has stopped, so r2 has to wait for that stop.
+// This test checks that a prerequisite keeps running after a failed demotion. The order constraint is "start r2,
+// then promote dbs". If the demotion fails, the instance counts as promoted until it has stopped, so the stop of
+// r2 must wait for the stop of the instance.
 func TestFailedDemotionKeepsThePrerequisiteRunning(t *testing.T) {
 	for name, shutDown := range map[string]func(*simNode){"with a DC": (*simNode).shutDown, "without a DC": (*simNode).shutDownCutOff} {
 		t.Run(name, func(t *testing.T) {

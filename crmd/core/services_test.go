@@ -13,7 +13,7 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// The resources that withServices adds.
+// These are the names of the resources that withServices adds.
 const (
 	cloned    = "db"
 	unmanaged = "spare"
@@ -22,8 +22,8 @@ const (
 // An order value says that one resource depends on another resource on the same node.
 type order struct{ first, do, undo, then string }
 
-// withServices makes r1 depend on r0, and r0 on the promoted instance of a clone with notifications. It also lets
-// r2 migrate and adds an unmanaged resource.
+// withServices extends the configuration with a promotable clone that uses notifications, and with an unmanaged
+// resource. It makes r0 depend on the clone's promoted instance, makes r1 depend on r0, and allows r2 to migrate.
 func (c *cluster) withServices() {
 	c.orders = []order{{cloned, "promote", "demote", "r0"}, {"r0", "start", "stop", "r1"}}
 	c.config = strings.NewReplacer(`<primitive id="r0"`, `<group id="g"><primitive id="r0"`, `<primitive id="r2"`, `</group><primitive id="r2"`,

@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// The option clone-min says how many instances must run before the resources that are ordered after the clone may start.
-// It must apply however the order is written.
+// This test checks that clone-min also applies to order constraints that use resource sets. The option specifies
+// how many instances of a clone must run before the resources that are ordered after the clone may start.
 func TestCloneMinAppliesToOrderedSets(t *testing.T) {
 	for name, order := range map[string]string{
 		"control": orderXML("stores", "app"),

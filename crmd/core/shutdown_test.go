@@ -93,7 +93,8 @@ func TestAbandonedMigrationIsStoppedOnRemoteTarget(t *testing.T) {
 			c.modify("constraints", `<rsc_location id="to" rsc="r2" node="`+name+`" score="1000"/>`)
 			c.awaitAgent(source, "r2", "migrate_to", 5*time.Second)
 			c.modify("constraints", `<rsc_location id="to" rsc="r2" node="`+name+`" score="-INFINITY"/>`)
-			// Like a virtual machine, r2 runs on the target as soon as it has left the source.
+			// Make r2 behave like a virtual machine: it becomes active on the target node as soon as it has left
+			// the source node.
 			var arrive func()
 			arrive = func() {
 				if source.lrm.active["r2"] {

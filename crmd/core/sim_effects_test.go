@@ -124,7 +124,8 @@ func (n *simNode) executeOtherAction(e step.Action) {
 	case step.CheckFence:
 		n.checkFence(e)
 	case step.CheckAccess:
-		// These devices have no status action, so that the tests exercise the cluster's own records of a fencing.
+		// The simulated fence devices do not support the status action. The tests thus exercise the cluster's own
+		// records of which nodes are fenced.
 		n.deliverLater("access", 0, step.AccessChecked{Token: e.Token, Device: e.Device.ID})
 	case step.Vouch:
 		n.vouch(e)
@@ -204,8 +205,8 @@ func (n *simNode) joinGroup(crm int) func() {
 	}
 }
 
-// harmlessAgent is a fence agent that succeeds without stopping its target, like fence_heuristics_ping or a power
-// switch that is only asked to switch on.
+// harmlessAgent is a fence agent that reports success without stopping its target. Real examples are
+// fence_heuristics_ping, and a power switch that is asked only to switch the power on.
 const harmlessAgent = "fence_harmless"
 
 func (c *cluster) runFence(n *simNode, e step.RunFence) {
@@ -253,8 +254,8 @@ func (c *cluster) runFence(n *simNode, e step.RunFence) {
 	})
 }
 
-// setDiskCutOff revokes or restores a node's access to its disks. Resources that run without
-// their disks are harmless.
+// setDiskCutOff revokes or restores a node's access to its disks. While the access is revoked, the checker does
+// not count the node's resources as active, because they cannot damage any data.
 func (c *cluster) setDiskCutOff(target string, off bool) {
 	if off {
 		c.fenced[target]++
@@ -327,7 +328,8 @@ func (n *simNode) apply(req cib.Request) (cib.Version, error) {
 	return ch.out.Result.Version, nil
 }
 
-// A change is the cached result of one CIB request. Nodes with identical documents share it.
+// A change is the cached result of applying one CIB request to a document. All nodes that have the same document
+// reuse the result.
 type change struct {
 	of   *etree.Element
 	req  cib.Request

@@ -36,7 +36,8 @@ type simLRM struct {
 	// last holds each resource's latest finished action since the machine
 	// booted. A probe is recorded only if it is the resource's first action.
 	last map[string]string
-	// intercept, if set, sees each request first and reports whether it has dealt with it.
+	// intercept, if set, is called for each request before the executor sees it. If intercept returns true, the
+	// executor does not process the request.
 	intercept func(step.Execute) bool
 }
 
@@ -168,7 +169,7 @@ func (l *simLRM) run(run queue.Run, op lrmd.Op) {
 	}))
 }
 
-// promotedOf returns the checker's name for the promoted role of a resource.
+// promotedOf returns the name under which the simulation's checker tracks the promoted role of a resource.
 func promotedOf(rsc string) string { return rsc + " promoted" }
 
 // simulateAgent simulates the resource agent and returns its exit code.
@@ -248,8 +249,8 @@ func (l *simLRM) restart() {
 	l.n.deliverLater("lrm", 100*time.Millisecond, step.LRMSnapshot{Snapshot: l.snapshot()})
 }
 
-// The checker observes the cluster from outside. It knows which resources are really active and which machines are
-// down.
+// A checker observes the simulated cluster from outside. It knows on which nodes each resource is really active,
+// and records a violation if a resource is active twice.
 type checker struct {
 	active    map[string]map[string]bool // resource → nodes
 	violation string

@@ -22,8 +22,8 @@ type remoteState struct {
 	leaves    bool
 }
 
-// A session is a controller's attachment to a remote node. It is live while the remote node accepts that
-// controller.
+// A session is the connection between a controller and a remote node. The session is live for as long as the
+// remote node accepts that controller.
 type session struct {
 	by, to *simNode
 	on     step.Machine

@@ -172,8 +172,9 @@ func (c *cluster) resumeRing() {
 	}
 }
 
-// reportMissedMessages delivers a membership change if any member has missed a message, because a real ring never
-// loses a message without one. Call it before changing the partitions.
+// reportMissedMessages delivers a membership change if any member has missed a message. This imitates a real ring,
+// in which a lost message is always followed by a membership change. Call reportMissedMessages before changing the
+// partitions.
 func (c *cluster) reportMissedMessages() {
 	if c.missed {
 		c.membership()

@@ -43,8 +43,8 @@ type cluster struct {
 	// writesBlockedUntil is the time until which CIB writes are blocked. This simulates a broken
 	// ring whose members have not noticed the break yet.
 	writesBlockedUntil time.Duration
-	// While ringWaits is set, membership changes are postponed. This simulates a ring that waits
-	// for a dead messaging daemon to return or time out.
+	// While ringWaits is set, membership changes are postponed. This simulates a ring that is waiting for a dead
+	// messaging daemon, until either the daemon returns or a timeout expires.
 	ringWaits bool
 	postponed []func()
 	missed    bool        // a member has missed a message from its group
@@ -62,7 +62,7 @@ type cluster struct {
 	// fenceOK reports whether fencing a target succeeds.
 	fenceOK func(target string) bool
 	fenced  map[string]int
-	// fenceRuns lists the actions that devices were asked to run.
+	// fenceRuns lists all requests to run a fence device.
 	fenceRuns []step.RunFence
 	// fenceAnswerDelay is the delay between a fence device's action and its answer.
 	fenceAnswerDelay time.Duration
@@ -78,7 +78,8 @@ type cluster struct {
 	schedule       func(root *etree.Element, now time.Time) (*graph.Graph, pengine.Reply)
 	failures       map[string]int           // "RSC ACTION NODE" → exit code
 	slow           map[string]time.Duration // "RSC ACTION" → how long it takes
-	// writeTakes is the duration of the CIB writes of each node that is slower than usual.
+	// writeTakes maps the name of a node to the time that its CIB writes take. It lists only the nodes whose
+	// writes are slower than usual.
 	writeTakes map[string]time.Duration
 	// dropMessage reports whether to drop a message on its way to a node.
 	dropMessage func(from, to *simNode, m *wire.Message) bool

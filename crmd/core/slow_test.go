@@ -63,8 +63,8 @@ func TestRefreshDoesNotRestartResourcesOrderedAfterPromotion(t *testing.T) {
 	}
 }
 
-// Operations take seconds while resources are moved and refreshed and daemons are killed.
-// None of that is a reason to fence a node.
+// This test checks that no node is fenced when random changes interrupt operations that take several seconds. The
+// changes are moving a resource, refreshing resources and killing a daemon.
 func TestRandomChangesDuringSlowOperationsCauseNoFencing(t *testing.T) {
 	forEachSeed(t, *simSeeds/6, func(t *testing.T, seed uint64) {
 		c := formedWithServices(t, seed, func(config string) string {

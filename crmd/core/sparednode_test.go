@@ -10,8 +10,9 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// The DC has lost quorum, and its own power switch is broken. The other nodes return one by one. They must be spared,
-// although the resource of the fence device moves to the first of them.
+// This test checks that a DC without quorum does not fence a node that returns. Four of five nodes crash, and any
+// attempt to fence the DC's own node fails. One of the crashed nodes then boots, and must not be fenced, even
+// though the fence device's resource moves to that node.
 func TestReturningNodesAreSparedWithAPlainPowerSwitch(t *testing.T) {
 	for _, policy := range []string{"stop", "suicide"} {
 		t.Run(policy, func(t *testing.T) {
@@ -32,8 +33,8 @@ func TestReturningNodesAreSparedWithAPlainPowerSwitch(t *testing.T) {
 	}
 }
 
-// A node is shut down, and later boots on the side of a split that has no quorum. A resource that requires quorum must
-// not start there.
+// This test checks that a resource with requires=quorum does not start on a node that joins a partition without
+// quorum. The node shuts down cleanly, the cluster splits, and the node then boots on the minority side.
 func TestNodeThatJoinsWithoutQuorumStartsNothing(t *testing.T) {
 	for _, policy := range []string{"stop", "suicide"} {
 		t.Run(policy, func(t *testing.T) {

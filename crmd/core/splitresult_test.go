@@ -13,8 +13,9 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// A node is isolated while it is being fenced from storage, and records the fencing as failed. The fence device
-// reports success after the node has rejoined. The node must then stop its resources and leave the cluster.
+// This test checks that a node reacts to its own fencing even if it has already recorded that fencing as failed.
+// The node is isolated while it is being fenced from storage, and therefore records a failure. The node rejoins,
+// and the fence device then reports success. The node must stop its resources and leave the cluster.
 func TestTargetReactsToFencingThatItConsideredFailed(t *testing.T) {
 	c, dc, _, host := idleDCCluster(t)
 	c.modify("constraints", `<rsc_location id="runner" rsc="fence" node="`+dc.name+`" score="1000"/>`)
@@ -33,9 +34,10 @@ func TestTargetReactsToFencingThatItConsideredFailed(t *testing.T) {
 	}
 }
 
-// A DC that returns from isolation must not apply an outdated fencing result. The DC is isolated while it waits for a
-// slow fence device. The other nodes complete the fencing, and the target reboots and runs r0 again. The DC receives
-// its own device's answer only after it has returned.
+// This test checks that a DC that returns from isolation does not apply an outdated fencing result to a member.
+// The DC is isolated while it waits for a slow fence device. The other nodes complete the fencing, and the target
+// reboots and runs r0 again. The partition then heals, and only afterward does the DC receive the answer of its
+// fence device.
 func TestReturningDCDoesNotApplyOldFencingToMember(t *testing.T) {
 	c, dc, _, host := idleDCCluster(t)
 	c.modify("constraints", `<rsc_location id="runner" rsc="fence" node="`+dc.name+`" score="1000"/>`)
@@ -61,9 +63,10 @@ func TestReturningDCDoesNotApplyOldFencingToMember(t *testing.T) {
 	}
 }
 
-// A client's node is isolated and misses the result of the client's fencing request. When that node returns and asks
-// again, the DC sends the old result once more. That result must not mark the target as down, because the target has
-// rebooted and runs r0 again.
+// This test checks that a fencing result that is sent a second time does not mark a rebooted target as down. A
+// client requests a fencing, and the client's node is isolated before the result arrives. The target reboots and
+// runs r0 again. When the client's node returns, it repeats the request, and the DC sends the old result once
+// more.
 func TestResentFencingResultDoesNotApplyToRebootedNode(t *testing.T) {
 	for name, clears := range map[string]bool{"history is kept": false, "history is cleared": true} {
 		t.Run(name, func(t *testing.T) {
@@ -74,8 +77,9 @@ func TestResentFencingResultDoesNotApplyToRebootedNode(t *testing.T) {
 			c.modify("constraints", `<rsc_location id="idle" rsc-pattern="r[0-9]" node="`+client.name+`" score="-INFINITY"/>`)
 			c.prefer(host)
 			c.runFor(5 * time.Second)
-			// The oldest controller wins an election. The DC therefore keeps its role when the client's node returns,
-			// and the client's node becomes the next DC.
+			// The oldest controller wins an election. Restart controllers so that the DC's controller is the
+			// oldest, and the controller on the client's node is the second oldest. The DC then keeps its role
+			// when the client's node returns, and the client's node becomes the next DC.
 			c.killCRM(client.i, 100*time.Millisecond)
 			c.runFor(5 * time.Second)
 			for _, n := range c.nodes {
