@@ -36,7 +36,7 @@ type Controller interface {
 	Cleanup(ctx context.Context, req CleanupRequest) error
 	// Fail injects a failure of a resource (crm_resource --fail).
 	Fail(ctx context.Context, resource, node string) error
-	// RemoveNode forgets a node that has permanently left the cluster (crm_node -R).
+	// RemoveNode deletes the cluster's records of a node that has permanently left the cluster (crm_node -R).
 	RemoveNode(ctx context.Context, node string) error
 	// RequestShutdown asks the cluster to stop or move this node's resources. It returns when that is done and the
 	// controller has left the cluster.
@@ -109,9 +109,9 @@ func Tag(ctx context.Context) string {
 // node. The names are separated by spaces.
 const AttrUnusableDaemons = "unusable-daemons"
 
-// AttrOutdatedCIB is a transient node attribute that the DC sets on its own node while its CIB may be out of date.
-// That happens when another node may have a newer CIB but its CIB daemon is not running. During that time, the DC
-// does not start or promote resources or fence nodes.
+// AttrOutdatedCIB is a transient node attribute that the DC sets on its own node while the DC's CIB might be out
+// of date. That is the case if a node that might have a newer CIB is not running its CIB daemon. During that time,
+// the DC does not start or promote resources, and does not fence nodes.
 const AttrOutdatedCIB = "cib-outdated"
 
 // AttrStartsRefused is a transient node attribute. It says why the node refuses to start or promote resources although

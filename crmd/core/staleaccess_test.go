@@ -10,10 +10,11 @@ import (
 	"github.com/quorate/quorate/cib"
 )
 
-// The simulation's checker fails these tests if a node regains its disks while it runs a resource that also runs
-// elsewhere.
+// The simulation fails any test in this file if a node regains access to its disks while running a resource that
+// is also active on another node.
 
-// isolatedHolder returns a cluster and a member that has just been isolated. The member keeps running r0.
+// isolatedHolder returns a cluster with storage fencing, and a node that has just been isolated from the other
+// nodes. The isolated node keeps running r0.
 func isolatedHolder(t *testing.T) (*cluster, *simNode) {
 	t.Helper()
 	c := diskCluster(t, 3, "freeze")
@@ -23,8 +24,8 @@ func isolatedHolder(t *testing.T) (*cluster, *simNode) {
 	return c, n
 }
 
-// returnedHolder returns a cluster and a member that has rejoined after it was cut off. The member still runs r0,
-// because the given meta-attribute forbids the cluster to stop r0.
+// returnedHolder returns a cluster and a node that was isolated, was fenced from storage and has rejoined. That
+// node still runs r0, because the meta-attribute in the meta argument forbids the cluster to stop r0.
 func returnedHolder(t *testing.T, meta string) (*cluster, *simNode) {
 	t.Helper()
 	c, n := isolatedHolder(t)
@@ -74,8 +75,9 @@ func TestResourcesDoNotStopForANodeThatCannotBeUnfenced(t *testing.T) {
 	}
 }
 
-// A node that was fenced from storage rejoins before the DC has recorded the fencing in the CIB. The late write must
-// not hide that r0 still runs on the node, so r0 must be stopped before the node is unfenced.
+// This test checks that r0 is stopped on a returning node before the node is unfenced. The node is fenced from
+// storage while it runs r0, and rejoins before the DC has recorded the fencing in the CIB. The DC's late write
+// must not hide the fact that r0 still runs on the node.
 func TestLateFencingRecordDoesNotHideRunningService(t *testing.T) {
 	c := diskCluster(t, 3, "freeze")
 	d := c.dc()
@@ -98,8 +100,8 @@ func TestLateFencingRecordDoesNotHideRunningService(t *testing.T) {
 	c.awaitRecovery(time.Minute)
 }
 
-// A node is fenced from storage, and the storage fence device is then replaced by a power device. The node must run
-// resources again, and must not reset itself later.
+// This test checks that a node that was fenced from storage can run resources again after the storage fence device
+// has been replaced by a power fence device. The node also must not reset itself when its daemons restart later.
 func TestRemovingStorageFenceDeviceReadmitsNode(t *testing.T) {
 	c := diskCluster(t, 3, "stop")
 	n := c.nodes[(c.dc().i+1)%3]

@@ -15,8 +15,8 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// idleDCCluster returns a cluster with storage fencing, and its three nodes. The DC runs no services, host runs r0,
-// and witness is the remaining node.
+// idleDCCluster returns a cluster with storage fencing, and its three nodes. The node "dc" is the DC and runs no
+// services, "host" runs r0, and "witness" is the third node.
 func idleDCCluster(t *testing.T) (c *cluster, dc, witness, host *simNode) {
 	t.Helper()
 	c = diskCluster(t, 3, "freeze")
@@ -32,7 +32,7 @@ func idleDCCluster(t *testing.T) (c *cluster, dc, witness, host *simNode) {
 	return c, dc, witness, host
 }
 
-// bootBeside boots a machine in the majority partition and waits until r0 runs on it.
+// bootBeside boots the given node in the majority partition and waits until r0 runs on that node.
 func (c *cluster) bootBeside(host *simNode) {
 	c.t.Helper()
 	c.boot(host.i)
@@ -40,9 +40,11 @@ func (c *cluster) bootBeside(host *simNode) {
 	c.runFor(10 * time.Second)
 }
 
-// A DC must not rely on a clean shutdown that it saw before it was isolated. During the isolation, the stopped node
-// returns, takes over r0 and is lost. The third node, which saw this, then reboots and loses the status section. The
-// DC must not record the lost node as cleanly shut down.
+// This test checks that a DC that returns from isolation does not rely on a clean shutdown that it saw earlier.
+//
+// The node "host" shuts down cleanly, and the DC is then isolated. During the isolation, host boots, takes over r0
+// and is lost. The third node ("witness") sees these events, but then reboots and loses its status section. When
+// the DC and witness merge, the DC must fence host instead of recording it as cleanly shut down.
 func TestDCDoesNotRestoreOutdatedShutdownRecord(t *testing.T) {
 	for name, reboots := range map[string]bool{"control": false, "witness reboots": true} {
 		t.Run(name, func(t *testing.T) {
@@ -84,8 +86,9 @@ func (c *cluster) adoptCIB(n, from *simNode) {
 	n.deliverLater("cib", 0, step.CIBSnapshot{Root: n.root, Version: operation.VersionOf(n.root)})
 }
 
-// The DC's machine is paused after it has fenced a node. That node returns, takes over r0 and is lost again. When the
-// DC resumes, it must fence the node again, even if it never saw a loss of quorum.
+// This test checks that a DC does not rely on an old fencing after the DC's machine has been paused. The DC fences
+// the node "host" and is then paused. During the pause, host boots, takes over r0 and is lost again. When the DC
+// resumes, it must fence host again, even if the DC never saw a loss of quorum.
 func TestPausedDCDoesNotApplyOldFencingToRebootedNode(t *testing.T) {
 	for name, seesLoss := range map[string]bool{"control": true, "quorum is never seen to be lost": false} {
 		t.Run(name, func(t *testing.T) {
@@ -106,7 +109,8 @@ func TestPausedDCDoesNotApplyOldFencingToRebootedNode(t *testing.T) {
 			c.adoptCIB(dc, witness)
 			c.membership()
 			if !seesLoss {
-				// The witness comes from another ring, so the group reports that it has left and joined.
+				// The witness node comes from another ring, so the process group reports that the witness has both
+				// left and joined.
 				dc.deliverLater("group", 0, step.ConfigChange{Change: &messaging.ConfigChange{
 					Ring:    messaging.RingID{Rep: 1, Seq: c.ring},
 					Members: dc.known(),
@@ -120,9 +124,12 @@ func TestPausedDCDoesNotApplyOldFencingToRebootedNode(t *testing.T) {
 	}
 }
 
-// A controller hangs while another node is fenced and reboots. The controller then reads all its queued messages at
-// once, and becomes the DC before the slow fence device answers. It must not apply that answer to the node's new
-// boot.
+// This test checks that a new DC does not apply the late result of a fencing to a target that has rebooted in the
+// meantime.
+//
+// The controller of node2 hangs while node5 is fenced and reboots. The controller then reads all its queued
+// messages at once, and becomes the DC before the slow fence device reports its result. Node5 is then lost again,
+// and must be fenced a second time.
 func TestDCWithMessageBacklogIgnoresOldFencing(t *testing.T) {
 	for name, hangs := range map[string]time.Duration{"control": 0, "next DC hangs": 15 * time.Second} {
 		t.Run(name, func(t *testing.T) {
@@ -160,9 +167,9 @@ func TestDCWithMessageBacklogIgnoresOldFencing(t *testing.T) {
 	}
 }
 
-// The DC is isolated while it waits for a slow fence device. Meanwhile the fenced node returns, takes over r0 and is
-// lost again. The device answers after the DC has regained quorum. The DC must ignore that outdated answer and fence
-// the node again.
+// This test checks that a DC ignores the outdated result of a fencing that it began before it lost quorum. The DC
+// is isolated while it waits for a slow fence device. Meanwhile, the fencing target boots, takes over r0 and is
+// lost again. The device reports its result after the DC has regained quorum. The DC must fence the target again.
 func TestDCIgnoresOldFencingAfterRegainingQuorum(t *testing.T) {
 	c, dc, witness, host := idleDCCluster(t)
 	c.modify("constraints", `<rsc_location id="runner" rsc="fence" node="`+dc.name+`" score="1000"/>`)

@@ -14,8 +14,8 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// killMessaging kills the messaging daemon of a node. The supervisor restarts it after the given delay, and the
-// controller then rejoins the group. Until then, the node cannot write to the CIB.
+// killMessaging kills the messaging daemon of a node. The supervisor restarts the daemon after the given delay,
+// and the controller then rejoins the process group. Until then, the node cannot write to the CIB.
 func (c *cluster) killMessaging(i int, back time.Duration) {
 	n := c.nodes[i]
 	c.tracef("messaging daemon of %s killed", n.name)
@@ -92,7 +92,8 @@ func TestTransientAttributesAreDeletedAfterAReboot(t *testing.T) {
 	}
 }
 
-// The next DC has to notice that the previous DC's machine has rebooted.
+// This test checks that the DC's own transient attributes are deleted when its machine reboots quickly. The node
+// that takes over the DC role has to detect the reboot.
 func TestDCRebootDeletesTransientAttributes(t *testing.T) {
 	for seed := range uint64(10) {
 		c := formedCluster(t, 911+seed, unfencedConfig())
@@ -108,8 +109,9 @@ func TestDCRebootDeletesTransientAttributes(t *testing.T) {
 	}
 }
 
-// A monitor that is canceled before its first result must not stay pending in the CIB. A new DC may cancel a monitor
-// that early, because it does not wait for the monitors that the former DC started.
+// This test checks that the CIB keeps no pending record of a monitor that was canceled before its first result. A
+// new DC might cancel a monitor at that stage, because a new DC does not wait for monitors that the previous DC
+// started.
 func TestInterruptedMonitorDoesNotStayPending(t *testing.T) {
 	c := formedCluster(t, 920, unfencedConfig())
 	on := c.runningOn("r0")
@@ -129,7 +131,8 @@ func TestInterruptedMonitorDoesNotStayPending(t *testing.T) {
 	c.checkHistoriesMatchCIB()
 }
 
-// The CIB write that records a resource failure ends with an unknown outcome. The failure must still be handled.
+// This test checks that a failed resource is recovered even if the CIB write that records the failure ends with an
+// unknown outcome.
 func TestResultSurvivesAnUnconfirmedCIBWrite(t *testing.T) {
 	c := formedCluster(t, 930, unfencedConfig())
 	c.crashResource("r0")
@@ -145,7 +148,8 @@ func TestResultSurvivesAnUnconfirmedCIBWrite(t *testing.T) {
 	c.checkHistoriesMatchCIB()
 }
 
-// A replacement machine with the same name and another ID ends up with exactly one node entry.
+// This test checks that the CIB has exactly one entry for a node after its machine has been replaced by one with
+// the same name and a different node ID.
 func TestReplacementNodeReusesTheOldNodeEntry(t *testing.T) {
 	c := newCluster(t, 940, 3, unfencedConfig())
 	c.boot(0)
@@ -186,7 +190,8 @@ func TestReplacementNodeReusesTheOldNodeEntry(t *testing.T) {
 	c.waitFor("shutdown", 10*time.Second, n.hasLeft)
 }
 
-// Without fencing, a node whose messaging daemon stays away must stop its own resources, or they would run twice.
+// This test checks that a node stops its own resources if its messaging daemon stays down while fencing is
+// disabled. Otherwise the resources would run twice once the other nodes have recovered them.
 func TestNodeWithoutMessagingStopsResourcesInTime(t *testing.T) {
 	for i := range 3 {
 		c := formedCluster(t, 950+uint64(i), unfencedConfig())
@@ -202,8 +207,8 @@ func TestNodeWithoutMessagingStopsResourcesInTime(t *testing.T) {
 	}
 }
 
-// The DC records that an operation has timed out. The node that ran the operation is
-// unaware of that record, but a cleanup must still remove it.
+// This test checks that a cleanup removes the record of an operation timeout that the DC has written. The node
+// that ran the operation does not know about such a record.
 func TestCleanupRemovesTimeoutsRecordedByTheDC(t *testing.T) {
 	c := formedCluster(t, 990, unfencedConfig())
 	on := c.runningOn("r0")
@@ -225,7 +230,8 @@ func TestCleanupRemovesTimeoutsRecordedByTheDC(t *testing.T) {
 	}
 }
 
-// A DC whose disk fails hands its role to a node that can store the CIB, and no resource stops.
+// This test checks that the DC role moves to a node that can store the CIB when the DC's disk fails. No resource
+// may stop as a result.
 func TestDiskFailureMovesTheDCRole(t *testing.T) {
 	c := formedCluster(t, 995, unfencedConfig())
 	starts, was := c.check.starts, c.dc()

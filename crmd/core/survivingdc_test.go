@@ -11,9 +11,9 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// loseAgainAndReadmit isolates and hangs the node that runs r0 (host). It then lets the isolated DC form a quorum
-// with the third node (witness), and checks that the host is fenced again. The simulation also fails the test if r0
-// starts elsewhere while it still runs on the host.
+// loseAgainAndReadmit isolates the node "host", which runs r0, and makes that node hang. It then lets the isolated
+// node "dc" form a quorum with the node "witness", and checks that host is fenced again. The simulation also fails
+// the test if r0 starts on another node while r0 still runs on host.
 func (c *cluster) loseAgainAndReadmit(dc, witness, host *simNode) {
 	c.t.Helper()
 	c.split(map[int]int{dc.i: 1, host.i: 2})
@@ -27,9 +27,12 @@ func (c *cluster) loseAgainAndReadmit(dc, witness, host *simNode) {
 	c.wantFencings(host.name, before+1)
 }
 
-// A DC is isolated while it waits for a slow power switch. Its watchdog does not reset it, because it runs no
-// resources. Meanwhile the fencing target reboots, takes over r0 and is lost again. When the DC regains quorum, it
-// must ignore the switch's outdated answer and fence the target again.
+// This test checks that a DC that has survived its own watchdog fencing ignores the outdated result of a fencing
+// that it began earlier.
+//
+// Node1, the DC, is isolated while it waits for a slow power switch to fence node3. Node1 runs no resources, so
+// its watchdog does not reset it. Meanwhile, node3 reboots, takes over r0 and is lost again. When node1 regains
+// quorum, it must fence node3 again.
 func TestWatchdogFencedDCIgnoresOldFencing(t *testing.T) {
 	config := strings.Replace(fencedConfig(), "node1 node2 node3 node4 node5", "node3", 1)
 	c := newCluster(t, 1, 3, withOption(config, "stonith-watchdog-timeout", "10s"))
@@ -55,10 +58,10 @@ func TestWatchdogFencedDCIgnoresOldFencing(t *testing.T) {
 	c.loseAgainAndReadmit(dc, witness, host)
 }
 
-// rebootFromIsolation returns a cluster in which the isolated node1 is waiting for a slow power switch to confirm the
-// reboot of another node. It also returns that target, which has already rebooted and runs r0, and the time at which
-// the switch will answer. The majority does not fence node1, because node1 shut down cleanly before it restarted in
-// isolation.
+// rebootFromIsolation returns a cluster in which node1 is isolated and is waiting for a slow power switch to
+// confirm the reboot of another node. The second result is the fencing target, which has already rebooted and runs
+// r0. The third result is the time at which the switch will answer. The majority does not fence node1, because
+// node1 shut down cleanly before it restarted in isolation.
 func rebootFromIsolation(t *testing.T, size int) (c *cluster, host *simNode, answerAt time.Duration) {
 	t.Helper()
 	c = newCluster(t, 1, size, fencedConfig()).bootAndSettle()
@@ -82,8 +85,9 @@ func rebootFromIsolation(t *testing.T, size int) (c *cluster, host *simNode, ans
 	return c, host, answerAt
 }
 
-// An isolated node fences a target, which reboots, takes over r0 and is lost again. The isolated node then regains
-// quorum as the DC. It must fence the target again instead of using the late result of its first fencing.
+// This test checks that a node that started in isolation ignores the late result of a fencing that it began there.
+// The isolated node1 fences node3. Node3 reboots, takes over r0 and is lost again. Node1 then regains quorum as
+// the DC, and must fence node3 again.
 func TestNodeThatStartedInIsolationDoesNotApplyOldFencing(t *testing.T) {
 	t.Run("answer follows the quorum view", func(t *testing.T) {
 		c, host, _ := rebootFromIsolation(t, 3)
@@ -97,9 +101,9 @@ func TestNodeThatStartedInIsolationDoesNotApplyOldFencing(t *testing.T) {
 	})
 }
 
-// An isolated node fences a target, but stalls and announces the success only after the partitions have merged. By
-// then, the target has rebooted, started r0 and been lost again. The majority must not recover r0 on the basis of
-// that outdated result.
+// This test checks that the majority does not recover r0 on the basis of an outdated fencing result from another
+// partition. The isolated node1 fences node5, but then stalls, and announces the success only after node1 has
+// merged with the majority. By then, node5 has rebooted, has started r0 and has been lost again.
 func TestMajorityDoesNotApplyOldFencingFromAnotherPartition(t *testing.T) {
 	c, host, answerAt := rebootFromIsolation(t, 5)
 	isolated := c.nodes[0]

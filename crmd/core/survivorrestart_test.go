@@ -8,8 +8,9 @@ import (
 	"time"
 )
 
-// All surviving controllers restart at once, so they behave as if the cluster were starting. They must not wait
-// dc-deadtime for an absent node that the CIB shows as fenced.
+// This test checks that restarted controllers do not wait dc-deadtime for an absent node that the CIB shows as
+// fenced. After node3 has been fenced, the controllers of node1 and node2 restart at the same time, which makes
+// them behave as if the cluster were starting.
 func TestRestartedControllersDoNotWaitForAFencedNode(t *testing.T) {
 	c := newCluster(t, 2, 3, r0OnNode1()).bootAndSettle()
 	c.setClusterOption("dc-deadtime", "5min")

@@ -5,9 +5,9 @@ package core
 
 import "github.com/quorate/quorate/messaging"
 
-// noteMissedTakeover records that absent nodes may have taken over the resources while this node had no quorum. If
-// this node is the DC when quorum returns, it then distrusts what the CIB says about the absent nodes. If another
-// node is the DC, the information is not passed on, and that DC relies on its own observations.
+// noteMissedTakeover records that absent nodes might have taken over the resources while this node had no quorum.
+// If this node is the DC when quorum returns, the DC is told to distrust what the CIB says about the absent nodes.
+// If another node is the DC, the method discards the information, and that DC relies on its own observations.
 func (c *Core) noteMissedTakeover() {
 	switch {
 	case c.node.MayMissTakeover():

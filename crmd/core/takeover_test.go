@@ -11,7 +11,8 @@ import (
 	"github.com/quorate/quorate/crmd/wire"
 )
 
-// newClusterWithOlderNodes boots a cluster in which only the last node is upgraded. The others have been up for longer.
+// newClusterWithOlderNodes boots a cluster in which node1 and node2 imitate an older release, and only node3 is
+// upgraded. Node3 boots last, so it has the shortest uptime.
 func newClusterWithOlderNodes(t *testing.T, config string) (c *cluster, upgraded *simNode) {
 	c = newCluster(t, 5, 3, config)
 	upgraded = c.nodes[2]

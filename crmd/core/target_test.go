@@ -10,8 +10,9 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// The target of a migration leaves just before the migration is recorded in the CIB. A node that has left no longer
-// fences itself, so the other nodes must not rely on its watchdog or on SBD.
+// This test checks that the cluster does not rely on the watchdog or SBD to fence a node that has shut down,
+// because such a node has stopped fencing itself. Node2 shuts down just before the CIB records a migration of r0
+// to node2. Node2 must not count as fenced, and r0 must not start on another node.
 func TestDepartedMigrationTargetIsNotAssumedToFenceItself(t *testing.T) {
 	forEachMethod(t, testDepartedMigrationTarget)
 }

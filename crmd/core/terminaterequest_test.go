@@ -16,7 +16,9 @@ func configWithDeviceDelay(delay string) string {
 		`<nvpair id="delay" name="pcmk_delay_base" value="`+delay+`"/><nvpair id="fi1"`, 1)
 }
 
-// The node is cut off for 6 s during the fencing delay, and returns without a reboot. The request still applies to it.
+// This test checks that a fencing request made with the "terminate" attribute survives a short partition. The
+// target is isolated for 6 s during the fencing delay and returns without a reboot. The target must still be
+// fenced.
 func TestTerminateSurvivesShortPartition(t *testing.T) {
 	withControl(t, "partition", func(t *testing.T, isCutOff bool) {
 		c := formedCluster(t, 1, configWithDeviceDelay("15s"))
@@ -35,8 +37,12 @@ func TestTerminateSurvivesShortPartition(t *testing.T) {
 	})
 }
 
-// An administrator confirms that a lost node is down and boots it at once, while the cluster keeps retrying a broken
-// device and the DC's controller restarts. The repaired device must not act on the new boot.
+// This test checks that a node is not fenced after an administrator has confirmed that it is down and has booted
+// it again.
+//
+// A node is lost, and the cluster keeps retrying a broken fence device. The administrator confirms that the node
+// is down. In half of the runs, the DC's controller then restarts. A few seconds later, the device is repaired and
+// the node boots. The device must not act on the newly booted node.
 func TestConfirmedNodeIsNotFencedAfterItsBoot(t *testing.T) {
 	for seed := range uint64(12) {
 		c := formedCluster(t, 7*seed+1, configWithDeviceDelay([]string{"0s", "5s", "15s"}[seed%3]))

@@ -18,9 +18,9 @@ import (
 const timerTrial = "trial"
 
 const (
-	// rollbackTakeoverDelay is how long the other controllers wait for the DC to roll back an
-	// unconfirmed commit. They then roll it back themselves, because the DC may run an older
-	// release that cannot.
+	// rollbackTakeoverDelay is how long the other controllers wait for the DC to roll back an unconfirmed commit.
+	// After this delay, they roll back the commit themselves, because the DC might run an older release that does
+	// not support rollbacks.
 	rollbackTakeoverDelay = 3 * time.Second
 	// minRollbackRetry and maxRollbackRetry are the first and the longest delay between attempts
 	// to roll back.
@@ -38,9 +38,9 @@ type rollbackCountdown struct {
 	restored bool // the record of the unconfirmed commit came from a restored configuration backup
 }
 
-// updateRollbackTimer starts or stops the countdown to the rollback of an unconfirmed commit. It
-// runs after a configuration change. If this controller witnessed the commit being written, the
-// countdown does not depend on any wall clock.
+// updateRollbackTimer starts or stops the countdown to the rollback of an unconfirmed commit. It is called after a
+// configuration change. If this controller saw the commit when it was written, the countdown does not depend on
+// any wall clock.
 func (c *Core) updateRollbackTimer(witnessed bool) {
 	v := c.view
 	t, pending := trial.Pending(v.Root)

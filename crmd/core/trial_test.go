@@ -15,7 +15,7 @@ import (
 	"github.com/quorate/quorate/cib/trial"
 )
 
-// patchFrom applies a patchset as a client on the node would.
+// patchFrom applies a patchset to the CIB in the same way as a client that runs on node n.
 func (n *simNode) patchFrom(diff *etree.Element, err error) {
 	if err != nil {
 		n.c.fatalf("%v", err)

@@ -42,7 +42,8 @@ func withTwoMonitors(t *testing.T, name, policyA, policyB string, test func(*tes
 	}
 }
 
-// forceExitCode sets the result of a monitor that is about to run. A stop repairs the service.
+// forceExitCode sets the exit code of a monitor of r0 that is about to run on node1. If the operation is a stop,
+// forceExitCode clears all forced exit codes, as if the stop had repaired the service.
 func (c *twoMonitors) forceExitCode(n *simNode, op lrmd.Op) {
 	if op.Resource != "r0" || n.name != "node1" {
 		return
@@ -57,7 +58,8 @@ func (c *twoMonitors) forceExitCode(n *simNode, op lrmd.Op) {
 	}
 }
 
-// report makes a monitor return an exit code from now on, and waits for its next result. Zero restores the real result.
+// report makes a monitor return the exit code rc from now on, and waits for the monitor's next result. If rc is
+// zero, the monitor returns its real result again.
 func (c *twoMonitors) report(monitor time.Duration, rc int) {
 	c.exitCodes[monitor] = rc
 	runs := c.runs[monitor]
@@ -65,8 +67,9 @@ func (c *twoMonitors) report(monitor time.Duration, rc int) {
 	c.runFor(200 * time.Millisecond)
 }
 
-// Monitor A has on-fail=fence and fails once. The fence device has a delay. The node must be fenced even if monitor B
-// also fails before A succeeds again.
+// This test checks that a brief failure of monitor A, which has on-fail=fence, gets node1 fenced. The fence device
+// has a delay, during which monitor B also fails and both monitors then succeed again. The failure of B must not
+// cancel the fencing.
 func TestFencingSurvivesWhenBothMonitorsFailBriefly(t *testing.T) {
 	for name, bothFail := range map[string]bool{"control": false, "scenario": true} {
 		withTwoMonitors(t, name, "fence", "restart", func(t *testing.T, c *twoMonitors) {
@@ -87,8 +90,9 @@ func TestFencingSurvivesWhenBothMonitorsFailBriefly(t *testing.T) {
 	}
 }
 
-// Monitor A keeps failing, and the recovery waits for the slow stop of a dependent resource. Meanwhile, monitor B fails
-// once and succeeds again. The success of B must not cancel the recovery, because A does not report its failure again.
+// This test checks that a success of monitor B does not cancel the recovery from a failure of monitor A. Monitor A
+// keeps failing, and the recovery of r0 waits for the slow stop of a dependent resource. Meanwhile, B fails once
+// and then succeeds. A canceled recovery would never resume, because A does not report its failure a second time.
 func TestSuccessOfOneMonitorDoesNotClearFailureOfAnother(t *testing.T) {
 	for name, bothFail := range map[string]bool{"control": false, "scenario": true} {
 		withTwoMonitors(t, name, "restart", "restart", func(t *testing.T, c *twoMonitors) {
@@ -108,8 +112,9 @@ func TestSuccessOfOneMonitorDoesNotClearFailureOfAnother(t *testing.T) {
 	}
 }
 
-// An administrator restarts the unmanaged r0 by hand, and monitor A sees it stopped once. Later, monitor B fails once. The
-// cluster must still know that r0 runs, and must keep r1 running, which depends on r0.
+// This test checks that a past monitor failure does not make a running resource count as stopped. An administrator
+// restarts the unmanaged resource r0 by hand, so monitor A reports "not running" once. Later, monitor B fails
+// once. The cluster must still know that r0 runs, and must not stop r1, which depends on r0.
 func TestPastFailureDoesNotMakeRunningResourceCountAsStopped(t *testing.T) {
 	for _, name := range []string{"control without the restart", "control without the failure", "scenario"} {
 		withTwoMonitors(t, name, "restart", "restart", func(t *testing.T, c *twoMonitors) {
@@ -132,8 +137,9 @@ func TestPastFailureDoesNotMakeRunningResourceCountAsStopped(t *testing.T) {
 	}
 }
 
-// Monitor A fails once while r0 is unmanaged, and succeeds again, so the scheduler plans no recovery. Later, the ignored
-// monitor B fails. That must not restart r0.
+// This test checks that an ignored failure does not trigger the recovery from an earlier failure. Monitor A fails
+// once while r0 is unmanaged and then succeeds, so the scheduler plans no recovery. Later, when r0 is managed
+// again, monitor B fails. B has on-fail=ignore, so r0 must not restart.
 func TestIgnoredFailureDoesNotRevivePastFailure(t *testing.T) {
 	for name, failsA := range map[string]bool{"control": false, "scenario": true} {
 		withTwoMonitors(t, name, "restart", "ignore", func(t *testing.T, c *twoMonitors) {
@@ -156,8 +162,9 @@ func TestIgnoredFailureDoesNotRevivePastFailure(t *testing.T) {
 	}
 }
 
-// Monitor A has on-fail=block, fails once and succeeds again, which ends the block. Later, monitor B fails. Its own policy
-// must apply.
+// This test checks that a new failure does not restore a block that has ended. Monitor A, which has on-fail=block,
+// fails once and then succeeds, which ends the block. Later, monitor B fails. B has on-fail=restart, so r0 must
+// restart.
 func TestLaterFailureDoesNotRevivePastBlock(t *testing.T) {
 	for name, failsA := range map[string]bool{"control": false, "scenario": true} {
 		withTwoMonitors(t, name, "block", "restart", func(t *testing.T, c *twoMonitors) {
@@ -175,8 +182,9 @@ func TestLaterFailureDoesNotRevivePastBlock(t *testing.T) {
 	}
 }
 
-// An administrator changes the policy of monitor A from ignore to fence. A then fails once and succeeds again, and monitor B
-// fails during the fencing delay. The new policy must apply.
+// This test checks that a monitor's failure is handled according to the monitor's current on-fail policy. An
+// administrator changes the policy of monitor A from ignore to fence. Monitor A then fails once and succeeds
+// again, and monitor B fails during the fencing delay. Node1 must be fenced.
 func TestChangedPolicyKeepsFailureOfMonitor(t *testing.T) {
 	for name, policy := range map[string]string{"control": "restart", "scenario": "ignore"} {
 		withTwoMonitors(t, name, policy, "restart", func(t *testing.T, c *twoMonitors) {
@@ -196,8 +204,9 @@ func TestChangedPolicyKeepsFailureOfMonitor(t *testing.T) {
 	}
 }
 
-// Both monitors fail once while r0 is unmanaged, and the failures expire. Managing r0 again must not get node1 fenced, even
-// if the ignored monitor B has failed again.
+// This test checks that an expired failure of monitor A, which has on-fail=fence, causes no fencing. Monitors A
+// and B each fail once while r0 is unmanaged, and both failures expire. The administrator then makes r0 managed
+// again, and B, which has on-fail=ignore, fails once more. Node1 must not be fenced.
 func TestExpiredFailureOfDisplacedMonitorCausesNoFencing(t *testing.T) {
 	for name, displaces := range map[string]bool{"control": false, "scenario": true} {
 		withTwoMonitors(t, name, "fence", "ignore", func(t *testing.T, c *twoMonitors) {

@@ -12,7 +12,8 @@ import (
 	"github.com/quorate/quorate/cib/attrs"
 )
 
-// coldStartWithoutNode2 stops all stacks in maintenance mode, and starts all but node2's with an empty status section.
+// coldStartWithoutNode2 stops the cluster stack on all nodes in maintenance mode. It then starts the stack again
+// on node1 and node3, with an empty status section.
 func (c *cluster) coldStartWithoutNode2() {
 	c.setClusterOption("maintenance-mode", "true")
 	c.runFor(5 * time.Second)
@@ -33,8 +34,10 @@ func (c *cluster) coldStartWithoutNode2() {
 	c.runFor(time.Minute)
 }
 
-// Node3 is fenced from storage but keeps running r0, and node2 takes r0 over. A cold start then loses the record of
-// the fencing, and node2 starts last. Node3 must not be unfenced, either before or after node2 joins.
+// This test checks that a node that still runs an old copy of a resource is not unfenced after a cold start. Node3
+// is fenced from storage but keeps running r0, and r0 is recovered on node2. A cold start then erases the record
+// of the fencing, and node2 is the last node to start. Node3 must not be unfenced, either before or after node2
+// joins.
 func TestStaleServiceStaysCutOffAfterAColdStart(t *testing.T) {
 	c := diskCluster(t, 3, "stop")
 	stale := c.nodes[2]
@@ -61,6 +64,8 @@ func TestNodeWithAServiceIsUnfencedOnceAllNodesHaveJoined(t *testing.T) {
 	c.wantRuns(n, "fence on by itself")
 }
 
+// This test checks that node3, which runs an unmanaged resource, is unfenced after a cold start once the absent
+// node2 has been fenced.
 func TestNodeWithAnUnmanagedServiceIsUnfencedAfterStartupFencing(t *testing.T) {
 	c := diskCluster(t, 3, "stop")
 	n := c.nodes[2]
@@ -75,8 +80,9 @@ func TestNodeWithAnUnmanagedServiceIsUnfencedAfterStartupFencing(t *testing.T) {
 	c.wantRuns(n, "fence on by itself")
 }
 
-// A node is not unfenced if one of its resources may also be running elsewhere. An unprobed instance of an anonymous
-// clone on another node must not trigger that rule, because such a clone is meant to run on several nodes.
+// This test checks that an instance of an anonymous clone that has not been probed on one node does not postpone
+// the unfencing of another node. Normally, a node is not unfenced if one of its resources might also be running
+// elsewhere. That rule must not apply here, because an anonymous clone is meant to run on several nodes.
 func TestUnprobedCloneInstanceElsewhereDoesNotPostponeAnUnfencing(t *testing.T) {
 	c := diskCluster(t, 3, "stop")
 	c.configure("resources", `<resources><clone id="dbs"><primitive id="db" class="ocf" provider="pacemaker" type="Dummy"/></clone></resources>`)

@@ -12,8 +12,8 @@ import (
 )
 
 // mergeAfterRace splits a two-node cluster, lets one node fence the other from storage, and merges the partitions
-// again. The argument "loser" is the index of the fenced node, which runs r0. The argument "chosen" is the index of
-// the node whose CIB wins the merge. In that CIB, r0 has the given value of is-managed.
+// again. The argument "loser" is the index of the fenced node, which runs r0. The argument "chosen" is the index
+// of the node whose CIB wins the merge. The argument "managed" is the value of is-managed for r0 in that CIB.
 func mergeAfterRace(t *testing.T, loser, chosen int, managed bool) (*cluster, *simNode) {
 	t.Helper()
 	c := diskCluster(t, 2, "ignore")
@@ -35,8 +35,8 @@ func mergeAfterRace(t *testing.T, loser, chosen int, managed bool) (*cluster, *s
 	return c, n
 }
 
-// The loser of a storage fencing race must be unfenced after the merge. That must hold even if the merge keeps the
-// loser's CIB, which does not show that the loser has lost its disks.
+// This test checks that the node that loses a storage fencing race is unfenced after the partitions merge. The
+// node must be unfenced even if its own CIB wins the merge, although that CIB does not show the fencing.
 func TestLoserOfAFencingRaceIsUnfencedWhicheverCIBWinsTheMerge(t *testing.T) {
 	for i := range 4 {
 		loser, chosen := i/2, i%2

@@ -26,8 +26,9 @@ func diskClusterWithoutNode3(t *testing.T) (*cluster, *simNode) {
 	return c, n
 }
 
-// The configuration changes while a node is being unfenced, and then the DC changes. The running agent does not know
-// of the new disk, so the new DC must not record the node as unfenced for it.
+// This test checks that a new DC does not accept an unfencing that used an outdated configuration. A disk is added
+// to the fencing configuration while node3 is being unfenced, and then the DC changes. The fence agent that is
+// already running does not know about the new disk, so node3 must be unfenced again.
 func TestOutdatedUnfencingByFormerDCDoesNotCount(t *testing.T) {
 	for name, change := range map[string]string{
 		"parameter": deviceParameter("devices", "/dev/new"),
@@ -57,8 +58,9 @@ func TestOutdatedUnfencingByFormerDCDoesNotCount(t *testing.T) {
 	}
 }
 
-// A fence agent hangs while it is unfencing a node, and that node is then lost. The node's fencing waits for the hung
-// agent, but the unfencing must not be retried first.
+// This test checks that the unfencing of a lost node is not retried. A fence agent hangs while it is unfencing a
+// node, and the node then crashes. The fencing of the node has to wait for the hung agent, but must not be delayed
+// by further attempts to unfence the node.
 func TestUnfencingOfLostNodeIsNotRetriedOnOtherNodes(t *testing.T) {
 	c := newCluster(t, 2, 5, withStorageFencing(fencedConfig())).bootAndSettle()
 	n := c.nodes[(c.dc().i+1)%5]

@@ -12,9 +12,9 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// An unfencing that was queued before the DC was isolated must not run after the DC returns. In the meantime, the
-// other nodes have unfenced the target, started r0 on it, lost it and fenced it from storage. The simulation fails
-// the test if the target regains its disks.
+// This test checks that an unfencing that a DC queued before it was isolated does not run after the DC returns.
+// During the isolation, the other nodes unfence node5 and start r0 there. Node5 is then lost, and they fence it
+// from storage. The simulation fails the test if node5 regains access to its disks.
 func TestQueuedUnfencingDoesNotUndoAnotherPartitionsFencing(t *testing.T) {
 	config := regexp.MustCompile(`<operations>.*</operations>`).ReplaceAllString(withStorageFencing(fencedConfig()), "")
 	c := newCluster(t, 1, 5, config)

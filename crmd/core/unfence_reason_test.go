@@ -10,7 +10,8 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// The reason for postponing an unfencing must reappear after the fencing history is cleared.
+// This test checks that the fencing history again shows why an unfencing is postponed after an administrator has
+// cleared the history.
 func TestPostponedUnfencingIsReportedAfterHistoryCleanup(t *testing.T) {
 	c := diskCluster(t, 2, "ignore")
 	n := c.nodes[0]

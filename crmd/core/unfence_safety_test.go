@@ -18,7 +18,7 @@ import (
 )
 
 // diskCluster returns a running cluster whose only fence device behaves like fence_scsi. The resources have no
-// monitors, so a node that is cut off does not notice it.
+// monitors, so a node does not notice when it loses access to its disks.
 func diskCluster(t *testing.T, nodes int, policy string) *cluster {
 	t.Helper()
 	config := strings.Replace(withStorageFencing(fencedConfig()), "fence_sim", "fence_disk", 1)
@@ -63,7 +63,8 @@ func (n *simNode) restartWithoutStatus() {
 	n.c.restartStack(n.i)
 }
 
-// wantRefusal checks that the node's fencing history explains a postponed unfencing exactly once.
+// wantRefusal checks that exactly one unfencing entry in the node's fencing history has a reason that contains the
+// given text.
 func (n *simNode) wantRefusal(text string) {
 	n.c.t.Helper()
 	refusals := slices.DeleteFunc(n.core.FenceHistory(n.name), func(e crmd.FenceEvent) bool {
@@ -86,8 +87,8 @@ func TestLoserOfASplitDoesNotUnfenceItself(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			c := diskCluster(t, 2, "ignore")
 			loser := c.nodes[1]
-			// With SCSI fencing, a node that has lost its key cannot remove the other node's key. The simulation
-			// imitates this by delaying the loser's attempt to fence node1.
+			// With SCSI fencing, a node whose key has been removed cannot remove the key of its peer. The
+			// simulation imitates this by delaying node2's attempt to fence node1.
 			c.configure("resources", deviceParameter("pcmk_delay_base", "node1:50s"))
 			c.configure("resources", deviceParameter("pcmk_action_limit", "-1"))
 			c.config = string(document.Compact(document.Child(loser.root, "configuration"))) // for the next boot
@@ -106,6 +107,8 @@ func TestLoserOfASplitDoesNotUnfenceItself(t *testing.T) {
 	}
 }
 
+// This test checks that node1 of a two-node cluster can be unfenced while node2 is absent, provided that node2 was
+// fenced, has shut down or was confirmed to be down.
 func TestSurvivorOfTwoNodesIsUnfenced(t *testing.T) {
 	for name, remove := range map[string]func(*cluster){
 		"peer is lost": func(c *cluster) { c.crash(1) },
@@ -146,8 +149,9 @@ func TestSurvivorOfTwoNodesIsUnfenced(t *testing.T) {
 	}
 }
 
-// A node is isolated while a slow agent is unfencing it. The agent must not restore disk access after the other nodes
-// have fenced the node.
+// This test checks that a slow unfencing does not undo a later fencing. A node is isolated while a slow fence
+// agent is unfencing it. The agent must not restore the node's disk access after the other nodes have fenced the
+// node.
 func TestSlowUnfencingDoesNotUndoAFencing(t *testing.T) {
 	for name, splitFirst := range map[string]bool{"the others know of the agent": false, "only the node knows of the order": true} {
 		t.Run(name, func(t *testing.T) {
@@ -188,9 +192,9 @@ func TestNodeIsNotUnfencedWhileItIsBeingFenced(t *testing.T) {
 	c.wantRuns(n, "fence off")
 }
 
-// A node is cut off from its disks while it runs r0, and r0 is recovered on another node. The first
-// node then rejoins with r0 still running. If the cluster is not allowed to stop r0, it must not
-// unfence that node.
+// This test checks that a node is not unfenced while it runs an old copy of a resource. Node3 is fenced from
+// storage while it runs r0, and r0 is recovered on another node. Node3 then rejoins, and r0 is still running
+// there. If r0 is unmanaged, the cluster cannot stop r0, and must not unfence node3.
 func TestNodeIsNotUnfencedWhileItStillRunsRecoveredResource(t *testing.T) {
 	for name, meta := range map[string]string{
 		"control":   `name="multiple-active" value="stop_start"`,

@@ -15,8 +15,8 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// runWatchingDisks is like runFor with a more lenient check: a second instance of r0 may
-// run on node3 while node3 is cut off from its disks.
+// runWatchingDisks is like runFor, but it tolerates a second copy of r0 on node3 as long as node3 has no access to
+// its disks.
 func (c *cluster) runWatchingDisks(d time.Duration) {
 	until := c.now + d
 	for len(c.queue) > 0 && c.queue[0].at <= until {
@@ -39,7 +39,8 @@ func (c *cluster) runWatchingDisks(d time.Duration) {
 	c.now = until
 }
 
-// A node that was cut off from its disks becomes the DC of its own partition. It must not undo its fencing.
+// This test checks that node3 does not unfence itself after it has been fenced from storage and has become the DC
+// of its own partition.
 func TestNodeWithoutQuorumDoesNotUndoItsStorageFencing(t *testing.T) {
 	cut := func(c *cluster) { c.split(map[int]int{2: 1}) }
 	for _, tc := range []struct {
@@ -79,7 +80,7 @@ func TestNodeWithoutQuorumDoesNotUndoItsStorageFencing(t *testing.T) {
 	}
 }
 
-// startedWithoutQuorum returns a cluster with an unfencing device in which only node1 runs.
+// startedWithoutQuorum returns a three-node cluster whose fence device provides unfencing. Only node1 is running.
 func startedWithoutQuorum(t *testing.T) *cluster {
 	t.Helper()
 	c := newCluster(t, 984, 3, withStorageFencing(fencedConfig()))

@@ -23,8 +23,8 @@ func TestResourceMovesToReturningNodeOnlyAfterItsUnfencing(t *testing.T) {
 	c.waitFor("the move", 5*time.Minute, func() bool { return c.runningOn("r0") == n.name })
 }
 
-// A rebooted node must be unfenced again, even if it returns before the DC has deleted the attributes that record its
-// previous unfencing.
+// This test checks that a node is unfenced again after a quick reboot. The node returns before the DC has deleted
+// the attributes that record the node's previous unfencing.
 func TestNodeIsUnfencedAfterQuickReboot(t *testing.T) {
 	c := newCluster(t, 2, 3, strings.Replace(withStorageFencing(fencedConfig()), "fence_sim", "fence_status", 1)).bootAndSettle()
 	n := c.nodes[(c.dc().i+1)%3]

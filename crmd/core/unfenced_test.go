@@ -26,8 +26,8 @@ func cibWith(t *testing.T, fencing string) *etree.Element {
 	return d.Root()
 }
 
-// Both nodes of a two_node cluster have quorum after a split. If fencing is disabled, the log warns about that
-// once, in advance.
+// This test checks that the controller logs a single warning if fencing is disabled in a two_node cluster. Such a
+// cluster is unsafe, because both nodes would have quorum after a split.
 func TestTwoNodeClusterWithoutFencingLogsAWarning(t *testing.T) {
 	ring := func(flags ...string) step.Event {
 		return step.Quorum{View: messaging.QuorumView{Self: 1, Quorate: true, Flags: flags, Nodes: []messaging.Node{{ID: 1, Name: "node1", Member: true}}}}

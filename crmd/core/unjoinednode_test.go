@@ -16,8 +16,8 @@ func (c *cluster) addLeftoverNode() {
 	c.runFor(time.Minute)
 }
 
-// No resource can migrate from a node that has never joined, so an idle node need not keep its SBD watcher because of
-// such a node.
+// This test checks that an idle node releases its SBD watcher at shutdown if the only absent node has never joined
+// the cluster. No resource can be migrating from such a node, so the watcher is not needed.
 func TestIdleNodeReleasesSBDWatcherIfAbsentPeerNeverJoined(t *testing.T) {
 	for name, hasLeftover := range map[string]bool{"only the CIB lists it": true, "the nodelist has it": false} {
 		t.Run(name, func(t *testing.T) {
@@ -49,7 +49,8 @@ func TestIdleNodeReleasesSBDWatcherIfAbsentPeerNeverJoined(t *testing.T) {
 	}
 }
 
-// The nodes stop one at a time. A leftover entry of a node that never joined must not cause the last node to be reset.
+// This test checks that node3 is not reset when node1 and node2 shut down one after the other, even though the CIB
+// has a leftover entry for a node that has never joined.
 func TestStaleNodeEntryCausesNoResetAtClusterShutdown(t *testing.T) {
 	c := clusterWithIdleNode3(t, "true")
 	c.addLeftoverNode()

@@ -9,7 +9,8 @@ import (
 	"time"
 )
 
-// expectRestartOf fails if an order was broken, or if the dependent resource was never stopped or demoted.
+// expectRestartOf runs the cluster for 20 minutes. It fails the test if an order constraint was violated, or if
+// the dependent resource was never stopped or demoted.
 func (w *orderWatch) expectRestartOf(dependent string) {
 	w.c.t.Helper()
 	w.c.runFor(20 * time.Minute)
@@ -22,8 +23,10 @@ func (w *orderWatch) expectRestartOf(dependent string) {
 	}
 }
 
-// A prerequisite dies, and the administrator refreshes the resources before the dependent has stopped. The probe of the
-// dependent takes a second. The prerequisite must not start before the dependent has been found and stopped.
+// This test checks that the recovery of a resource waits for the probe of a resource that depends on it. The
+// prerequisite "fs" fails, and an administrator refreshes all resources before the dependent resource "app" has
+// stopped. The probe of app takes a second. The cluster must not start fs until the probe has found app running
+// and app has been stopped.
 func TestPrerequisiteWaitsForTheProbeOfItsDependent(t *testing.T) {
 	for name, l := range map[string]basicLayout{
 		"group": {resources: groupXML("g", "fs", "app"), needs: chainOf(true, "fs", "app")},
@@ -55,7 +58,9 @@ func separateNodes() layout {
 	}}
 }
 
-// The node of a prerequisite is fenced. The dependent group is refreshed while it is stopping on another node.
+// This test checks that the recovery of a resource from a fenced node waits for the probe of a dependent resource.
+// Node1, which runs the prerequisite "nfs", is fenced. While the dependent group is stopping on node2, an
+// administrator refreshes the group's member "app". The resources must still restart in the configured order.
 func TestLostPrerequisiteWaitsForTheProbeOfItsDependent(t *testing.T) {
 	withControl(t, "refresh", func(t *testing.T, refresh bool) {
 		c := newCluster(t, 1, 3, separateNodes().config())
@@ -72,7 +77,9 @@ func TestLostPrerequisiteWaitsForTheProbeOfItsDependent(t *testing.T) {
 	})
 }
 
-// The node of a prerequisite loses power, and the controller on the dependent's node restarts.
+// This test checks that resources restart in the configured order even if a controller restarts during the
+// recovery. Node1, which runs the prerequisite "nfs", loses power. The controller of node2, which runs the
+// dependent group, then restarts.
 func TestLostPrerequisiteWaitsForADependentWhoseControllerRestarts(t *testing.T) {
 	for _, at := range []time.Duration{500, 1100, 1600, 2500, 4000, 9000} {
 		for _, away := range []time.Duration{200 * time.Millisecond, 1 * time.Second, 2800 * time.Millisecond} {
@@ -91,8 +98,9 @@ func TestLostPrerequisiteWaitsForADependentWhoseControllerRestarts(t *testing.T)
 	}
 }
 
-// The node of a prerequisite is fenced. The node of the dependent group is cut off while the group is stopping, and its
-// fencing fails. The prerequisite must not start while the dependent may still run.
+// This test checks that a prerequisite does not start while a dependent resource might still be running. Node1,
+// which runs the prerequisite "nfs", is fenced. Node2 is isolated while it is stopping the dependent group, and
+// the fencing of node2 fails.
 func TestLostPrerequisiteWaitsForTheFencingOfItsDependent(t *testing.T) {
 	withControl(t, "the first node is already fenced", func(t *testing.T, late bool) {
 		l := separateNodes()

@@ -10,8 +10,9 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// The executor restarts and loses its history while the controller is submitting a recurring monitor. The monitor's
-// result becomes the resource's only record, but the resource must still be probed.
+// This test checks that the result of a recurring monitor does not take the place of a probe. The executor
+// restarts and loses its history while the controller is submitting a recurring monitor for r0. The monitor's
+// result then becomes the only operation record of r0.
 func TestRecurringMonitorDoesNotReplaceProbe(t *testing.T) {
 	for name, watchDelay := range map[string]time.Duration{"result in the snapshot": time.Second, "result after it": 0} {
 		t.Run(name, func(t *testing.T) {

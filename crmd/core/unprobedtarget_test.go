@@ -8,7 +8,8 @@ import (
 	"time"
 )
 
-// The simulation's checker fails this test if r0 starts on node1 while it runs on the target.
+// This test checks that the target of an interrupted migration is probed even if probes are disabled. The
+// simulation fails the test if r0 starts on node1 while r0 is running on the migration target.
 func TestTargetOfInterruptedMigrationIsProbedAlthoughProbesAreDisabled(t *testing.T) {
 	interruptions := map[string]func(c *cluster){
 		"the migration is abandoned": func(*cluster) {},

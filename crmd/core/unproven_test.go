@@ -11,9 +11,11 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// An entry in the status section does not prove that an absent node is down.
+// The tests in this file check that the cluster does not consider an absent node to be down merely because the
+// node has an entry in the status section.
 
-// wantR0ToWaitForFencing checks that r0 starts only after node3 has been fenced. The device must be failing.
+// wantR0ToWaitForFencing checks that r0 starts on another node only after node3 has been fenced. The caller must
+// have made the fence device fail. The method repairs the device after 20 s.
 func (c *cluster) wantR0ToWaitForFencing() {
 	c.t.Helper()
 	c.runFor(20 * time.Second)

@@ -24,9 +24,10 @@ func TestDelayedMonitorRunsDespiteFrequentTransitions(t *testing.T) {
 	})
 }
 
-// The DC changes during the first run of a monitor for the Stopped role. The new DC does not know of that monitor,
-// and starts the resource. The node must cancel the monitor itself, or the monitor would report the running resource
-// as failed.
+// This test checks that a node cancels a resource's monitor for the Stopped role when it starts the resource. The
+// DC changes while that monitor runs for the first time on node3. The new DC does not know about the monitor, and
+// starts r0 on node3. If node3 did not cancel the monitor, the monitor would report the running resource as
+// failed.
 func TestStartingResourceCancelsItsStoppedRoleMonitor(t *testing.T) {
 	c := newCluster(t, 2, 3, preferNode(fencedConfig(), "node2", "r0")).bootAndSettle()
 	c.setMeta("r0", "migration-threshold", "1")

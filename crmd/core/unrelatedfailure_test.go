@@ -11,8 +11,8 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// The ring needs a moment to notice that a fenced machine is off. If another fencing request fails meanwhile, the
-// first fencing must still count.
+// This test checks that a successful fencing stays valid if a second request for the same node fails. The second
+// request is made in the short time before the ring notices that the fenced machine is off.
 func TestFailedRequestDoesNotInvalidateEarlierFencing(t *testing.T) {
 	for _, name := range []string{"confirmation", "power-off"} {
 		t.Run(name, func(t *testing.T) {

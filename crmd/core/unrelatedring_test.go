@@ -10,8 +10,10 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// The device reports success without acting, and the target stays in the ring throughout. Another node boots while the
-// client waits. The new ring says nothing about the target. In the control, the other node stays off.
+// This test checks that a new ring does not count as evidence that a fencing target has left. The fence device
+// reports success without acting, so the target stays in the ring. While the client waits for the result, a
+// different node boots, which forms a new ring. The client must not be told that the fencing has succeeded. In the
+// control case, no node boots.
 func TestBootOfAnotherNodeIsNotTheDepartureOfTheTarget(t *testing.T) {
 	for title, prepare := range map[string]func(*cluster, *simNode){
 		"member":              func(*cluster, *simNode) {},

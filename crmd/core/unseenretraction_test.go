@@ -14,9 +14,9 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// In these tests, node1 shuts down in maintenance mode and leaves its resources running. Node2 misses the CIB change
-// that says node1 no longer fences itself. When node2 later has quorum alone, it must not start a second copy of
-// those resources.
+// In the tests in this file, node1 shuts down in maintenance mode and leaves its resources running. Node1 records
+// in the CIB that it has stopped fencing itself, but node2 misses that change. When node2 later has quorum alone,
+// it must not start a second copy of node1's resources.
 
 // storedCIB returns the CIB that the node would load from its disk.
 func (n *simNode) storedCIB() *etree.Element {
@@ -26,9 +26,10 @@ func (n *simNode) storedCIB() *etree.Element {
 	return stored
 }
 
-// Node2's controller is down while node1 shuts down in maintenance mode. When that controller starts with its old
-// CIB, its poison pill must not count as fencing node1. The wait_for_all option would not prevent the attempt,
-// because node2 never left the ring.
+// This test checks that an SBD poison pill does not count as fencing a node that has released its SBD watcher.
+// Node1 shuts down in maintenance mode while the controller of node2 is down. That controller then starts with an
+// outdated CIB and tries to fence node1. The wait_for_all option would not prevent the attempt, because node2
+// never left the ring.
 func TestPoisonPillDoesNotFenceDetachedNode(t *testing.T) {
 	c := newCluster(t, 53, 2, sbdPairConfig())
 	c.twoNode = true
@@ -54,9 +55,9 @@ func TestPoisonPillDoesNotFenceDetachedNode(t *testing.T) {
 	}
 }
 
-// Node2 is fenced, and enters the ring for a moment while it boots, without receiving the CIB. Node1 must not mistake
-// that for a clean shutdown. Node2 could still get the quorum device's vote, so node1 must leave its watchdog armed
-// when it shuts down in maintenance mode.
+// This test checks that node1 does not mistake a brief return of node2 for a clean shutdown. Node2 is fenced.
+// While it boots, it enters the ring for a moment but does not receive the CIB. Node2 could still get the quorum
+// device's vote later, so node1 must leave its watchdog armed when node1 shuts down in maintenance mode.
 func TestWatchdogStaysArmedIfFencedPeerReturnedOnlyBriefly(t *testing.T) {
 	c := newDevicePair(t, watchdogConfig())
 	first, second := c.nodes[0], c.nodes[1]
@@ -77,8 +78,9 @@ func TestWatchdogStaysArmedIfFencedPeerReturnedOnlyBriefly(t *testing.T) {
 	c.waitFor("the takeover", 2*time.Minute, func() bool { return c.runningOn("r0") == second.name })
 }
 
-// When node1 shuts down in maintenance mode, it may disarm its watchdog if node2 has shut down cleanly, but not if
-// node2 was fenced. A restarted controller on node1 must tell the two cases apart from the CIB alone.
+// This test checks that a restarted controller on node1 can tell from the CIB alone whether node2 was fenced or
+// has shut down cleanly. The difference matters when node1 shuts down in maintenance mode. Node1 may disarm its
+// watchdog after a clean shutdown of node2, but not after a fencing of node2.
 func TestRestartedControllerDistinguishesFencingFromShutdown(t *testing.T) {
 	withControl(t, "a fencing", func(t *testing.T, fenced bool) {
 		c := newDevicePair(t, watchdogConfig())
@@ -107,8 +109,9 @@ func TestRestartedControllerDistinguishesFencingFromShutdown(t *testing.T) {
 	})
 }
 
-// Node2 is fenced, rejoins and shuts down cleanly. It no longer competes for the quorum device's vote, so node1 can
-// stop in maintenance mode without a reset.
+// This test checks that node1 can shut down in maintenance mode without being reset if node2 has shut down
+// cleanly. Node2 is first fenced, then rejoins and then shuts down. After that shutdown, node2 does not compete
+// for the quorum device's vote.
 func TestWatchdogIsDisarmedIfPeerHasShutDownCleanly(t *testing.T) {
 	c := newDevicePair(t, watchdogConfig())
 	c.crash(1)
@@ -156,8 +159,9 @@ func detachDuringCIBOutageOfPeer(c *devicePair) {
 	c.runFor(2 * time.Minute) // The simulation fails the test if r0 runs on both nodes.
 }
 
-// Node1 must leave its watchdog armed when it shuts down in maintenance mode while the fenced node2 runs only its
-// messaging daemon. That daemon satisfies wait_for_all, so node2 can later get quorum alone with an outdated CIB.
+// This test checks that node1 leaves its watchdog armed when it shuts down in maintenance mode while node2 runs
+// only a messaging daemon. Node2 was fenced and has rebooted without a controller. Its messaging daemon satisfies
+// wait_for_all, so node2 can later get quorum alone with an outdated CIB.
 func TestWatchdogStaysArmedIfFencedPeerHasNoController(t *testing.T) {
 	c := newDevicePair(t, watchdogConfig(), "WaitForAll")
 	first, second := c.nodes[0], c.nodes[1]

@@ -11,8 +11,8 @@ import (
 	"github.com/quorate/quorate/lrmd/queue"
 )
 
-// upgradeStack restarts a node's stack with the journal of an older release, which has only the names of the resources
-// that were left running.
+// upgradeStack restarts a node's cluster stack with an executor journal in the format of an older release. That
+// format records only the names of the resources that were left running.
 func (c *cluster) upgradeStack(n *simNode) {
 	n.shutDown()
 	c.waitFor("shutdown", time.Minute, n.hasLeft)
@@ -23,8 +23,8 @@ func (c *cluster) upgradeStack(n *simNode) {
 	c.runFor(10 * time.Second)
 }
 
-// The running service must be found although probes are disabled. The simulation's checker fails this test if r0 is
-// started on a second node.
+// This test checks that the cluster finds a resource that was left running during an upgrade, even if probes are
+// disabled. The simulation fails the test if r0 is started on a second node.
 func TestActiveServiceIsFoundAfterUpgrade(t *testing.T) {
 	for setting, disable := range map[string]func(c *cluster){
 		"resource-discovery": func(c *cluster) {
@@ -50,8 +50,9 @@ func TestActiveServiceIsFoundAfterUpgrade(t *testing.T) {
 	}
 }
 
-// After an upgrade, the cluster must not try to stop a resource that was deleted before the upgrade. The older
-// release's executor journal does not record the resource's agent, so the stop would fail and get the node fenced.
+// This test checks that the cluster does not try to stop a resource that was deleted before an upgrade. The
+// executor journal from before the upgrade does not record the resource's agent, so a stop would fail and get the
+// node fenced.
 func TestResourceDeletedBeforeAnUpgradeCausesNoFencing(t *testing.T) {
 	c := newCluster(t, 2, 3, r0OnNode1()).bootAndSettle()
 	c.setClusterOption("maintenance-mode", "true")

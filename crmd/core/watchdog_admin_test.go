@@ -14,7 +14,9 @@ import (
 	"github.com/quorate/quorate/crmd/wire"
 )
 
-// Node3 restarts its stack in maintenance mode, and is cut off before it has probed the resource that it left running.
+// This test checks that the watchdog protects a resource that was left running during a restart of the cluster
+// stack. Node3 restarts its stack in maintenance mode and leaves r0 running. Node3 is then isolated, either before
+// or after it has probed r0. The simulation fails the test if r0 runs on two nodes.
 func TestWatchdogCoversResourcesThatWereLeftRunningUntilTheyAreProbed(t *testing.T) {
 	for _, everyStack := range []bool{false, true} {
 		for _, probed := range []bool{true, false} {
@@ -49,7 +51,8 @@ func TestWatchdogCoversResourcesThatWereLeftRunningUntilTheyAreProbed(t *testing
 	}
 }
 
-// Random administrator commands around one partition must never let a resource run twice.
+// This test checks that no resource runs on two nodes when an administrator issues random commands before and
+// after node3 is isolated.
 func TestWatchdogFencingIsSafeDuringAdministration(t *testing.T) {
 	for seed := range uint64(12) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
@@ -114,14 +117,16 @@ func TestWatchdogFencingIsSafeDuringAdministration(t *testing.T) {
 	}
 }
 
-// breakRingAroundNode3 cuts node3 off. As in a real ring, its echoes do not return before a new ring has formed.
+// breakRingAroundNode3 isolates node3. As in a real ring, the echo requests with which node3 renews its watchdog
+// lease do not return until a new ring has formed.
 func (c *cluster) breakRingAroundNode3() {
 	until := c.now + time.Second
 	c.dropMessage = func(from, _ *simNode, m *wire.Message) bool { return from.i == 2 && m.Ask != nil && c.now < until }
 	c.split(map[int]int{2: 1})
 }
 
-// A resource must be recovered safely from an isolated node on which an operation fails, whatever the exit code is.
+// This test checks that r0 is recovered safely if its stop or monitor fails on an isolated node, whatever the exit
+// code is.
 func TestWatchdogRecoversFromAnIsolatedNodeAfterAnyFailure(t *testing.T) {
 	for _, action := range []string{"stop", "monitor"} {
 		for _, code := range []int{1, 2, 3, 4, 5, 6} {
@@ -137,7 +142,9 @@ func TestWatchdogRecoversFromAnIsolatedNodeAfterAnyFailure(t *testing.T) {
 	}
 }
 
-// forEachFencingWithoutCIB runs a test with each kind of fencing. Node3 runs only r0, and has just lost its CIB daemon.
+// forEachFencingWithoutCIB runs a subtest for each kind of fencing: power switch, watchdog and SBD. It calls act
+// on a cluster in which node3 runs only r0 and has just lost its CIB daemon. It then checks that r0 is recovered
+// on another node.
 func forEachFencingWithoutCIB(t *testing.T, act func(c *cluster)) {
 	for name, form := range map[string]func(*testing.T) *cluster{
 		"control with a power switch": func(t *testing.T) *cluster { return armedCluster(t, fencedConfig()) },
@@ -162,14 +169,16 @@ func forEachFencingWithoutCIB(t *testing.T, act func(c *cluster)) {
 	}
 }
 
-// Node3 stops r0 but cannot record that, and then withdraws. The other nodes must recover r0.
+// This test checks that the other nodes recover r0 if node3 stops r0 but cannot record the stop. Node3 has lost
+// its CIB daemon, and therefore withdraws from the cluster after the stop.
 func TestResourceIsRecoveredFromANodeThatWithdrawsWithAnUnrecordedStop(t *testing.T) {
 	forEachFencingWithoutCIB(t, func(c *cluster) {
 		c.modify("constraints", `<rsc_location id="at" rsc="r0" node="node3" score="-INFINITY"/>`)
 	})
 }
 
-// An administrator stops the stack of node3, which cannot record that it has stopped r0. The other nodes must recover r0.
+// This test checks that the other nodes recover r0 if an administrator stops the cluster stack on node3 while
+// node3's CIB daemon is down. Node3 stops r0, but cannot record the stop.
 func TestResourceIsRecoveredFromANodeThatShutsDownWithoutItsCIBDaemon(t *testing.T) {
 	forEachFencingWithoutCIB(t, func(c *cluster) { c.requestShutdown(2) })
 }

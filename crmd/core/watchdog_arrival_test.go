@@ -22,7 +22,8 @@ func clusterWithIdleNode3(t *testing.T, allowMigrate string) *cluster {
 	return c
 }
 
-// The watchdog resets an isolated, idle node only if a live migration could be bringing a resource to it.
+// This test checks that the watchdog resets an isolated, idle node only if a resource might be migrating to that
+// node.
 func TestIdleNodeIsResetOnlyIfMigrationIsPossible(t *testing.T) {
 	order := &wire.Invoke{To: 1, Action: graph.Action{
 		Operation: "migrate_to", Attributes: []graph.Attr{{Name: "CRM_meta_migrate_target", Value: "node3"}},

@@ -12,8 +12,8 @@ import (
 	"github.com/quorate/quorate/cib"
 )
 
-// The cluster must remember that a lost node has no watchdog, even after the status section is erased. Otherwise it
-// would consider the node fenced and start r0 a second time.
+// This test checks that the cluster remembers that a lost node has no watchdog, even after the status section has
+// been erased. If the cluster forgot, it would consider the node fenced and start a second copy of r0.
 func TestMissingWatchdogIsRememberedAfterStatusLoss(t *testing.T) {
 	c := newCluster(t, 11, 3, withOption(watchdogConfig(), "no-quorum-policy", "freeze"))
 	for i, n := range c.nodes {
@@ -34,8 +34,9 @@ func TestMissingWatchdogIsRememberedAfterStatusLoss(t *testing.T) {
 	c.runFor(3 * time.Minute)
 }
 
-// With watchdog fencing, a minority must start nothing, even with no-quorum-policy=freeze. Otherwise two of its nodes
-// could pass a failing resource back and forth. Each would feed its watchdog while it was idle, so neither would be
+// This test checks that a minority partition starts no resources if watchdog fencing is enabled, even with
+// no-quorum-policy=freeze. If starts were allowed, a failing resource could move back and forth between two nodes
+// of the minority. Each of the two nodes would feed its watchdog whenever it was idle, so neither node would be
 // reset.
 func TestFrozenMinorityStartsNothingUnderWatchdogFencing(t *testing.T) {
 	config := withOption(withOption(fmt.Sprintf(head, "true", ""), "stonith-watchdog-timeout", "60s"), "no-quorum-policy", "freeze")
@@ -51,8 +52,9 @@ func TestFrozenMinorityStartsNothingUnderWatchdogFencing(t *testing.T) {
 	c.runFor(2 * time.Minute)
 }
 
-// All nodes shut down in maintenance mode, which disarms their watchdogs. The cluster then starts without node3,
-// which still runs r0. The other nodes must not assume that node3's watchdog has reset it.
+// This test checks that the cluster remembers across a cold start that a node has disarmed its watchdog. All nodes
+// shut down in maintenance mode, which disarms their watchdogs. Node1 and node2 then start without node3, where r0
+// is still running. They must not assume that node3's watchdog has reset node3.
 func TestDisarmedNodeIsRememberedAfterAColdStart(t *testing.T) {
 	c := armedCluster(t, watchdogConfig())
 	c.modify("constraints", `<rsc_location id="at" rsc="r0" node="node3" score="INFINITY"/>`)
@@ -80,7 +82,9 @@ func TestDisarmedNodeIsRememberedAfterAColdStart(t *testing.T) {
 	c.runFor(time.Minute)
 }
 
-// A container that kept running through a restart of the stack counts as a resource of the node.
+// This test checks that an isolated node counts a bundle's container as an active resource if the container kept
+// running while the node's cluster stack restarted. The simulation fails the test if the container runs on two
+// nodes.
 func TestWatchdogCoversALeftoverBundleContainer(t *testing.T) {
 	config := strings.Replace(watchdogConfig(), "</resources>", `<bundle id="b"><podman image="web" replicas="1"/></bundle></resources>`, 1)
 	constraints := `<rsc_location id="at" rsc="b" node="node3" score="INFINITY"/>`

@@ -11,8 +11,8 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// changeTimeoutWithoutNode3 returns three nodes with a quorum device that lets a single node have quorum. Node3 is down,
-// and the watchdog timeout has since been changed from 5 s to 10 s.
+// changeTimeoutWithoutNode3 returns a three-node cluster whose quorum device lets a single node have quorum. The
+// function crashes node3, and then raises the watchdog timeout from 5 s to 10 s.
 func changeTimeoutWithoutNode3(t *testing.T) *cluster {
 	t.Helper()
 	c := newCluster(t, 5, 3, watchdogConfig())
@@ -29,7 +29,8 @@ func changeTimeoutWithoutNode3(t *testing.T) *cluster {
 	return c
 }
 
-// Watchdog fencing must keep working while a change of its timeout waits for an absent node.
+// This test checks that watchdog fencing keeps working while a change of the watchdog timeout is postponed until
+// an absent node returns.
 func TestWatchdogFencesDuringPendingTimeoutChange(t *testing.T) {
 	c := changeTimeoutWithoutNode3(t)
 	c.prefer(c.nodes[1])
@@ -50,9 +51,9 @@ func TestWatchdogTimeoutChangesWhenTheAbsentNodeReturns(t *testing.T) {
 	wantTimeout(10 * time.Second)
 }
 
-// The watchdog timeout changes while a node is being fenced. That node no longer feeds its watchdog, so it never
-// applies the new timeout. It must still leave its watchdog recorded in the CIB, because the other nodes need that
-// record to complete the fencing.
+// This test checks that the watchdog fencing of node3 completes even if the watchdog timeout changes during the
+// fencing. Node3 has stopped feeding its watchdog, so it never applies the new timeout. Node3 must nevertheless
+// keep the record of its watchdog in the CIB, because the other nodes need that record to complete the fencing.
 func TestWatchdogFencingCompletesIfTheTimeoutChangesMeanwhile(t *testing.T) {
 	for _, timeout := range []string{"10s", "4s", "30s"} {
 		t.Run(timeout, func(t *testing.T) {

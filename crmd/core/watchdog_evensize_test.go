@@ -8,8 +8,13 @@ import (
 	"time"
 )
 
-// An administrator moves r0 to the last node in maintenance mode and reboots the other nodes, which then cannot reach
-// that node. With an even number of nodes, quorum is lost before enough nodes for a quorum have left.
+// This test checks that a node whose watchdog has not reset it does not count as fenced, whatever the size of the
+// cluster.
+//
+// In maintenance mode, an administrator moves r0 by hand to the node with the highest number. The administrator
+// then shuts down all other nodes and boots them again, but they cannot reach the node that runs r0. An even
+// cluster size is the difficult case: a four-node cluster loses quorum once two nodes have left, but it takes
+// three nodes to form a new quorum. The simulation fails the test if r0 runs on two nodes.
 func TestSparedNodeIsNotFencedByWatchdogInClustersOfAnySize(t *testing.T) {
 	for _, tt := range []struct {
 		name   string

@@ -23,7 +23,7 @@ func (c *cluster) refreshAndEndMaintenance() {
 	c.runFor(2 * time.Minute)
 }
 
-// keepConfigurationOf makes the next cold start use the configuration that a node has now.
+// keepConfigurationOf makes the next cold start use the current configuration of node n.
 func (c *cluster) keepConfigurationOf(n *simNode) {
 	c.config = string(document.Format(document.Child(n.root, "configuration")))
 }
@@ -32,8 +32,12 @@ func powerSwitchAndWatchdog() map[string]string {
 	return map[string]string{"control with a power switch": fencedConfig(), "watchdog": watchdogConfig()}
 }
 
-// The Pacemaker daemons of node1 and node2 are stopped in maintenance mode. An administrator moves r0 to node3,
-// refreshes it, and stops node3's stack. The other nodes then start again without node3.
+// This test checks that node3 does not count as fenced by its watchdog if it was the last node to shut down and
+// still runs r0.
+//
+// In maintenance mode, the controllers of node1 and node2 shut down. An administrator then moves r0 to node3 by
+// hand, refreshes r0, and stops the cluster stack on node3. Node1 and node2 then boot without node3. The
+// simulation fails the test if r0 runs on two nodes.
 func TestLastNodeIsNotFencedByWatchdogAfterALateManualMove(t *testing.T) {
 	for name, tt := range map[string]struct {
 		config     string
@@ -79,8 +83,10 @@ func TestLastNodeIsNotFencedByWatchdogAfterALateManualMove(t *testing.T) {
 	}
 }
 
-// The CIB of node2 lags for longer than its controller waits at a shutdown. The controller then cannot retract the
-// watchdog record of node3, and must say so.
+// This test checks that a departing controller logs an error if it cannot retract the CIB record that says that a
+// remaining node has an armed watchdog. Node2 shuts down in maintenance mode, and node3 remains. If CIB updates
+// reach node2 with a longer delay than its controller waits during a shutdown, the controller cannot retract
+// node3's record.
 func TestDepartingNodeReportsARecordThatItCouldNotRetract(t *testing.T) {
 	for lag, want := range map[time.Duration]int{time.Second: 0, 7 * time.Second: 1} {
 		c := clusterWithResourcesOnNode1(t, watchdogConfig())
@@ -95,7 +101,9 @@ func TestDepartingNodeReportsARecordThatItCouldNotRetract(t *testing.T) {
 	}
 }
 
-// An administrator moves r0 to node3 in maintenance mode and reboots the other nodes, which then cannot reach node3.
+// This test checks that node3 does not count as fenced if its watchdog has not reset it. In maintenance mode, an
+// administrator moves r0 to node3 by hand and reboots node1 and node2. After the reboot, they cannot reach node3.
+// The simulation fails the test if r0 runs on two nodes.
 func TestSparedNodeIsNotFencedByWatchdogWhenItsPeersReturn(t *testing.T) {
 	for name, config := range powerSwitchAndWatchdog() {
 		t.Run(name, func(t *testing.T) {
@@ -114,7 +122,9 @@ func TestSparedNodeIsNotFencedByWatchdogWhenItsPeersReturn(t *testing.T) {
 	}
 }
 
-// Node3 runs a service that was started by hand. It is cut off, and its stack stops before the watchdog expires.
+// This test checks that an isolated node leaves its watchdog armed when it shuts down in maintenance mode. An
+// administrator has moved r0 to node3 by hand. Node3 is then isolated, and its cluster stack stops before the
+// watchdog expires. The simulation fails the test if r0 runs on two nodes.
 func TestIsolatedNodeKeepsItsWatchdogArmedAfterAManualMove(t *testing.T) {
 	for name, refreshes := range map[string]bool{"control in which node3 knows the service": true, "unknown service": false} {
 		t.Run(name, func(t *testing.T) {
@@ -133,7 +143,9 @@ func TestIsolatedNodeKeepsItsWatchdogArmedAfterAManualMove(t *testing.T) {
 	}
 }
 
-// All nodes are stopped cleanly. Node2 and node3 start again, and node2 is stopped once more.
+// This test checks that the idle node3 is not reset when it loses quorum through a clean shutdown after a cold
+// start. All nodes shut down cleanly in maintenance mode. Node2 and node3 boot again, and node2 then shuts down a
+// second time.
 func TestIdleNodeSurvivesShutdownOfItsPeerAfterAColdStart(t *testing.T) {
 	for name, startsNode1 := range map[string]bool{"control in which node1 starts too": true, "node1 stays off": false} {
 		t.Run(name, func(t *testing.T) {
@@ -158,7 +170,8 @@ func TestIdleNodeSurvivesShutdownOfItsPeerAfterAColdStart(t *testing.T) {
 	}
 }
 
-// The only maintenance setting has a date rule that expired long ago, so no resource is unmanaged.
+// This test checks that an isolated, idle node is not reset because of a maintenance window that has ended. The
+// configuration sets maintenance-mode only under a date rule that expired long ago, so all resources are managed.
 func TestIdleNodeSurvivesIsolationAfterAMaintenanceWindow(t *testing.T) {
 	c := clusterWithResourcesOnNode1(t, watchdogConfig())
 	c.modify("crm_config", `<cluster_property_set id="window" score="10">
@@ -171,7 +184,9 @@ func TestIdleNodeSurvivesIsolationAfterAMaintenanceWindow(t *testing.T) {
 	}
 }
 
-// All stacks stop at once, and a stop fails on node3. The resources of the other nodes have to wait for that stop.
+// This test checks that node1 and node2 complete a cluster-wide shutdown after a stop has failed on node3, even if
+// node3 also runs an unmanaged resource. Order constraints make the resources on node1 and node2 wait for the
+// resource whose stop fails.
 func TestClusterShutdownCompletesAfterAFailedStopBesideAnUnmanagedResource(t *testing.T) {
 	for name, managed := range map[string]string{"control": "true", "unmanaged resource": "false"} {
 		t.Run(name, func(t *testing.T) {

@@ -9,8 +9,9 @@ import (
 	"time"
 )
 
-// changeOptionWithoutNode2 returns two nodes with a quorum device. Node2 is idle and cut off, so it misses the change of
-// an option. If interrupted is true, node1 then loses the device's vote for long enough to stop its resources.
+// changeOptionWithoutNode2 returns a two-node cluster with a quorum device. The function isolates the idle node2
+// and then changes a cluster option on node1, so node2 misses the change. If interrupted is true, node1 then loses
+// the device's vote for long enough to stop its resources, and regains the vote afterward.
 func changeOptionWithoutNode2(t *testing.T, name, value string, interrupted bool) *devicePair {
 	t.Helper()
 	c := newDevicePair(t, watchdogConfig())
@@ -36,9 +37,9 @@ func changeOptionWithoutNode2(t *testing.T, name, value string, interrupted bool
 	return c
 }
 
-// Node1 must keep its old watchdog timeout as long as the isolated node2 has not seen the new one. If node2 gets the
-// quorum device's vote, it waits only for the old timeout before it takes over. The simulation fails the test if a
-// resource runs on both nodes.
+// This test checks that node1 keeps its old watchdog timeout as long as the isolated node2 has not seen the new
+// timeout. If node2 gets the quorum device's vote, node2 waits only for the old timeout before it takes over the
+// resources. The simulation fails the test if a resource runs on both nodes.
 func TestWatchdogKeepsItsTimeoutAcrossALossOfTheDeviceVote(t *testing.T) {
 	for _, timeout := range []string{"120s", "0"} {
 		for _, interrupted := range []bool{false, true} {
@@ -53,9 +54,10 @@ func TestWatchdogKeepsItsTimeoutAcrossALossOfTheDeviceVote(t *testing.T) {
 	}
 }
 
-// A node has lost both its peer and the quorum device. An administrator disables watchdog fencing and sets
-// no-quorum-policy=ignore. The peer would still rely on the node's watchdog, so the node must start nothing until
-// fencing is disabled too. It must then start all resources without being reset.
+// This test checks that an administrator can make a lone node without quorum run the resources. Node1 has lost
+// both node2 and the quorum device. The administrator disables watchdog fencing and sets no-quorum-policy=ignore.
+// Node1 must not start anything yet, because node2 would still rely on node1's watchdog. Once the administrator
+// also sets stonith-enabled=false, node1 must start all resources without being reset.
 func TestIdleNodeWithoutQuorumDisarmsItsWatchdogToRunAlone(t *testing.T) {
 	c := newDevicePair(t, watchdogConfig())
 	c.crash(1)

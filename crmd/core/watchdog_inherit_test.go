@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// Watchdog fencing is disabled while a controller restarts. The new controller must disarm the watchdog that the
-// previous one armed, and must not arm it again.
+// This test checks that a restarted controller disarms the watchdog if watchdog fencing was disabled during the
+// restart. The previous controller armed the watchdog. The new controller must also not arm it again later.
 func TestRestartedControllerDisarmsTheWatchdogThatItInherits(t *testing.T) {
 	for name, meanwhile := range map[string]func(c *cluster, n *simNode){
 		"control":            func(*cluster, *simNode) {},

@@ -8,9 +8,10 @@ import (
 	"time"
 )
 
-// When the executor is stopped, feeding the watchdog fails, and the reset may come up to a second later than
-// expected. The node must not record in that time that it has no watchdog, because the other nodes could then never
-// consider it fenced.
+// This test checks that a node's resources are recovered even if its watchdog resets the node late. When the
+// executor is down, attempts to feed the watchdog fail, and the reset can come up to a second later than expected.
+// During that second, the node must not record in the CIB that it has no watchdog, because the other nodes could
+// then never consider the node fenced.
 func TestLateWatchdogStillFencesItsNode(t *testing.T) {
 	for _, late := range []time.Duration{-time.Millisecond, 100 * time.Millisecond, time.Second} {
 		t.Run(late.String(), func(t *testing.T) {

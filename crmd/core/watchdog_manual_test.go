@@ -34,8 +34,9 @@ func (c *cluster) moveByHand(rsc string, from, to *simNode) {
 	c.check.start(rsc, to.name)
 }
 
-// An administrator moves r0 to the idle node3 in maintenance mode, and node3 is then cut off. The administrator
-// refreshes r0 before ending the maintenance. The simulation fails the test if r0 runs on two nodes.
+// This test checks that the watchdog resets an isolated node that seems idle but runs a manually started service.
+// In maintenance mode, an administrator moves r0 to node3 by hand, and node3 is then isolated. The administrator
+// refreshes r0 and ends maintenance mode. The simulation fails the test if r0 runs on two nodes.
 func TestWatchdogResetsNodeThatReceivedAServiceDuringMaintenance(t *testing.T) {
 	for name, tt := range map[string]struct {
 		config       string
@@ -67,8 +68,10 @@ func TestWatchdogResetsNodeThatReceivedAServiceDuringMaintenance(t *testing.T) {
 	}
 }
 
-// A monitor of the Stopped role finds the unmanaged r0 on node3, so the CIB shows it there. Node3 is then cut off. The
-// simulation fails the test if r0 runs on two nodes.
+// This test checks that the watchdog resets an isolated node on which only a recurring monitor has found a
+// resource running. An administrator moves the unmanaged resource r0 to node3 by hand. A monitor for the Stopped
+// role finds r0, so the CIB shows r0 as active on node3. Node3 is then isolated. The simulation fails the test if
+// r0 runs on two nodes.
 func TestWatchdogResetsNodeWhoseMonitorFoundAService(t *testing.T) {
 	for name, refreshes := range map[string]bool{"control in which a probe finds it": true, "only the monitor finds it": false} {
 		t.Run(name, func(t *testing.T) {
@@ -112,8 +115,9 @@ func (c *cluster) showsActive(rsc, node string) bool {
 	return slices.Contains(now.FindResource(rsc, status.MatchExact).ActiveOn, now.FindNode(node))
 }
 
-// Node3 reboots in maintenance mode, and an administrator starts its service again. Node3 is cut off before the
-// administrator refreshes the resource. The simulation fails the test if r0 runs on two nodes.
+// This test checks that the watchdog resets an isolated node whose service was started by hand after a reboot.
+// Node3 reboots in maintenance mode, and an administrator starts r0 there again. Node3 is isolated before the
+// administrator refreshes r0. The simulation fails the test if r0 runs on two nodes.
 func TestWatchdogResetsNodeWhoseServiceWasRestartedDuringMaintenance(t *testing.T) {
 	for name, config := range map[string]string{"control with a power switch": fencedConfig(), "watchdog": watchdogConfig()} {
 		t.Run(name, func(t *testing.T) {

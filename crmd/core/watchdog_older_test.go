@@ -12,9 +12,10 @@ import (
 	"github.com/quorate/quorate/crmd/fencing"
 )
 
-// Watchdog fencing must not succeed against a node of Quorate's second release merely because the node seems to have
-// no controller. In that release, a controller feeds the watchdog as soon as it has read the CIB. If it keeps
-// crashing before it joins the process group, the other nodes never see it, but the watchdog never fires.
+// This test checks that a node that runs Quorate's second release does not count as fenced by its watchdog merely
+// because the node seems to have no controller. In that release, a controller feeds the watchdog as soon as it has
+// read the CIB. If the controller keeps crashing before it joins the process group, the other nodes never see the
+// controller, and yet the watchdog never fires.
 func TestWatchdogDoesNotFenceUnjoinedOlderNode(t *testing.T) {
 	c := newCluster(t, 31, 3, watchdogConfig())
 	old := c.nodes[2]

@@ -11,8 +11,8 @@ import (
 	"github.com/quorate/quorate/crmd/wire"
 )
 
-// A client asks to fence a node that has booted but has not armed its watchdog yet. Nothing resets the node, so it must
-// return to service once the fencing has failed.
+// This test checks that a node returns to service after its watchdog fencing has failed. A client asks to fence
+// node3 when node3 has booted but has not armed its watchdog yet, so nothing resets the node.
 func TestNodeIsUsableAfterFailedWatchdogFencing(t *testing.T) {
 	c := armedCluster(t, watchdogConfig())
 	c.pinToNode3()
@@ -35,8 +35,8 @@ func TestNodeIsUsableAfterFailedWatchdogFencing(t *testing.T) {
 	c.waitFor("recovery", time.Minute, c.allRunning)
 }
 
-// The target reboots and returns before its watchdog fencing has ended. If the client gets an error, the error must
-// say that the node may have been reset.
+// This test checks the answer that a client gets if the target of a watchdog fencing is reset and rejoins before
+// the fencing has ended. If the answer is an error, the error must say that the node may have been reset.
 func TestWatchdogFencingReportsPossibleReset(t *testing.T) {
 	c := armedCluster(t, watchdogConfig())
 	d := c.dc()

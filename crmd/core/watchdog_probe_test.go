@@ -11,7 +11,8 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// The first node of a cold start has no quorum and runs nothing. A slow probe must not make its watchdog reset it.
+// This test checks that the watchdog does not reset an idle node because of a slow probe. The node is the first to
+// boot in a cold start, so it has no quorum.
 func TestWatchdogDoesNotResetAnIdleNodeDuringASlowProbe(t *testing.T) {
 	c := newCluster(t, 51, 3, watchdogConfig())
 	c.slow["r0 monitor"] = 10 * time.Second

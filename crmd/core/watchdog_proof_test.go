@@ -31,7 +31,8 @@ func armedCluster(t *testing.T, config string) *cluster {
 	return c
 }
 
-// isolateSilently partitions a node without notifying it.
+// isolateSilently moves a node into its own partition. The node does not learn of the partition for the duration
+// d.
 func (c *cluster) isolateSilently(n *simNode, d time.Duration) {
 	n.delayRingInput(d)
 	c.split(map[int]int{n.i: 1})
@@ -96,6 +97,8 @@ func TestZeroTimeoutDisarmsWatchdogWithQuorum(t *testing.T) {
 	}
 }
 
+// This test checks that watchdog fencing succeeds if stonith-watchdog-timeout is lowered just after the target has
+// crashed.
 func TestWatchdogFencesAfterItsTimeoutWasLowered(t *testing.T) {
 	c := armedCluster(t, withOption(fmt.Sprintf(head, "true", ""), "stonith-watchdog-timeout", "120s"))
 	n := c.nodes[(c.dc().i+1)%3]

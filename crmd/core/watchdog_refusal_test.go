@@ -12,8 +12,9 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// Node3 reboots without a watchdog, but the CIB says that it has one. The node cannot correct the CIB, as happens
-// when its disk is full, so it refuses to start resources. The cluster status must show that reason until the
+// This test checks that the cluster status shows why a node refuses to start resources. Node3 reboots without a
+// watchdog, but the CIB still says that node3 has a watchdog. Node3's attempts to correct the CIB fail, as they
+// would with a full disk, so node3 refuses to start resources. The status must show the reason until the
 // correction succeeds.
 func TestStatusSaysWhyANodeRefusesToStartResources(t *testing.T) {
 	c := armedCluster(t, watchdogConfig())

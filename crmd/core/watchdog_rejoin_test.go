@@ -10,8 +10,9 @@ import (
 	"github.com/quorate/quorate/crmd/wire"
 )
 
-// The ring pauses after a restarted controller has learned which node is the DC, but before the DC's join offer
-// arrives. The controller must keep feeding the watchdog, because the previous controller's lease is still valid.
+// This test checks that a restarted controller keeps feeding the watchdog if the ring pauses while the controller
+// is joining. In the critical case, the controller already knows which node is the DC, but has not received the
+// DC's join offer. Feeding is allowed because the watchdog lease of the previous controller is still valid.
 func TestWatchdogIsFedIfRingPausesDuringJoin(t *testing.T) {
 	const token = 10 * time.Second
 	for name, pausesAt := range map[string]func(*wire.Message) bool{

@@ -30,8 +30,8 @@ func (n *simNode) eraseStatus() {
 	})
 }
 
-// In maintenance mode, node3 shuts down after its messaging daemon has died. It must leave its watchdog armed,
-// because it cannot tell the other nodes to stop relying on the watchdog.
+// This test checks that node3 leaves its watchdog armed if it shuts down in maintenance mode after its messaging
+// daemon has died. Without that daemon, node3 cannot tell the other nodes to stop relying on its watchdog.
 func TestShutdownWithoutAMessagingDaemonLeavesTheWatchdogArmed(t *testing.T) {
 	c := armedCluster(t, withOption(fmt.Sprintf(head, "true", ""), "stonith-watchdog-timeout", "30s"))
 	c.setRingTimeouts(3 * time.Second)
@@ -46,8 +46,8 @@ func TestShutdownWithoutAMessagingDaemonLeavesTheWatchdogArmed(t *testing.T) {
 	c.runFor(2 * time.Minute)
 }
 
-// Node3 is shutting down in maintenance mode, and the network fails just as the DC tells it to leave. Its resource
-// must not run on two nodes after maintenance mode ends.
+// This test checks that a partition during a shutdown in maintenance mode is safe. Node3, which runs r0, is
+// isolated just as the DC tells it to leave. After maintenance mode ends, r0 must not run on two nodes.
 func TestPartitionDuringMaintenanceShutdownIsSafe(t *testing.T) {
 	c := armedCluster(t, watchdogConfig())
 	c.pinToNode3()
@@ -67,9 +67,10 @@ func TestPartitionDuringMaintenanceShutdownIsSafe(t *testing.T) {
 	c.runFor(2 * time.Minute)
 }
 
-// Node1 is isolated while node3 shuts down in maintenance mode, so node1's status section still shows node3's
-// watchdog as armed. After the merge, the cluster must believe the configuration instead, where node3 has recorded
-// that it no longer fences itself.
+// This test checks that a node's self-fencing record in the configuration overrides an outdated node_state. Node1
+// is isolated while node3 shuts down in maintenance mode, so node1's status section still shows node3's watchdog
+// as armed. However, node3 has recorded in the configuration that it has stopped fencing itself. After node1
+// merges with node2, the cluster must rely on the configuration.
 func TestSelfFencingRecordOverridesOlderNodeState(t *testing.T) {
 	c := armedCluster(t, watchdogConfig())
 	c.pinToNode3()
@@ -101,8 +102,8 @@ func TestSelfFencingRecordOverridesOlderNodeState(t *testing.T) {
 	c.runFor(2 * time.Minute)
 }
 
-// Node3 has recorded that it does not watch the SBD disks. A poison pill must not count as fencing node3, even if the
-// status section is lost while node3 is isolated.
+// This test checks that a poison pill does not count as fencing a node that has recorded that it does not watch
+// the SBD disks. This must hold even if the status section is lost while the node is isolated.
 func TestMissingSBDIsRememberedAfterStatusLoss(t *testing.T) {
 	c := withSBD(t, withOption(fencedConfig(), "no-quorum-policy", "freeze"), "lrmd")
 	c.nodes[2].sbd.watcher = ""

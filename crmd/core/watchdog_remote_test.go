@@ -8,8 +8,9 @@ import (
 	"time"
 )
 
-// pairWithRemote returns two nodes with watchdogs and a quorum device, and a remote node whose connection runs on
-// node1 or node2. The resource r0 runs on node1, and the remote node is its second choice.
+// pairWithRemote returns a two-node cluster with watchdogs, a quorum device and the remote node "far". The
+// connection to far runs on node2 if onNode2 is true, and on node1 otherwise. The resource r0 runs on node1, and
+// far is the second choice for r0.
 func pairWithRemote(t *testing.T, onNode2 bool) *devicePair {
 	holder := map[bool]string{false: "node1", true: "node2"}[onNode2]
 	c := newDevicePair(t, watchdogConfig())
@@ -24,11 +25,12 @@ func pairWithRemote(t *testing.T, onNode2 bool) *devicePair {
 	return c
 }
 
-// A node that regains quorum must not trust its old operation history for a remote node.
+// This test checks that a node that regains quorum does not trust its old copy of a remote node's operation
+// history.
 //
-// Node1 is isolated and stops its resources in time, so its watchdog does not reset it. Node2 starts r0 on the remote
-// node and then fails. Node1 regains quorum with a status section that shows r0 as stopped there. The simulation
-// fails the test if r0 runs twice.
+// Node1 is isolated and stops its resources in time, so its watchdog does not reset it. Node2 starts r0 on the
+// remote node, and node2 then crashes. Node1 regains quorum with a status section that shows r0 as stopped on the
+// remote node. The simulation fails the test if r0 runs on two nodes.
 func TestNodeThatRegainsQuorumDistrustsTheHistoryOfRemoteNodes(t *testing.T) {
 	for name, regainQuorum := range map[string]func(*devicePair){
 		"remote node is reachable":   func(*devicePair) {},
@@ -68,8 +70,9 @@ func TestNodeThatRegainsQuorumDistrustsTheHistoryOfRemoteNodes(t *testing.T) {
 	}
 }
 
-// The cluster loses the quorum device's vote for a long time. A remote node that was down may have been used
-// meanwhile, so it is fenced again. Recovery must continue after that.
+// This test checks that resources are recovered after a long loss of the quorum device's vote, even if a remote
+// node is down. Another partition could have started resources on the remote node during the loss, so the remote
+// node must also be fenced again.
 func TestDownRemoteNodeDoesNotBlockRecovery(t *testing.T) {
 	c := pairWithRemote(t, false)
 	c.crashRemote(c.remote("far"))

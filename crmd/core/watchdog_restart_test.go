@@ -10,9 +10,10 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// The ring delivers no messages until it has noticed the loss of a node. A controller that restarts during that pause
-// cannot renew its lease, because its own messages do not come back. It must feed the watchdog anyway while the
-// previous controller's lease is valid.
+// This test checks that a restarted controller feeds the watchdog as long as the watchdog lease of the previous
+// controller is valid. When a node is lost, the ring delivers no messages until it has detected the loss. A
+// controller that restarts during that pause cannot renew the lease, because renewal requires its own messages to
+// come back through the ring.
 func TestNewControllerFeedsWatchdogWhileRingReforms(t *testing.T) {
 	const token = 10 * time.Second
 	for name, restart := range map[string]bool{"same controller": false, "restarted controller": true} {

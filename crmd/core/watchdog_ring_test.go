@@ -14,9 +14,10 @@ import (
 
 // The simulation fails these tests if a resource runs on two nodes.
 
-// The DC must restart its wait for an isolated node's watchdog if that node may have regained quorum. Here the third
-// node briefly forms a quorum with the isolated node, which then feeds its watchdog again. The third node returns
-// before the DC's ring has timed out, so the DC never sees a loss of quorum.
+// This test checks that the DC restarts its wait for an isolated node's watchdog if the isolated node might have
+// regained quorum. A third node leaves the DC's partition and briefly forms a quorum with the isolated node, so
+// the isolated node feeds its watchdog again. The third node returns before the DC's ring has timed out, so the DC
+// never sees a loss of quorum.
 func TestWatchdogWaitRestartsIfTargetBrieflyRegainsQuorum(t *testing.T) {
 	for name, visits := range map[string]bool{"control": false, "visit": true} {
 		t.Run(name, func(t *testing.T) {
@@ -28,7 +29,7 @@ func TestWatchdogWaitRestartsIfTargetBrieflyRegainsQuorum(t *testing.T) {
 			c.split(map[int]int{target.i: 1})
 			c.runFor(25 * time.Second)
 
-			// The DC's ring stalls: it delivers nothing and holds all writes.
+			// Stall the DC's ring, so that it delivers no messages and delays all CIB writes.
 			const visit, consensus, token = time.Second, 3600 * time.Millisecond, 3 * time.Second
 			dc.noBus = true
 			dc.delayRingInput(consensus + visit + consensus)
@@ -71,9 +72,10 @@ func (c *cluster) mergeCIBs(a, b *simNode) {
 	b.deliverLater("cib", 0, step.CIBSnapshot{Root: b.root, Version: operation.VersionOf(b.root)})
 }
 
-// A node's watchdog lease says how long it may keep feeding its watchdog without contact with the cluster. A longer
-// token timeout needs a longer lease. The node must not use the longer lease until the CIB shows it, or the other
-// nodes would not wait long enough for the reset.
+// This test checks that a node does not use a longer watchdog lease until the CIB shows the new length. The lease
+// is the time for which a node may keep feeding its watchdog without contact with the cluster, and it grows with
+// the token timeout. If the node used the longer lease too early, the other nodes would not wait long enough for
+// the node's reset.
 func TestLongerLeaseIsNotUsedBeforeItIsRecorded(t *testing.T) {
 	for name, writeTakes := range map[string]time.Duration{"control": 0, "slow write": 3 * time.Second} {
 		t.Run(name, func(t *testing.T) {

@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// A controller restarts just as the ring pauses, so no join offer can arrive. It must feed the watchdog in time,
-// however short the timeout is.
+// This test checks that a restarted controller feeds the watchdog in time, even if the watchdog timeout is short.
+// The controller restarts just as the ring pauses, so it cannot receive a join offer.
 func TestNewControllerFeedsShortWatchdogInTime(t *testing.T) {
 	const token = 10 * time.Second
 	for _, wait := range []string{"4s", "6s", "8s"} {

@@ -31,8 +31,11 @@ func (c *cluster) startUnmanagedService(rsc string, n *simNode) {
 
 const unguardedWarning = "the other nodes may count it as fenced and start them too"
 
-// In maintenance mode, node3 is cut off and reboots. An administrator starts r0 there again and refreshes it. If node3
-// has had quorum since it booted, its watchdog resets it. Otherwise the watchdog is not armed, and node3 must say so.
+// This test checks that a node warns if it runs a service while its watchdog is not armed. In maintenance mode,
+// node3 is isolated and reboots. An administrator then starts r0 on node3 by hand and refreshes r0.
+//
+// If node3 has had quorum since the reboot, its watchdog is armed and must reset node3 when node3 is isolated
+// again. If node3 has never had quorum, the watchdog is not armed, and node3 must log a warning.
 func TestNodeWarnsOfUnmanagedServiceThatItsWatchdogDoesNotGuard(t *testing.T) {
 	withQuorum := map[string]bool{"node3 had quorum once": true, "node3 never had quorum": false}
 	for name, hadQuorum := range withQuorum {
@@ -67,7 +70,9 @@ func TestNodeWarnsOfUnmanagedServiceThatItsWatchdogDoesNotGuard(t *testing.T) {
 	}
 }
 
-// All stacks are stopped in maintenance mode. Node3 then starts alone, finds a service, and stops its stack again.
+// This test checks that a departing node does not claim that its watchdog stays armed if the watchdog was never
+// armed. All nodes shut down in maintenance mode. Node3 then boots alone, finds r0 running, and shuts down again.
+// Node3 must warn that the other nodes might start r0 too.
 func TestLeavingNodeDoesNotAnnounceAResetWithoutAnArmedWatchdog(t *testing.T) {
 	c := clusterWithResourcesOnNode1(t, watchdogConfig())
 	n := c.nodes[2]
@@ -89,8 +94,12 @@ func TestLeavingNodeDoesNotAnnounceAResetWithoutAnArmedWatchdog(t *testing.T) {
 	}
 }
 
-// Two nodes use a quorum device. In maintenance mode, node2 crashes with all services, and an administrator confirms that
-// it is down and starts r0 on node1. Node1 then loses its network, and node2 boots and gets the device's vote.
+// This test checks that the watchdog resets a node that runs a manually started service if a fenced peer could get
+// the quorum device's vote.
+//
+// The cluster has two nodes and is in maintenance mode. Node2, which runs all resources, crashes. An administrator
+// confirms that node2 is down, and starts r0 on node1 by hand. Node1 then loses its network, and node2 boots and
+// gets the device's vote. The simulation fails the test if r0 runs on both nodes.
 func TestWatchdogResetsANodeWithAManualServiceIfAFencedPeerCanGetTheDeviceVote(t *testing.T) {
 	for name, tt := range map[string]struct {
 		config              string

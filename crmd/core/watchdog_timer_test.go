@@ -9,8 +9,8 @@ import (
 	"time"
 )
 
-// A node that is not in the watchdog device's host list feeds no watchdog. It may still have to fence another node by
-// waiting for that node's watchdog.
+// This test checks that a node without a watchdog can fence another node by waiting for that node's watchdog to
+// expire. A node feeds no watchdog if it is missing from the host list of the fence_watchdog device.
 func TestNodeWithoutWatchdogCanFenceAnotherNodeByWatchdog(t *testing.T) {
 	for _, hosts := range []string{"node1", "node2", "node3", "node1 node2", "node1 node3", "node2 node3"} {
 		t.Run(hosts, func(t *testing.T) {
@@ -23,8 +23,8 @@ func TestNodeWithoutWatchdogCanFenceAnotherNodeByWatchdog(t *testing.T) {
 	}
 }
 
-// Watchdog fencing is enabled, and is disabled again before the executor has confirmed that the watchdog is armed.
-// The controller must still disarm the watchdog.
+// This test checks that the controller disarms the watchdog if watchdog fencing is enabled and then immediately
+// disabled. The second change arrives before the executor has confirmed that the watchdog is armed.
 func TestWatchdogIsDisarmedAfterALateAnswerToTheFirstFeed(t *testing.T) {
 	c := formedCluster(t, 51, fencedConfig())
 	n := c.nodes[2]

@@ -9,8 +9,9 @@ import (
 	"time"
 )
 
-// The stacks stop one after another, and node3 is the last. It leaves r0 running and disarms its watchdog. The other
-// nodes must not take that watchdog for a fencing when they start again. The simulation fails the test if r0 runs twice.
+// This test checks that a node that has disarmed its watchdog does not count as fenced. The nodes shut down one
+// after another while r0 is unmanaged. Node3 is the last, and it leaves r0 running and disarms its watchdog. Node1
+// and node2 then boot without node3. The simulation fails the test if r0 runs on two nodes.
 func TestLastNodeToStopIsNotFencedByItsDisarmedWatchdog(t *testing.T) {
 	for name, setManaged := range map[string]func(c *cluster, managed bool){
 		"is-managed":       func(c *cluster, managed bool) { c.setMeta("r0", "is-managed", fmt.Sprint(managed)) },
@@ -44,7 +45,8 @@ func TestLastNodeToStopIsNotFencedByItsDisarmedWatchdog(t *testing.T) {
 	}
 }
 
-// The idle node3 loses quorum only because the other nodes were stopped in maintenance mode.
+// This test checks that the idle node3 is not reset if it loses quorum only because node1 and node2 shut down in
+// maintenance mode.
 func TestIdleNodeSurvivesShutdownOfOthersDuringMaintenance(t *testing.T) {
 	c := clusterWithResourcesOnNode1(t, watchdogConfig())
 	c.nodes[0].changeOption("maintenance-mode", "true")

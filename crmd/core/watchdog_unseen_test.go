@@ -12,8 +12,8 @@ import (
 
 // The simulation fails any of these tests if a resource runs on two nodes.
 
-// loseAllNodesInMaintenance returns a cluster in maintenance mode that has lost power. All nodes are still off, and
-// node3 is cut off from the others.
+// loseAllNodesInMaintenance returns a cluster whose nodes have all lost power in maintenance mode and are still
+// off. The network between node3 and the other nodes is down.
 func loseAllNodesInMaintenance(t *testing.T) *cluster {
 	t.Helper()
 	c := clusterWithResourcesOnNode1(t, watchdogConfig())
@@ -27,7 +27,9 @@ func loseAllNodesInMaintenance(t *testing.T) *cluster {
 	return c
 }
 
-// Node3 boots outside the cluster, so it does not arm its watchdog. An administrator starts r0 there by hand.
+// This test checks that watchdog fencing fails against a node that has been absent since a cold start in
+// maintenance mode. Node3 boots without contact to the other nodes, so it does not arm its watchdog. An
+// administrator then starts r0 on node3 by hand.
 func TestWatchdogDoesNotFenceANodeThatWasUnseenInMaintenanceMode(t *testing.T) {
 	for name, boot := range map[string]func(*cluster, int){
 		"its stack has no quorum":  (*cluster).boot,
@@ -48,7 +50,9 @@ func TestWatchdogDoesNotFenceANodeThatWasUnseenInMaintenanceMode(t *testing.T) {
 	}
 }
 
-// The maintenance ends while node1 is alone and cannot yet retract the watchdog record of node3.
+// This test checks that watchdog fencing fails against the absent node3 even if maintenance mode ends before the
+// cluster has quorum. At that time, only node1 has started its cluster stack, so node1 cannot yet retract the CIB
+// record that says that node3 has an armed watchdog.
 func TestWatchdogDoesNotFenceAnUnseenNodeIfMaintenanceEndsWithoutQuorum(t *testing.T) {
 	c := loseAllNodesInMaintenance(t)
 	c.bootWithoutController(2)
@@ -72,6 +76,8 @@ func TestConfirmationOfANodeThatWasUnseenInMaintenanceModeStartsTheResources(t *
 	c.waitFor("the start", time.Minute, c.allRunning)
 }
 
+// This test checks that watchdog fencing succeeds against node3 if node3 was absent at a cold start in maintenance
+// mode, but joined the cluster before it crashed.
 func TestWatchdogFencesANodeThatHasJoinedLateInMaintenanceMode(t *testing.T) {
 	c := loseAllNodesInMaintenance(t)
 	c.boot(0)
@@ -86,9 +92,13 @@ func TestWatchdogFencesANodeThatHasJoinedLateInMaintenanceMode(t *testing.T) {
 	c.waitFor("the start", time.Minute, c.allRunning)
 }
 
-// The Pacemaker daemons of node1 and node2 are stopped in maintenance mode. Node2 reads the CIB too late to retract the
-// watchdog record of node3. An administrator moves r0 to node3, refreshes it, and stops node3's stack. The other nodes
-// then start again without node3.
+// This test checks that node3 does not count as fenced by its watchdog even if the CIB still has the record of
+// that watchdog.
+//
+// In maintenance mode, the controllers of node1 and node2 shut down. CIB updates reach node2 too late for node2 to
+// retract node3's watchdog record. An administrator then moves r0 to node3 by hand, refreshes r0, and stops the
+// cluster stack on node3. Node1 and node2 then boot without node3. The simulation fails the test if r0 runs on two
+// nodes.
 func TestLastNodeIsNotFencedByWatchdogAfterALongLagOfTheCIB(t *testing.T) {
 	c := clusterWithResourcesOnNode1(t, watchdogConfig())
 	stop := func(n *simNode, lag time.Duration) {

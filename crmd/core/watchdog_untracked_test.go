@@ -11,8 +11,10 @@ import (
 	"github.com/quorate/quorate/cib"
 )
 
-// In maintenance mode, node3 is cut off, and an administrator there deletes its only resource. The other nodes still
-// have the resource, so the watchdog must reset node3. The simulation fails the test if r0 runs twice.
+// This test checks that deleting a resource on an isolated node does not prevent the node's watchdog reset. In
+// maintenance mode, node3 is isolated, and an administrator deletes r0, the only resource on node3, from node3's
+// CIB. The configuration of the other nodes still contains r0, so the watchdog must reset node3. The simulation
+// fails the test if r0 runs on two nodes.
 func TestDeletionWithoutQuorumDoesNotCancelTheWatchdogReset(t *testing.T) {
 	for title, deletes := range map[string]bool{"control": false, "deletion": true} {
 		t.Run(title, func(t *testing.T) {

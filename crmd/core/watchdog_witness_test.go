@@ -12,8 +12,9 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// witnessedPair returns two nodes with watchdogs and a quorum device, and a function that gives the device's vote to
-// the partition of a node. An ID of 0 gives it to nobody. At first, node1 has the vote.
+// witnessedPair returns a two-node cluster with watchdogs and a quorum device. It also returns the function
+// giveVote, which gives the device's vote to the partition that contains the given node. With the node ID 0, no
+// partition gets the vote. Initially, node1 has the vote.
 func witnessedPair(t *testing.T) (c *cluster, giveVote func(messaging.NodeID)) {
 	t.Helper()
 	c = newCluster(t, 51, 2, watchdogConfig())
@@ -35,9 +36,12 @@ func witnessedPair(t *testing.T) (c *cluster, giveVote func(messaging.NodeID)) {
 	}
 }
 
-// The quorum device's vote moves from node1 to node2, which takes over the resources, and then back. Node1 was idle
-// in between, so its watchdog has not reset it, and its CIB still shows node2 as down. Node1 must fence node2 anyway.
-// The simulation fails the test if a resource runs on both nodes.
+// This test checks that node1 fences node2 when node1 regains the quorum device's vote, even if node1's CIB shows
+// node2 as down.
+//
+// The vote moves from node1 to node2, and node2 takes over the resources. Node1 is idle during that time, so its
+// watchdog does not reset it, and it keeps its outdated CIB. The vote then returns to node1. The simulation fails
+// the test if a resource runs on both nodes.
 func TestNodeThatRegainsTheDeviceVoteFencesItsPeerAgain(t *testing.T) {
 	for name, leave := range map[string]func(*cluster){
 		"peer was fenced": func(c *cluster) {
@@ -103,9 +107,10 @@ func TestLongLossOfTheDeviceVoteResetsNoIdleNode(t *testing.T) {
 	}
 }
 
-// Node2 starts and takes over the resources while the idle node1 has no messaging daemon. When that daemon returns,
-// it gets the quorum device's vote at once, so node1 never sees a loss of quorum. Node1 must still fence node2 before
-// it starts anything.
+// This test checks that node1 fences the absent node2 after an outage of node1's messaging daemon. Node1 is idle
+// during the outage, and node2 boots and takes over the resources. When the daemon returns, node1 gets the quorum
+// device's vote at once, so node1 never sees a loss of quorum. Node1 must still fence node2 before node1 starts
+// any resource.
 func TestNodeFencesAbsentPeerAfterMessagingOutage(t *testing.T) {
 	c, giveVote := witnessedPair(t)
 	idle, peer := c.nodes[0], c.nodes[1]

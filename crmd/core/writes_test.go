@@ -14,8 +14,8 @@ import (
 	"github.com/quorate/quorate/crmd/wire"
 )
 
-// The DC records a lost node with several CIB writes. The node's resources must be recovered no matter which of those
-// writes fails.
+// The DC needs several CIB writes to record the loss of a node. This test checks that the node's resources are
+// recovered no matter which of those writes fails.
 func TestLostNodeIsRecoveredDespiteAnyRefusedCIBWrite(t *testing.T) {
 	for _, config := range []string{unfencedConfig(), fencedConfig()} {
 		for nth := 1; nth <= 6; nth++ {
@@ -43,7 +43,8 @@ func TestDCDoesNotWaitForAReplacedCIBVersion(t *testing.T) {
 	c.waitFor("recovery", 15*time.Second, func() bool { return c.isIdle() && c.allRunning() })
 }
 
-// A joining node that cannot write its history is asked again once a second, not in a busy loop.
+// This test checks that the join of a node that cannot write its operation history is retried once a second, and
+// not in a busy loop.
 func TestFailedJoinIsRetriedOncePerSecond(t *testing.T) {
 	c := formedCluster(t, 1220, unfencedConfig())
 	n := c.nodes[(c.dc().i+1)%3]
@@ -138,7 +139,8 @@ func TestClusterFormsDespiteAnyRefusedCIBWrite(t *testing.T) {
 	}
 }
 
-// A node that an administrator removes stays removed, even if the CIB refuses the removal at first.
+// This test checks that the DC keeps trying to delete a removed node from the CIB if the CIB refuses the first
+// attempts.
 func TestNodeRemovalIsRetriedAfterAFailedWrite(t *testing.T) {
 	for _, entry := range []string{"/nodes/node", "/status/node_state"} {
 		c := formedCluster(t, 2440, unfencedConfig())

@@ -13,11 +13,14 @@ import (
 	"github.com/quorate/quorate/internal/activelist"
 )
 
-// This file keeps track of the live migrations whose target was cut off from its disks; see [activelist.ArrivalsAttr].
+// This file keeps track of live migrations whose target node was fenced from storage; see
+// [activelist.ArrivalsAttr].
 
-// arrivalsOn returns the resources that a migration may bring, or may have brought, to a node that has just been cut
-// off. Call it before the node's history is erased. An entry from an earlier fencing is dropped if the node has probed
-// that resource since, because the node's executor then knows whether the resource is active.
+// arrivalsOn returns the resources that might be migrating, or might have migrated, to a node that has just been
+// fenced from storage. Call it before the node's history is erased.
+//
+// The result includes the resources that were listed at an earlier fencing, except those that the node has probed
+// in the meantime. After a probe, the node's executor knows whether the resource is active.
 func (s *nodeStates) arrivalsOn(uuid, name string) []string {
 	state := s.NodeState(uuid)
 	ids := slices.DeleteFunc(strings.Fields(document.Get(state, activelist.ArrivalsAttr)), func(id string) bool {
@@ -38,7 +41,8 @@ func (s *nodeStates) arrivalsOn(uuid, name string) []string {
 	return slices.Compact(ids)
 }
 
-// setArrivals adds a list of resources to an update of a node_state element, unless the CIB already has that list.
+// setArrivals sets [activelist.ArrivalsAttr] to the given resource IDs in update, which is a node_state element
+// that is about to be written. It does nothing if the CIB already has that list.
 func (s *nodeStates) setArrivals(update *etree.Element, ids []string) {
 	if list := strings.Join(ids, " "); list != document.Get(s.NodeState(document.ID(update)), activelist.ArrivalsAttr) {
 		document.Set(update, activelist.ArrivalsAttr, list)

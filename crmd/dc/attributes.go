@@ -15,13 +15,15 @@ import (
 	"github.com/quorate/quorate/crmd/wire"
 )
 
-// Transient attributes belong to one incarnation of a node. A node that leaves the ring may only have
-// restarted some daemons, so its attributes are kept for a grace period. They are deleted if
-// the node does not return in time, returns after a shutdown or a reboot, or is fenced. A partition without quorum
-// keeps most of them for longer, because it cannot tell a dead node from a network outage.
+// This file manages the lifetime of transient attributes, which belong to one incarnation of a node. A node that
+// leaves the ring might only be restarting some daemons, so its attributes are kept for a grace period. The
+// attributes are deleted if the node does not return in time, returns after a shutdown or a reboot, or is fenced.
+// A partition without quorum keeps most attributes beyond the grace period, because such a partition cannot tell a
+// dead node from a network outage.
 
-// hasAttributesOfEarlierBoot reports whether a node has rebooted since its transient attributes were set. Such
-// attributes remain if no DC saw the node reboot and another node's CIB daemon kept the status section.
+// hasAttributesOfEarlierBoot reports whether a node's transient attributes were set before the node's latest
+// reboot. Such attributes remain in the CIB if no DC noticed the reboot and the status section survived on another
+// node.
 func hasAttributesOfEarlierBoot(v *view.Cluster, n *peer.Node) bool {
 	return v.Record(n).Outlived(v.Seen.Attr(n.UUID(), nodes.BootIDAttr))
 }
@@ -47,8 +49,9 @@ func (s *nodeStates) resumeExpiry() {
 	}
 }
 
-// cancelExpiry ends the grace period when a node joins again. The node keeps its transient attributes
-// if it still runs the same controller, or if that controller has crashed and the node has not rebooted.
+// cancelExpiry ends the grace period when a node joins again. The node keeps its transient attributes in two
+// cases: it still runs the same controller process, or its controller has crashed but the machine has not
+// rebooted. Otherwise the attributes are deleted.
 func (s *nodeStates) cancelExpiry(n *peer.Node, req *wire.JoinRequest) {
 	r := s.Record(n)
 	if !r.Attributes.Expiry.Set {
@@ -75,8 +78,9 @@ func (s *nodeStates) expireAttributes() {
 		if n.Online() || len(paths) == 0 {
 			continue
 		}
-		// The CIB may refuse a deletion, for example during a merge. It is then repeated only while the node stays
-		// away, because a node that returns with its services still needs its attributes.
+		// The CIB might refuse the deletion, for example during a merge. Start another grace period, so that the
+		// deletion is retried only if the node is still absent. A node that returns with running services still
+		// needs its attributes.
 		a.Expiry = nodes.MarkAt(s.Now.Mono + s.Cfg.Grace)
 		if s.Stale {
 			continue
@@ -94,9 +98,9 @@ func (s *nodeStates) expireAttributes() {
 
 func attributesPath(n *peer.Node) string { return view.StatePath(n.UUID(), "transient_attributes") }
 
-// pathsToExpire returns the XPaths of the attributes to delete when a node's grace period has ended. Without quorum,
-// a lost node loses only the attributes that a fencing by another partition would invalidate. The boot ID stays, so
-// that a reboot is still noticed.
+// pathsToExpire returns the XPaths of the attributes to delete when a node's grace period has ended. If this
+// partition has no quorum, another partition might fence a lost node. In that case, the result covers only the
+// attributes that such a fencing would invalidate. The boot ID is kept, so that the DC can still detect a reboot.
 func (s *nodeStates) pathsToExpire(n *peer.Node) (paths []string) {
 	if !s.hasAttributes(n) {
 		return nil

@@ -7,10 +7,11 @@ import (
 	"time"
 )
 
-// Without backoff, a resource that fails right after each start would be restarted many times a
-// second, and so would a transition whose action is always refused. The first failures are handled at
-// once; after that, the delay doubles with each failure. Other events are not delayed, and a scheduler
-// run that they cause handles the failure too.
+// This file implements the backoff after repeated failures. Without backoff, a resource that fails right after
+// each start would be restarted many times a second. A transition with an action that is always refused would be
+// repeated just as often. The first few failures are handled at once. After that, the delay doubles with each
+// failure. Other events are not delayed. If another event triggers a scheduler run, that run handles the delayed
+// failure too.
 
 // Limits of the backoff.
 const (

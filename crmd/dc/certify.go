@@ -83,8 +83,8 @@ func (ce *certifier) inactiveEvidence(rsc, uuid, name string) (certificate.Kind,
 	return certificate.MayRun, document.Get(last, "operation_key")
 }
 
-// allowsStartWithoutStop reports whether the configuration lets a resource start elsewhere
-// without a recorded stop on the given node.
+// allowsStartWithoutStop reports whether the configuration allows a resource to start on another node even though
+// the CIB records no stop on the given node.
 func (ce *certifier) allowsStartWithoutStop(rsc, node string) bool {
 	c := ce.clusterState()
 	if c == nil {
@@ -124,9 +124,10 @@ func (ce *certifier) unpromotedEvidence(rsc, uuid, name string) (certificate.Kin
 	return certificate.Unpromoted, ""
 }
 
-// allowsPromotion reports whether a resource may be promoted elsewhere, although its last operation record on the
-// named node suggests that it is still promoted there. The answer normally follows the scheduler's view of that node.
-// However, it is always false if the node is online and the record leaves the role uncertain.
+// allowsPromotion reports whether a resource may be promoted on another node, although the record "last" suggests
+// that the resource is still promoted on the named node. The answer normally follows the scheduler's view of the
+// named node. However, the answer is always false if that node is online and the record leaves the resource's role
+// uncertain.
 func (ce *certifier) allowsPromotion(rsc, node string, last *etree.Element) bool {
 	c := ce.clusterState()
 	if c == nil {
@@ -145,9 +146,10 @@ func (ce *certifier) allowsPromotion(rsc, node string, last *etree.Element) bool
 	})
 }
 
-// leavesRoleOpen reports whether an operation record leaves it uncertain if the resource is promoted. A pending
-// operation and a failed promotion always do. So does a failed demotion, or a failed stop in place of a demotion,
-// unless that operation has on-fail=ignore.
+// leavesRoleOpen reports whether an operation record leaves it uncertain whether the resource is promoted. The
+// role is always uncertain after a pending operation or a failed promotion. The role is also uncertain after a
+// failed demotion, or after a failed stop that took the place of a demotion, unless the failed operation has
+// on-fail=ignore.
 func leavesRoleOpen(c *status.Cluster, n *status.Node, rsc string, last *etree.Element) bool {
 	id := status.StripInstance(rsc)
 	switch task := document.Get(last, "operation"); {

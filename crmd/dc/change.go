@@ -55,8 +55,8 @@ func (t *transitions) onStatusChanged(diffs []view.Difference) {
 			t.schedule("transient attribute removal: " + diff.GoneAttrs[i])
 		}
 		if slices.Contains(diff.GoneAttrs, nodes.UnfencedAttr) && !expected {
-			// The attribute disappears when a remote node reboots. The current graph may start resources on that node without
-			// unfencing it first.
+			// The attribute that records an unfencing disappears when a remote node reboots. Abort the current
+			// graph, because it might start resources on that node without unfencing the node first.
 			t.invalidate("a node's unfencing is no longer recorded")
 		}
 	}
@@ -168,8 +168,8 @@ func (t *transitions) onEvent(e event) {
 	case e.timeout:
 		return // written by the DC itself
 	case e.refresh:
-		// A node reports its results again when it joins or when its executor restarts. Do not count such a result as
-		// a new failure, but do pass it to any action that is waiting for it.
+		// A node reports its results again when it joins or when its executor restarts. Do not count such a result
+		// as a new failure. However, if an action is still waiting for the result, confirm that action.
 		if r != nil && r.flights[id] != nil {
 			t.confirm(id, e.failed(), false, false)
 		}
@@ -196,8 +196,8 @@ func (t *transitions) onEvent(e event) {
 	}
 }
 
-// isLateFailure reports whether e is the failure of a one-shot action that has ended without a result, for example
-// because its controller restarted.
+// isLateFailure reports whether e is a failure of a non-recurring action that the DC has already ended without a
+// result. The DC ends an action in that way if, for example, the controller that ran the action restarts.
 func (r *run) isLateFailure(id int, e event) bool {
 	_, hasResult := r.results[id]
 	return !hasResult && e.interval == "0" && e.failed()
@@ -210,9 +210,9 @@ func (t *transitions) onUnexpectedResult(what string, e event) {
 	}
 	// A monitor fails at most once per interval, so only short intervals need backoff.
 	repeatedFailure := e.failed() && !e.isActiveProbe() && history.Millis(e.interval) < time.Second
-	// A cluster node stops its connection to a remote node without a request if another cluster node takes over that
-	// remote node. Such stops need backoff. Otherwise, if fencing is disabled, the two sides of a network split would
-	// take the connection from each other in a tight loop.
+	// A cluster node stops its connection to a remote node on its own initiative if another cluster node takes
+	// over that remote node. Such stops need backoff. Without backoff and with fencing disabled, the two sides of
+	// a network split would take the connection from each other in a tight loop.
 	ownStop := e.op == "stop" && e.key.TransitionID == -1
 	if repeatedFailure || ownStop {
 		t.abortWithBackoff(e.opKey+" "+e.uuid, what+e.opKey)

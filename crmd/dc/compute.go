@@ -28,10 +28,10 @@ const (
 	computeLimit    = 2 * time.Minute        // timeout of one scheduler run
 	quorumTimeout   = time.Second            // time for the quorum view to catch up with the ring
 	minRecheckDelay = time.Second            // minimum delay of a recheck
-	// maxStaleRuns is the number of consecutive scheduler runs that configuration changes may cancel.
-	// Without a limit, a configuration that keeps changing would prevent all recovery.
+	// maxStaleRuns is the maximum number of scheduler runs in a row that are canceled because of configuration
+	// changes. Without a limit, a configuration that keeps changing would prevent all recovery.
 	maxStaleRuns = 2
-	// replanAfter is how long the DC waits for a transition to end after a new plan was requested. Most transitions
+	// replanAfter is how long a requested scheduler run waits for the current transition to end. Most transitions
 	// end within this time, so the next plan rarely has to account for unfinished actions.
 	replanAfter = 200 * time.Millisecond
 )
@@ -125,9 +125,9 @@ func (t *transitions) blockedBy() string {
 	return ""
 }
 
-// startupWaitLeft returns how much longer the cluster's first scheduler run waits for configured nodes
-// that have not joined. The wait keeps nodes that are still booting from being fenced. An absent node that
-// the CIB shows as down is not waited for, because it would not be fenced.
+// startupWaitLeft returns how much longer the cluster's first scheduler run waits for configured nodes that have
+// not joined. The wait prevents the fencing of nodes that are still booting. The DC does not wait for an absent
+// node that the CIB shows as down, because such a node would not be fenced.
 func (t *transitions) startupWaitLeft() time.Duration {
 	if t.settled {
 		return 0
@@ -227,12 +227,12 @@ func runsServices(state *etree.Element) bool {
 	return false
 }
 
-// withLostQuorum returns the CIB to pass to the scheduler. It sets no-quorum-panic in a copy of the
-// CIB if this partition has lost quorum and no-quorum-policy requires self-fencing. A partition
-// that is still starting and has never had quorum does not count as having lost it.
+// withLostQuorum returns the CIB to pass to the scheduler. If this partition has lost quorum and no-quorum-policy
+// requires self-fencing, the result is a copy in which no-quorum-panic is set. A partition that is still starting
+// and has never had quorum does not count as having lost quorum.
 //
-// Idle nodes that have joined since the loss are exempt. Otherwise a DC that cannot fence itself would reboot each node
-// that returns, and quorum would never come back.
+// Idle nodes that joined after the loss of quorum are marked as exempt from that fencing. Otherwise a DC that
+// cannot fence itself would reboot each node that returns, and the cluster would never regain quorum.
 func (t *transitions) withLostQuorum(root *etree.Element) *etree.Element {
 	if t.Quorum.Quorate || !t.WasQuorate || !slices.Contains([]string{"fence", "suicide"}, t.Options.Text("no-quorum-policy")) {
 		return root

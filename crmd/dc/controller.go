@@ -13,8 +13,8 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// A Controller performs the duties of the DC, from [New] until [Controller.Release].
-// It passes each event to the parts that own the affected state.
+// A Controller performs the duties of the DC, from the call of [New] until the call of [Controller.Release]. It
+// passes each event to the components whose state the event affects.
 type Controller struct {
 	*view.Cluster
 
@@ -58,7 +58,7 @@ func newController(c *view.Cluster) *Controller {
 	return d
 }
 
-// New takes on the DC role, to which this node has just been elected.
+// New returns a Controller that takes on the DC role. Call it when this node has just been elected.
 func New(c *view.Cluster) *Controller {
 	d := newController(c)
 	for _, r := range d.Nodes.All() {
@@ -146,7 +146,8 @@ func (d *Controller) Timer(name string) {
 	}
 }
 
-// Idle reports whether this DC has nothing left to do. A DC that receives no CIB updates cannot know that.
+// Idle reports whether this DC has nothing left to do. The result is false while the DC receives no CIB updates,
+// because the DC cannot tell then.
 func (d *Controller) Idle() bool {
 	return d.State == fsa.Idle && d.transitions.isIdle() && !d.writer.isWriting() && !d.Stale
 }

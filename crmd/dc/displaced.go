@@ -21,8 +21,8 @@ import (
 
 // This file handles displaced nodes. An absent node is displaced if an administrator changes its node ID or gives
 // that ID to another machine. Fence devices identify a node by name, so the node's entry and state in the CIB must
-// follow the name, and the DC moves them to the new ID. If the node no longer has an ID but still needs fencing, the
-// DC assigns it an unused one.
+// stay with the name. The DC therefore moves the entry and the state to the node's new ID. If the node has been
+// left without an ID but still needs fencing, the DC assigns an unused ID to the node.
 
 // firstSpareID is where the search for a spare ID begins. It is far above the IDs that administrators choose.
 const firstSpareID = 4_000_000_000
@@ -55,16 +55,17 @@ func displacedNodes(v *view.Cluster) map[string]string {
 	return moves
 }
 
-// The describes function reports whether a node_state with n's ID really belongs to n, and not to an earlier machine
-// with that ID. The names need not match if n was renamed while it was running, because its controller keeps writing
-// the old name.
+// The describes function reports whether a node_state that has the ID of node n really belongs to n, and not to an
+// earlier machine with the same ID. The name in the node_state need not match if n was renamed while it was
+// running, because n's controller keeps writing the old name.
 func describes(v *view.Cluster, state *etree.Element, n *peer.Node) bool {
 	hasStayed := n.Ring && !v.Record(n).Away() && document.Get(state, "in_ccm") == "true"
 	return n.Name == "" || hasStayed || hasName(state, n) || hasName(v.NodeEntry(n.UUID()), n)
 }
 
-// hasOtherState reports whether the status section has a node_state with n's name. If n was renumbered, that element
-// has to move to n's new ID, so the caller must free that ID.
+// hasOtherState reports whether the status section has a node_state with the name of node n. If n has been
+// renumbered, that node_state has to move to n's new ID. The caller must then free the new ID by moving the
+// node_state that currently uses it.
 func hasOtherState(v *view.Cluster, n *peer.Node) bool {
 	return document.ChildWith(document.Section(v.Root, "status"), "node_state", "uname", n.Name) != nil
 }
@@ -77,8 +78,8 @@ func nextSpareID(v *view.Cluster, after uint64) uint64 {
 	}
 }
 
-// dropBlockedMove removes from moves one ID change whose new ID would still be in use by another node. It reports
-// whether it has removed one.
+// dropBlockedMove looks in moves for an ID change whose new ID would still be in use by another node, and deletes
+// the first such change. It reports whether it has deleted a change.
 func dropBlockedMove(v *view.Cluster, moves map[string]string) bool {
 	taken := map[string]bool{}
 	for _, from := range slices.Sorted(maps.Keys(moves)) {

@@ -19,9 +19,9 @@
 //   - certifier attaches safety evidence to actions (certify.go).
 //   - warnings logs problems of the configuration (problems.go).
 //
-// All parts share the view of the cluster. A part reaches another part only through a callback or
-// an interface that is declared next to its own type. Events that concern several parts are in
-// events.go, and the others are in forward.go.
+// All parts share one view of the cluster. A part calls another part only through a callback or an interface,
+// which is declared next to the type of the calling part. Events that concern several parts are handled in
+// events.go, and all other events in forward.go.
 //
 // # Guarantees
 //

@@ -33,7 +33,7 @@ func (s *nodeStates) markDown(n *peer.Node, then func(error)) {
 }
 
 // markUnlistedDown is like [nodeStates.markDown], but for a node name that appears only in the CIB, for example
-// because the node was removed from corosync.conf. It reports whether it has found such a node.
+// because the node was removed from corosync.conf. It reports whether the CIB has such a node.
 func (s *nodeStates) markUnlistedDown(name string, then func(error)) bool {
 	for entry := range document.Children(document.Section(s.Root, "nodes"), "node") {
 		id, uname := document.ID(entry), document.Get(entry, "uname")
@@ -78,8 +78,8 @@ func (s *nodeStates) dropFenceDevices(n *peer.Node) bool {
 	return len(devices) > 0
 }
 
-// recordCutOffs sets the cut_off attribute in the node_state of each node that was fenced from storage or the network
-// and still needs unfencing. A DC of an earlier release does not write that attribute.
+// recordCutOffs sets the cut_off attribute in the node_state of each node that was fenced from storage or the
+// network and still needs unfencing. The attribute can be missing because DCs of earlier releases do not write it.
 func (s *nodeStates) recordCutOffs() {
 	for _, n := range s.Peers.All() {
 		isRecorded := document.Get(s.NodeState(n.UUID()), nodes.CutOffAttr) == "true"
@@ -110,9 +110,10 @@ func (s *nodeStates) markRemoteDown(name string, then func(error)) {
 	s.writer.eraseHistory(name, then)
 }
 
-// recordRemoteFencings marks each fenced remote node as down if the CIB has not shown its fencing yet, as happens after
-// a refused write. The scheduler would otherwise fence the node again. A node no longer counts as fenced once it has
-// been contacted, or once a quorum may have existed without this controller.
+// recordRemoteFencings marks each fenced remote node as down if the CIB does not show the fencing yet, for example
+// because a write was refused. Without the mark, the scheduler would fence the node again. A remote node stops
+// counting as fenced once the cluster has contacted it, or once other nodes might have had quorum without this
+// controller.
 func (s *nodeStates) recordRemoteFencings() {
 	for _, r := range s.Nodes.All() {
 		if r.IsFenced() && !r.Recorded() && s.Remote(r.ID) != "" {
@@ -128,7 +129,8 @@ func (s *nodeStates) remove(name string) {
 			delete(s.removing, name)
 		}
 	}}
-	// The state stays as long as an entry does. An entry without a state would be subject to startup fencing.
+	// Delete the node_state only if the node's entry in the nodes section is gone. A node with an entry but no
+	// node_state would be subject to startup fencing.
 	state := fmt.Sprintf("[not(configuration/nodes/node[@uname='%s'])]/status/node_state[@uname='%[1]s']", xpathSafe(name))
 	for _, path := range []string{s.removing[name], state} {
 		s.writer.removeEntries("removal of "+name, path, b.add())
@@ -137,8 +139,10 @@ func (s *nodeStates) remove(name string) {
 
 // removeNode deletes a node's CIB entries after the node was removed from the cluster.
 //
-// If the sender deletes the configuration entry, it may already have replied, and an administrator may have declared the
-// node again. The DC then deletes only an empty entry, which [nodeStates.restoreUnfencedNodes] may have added meanwhile.
+// The message can say that its sender deletes the entry in the nodes section itself. In that case, the sender
+// might already have replied to its client, and an administrator might have added the node again. The DC therefore
+// deletes the entry only if it is empty. [nodeStates.restoreUnfencedNodes] might have added such an empty entry in
+// the meantime.
 func (s *nodeStates) removeNode(m *wire.RemoveNode) {
 	name := m.Name
 	s.removing[name] = fmt.Sprintf("/configuration/nodes/node[@uname='%s']", xpathSafe(name))

@@ -13,8 +13,9 @@ import (
 	"github.com/quorate/quorate/crmd/peer"
 )
 
-// evacuationInterval is the minimum time between two scheduler runs during an evacuation. A limit is needed because
-// the DC requests a run whenever the node's controller dies or joins, which can happen several times a second.
+// evacuationInterval is the minimum time between two scheduler runs while resources are being moved away from a
+// node whose controller keeps crashing. A limit is needed because the DC requests a run whenever that controller
+// dies or joins, which can happen several times a second.
 const evacuationInterval = time.Second
 
 // membersToEvacuate returns the members whose resources must move away because their controllers keep dying.

@@ -105,8 +105,9 @@ func (d *Controller) FenceDescribed() {
 	d.fencer.resumeUnfencings()
 }
 
-// FenceHistoryCleared requests a scheduler run after the fencing history was cleared. The history may have explained
-// why a recovery is blocked. If the recovery is still blocked, the new transition adds that explanation again.
+// FenceHistoryCleared requests a scheduler run after the fencing history was cleared. The history might have
+// contained an entry that explained why a recovery is blocked. If the recovery is still blocked, the new
+// transition adds that entry again.
 func (d *Controller) FenceHistoryCleared() { d.transitions.schedule("the fencing history was cleared") }
 
 // OnForgotten handles a node's answer to a request to erase the history of a resource.

@@ -17,8 +17,8 @@ import (
 // This file tracks the CIB changes that the DC causes itself, which must not trigger a scheduler
 // run.
 
-// A removal identifies operation history that an action of this DC deletes. If the record field
-// is empty, the removal covers all records of the resource.
+// A removal identifies the operation records that an action of this DC deletes. If the field "record" is empty,
+// the removal covers all records of the resource.
 type removal struct {
 	uuid, resource, record string
 	at                     time.Duration
@@ -47,8 +47,8 @@ func (t *transitions) expectRemoval(a *graph.Action, key string) {
 	t.removals[key] = r
 }
 
-// endRemoval stops expecting a deletion of operation history once the CIB shows the deletion. Any
-// later deletion of the same operation record must have another cause.
+// endRemoval makes the DC stop expecting a deletion of operation history as soon as the CIB shows that deletion.
+// Any later deletion of the same operation record must have another cause.
 func (t *transitions) endRemoval(key string, v cib.Version) {
 	if _, known := t.removals[key]; known {
 		t.writer.whenSeen(v, func() { delete(t.removals, key) })

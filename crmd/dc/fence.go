@@ -45,8 +45,8 @@ func (f *fencer) standing() fencing.Standing {
 	return fencing.Minority
 }
 
-// adoptFencing takes over the previous DC's unfinished work: operations in progress, and fenced nodes
-// that the CIB does not yet show as down.
+// adoptFencing takes over the previous DC's unfinished fencing work. It continues the operations that are in
+// progress, and marks fenced nodes as down if the CIB does not show them as down yet.
 func (f *fencer) adoptFencing() {
 	f.cutOffTargets = f.Fences.PartlyCutOff()
 	f.sendOutput(f.coordinator.Adopt(f.Now.Mono, f.Now.Wall, f.levelsFor, f.Options.Duration("stonith-timeout"), f.eligibleRunners()))
@@ -62,7 +62,8 @@ func (f *fencer) adoptFencing() {
 	}
 }
 
-// The reconcile method updates the fencing operations from the device runs that the members listed in their votes.
+// The reconcile method brings the fencing operations up to date. It uses the fence agent runs that the members
+// have reported in their election votes.
 func (f *fencer) reconcile() {
 	f.sendOutput(f.coordinator.Reconcile(f.Now.Mono, f.Now.Wall, f.levelsFor, f.Options.Duration("stonith-timeout"), f.eligibleRunners()))
 }
@@ -133,8 +134,8 @@ func (f *fencer) fireFencing(a *graph.Action) {
 	}
 	if wait, failed := f.Fences.Pause(f.Now.Mono, action, target); wait > 0 {
 		f.Log(step.Warn, "delaying fencing after repeated failures", "target", target, "failed", failed, "wait", wait)
-		// Retry even if stonith-max-attempts has been reached, because the change that caused this plan may have
-		// repaired the device.
+		// Retry even if stonith-max-attempts has been reached, because the change that triggered this scheduler
+		// run might have repaired the fence device.
 		f.retryAfter(max(wait, minRecheckDelay))
 		f.transitions.skipAction(a)
 		return
@@ -162,9 +163,9 @@ func (f *fencer) fireFencing(a *graph.Action) {
 	})
 }
 
-// postponeUnfencing skips an unfencing action if it is not safe now, and reports whether it has skipped the action.
-// If an administrator may have to step in, it also makes the reason the target's latest entry in the fencing history, so
-// that the cluster status shows the reason.
+// postponeUnfencing skips an unfencing action if the unfencing is not safe yet, and reports whether it has skipped
+// the action. If an administrator might have to step in, the method also adds the reason to the target's fencing
+// history as the latest entry, so that the cluster status shows the reason.
 func (f *fencer) postponeUnfencing(a *graph.Action) bool {
 	target := a.OnNode
 	why, lasting := f.whyNotUnfence(a)
@@ -253,8 +254,9 @@ func (f *fencer) startFencing(req fencing.Request) {
 	f.sendOutput(f.coordinator.Start(f.Now.Mono, f.Now.Wall, req, levels, f.eligibleRunners()))
 }
 
-// levelsAfter rotates the levels so that the list begins after the last level that contains the given device. A device
-// that reports success without acting would otherwise end every attempt before a later level is tried.
+// levelsAfter rotates the list of fencing levels, so that the list begins after the last level that contains the
+// given device. The device is one that has reported success without acting. If that device were tried first again,
+// it would end every attempt before a later level was tried.
 func levelsAfter(levels [][]fencing.Device, device string) [][]fencing.Device {
 	for i, level := range slices.Backward(levels) {
 		if slices.ContainsFunc(level, func(d fencing.Device) bool { return d.ID == device }) {
@@ -311,8 +313,9 @@ func (f *fencer) onFenced(e fencing.Event) {
 	f.checkUnfencingNeeded(e)
 	f.overtaken.noteResult(e, f.Now.Mono)
 	if e.Abandoned || e.Withdrawn() {
-		// While two partitions merge, the other DC may mark a request of this DC as abandoned. The fencing log accepts
-		// no second result for that request, so the graph must not keep waiting for one.
+		// While two partitions merge, the DC of the other partition might mark this DC's request as abandoned. The
+		// fencing log accepts only one result for each request, so the graph must not keep waiting for another
+		// result.
 		f.onInconclusiveFencing(e)
 		return
 	}
@@ -354,9 +357,9 @@ func (f *fencer) onFenced(e fencing.Event) {
 	f.confirmDown(n, e)
 }
 
-// onUnfenced handles a successful "on" operation. It confirms the graph's unfencing action only if the operation was
-// requested for that action. An earlier operation may have used outdated device parameters, and a client's "on"
-// request may merely have switched the power on.
+// onUnfenced handles a successful "on" operation. It confirms the graph's unfencing action only if the operation
+// was requested for that action. Any other operation is ignored, because an earlier operation might have used
+// outdated device parameters, and a client's "on" request might merely have switched the power on.
 func (f *fencer) onUnfenced(n *peer.Node, e fencing.Event) {
 	if f.EndsCutOff(e) {
 		f.states.clearCutOff(n)

@@ -28,17 +28,16 @@ func (t *transitions) firedFencing(target string) bool {
 	return false
 }
 
-// confirmFencing confirms the graph's fencing actions that were waiting for the given
-// result.
+// confirmFencing confirms those fencing actions of the graph that are waiting for the given result.
 func (t *transitions) confirmFencing(e fencing.Event, failed bool) {
 	for _, id := range t.waitingFenceActions(e) {
 		t.confirm(id, failed, false, failed)
 	}
 }
 
-// confirmFencingLater returns a function that confirms the actions that are currently
-// waiting for a fencing result. The function finds the actions by their transition keys,
-// because a new plan may have renumbered them by the time it is called.
+// confirmFencingLater finds the actions that are currently waiting for the given fencing result, and returns a
+// function that confirms them. The function identifies the actions by their transition keys, because a new plan
+// might renumber the actions before the function is called.
 func (t *transitions) confirmFencingLater(e fencing.Event) func(error) {
 	var keys []graph.Key
 	for _, id := range t.waitingFenceActions(e) {
@@ -74,8 +73,8 @@ func (t *transitions) waitingFenceActions(e fencing.Event) []int {
 // parameters. Without these attributes, the scheduler would unfence the node before every start and
 // would miss parameter changes.
 //
-// It then confirms the unfencing action. If resources started before the attributes were written, a new DC would
-// unfence the node again and restart them.
+// Once the attributes are written, the method confirms the unfencing action. The order matters: if resources
+// started before the attributes were written, a new DC would unfence the node again and restart those resources.
 func (t *transitions) noteUnfenced(e fencing.Event) {
 	if t.run == nil {
 		return

@@ -55,8 +55,8 @@ func (t *transitions) executeAction(r *run, a *graph.Action) {
 	case "lrm_delete":
 		if n := nodeOf(t.Cluster, a); a.Primitive != nil &&
 			(n == nil || !n.Online() || a.RouterNode != "" && len(t.Holders(a.OnNode)) == 0) {
-			// This action clears an expired shutdown lock. The locked node is still away, so the DC deletes the
-			// resource's history itself.
+			// This action clears an expired shutdown lock. The node to which the resource was locked is still
+			// absent, so the DC deletes the resource's history itself.
 			t.writer.deleteStatus(a.OnNodeUUID, view.HistoryPath(a.OnNodeUUID, a.Primitive.ID),
 				func(err error) { t.confirmByKey(id, err) })
 			return
@@ -85,7 +85,8 @@ func (t *transitions) invoke(a *graph.Action, key string) {
 	t.Send(&wire.Message{Invoke: &wire.Invoke{To: n.ID, Key: key, Action: certified}})
 }
 
-// withFencedMark adds [history.FencedParam] to the start of a connection if its remote node is recorded as fenced.
+// withFencedMark adds [history.FencedParam] to an action that starts the connection to a remote node, if the CIB
+// shows that remote node as fenced. It returns any other action unchanged.
 func withFencedMark(c *view.Cluster, a graph.Action) graph.Action {
 	if !a.OfConnection() || a.Operation != "start" {
 		return a
@@ -152,8 +153,8 @@ func (t *transitions) fireClearFailcount(a *graph.Action) {
 	}
 }
 
-// deleteLastFailure deletes the record of a resource's last failure. If a newer failure replaces the record before
-// the deletion is applied, the record is kept, because the node would not write that failure again.
+// deleteLastFailure deletes the record of a resource's last failure. The deletion has no effect if a newer failure
+// replaces the record first. The newer record must be kept, because the node would not write it a second time.
 func (t *transitions) deleteLastFailure(uuid, rsc string) {
 	id := rsc + "_last_failure_0"
 	record := document.ChildWith(t.HistoryOf(uuid, rsc), "lrm_rsc_op", "id", id)
@@ -173,8 +174,8 @@ func (t *transitions) deleteLastFailure(uuid, rsc string) {
 func (t *transitions) onActionTimeout(r *run, a *graph.Action) {
 	f := r.flights[a.ID]
 	if f != nil && t.mayBeQueued(r, f) {
-		// The action may still be queued, so it has not really timed out. The transition engine has already given up
-		// on it, so start a new transition that waits for the result.
+		// The action might still be queued in the executor, so it has not really timed out. However, the
+		// transition engine has already given up on the action. Start a new transition that waits for the result.
 		t.Log(step.Info, "an action has reached its timeout but may have been queued on its node; "+
 			"continuing to wait for the result", "key", a.OperationKey, "node", a.OnNode)
 		f.timerResetAt, r.lost = t.Now.Mono, true
@@ -194,8 +195,9 @@ func (t *transitions) onActionTimeout(r *run, a *graph.Action) {
 		return
 	}
 	if history.Millis(a.Attr("CRM_meta_interval")) > 0 {
-		// Do not record a timeout for a recurring monitor. It may merely be queued behind other monitors, which the
-		// DC cannot see. The next plan requests the monitor again, and the executor reports any real timeout.
+		// Do not record a timeout for a recurring monitor. The monitor might merely be queued behind other
+		// monitors, and the DC cannot see that queue. The next plan requests the monitor again, and the executor
+		// reports any real timeout.
 		return
 	}
 	res := lrmd.Result{
@@ -249,8 +251,8 @@ func (t *transitions) onAck(a *wire.Ack) {
 	case !a.OK:
 		t.abandonAction(action, a.Why)
 	case leavesRecord(action):
-		// An acknowledgment does not prove that the operation succeeded; only a record in the CIB does. An older
-		// release also acknowledges a canceled operation without an error.
+		// An acknowledgment does not prove that the operation has succeeded; only a record in the CIB does. Nodes
+		// that run an older release send a positive acknowledgment even for a canceled operation.
 		t.abandonAction(action, "the operation ended without a result")
 	default:
 		t.confirm(id, false, false, false)

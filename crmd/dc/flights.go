@@ -15,9 +15,8 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// The run type represents the execution of one transition. A new run may begin while
-// actions of the previous run are in flight. The new run then takes over those actions;
-// see package replan.
+// The run type represents the execution of one transition. A new transition can begin while actions of the
+// previous transition are still in flight. The new transition then takes over those actions; see package replan.
 type run struct {
 	id      int
 	source  string // the file that holds the scheduler's input
@@ -42,8 +41,7 @@ type runningAction struct {
 	// timerResetAt is the time when the transition engine last restarted the action's
 	// timer, or 0.
 	timerResetAt time.Duration
-	// inherited is set if the operation was already running and this DC did not
-	// start it.
+	// inherited is true if this DC did not start the operation, but found it already running.
 	inherited bool
 }
 
@@ -59,8 +57,8 @@ func (f *runningAction) timeout() time.Duration {
 	return timeout
 }
 
-// findAction looks up an action of the current run by its transition key. It also
-// finds actions that an earlier run started.
+// findAction looks up an action of the current transition by its transition key. It also finds actions that were
+// taken over from an earlier transition.
 func (t *transitions) findAction(key graph.Key) (r *run, id int) {
 	if r = t.run; r == nil || key.UUID != t.uuid {
 		return nil, 0
@@ -93,9 +91,9 @@ func (t *transitions) confirm(id int, failed, canFail, quiet bool) {
 // confirmByKey confirms the action with the given transition key. The action's ID may have
 // changed since it was fired.
 //
-// The action may belong to a transition that has already ended, because a transition does not wait for every action.
-// The result is still recorded if a scheduler run that began during that transition is in progress. Otherwise the
-// next transition would take the action over as if it were still running.
+// The action might belong to a transition that has already ended, because a transition does not wait for every
+// action. If a scheduler run that began during that transition is still in progress, the method records the result
+// in the ended transition. Otherwise the next transition would take over the action as if it were still running.
 func (t *transitions) confirmByKey(key graph.Key, err error) {
 	if r, id := t.findAction(key); r != nil {
 		t.confirm(id, err != nil, false, err != nil)
@@ -115,8 +113,8 @@ func (t *transitions) noteProgress(node string) {
 	t.progress[node] = t.Now.Mono
 }
 
-// confirmLater returns a function that confirms an action in flight. Use it in callbacks:
-// a new plan may have given the action's ID to another action by the time they run.
+// confirmLater returns a function that confirms an action in flight. Use it instead of confirm in callbacks,
+// because a new plan might give the action's ID to another action before the callback runs.
 func (t *transitions) confirmLater(a *graph.Action) func(error) {
 	key := t.run.flights[a.ID].key
 	return func(err error) { t.confirmByKey(key, err) }
@@ -143,5 +141,5 @@ func nodeOf(v *view.Cluster, a *graph.Action) *peer.Node {
 	return v.Peers.ByName(a.OnNode)
 }
 
-// skipAction ends an action that did not run, so that nothing that depends on it runs either.
+// skipAction ends an action without running it. The actions that depend on it do not run either.
 func (t *transitions) skipAction(a *graph.Action) { t.confirm(a.ID, true, false, true) }

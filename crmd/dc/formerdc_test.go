@@ -24,7 +24,7 @@ func afterWrites(root *etree.Element, all []step.Action) *etree.Element {
 	return root
 }
 
-// cibOfDC returns a CIB with the given values for dc-uuid and for the DC's dc-stamp attribute.
+// cibOfDC returns a CIB in which dc-uuid is set to uuid, and the dc-stamp attribute of that node is set to stamp.
 func cibOfDC(t *testing.T, uuid, stamp string) *etree.Element {
 	root := cibWith(t, `<node_state id="`+uuid+`" dc-stamp="`+stamp+`"/>`)
 	document.Set(root, "validate-with", "none")

@@ -40,8 +40,8 @@ func (d *Controller) OnFenced(e fencing.Event) {
 	d.fencer.onFenced(e)
 }
 
-// ReconcileFencing updates the fencing operations from the fence device runs that the members listed in their
-// election votes.
+// ReconcileFencing brings the fencing operations up to date. It uses the fence agent runs that the members have
+// reported in their election votes.
 func (d *Controller) ReconcileFencing() {
 	d.fencer.reconcile()
 }
@@ -69,7 +69,8 @@ func (d *Controller) OnJoinRequest(from messaging.MemberID, n *peer.Node, r *wir
 // Removed deletes a node's CIB entries after the node was removed from the cluster.
 func (d *Controller) Removed(name string) { d.OnRemoveNode(&wire.RemoveNode{Name: name}) }
 
-// OnRemoveNode is like [Controller.Removed], but leaves the configuration to the sender if the message asks for that.
+// OnRemoveNode is like [Controller.Removed]. However, if the message says that its sender deletes the node's entry
+// in the nodes section, the DC deletes that entry only if the entry is empty.
 func (d *Controller) OnRemoveNode(m *wire.RemoveNode) {
 	d.states.removeNode(m)
 }
@@ -113,8 +114,8 @@ func (d *Controller) TransitionLost(err error) {
 	d.transitions.onEngineLost(err)
 }
 
-// WriteDone handles the answer to a [step.Write] or [step.Attr]. Call it for the local node's writes
-// too, so that the scheduler's input includes them.
+// WriteDone handles the answer to a [step.Write] or [step.Attr]. Also call it for writes that this node makes
+// outside its DC role, so that the scheduler's input includes those writes too.
 func (d *Controller) WriteDone(token step.Token, v cib.Version, err error) {
 	d.writer.writeDone(token, v, err)
 }

@@ -17,10 +17,10 @@ import (
 	"github.com/quorate/quorate/crmd/view"
 )
 
-// This file keeps the late writes of a former DC from taking effect. A write can be late because it waited for a CIB
-// daemon that was down, or because two partitions were merging. Such a write could mark a running node as fenced, or
-// a stopped node as lost. Each write to the status section therefore applies only while dc-uuid names the DC that
-// made it. The same holds for node removals and attribute updates.
+// This file prevents late writes of a former DC from taking effect. A write can be late because it waited for a
+// CIB daemon that was down, or because two partitions were merging. Such a write could mark a running node as
+// fenced, or a stopped node as lost. Each write to the status section is therefore conditional: it applies only
+// while dc-uuid names the DC that issued the write. The same holds for node removals and attribute updates.
 //
 // The write that sets dc-uuid can be late too, and must not displace a DC that is still active. Each DC therefore
 // keeps a "stamp" in its node_state, and changes the stamp whenever it wins an election or the ring changes. A new
@@ -40,11 +40,12 @@ func rootWithDC(uuid string) string {
 	return "/cib[string(@dc-uuid)='" + uuid + "']"
 }
 
-// writeIfDC makes a write that applies only while dc-uuid has the given value. The request's XPath must
-// begin with "/cib". A deletion that does not apply still succeeds, as does any deletion without a match.
+// writeIfDC issues a write that applies only while dc-uuid has the given value. The request's XPath must begin
+// with "/cib". If dc-uuid has another value, a deletion still reports success, like any deletion whose XPath
+// matches nothing.
 func (w *writer) writeIfDC(uuid, what string, req cib.Request, then func(cib.Version, error)) {
-	// The XPath alone selects the target. Naming the status section only tells the CIB daemon that it need not save
-	// the change to disk.
+	// The XPath alone selects the element to change. The request names the status section only to tell the CIB
+	// daemon that the change need not be saved to disk.
 	req.XPath, req.Section = rootWithDC(uuid)+strings.TrimPrefix(req.XPath, "/cib"), "status"
 	w.inFlight[w.emitWrite(req)] = func(v cib.Version, err error) {
 		if err != nil {
@@ -68,8 +69,8 @@ func (w *writer) claimRole() {
 	w.writeIfDC(former, "dc-uuid", req, nil)
 }
 
-// removeEntries deletes the elements that a path below the CIB's root selects. It fails if the CIB names
-// another DC.
+// removeEntries deletes the elements that match path, which is an XPath relative to the CIB's root. The deletion
+// fails if the CIB names another DC.
 func (w *writer) removeEntries(what, path string, then func(cib.Version, error)) {
 	w.writeThen(what, cib.Request{Op: cib.OpDelete, XPath: rootWithDC(w.UUID()) + path}, func(v cib.Version, err error) {
 		w.checkDeletion(what, v, err, func(err error) { then(v, err) })
@@ -89,8 +90,9 @@ func (w *writer) checkDeletion(what string, v cib.Version, err error, then func(
 	})
 }
 
-// setAttr changes a node attribute on behalf of the DC. The CIB refuses most such updates if dc-uuid names another DC.
-// The callback then gets an error. If there is no callback, the update is retried as long as this node remains the DC.
+// setAttr changes a node attribute on behalf of the DC. If dc-uuid names another DC, the CIB refuses the update,
+// unless [recordsIncident] is true for it. After a refusal, the callback gets an error. If there is no callback, a
+// refused update is retried as long as this node remains the DC.
 func (w *writer) setAttr(up cib.AttrUpdate, then func(cib.Version, error)) {
 	if !recordsIncident(up) {
 		up.IfDC = w.UUID()
@@ -118,7 +120,7 @@ func (w *writer) setAttr(up cib.AttrUpdate, then func(cib.Version, error)) {
 }
 
 // recordsIncident reports whether an attribute update records a resource failure or an incomplete fencing. Such an
-// update must apply even if the DC has changed, because the next DC would not know that it is needed.
+// update must apply even if the DC has changed, because the next DC would not know that the update is needed.
 func recordsIncident(up cib.AttrUpdate) bool {
 	return !up.Delete && (strings.HasPrefix(up.Name, "fail-count-") || strings.HasPrefix(up.Name, "last-failure-") ||
 		up.Name == nodes.UnfencedAttr && up.Value == "0")
@@ -182,8 +184,11 @@ func (w *writer) eraseHistory(uuid string, then func(error)) {
 	})
 }
 
-// unplannedErasure returns the time of the first call of [writer.eraseHistory] that no scheduler run has seen.
+// unplannedErasure returns the time of the first call of [writer.eraseHistory] after the latest scheduler run
+// began. The result is unset if there has been no such call.
 func (w *writer) unplannedErasure() nodes.Mark { return w.unplanned }
 
-// noteErasuresPlanned must be called when a scheduler run begins. A run waits for the DC's writes, so it sees all erasures.
+// noteErasuresPlanned records that the scheduler's input includes all history erasures so far. Call it when a
+// scheduler run begins. A run begins only after the DC's writes are complete, so no erasure can be missing from
+// its input.
 func (w *writer) noteErasuresPlanned() { w.unplanned = nodes.Mark{} }

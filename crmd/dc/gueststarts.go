@@ -11,9 +11,11 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// This file keeps the state of a disconnected guest node in step with its container. [status.StartFailedAttr] makes the
-// scheduler plan without a guest that the cluster fails to bring up. That is safe only as long as nobody can have booted
-// the guest by hand. The controller that connects to the guest clears the attribute too.
+// This file keeps the node_state of a disconnected guest node consistent with the state of the guest's container.
+// If the cluster has failed to start a guest, the DC sets [status.StartFailedAttr], which makes the scheduler plan
+// without that guest. Such a plan is safe only if nobody can have booted the guest by hand, so the DC clears the
+// attribute when a manual boot becomes possible. A controller that connects to the guest also clears the
+// attribute.
 
 // guestsWhere returns the guest nodes that satisfy a condition.
 func (t *transitions) guestsWhere(matches func(*status.Node) bool) []*status.Node {
@@ -24,16 +26,16 @@ func (t *transitions) guestsWhere(matches func(*status.Node) bool) []*status.Nod
 	return slices.DeleteFunc(slices.Clone(c.Nodes), func(n *status.Node) bool { return !n.IsGuest() || !matches(n) })
 }
 
-// noteFailedGuestStart sets [status.StartFailedAttr] if the resource whose start has failed is the container or the
-// connection of a guest node.
+// noteFailedGuestStart handles a failed start of the resource rsc. If rsc is the container or the connection of a
+// guest node, the method sets [status.StartFailedAttr] for that guest.
 func (t *transitions) noteFailedGuestStart(rsc string) {
 	for _, n := range t.guestsWhere(func(n *status.Node) bool { return n.Connection.ID == rsc || n.Connection.Launcher.ID == rsc }) {
 		t.writer.writeStatus("failed start of "+n.Name, view.RemoteState(n.Name, status.StartFailedAttr, "true"))
 	}
 }
 
-// forgetFailedGuestStarts clears [status.StartFailedAttr] for the guests whose containers are unmanaged, because an
-// administrator may start their resources by hand. The result reports whether there was such a guest.
+// forgetFailedGuestStarts clears [status.StartFailedAttr] for each guest whose container is unmanaged, because an
+// administrator might start the resources of such a guest by hand. It reports whether there was such a guest.
 func (t *transitions) forgetFailedGuestStarts() bool {
 	hasFailed := func(name string) bool { return document.Get(t.NodeState(name), status.StartFailedAttr) == "true" }
 	if !slices.ContainsFunc(t.Remotes(), hasFailed) {
@@ -46,8 +48,9 @@ func (t *transitions) forgetFailedGuestStarts() bool {
 	return len(guests) > 0
 }
 
-// forgetIdleGuest is called if a probe has not found a resource stopped. If that resource is the container of an idle,
-// disconnected guest, the guest may have been booted by hand. Its state is then deleted, so that it counts as unknown.
+// forgetIdleGuest deletes the node_state of an idle, disconnected guest node whose container is rsc, so that the
+// guest's state counts as unknown. Call it when a probe of rsc returns a result other than "not running", because
+// someone might then have booted the guest by hand.
 func (t *transitions) forgetIdleGuest(rsc string) {
 	isIdle := func(name string) bool {
 		return document.Get(t.NodeState(name), "in_ccm") == "false" && t.IsRemoteIdle(name)
@@ -56,7 +59,7 @@ func (t *transitions) forgetIdleGuest(rsc string) {
 		return
 	}
 	for _, n := range t.guestsWhere(func(n *status.Node) bool { return isIdle(n.Name) && n.Connection.Launcher.ID == rsc }) {
-		// The condition spares the state if a controller has connected meanwhile.
+		// The XPath condition prevents the deletion if a controller has connected to the guest in the meantime.
 		t.writer.deleteStatus(n.Name, view.StatePath(n.Name, "self::*[@in_ccm='false']"), nil)
 	}
 }

@@ -11,7 +11,8 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// controllerWithGuest returns a DC whose CIB has the guest g, which is down, and its container vm.
+// controllerWithGuest returns a DC whose CIB has a guest node "g" and its container resource "vm". The guest is
+// down.
 func controllerWithGuest(t *testing.T, startFailed, isManaged bool) *Controller {
 	t.Helper()
 	root, err := document.Parse(fmt.Appendf(nil, `<cib validate-with="none" dc-uuid="1"><configuration><crm_config/>
@@ -29,7 +30,7 @@ func controllerWithGuest(t *testing.T, startFailed, isManaged bool) *Controller 
 	return d
 }
 
-// startFailedAfterWrites returns the guest's attribute as it is once the DC's writes have been applied.
+// startFailedAfterWrites applies the DC's writes to the CIB and returns the guest's [status.StartFailedAttr].
 func startFailedAfterWrites(d *Controller) string {
 	section := document.Section(afterWrites(d.Root, d.Take()), "status")
 	return document.Get(document.ChildWith(section, "node_state", "id", "g"), status.StartFailedAttr)

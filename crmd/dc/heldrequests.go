@@ -15,14 +15,17 @@ import (
 	"github.com/quorate/quorate/crmd/wire"
 )
 
-// A client's fencing request reaches the DC even if the DC's CIB daemon is down or hung. With an outdated outlet or
-// level, the fencing would succeed although its target keeps running. The request therefore waits while the DC has a
-// reason to doubt its CIB. If the DC hands over its role meanwhile, the client's node repeats the request.
+// This file delays fencing requests from clients while the DC's CIB might be outdated. A request reaches the DC
+// even if the DC's CIB daemon is down or hung. If the DC used an outdated power outlet or fencing level, the
+// fencing could report success while the target kept running. If the DC role moves to another node during the
+// delay, the client's node repeats the request.
 //
-// The DC does not test its CIB with a write, because that could wait for the very node that is to be fenced.
+// The DC does not use a test write to find out whether its CIB is current, because that write could be blocked by
+// the node that is to be fenced.
 
 const (
-	// maxRequestHold is longer than the time after which a hung CIB daemon is restarted.
+	// maxRequestHold is the longest time for which a request is delayed. It is longer than the time after which a
+	// hung CIB daemon is restarted.
 	maxRequestHold  = 20 * time.Second
 	maxHeldRequests = 1024
 )
@@ -41,8 +44,9 @@ func (f *fencer) onFenceRequest(msg *wire.FenceRequest) {
 		return
 	}
 	if msg.Client == fencing.Controller && f.Options.Bool("maintenance-mode") {
-		// Ignore a node's request for its own fencing in maintenance mode. The node has not seen maintenance mode
-		// begin, for example because its CIB daemon is down. Its controller will exit on its own.
+		// In maintenance mode, ignore a node's request to be fenced itself. A node sends such a request only if it
+		// has missed the start of maintenance mode, for example because its CIB daemon is down. The node's
+		// controller will exit on its own.
 		f.Log(step.Warn, "ignoring a node's request to be fenced because the cluster is in maintenance mode", "target", msg.Target)
 		return
 	}
@@ -57,7 +61,8 @@ func (f *fencer) onFenceRequest(msg *wire.FenceRequest) {
 	f.admitRequest(req, cib.Version{AdminEpoch: msg.AdminEpoch, Epoch: msg.Epoch}, msg.BootID)
 }
 
-// admitRequest starts, holds or refuses a client's request. The boot argument is the target's boot as the client's node knew it, or "".
+// admitRequest starts, delays or refuses a client's fencing request. The argument "boot" is the target's boot ID
+// as known to the client's node, or "" if that ID is unknown.
 func (f *fencer) admitRequest(req fencing.Request, needs cib.Version, boot string) {
 	hasSameTarget := func(h heldRequest) bool { return strings.EqualFold(h.Target, req.Target) }
 	switch {
@@ -114,9 +119,10 @@ func (f *fencer) hasBegun(id string) bool {
 	return f.Fences.HasResult(id) || slices.ContainsFunc(f.Fences.Announced(), func(e fencing.Event) bool { return e.ID == id })
 }
 
-// whyNotUnfenceOnRequest returns the reason to refuse a client's request to unfence a node, or "". A node that is in the
-// ring gets the same check for old copies of its resources as in a planned unfencing. For an absent node, the request
-// may only be meant to switch on its power, and the cluster cannot know whether it has been rebooted.
+// whyNotUnfenceOnRequest returns the reason to refuse a client's request to unfence a node, or "" if there is
+// none. If the node is in the ring, it must not be running an old copy of a resource, as with an unfencing that
+// the scheduler has planned. An absent node is not checked: the client might only want to switch on the node's
+// power, and the cluster cannot know whether the node has rebooted.
 func (f *fencer) whyNotUnfenceOnRequest(target string) string {
 	switch n := f.Peers.ByName(target); {
 	case f.isConnected(target):

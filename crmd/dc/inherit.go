@@ -21,13 +21,14 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// When a node joins, it reports its running and queued operations as pending records. The DC may not know some of
-// these operations, because a former DC requested them or the node began them on its own. The DC "inherits" such
-// operations: it starts no action on a related resource until they have ended.
+// This file handles inherited operations, which are pending operations that this DC did not request. When a node
+// joins, it reports its running and queued operations as pending records. A former DC might have requested some of
+// these operations, or the node might have begun them on its own. The DC starts no action on a related resource
+// until an inherited operation has ended.
 
-// adoptPendingOps makes the DC track pending operations that it is not yet waiting for, so that the
-// next plan accounts for them. It adds the operations to the transition r. If r is nil and such
-// operations exist, it creates a new [run] for them.
+// adoptPendingOps finds the pending operations in the CIB that the DC is not tracking yet, and adds them to the
+// transition r, so that the next plan accounts for them. It returns r. If r is nil and there are such operations,
+// it returns a new [run] that holds them.
 func (t *transitions) adoptPendingOps(r *run) *run {
 	awaited := map[string]bool{}
 	if r != nil {
@@ -73,8 +74,8 @@ func pendingRecords(state *etree.Element) iter.Seq2[*etree.Element, *etree.Eleme
 	}
 }
 
-// actionOf rebuilds the action of a pending record. It returns nil if no online controller
-// could report the result.
+// actionOf reconstructs a graph action from the record of a pending operation. It returns nil if no online
+// controller could report the operation's result.
 func (t *transitions) actionOf(state, resource, record *etree.Element) *graph.Action {
 	rsc, agent := document.ID(resource), history.AgentOf(resource)
 	a := &graph.Action{
@@ -141,9 +142,9 @@ func (t *transitions) stillPending(f *runningAction) bool {
 // mayBeQueued reports whether an unanswered action may still be queued in the executor, or may still be running
 // within its timeout. The timeout begins only when the action's agent starts.
 //
-// Each operation ends within its timeout, so a busy executor must report some result within the longest of those
-// timeouts. An action is overdue only if the executor has been silent for longer than that. No action waits forever,
-// because the executor runs its queues in order.
+// Each operation ends within its timeout, so a busy executor must report some result within the longest timeout of
+// its operations. An action is overdue only if the executor has been silent for longer than that timeout. No
+// action waits forever, because the executor runs its queues in order.
 func (t *transitions) mayBeQueued(r *run, f *runningAction) bool {
 	if n := nodeOf(t.Cluster, f.action); f.action.Kind != graph.RscOp || n == nil || !n.Online() {
 		return false

@@ -16,9 +16,10 @@ import (
 	"github.com/quorate/quorate/crmd/view"
 )
 
-// isolationWaitLeft returns how much longer the DC waits for isolated nodes to stop their resources. A node is isolated
-// if it may be running in a partition without quorum. A DC without quorum does not wait, because its own partition must
-// stop. If fencing is enabled, the DC waits for the fencing instead.
+// isolationWaitLeft returns how much longer the DC waits for isolated nodes to stop their resources. A node is
+// isolated if it might be running in a partition without quorum. The result is 0 if the DC has no quorum, because
+// the DC's own partition must then stop its resources. The result is also 0 if fencing is enabled, because the DC
+// then waits for the fencing instead.
 func isolationWaitLeft(v *view.Cluster) time.Duration {
 	if v.Options.Bool("stonith-enabled") || (!v.Quorum.Quorate && v.Options.Text("no-quorum-policy") != "ignore") {
 		return 0
@@ -33,7 +34,7 @@ func isolationWaitLeft(v *view.Cluster) time.Duration {
 	return left
 }
 
-// stopTime returns the time that an isolated node is given to stop its resources in sequence.
+// stopTime returns how long the DC allows an isolated node for stopping its resources one after another.
 func stopTime(v *view.Cluster, n *peer.Node, state *etree.Element) time.Duration {
 	wait := estimateStops(state)
 	for r := range document.All(state, "lrm_resource") {
@@ -50,9 +51,9 @@ func stopTime(v *view.Cluster, n *peer.Node, state *etree.Element) time.Duration
 	return min(wait, v.Cfg.IsolationLimit)
 }
 
-// estimateStops estimates how long a node needs to stop its active resources. The stops have not been
-// timed, so the estimate is twice the duration of each resource's last operation. A stop is often slower
-// than the start: the Filesystem agent, for example, first looks for processes that use the mount.
+// estimateStops estimates how long a node needs to stop its active resources. The real durations of the stops are
+// unknown, so each stop is assumed to take twice as long as the resource's last operation. A stop is often slower
+// than a start. The Filesystem agent, for example, first looks for processes that use the mount.
 func estimateStops(state *etree.Element) time.Duration {
 	var total time.Duration
 	for r := range document.All(state, "lrm_resource") {
@@ -72,7 +73,7 @@ const (
 	// legacyIsolationWait is the minimum wait for an isolated node that runs Quorate's first release. Such a node
 	// elects its own DC and runs the scheduler before it stops anything.
 	legacyIsolationWait = 500 * time.Millisecond
-	// stopOverhead allows for recording a stop and starting its agent.
+	// stopOverhead is the time allowed for recording a stop operation and launching its resource agent.
 	stopOverhead = 40 * time.Millisecond
 )
 
@@ -88,12 +89,13 @@ func graceLeft(v *view.Cluster) time.Duration {
 	return left
 }
 
-// mergeWait is how long a partition that has gained quorum through a merge waits for the remaining nodes. It covers
-// several of the intervals at which rings look for each other.
+// mergeWait is how long a partition that has gained quorum through a merge waits for the remaining nodes. Separate
+// rings look for each other periodically, and mergeWait is long enough for several such attempts.
 const mergeWait = 2 * time.Second
 
-// mergeWaitLeft returns how much longer the DC waits for absent nodes that it would otherwise fence. After an outage of
-// the whole network, the nodes find each other in steps. The first majority must not fence those that are a moment late.
+// mergeWaitLeft returns how much longer the DC waits for absent nodes that it would otherwise fence. After an
+// outage of the whole network, the nodes do not all reconnect at the same time. The first partition that has
+// quorum must not fence nodes that reconnect a moment later.
 func mergeWaitLeft(v *view.Cluster) time.Duration {
 	left := v.QuorumByMerge.At + mergeWait - v.Now.Mono
 	if !v.QuorumByMerge.Set || left <= 0 || !v.Quorum.Quorate || !v.Options.Bool("stonith-enabled") {

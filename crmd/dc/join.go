@@ -20,9 +20,10 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// Both sides retry a join after a lost message. The DC repeats a message that the member has not
-// answered, and a member that knows a DC but has not joined announces itself. A retry keeps the
-// original join ID, so that a late answer to either message is accepted.
+// Both the DC and the joining member retry a join after a lost message. The DC repeats any message that the member
+// has not answered. A member that knows the DC but has not joined sends an announcement. A retry keeps the
+// original join ID, so that the DC accepts a late answer to the original message as well as an answer to the
+// repeated message.
 
 // Timing of the join protocol.
 const (
@@ -146,8 +147,9 @@ func whyIncompatible(featureSet string) string {
 func (j *joins) onJoinConfirm(from messaging.MemberID, n *peer.Node, msg *wire.JoinConfirm) {
 	joins := func() bool { return j.round.Phase(from) == join.Finalized && j.round.JoinID(from) == msg.JoinID }
 	if msg.Written && j.round.Phase(from) == join.Confirmed && !j.hasHistory(n, msg.LRM) && j.takeReport(from) != nil {
-		// The member has written its operation history, but the DC has also written an older copy on the member's
-		// behalf. The DC's write may have overwritten the member's, so the member must join again.
+		// The member has written its operation history, but the DC has also written an older copy of that history
+		// on the member's behalf. The DC's copy might have overwritten the newer history, so the member must join
+		// again.
 		j.round.Remove(from)
 		j.offerNewcomers()
 		return
@@ -209,8 +211,8 @@ func (j *joins) admit(from messaging.MemberID, n *peer.Node, msg *wire.JoinConfi
 	j.advanceState()
 }
 
-// restoreUnfencing rewrites the attributes that record a member's unfencing if the CIB has lost them. It does nothing
-// if the member is known to have been fenced from storage since that unfencing.
+// restoreUnfencing rewrites the attributes that record a member's unfencing if the CIB has lost them. It does
+// nothing if the DC knows that the member was fenced from storage after that unfencing.
 func (j *joins) restoreUnfencing(n *peer.Node, u *wire.Unfencing) {
 	if u != nil && j.Seen.Attr(n.UUID(), nodes.UnfencedAttr) == "" && !j.Record(n).AwaitsUnfencing {
 		for _, up := range unfencingAttrs(n.Name, *u) {

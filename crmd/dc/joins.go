@@ -145,7 +145,8 @@ func (j *joins) phase(m messaging.MemberID) join.Phase {
 }
 
 // isWaived reports whether the DC has stopped waiting for a member to join. If the member has missed its deadline,
-// the DC keeps waiting until the CIB shows it as failed. Otherwise the scheduler would not fence the member.
+// the DC still waits until the CIB shows the member as failed. If the scheduler ran any earlier, it would not
+// fence the member.
 func (j *joins) isWaived(m messaging.MemberID) bool {
 	if !j.hasFailedToJoin(m) {
 		return j.late[m].state != lateAwaited
@@ -162,7 +163,8 @@ func (j *joins) hasFailedToJoin(m messaging.MemberID) bool {
 	return j.late[m].state == lateFailed && n != nil && !j.Record(n).Is(nodes.CutOff, nodes.Fenced)
 }
 
-// isFirstRelease reports whether a member has said in its join that it speaks only wire version 1.
+// isFirstRelease reports whether a member runs Quorate's first release. Such a member states in its join request
+// that it supports only version 1 of the wire protocol.
 func (j *joins) isFirstRelease(m messaging.MemberID) bool {
 	speaks, known := j.speaks[m]
 	return known && speaks.Max < 2

@@ -16,10 +16,10 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// This file handles members that do not join in time. The DC cannot simply ignore such a controller, which may only
-// be paused. When it resumes, it executes the commands that a former DC sent before the DC changed. It may also have
-// results that the CIB lacks. The DC therefore plans nothing until the member has reported its history, is known to
-// run nothing, or has been declared failed.
+// This file handles members that do not join in time. The DC cannot simply ignore such a member, because its
+// controller might only be paused. When the controller resumes, it executes any commands that it received from a
+// former DC. The member might also have operation results that are missing from the CIB. The DC therefore plans
+// nothing until the member has reported its history, is known to run nothing, or has been declared failed.
 
 // hungControllerLimit is how long the service manager lets a controller hang before restarting it.
 const hungControllerLimit = 20 * time.Second
@@ -75,9 +75,10 @@ func (j *joins) reviewLateMember(m messaging.MemberID, n *peer.Node) lateMember 
 	return late
 }
 
-// isAccountedFor reports whether the DC can safely plan without a member that has not joined. That is safe if the
-// member has no unfinished commands from a former DC and the CIB shows every resource that it runs. The DC can know
-// this from the member's own report. It also knows this if the node was stopped or fenced and has not joined since.
+// isAccountedFor reports whether the DC can safely plan without a member that has not joined. Planning is safe if
+// the member has no unfinished commands from a former DC and the CIB shows every resource that the member runs.
+// The DC can be sure of both conditions in two cases: the member has reported its history, or the node was shut
+// down or fenced and has not joined afterward.
 func (j *joins) isAccountedFor(m messaging.MemberID, n *peer.Node) bool {
 	if report := j.unwrittenReport(m); report != nil {
 		return !showsActivity(report)
@@ -89,8 +90,8 @@ func (j *joins) isAccountedFor(m messaging.MemberID, n *peer.Node) bool {
 	return !j.Stale && down && !j.Runs(n.UUID())
 }
 
-// unwrittenReport returns the history that a member has reported in its unfinished join but has not
-// written yet, or nil.
+// unwrittenReport returns the operation history that a member has reported during its unfinished join. It returns
+// nil if there is no such report, or if the member has already written the history to the CIB.
 func (j *joins) unwrittenReport(m messaging.MemberID) *wire.JoinConfirm {
 	report := j.unwritten[m]
 	if report == nil || report.JoinID != j.round.JoinID(m) || j.round.Phase(m) != join.Finalized {

@@ -26,16 +26,17 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// If the source node of a live migration is lost, the resource can arrive on the target at any time until the source is
-// fenced, even after a stop on the target. The fencing then erases the only record of the migration. The DC therefore
-// deletes the resource's history on the target. This makes the scheduler probe the resource on the target before
-// starting it anywhere.
+// This file handles live migrations whose source node is lost. Until the source is fenced, the resource can still
+// arrive on the target at any time, even after a stop on the target. The fencing then erases the source's history,
+// which holds the only record of the migration. The DC therefore deletes the resource's history on the target as
+// well. The deletion makes the scheduler probe the resource on the target before starting the resource anywhere.
 //
-// If fencing is disabled, the scheduler ignores the history of an absent source. The DC then
-// has the target probed as soon as it stops waiting for the source.
+// If fencing is disabled, the scheduler ignores the history of an absent source. In that case, the DC triggers the
+// probe on the target as soon as the DC stops waiting for the source to return.
 
-// unprobedAttr is a node_state attribute of a migration's source. It lists the interrupted migrations for which the
-// DC has yet to delete the resource's history on the target. If the DC changes, the next DC completes the deletions.
+// unprobedAttr is an attribute in the node_state of a migration's source node. It lists the interrupted migrations
+// whose target still needs a new probe, which the DC triggers by deleting the resource's history on the target. If
+// the DC changes, the next DC uses the list to complete the deletions.
 const unprobedAttr = status.UnprobedMigrationsAttr
 
 // A migration is a live migration whose source was lost.
@@ -63,9 +64,10 @@ func (s *nodeStates) noteInterruptedMigration(resource, source, target string) {
 	}
 }
 
-// onMigrationSourceFenced arranges a new probe on the target of each live migration from the given fenced node. Call
-// it before erasing that node's operation history, so that the migration is not forgotten if the DC changes. A new DC
-// then finds the migration's record, an entry in [unprobedAttr], or a target that needs a probe.
+// onMigrationSourceFenced arranges a new probe on the target of each live migration from the given fenced node.
+// Call it before erasing the fenced node's operation history, so that the CIB always holds a trace of the
+// migration in case the DC changes. A new DC then finds the migrate_to record, an entry in [unprobedAttr], or a
+// target that already needs a probe.
 func (s *nodeStates) onMigrationSourceFenced(uuid string) {
 	s.takeMigrationOrders(func(source string) bool { return source == uuid })
 	for rsc := range document.All(s.NodeState(uuid), "lrm_resource") {
@@ -81,13 +83,13 @@ func (s *nodeStates) onMigrationSourceFenced(uuid string) {
 	s.reprobeTargets()
 }
 
-// isOpenOnSource reports whether a migration may still deliver its resource to the target, judging by the source's
-// operation history. If so, not even a stop on the target proves that the migration is over. The argument is the
-// source's <lrm_resource> element, or nil.
+// isOpenOnSource reports whether the source's operation history shows that a migration might still deliver its
+// resource to the target. If so, not even a stop on the target proves that the migration is over. The argument is
+// the source's <lrm_resource> element, or nil.
 //
-// The result is false if the source has run later operations and the target has shut down. The migration must be an
-// old one in that case, because the scheduler lets a target shut down only after the source has stopped the resource
-// or been fenced.
+// The result is false if the source has run other operations after the migrate_to and the target has shut down.
+// Such a migration must be over, because the scheduler lets a target shut down only after the source has stopped
+// the resource or has been fenced.
 func (s *nodeStates) isOpenOnSource(records *etree.Element) bool {
 	record := migrateToRecord(records)
 	if record == nil {
@@ -108,8 +110,8 @@ func (s *nodeStates) hasStoppedCleanly(uuid string) bool {
 	return s.hasShutDown(uuid) && s.Record(s.Peers.ByUUID(uuid)).Is(nodes.Stopped)
 }
 
-// takeMigrationOrders stops tracking the migrate_to actions whose source node is lost, as reported by isLost. If the
-// CIB has no record of such an action, the method notes it as an interrupted migration.
+// takeMigrationOrders stops tracking each migrate_to action for whose source node isLost returns true. If the CIB
+// has no record of such an action, the method treats the action as an interrupted migration.
 func (s *nodeStates) takeMigrationOrders(isLost func(source string) bool) {
 	var kept []view.MigrationOrder
 	for _, o := range s.MigrationOrders {
@@ -117,9 +119,11 @@ func (s *nodeStates) takeMigrationOrders(isLost func(source string) bool) {
 		case !isLost(o.Source):
 			kept = append(kept, o)
 		case o.Arrived:
-			// The migration is over. A former DC may have erased the source's record after a fencing.
+			// The migration is over. Its record might be missing only because a former DC has fenced the source
+			// and erased the source's history.
 		case s.isWrittenOff(o.Source) && !s.HasHistory(o.Source) && s.hasStoppedCleanly(attrs.NodeID(s.Root, o.Target)):
-			// A former DC has fenced the source. If it had not dealt with the target, it would have left an [unprobedAttr].
+			// A former DC has fenced the source. Nothing is left to do here: if the target still needed a probe,
+			// the former DC would have listed the migration in [unprobedAttr].
 		case document.Get(migrateToRecord(s.HistoryOf(o.Source, o.Resource)), "transition-key") != o.Key:
 			s.noteInterruptedMigration(o.Resource, o.Source, o.Target)
 		}
@@ -173,10 +177,10 @@ func (s *nodeStates) noteUnfinished(m migration) {
 	}
 }
 
-// findErasedMigrations looks for unfinished migrations whose operation record has disappeared from the source node.
-// It handles them as if the source had been fenced. The record disappears when the source's executor is restarted
-// cleanly, or when its history is refreshed. A record also counts as erased if the scheduler ignores the source's
-// history (see isWrittenOff).
+// findErasedMigrations looks for unfinished migrations whose migrate_to record has disappeared from the source's
+// history. It handles such migrations as if the source had been fenced. The record disappears when the source's
+// executor is restarted cleanly, or when the source's history is refreshed. A record also counts as erased if the
+// scheduler ignores the source's history (see isWrittenOff).
 func (s *nodeStates) findErasedMigrations() {
 	if s.Root == nil {
 		return
@@ -189,8 +193,9 @@ func (s *nodeStates) findErasedMigrations() {
 				s.noteMigration(document.ID(state), document.ID(rsc), migrateToRecord(rsc))
 			}
 		}
-		// A record may have been written and erased while no DC was watching. If the target has shut down since, the DC that
-		// allowed the shutdown had dealt with the migration.
+		// A migrate_to record might have been written and erased while there was no DC to see it, so also check
+		// the migrate_to actions that were sent. Skip an action whose target has shut down, because the DC that
+		// allowed the shutdown had already handled the migration.
 		for _, o := range s.MigrationOrders {
 			remote := s.Remote(o.Target)
 			isTargetDown := s.hasShutDown(attrs.NodeID(s.Root, o.Target)) ||
@@ -207,7 +212,9 @@ func (s *nodeStates) findErasedMigrations() {
 		joining := n != nil && n.Online() && s.joins.phase(n.Member) != join.Confirmed
 		switch record := migrateToRecord(records); {
 		case s.isOver(m, records) && (!joining || s.hasStoppedCleanly(attrs.NodeID(s.Root, m.target))):
-			// A join may erase the record. A target that has shut down could not be probed then, and would be fenced.
+			// Stop tracking the migration. While the source is joining, do so only if the target has shut down.
+			// The join might erase the migrate_to record, and the target would then need a probe. A target that
+			// has shut down cannot be probed, so it would be fenced.
 		case joining:
 			unfinished = append(unfinished, m)
 		case record == nil, s.isWrittenOff(m.source), !s.isOpenOnSource(records) && s.targetHistoryMayMislead(m, record):
@@ -227,16 +234,17 @@ func (s *nodeStates) isOver(m migration, records *etree.Element) bool {
 	return record != nil && !s.isOpenOnSource(records) && s.targetHistorySuffices(m, record) && !s.targetHistoryMayMislead(m, record)
 }
 
-// targetHistorySuffices reports whether the scheduler can safely handle an interrupted migration
-// without a new probe on the target. It checks the resource's operation history on the target. The
-// history must be empty, show the resource as running, or be newer than the migration.
+// targetHistorySuffices reports whether the scheduler can safely handle an interrupted migration without a new
+// probe on the target. That is the case if the resource's operation history on the target is empty, shows the
+// resource as running, or is newer than the migration.
 func (s *nodeStates) targetHistorySuffices(m migration, record *etree.Element) bool {
 	last := history.Last(historyByName(s.Cluster, m.target, m.resource))
 	return last == nil || history.Runs(last) || s.hasMigrateFrom(m, record) || status.NewerOp(last, record) > 0
 }
 
-// targetHistoryMayMislead reports whether the last operation on a migration's target may hide the resource, although it
-// appears to be newer than the migration. Unless a migrate_from record names the migration, that is possible in two cases:
+// targetHistoryMayMislead reports whether a resource might be running on a migration's target although the last
+// operation there does not show it and appears to be newer than the migration. The result is false if a
+// migrate_from record names the migration. Otherwise the result is true in two cases:
 //
 //   - The operation is a probe that has not found the resource, and migrate_to has failed. The resource may have arrived
 //     after the probe.
@@ -270,16 +278,17 @@ func haveSameDC(a, b *etree.Element) bool {
 	return errA == nil && errB == nil && keyA.UUID == keyB.UUID
 }
 
-// expectsArrival reports whether a node is waiting for a resource to migrate to it. A waiting node has the resource
-// in its list of possibly active resources, without an agent name. Entries with an agent name are ignored, because
-// they remain in the list after the resource has stopped.
+// expectsArrival reports whether a node is waiting for a resource to migrate to it. Each node keeps a list of
+// resources that might be active, and an expected resource appears in that list without an agent name. Entries
+// with an agent name are ignored, because they remain in the list after the resource has stopped.
 func (s *nodeStates) expectsArrival(uuid, resource string) bool {
 	list := activelist.Parse(document.Get(document.Child(s.NodeState(uuid), "lrm"), activelist.Attr))
 	return slices.ContainsFunc(list, func(e activelist.Entry) bool { return e.ID == resource && e.Type == "" })
 }
 
-// reprobeTargets makes the scheduler probe the target of each interrupted migration after the migration's source has
-// been fenced, or is being recovered without fencing (see isWrittenOff).
+// reprobeTargets makes the scheduler probe the target of each interrupted migration. It handles a migration only
+// once the source has been fenced, or once the scheduler recovers the source's resources without fencing (see
+// isWrittenOff).
 func (s *nodeStates) reprobeTargets() {
 	s.takeMigrationOrders(s.isAbsent)
 	s.findErasedMigrations()
@@ -287,8 +296,9 @@ func (s *nodeStates) reprobeTargets() {
 	var changed []string // the sources whose unprobedAttr is out of date
 	for _, m := range s.migrations {
 		if !m.fenced && s.Root != nil && s.hasStoppedCleanly(m.source) && s.hasStoppedCleanly(attrs.NodeID(s.Root, m.target)) {
-			// A DC lets nodes shut down only after it has dealt with their migrations. A refresh may have erased the
-			// record, and doubting the migration now would get the target fenced.
+			// Drop the migration, because a DC lets nodes shut down only after it has handled their migrations.
+			// The migrate_to record might be missing merely because of a refresh, and treating the migration as
+			// interrupted would get the target fenced.
 			continue
 		}
 		m.fenced = m.fenced || s.isWrittenOff(m.source) || s.hasReturnedWithoutRecord(m)
@@ -340,11 +350,11 @@ func (s *nodeStates) writeUnprobed(source string) {
 	s.writer.writeStatus("migrations from "+source, state)
 }
 
-// reprobe deletes a resource's history on the migration target if that history says that
-// the resource is stopped. It returns false if it must be called again later.
+// reprobe deletes a resource's history on the migration target if that history shows the resource as stopped. The
+// method returns false if the caller must call it again later.
 //
-// The deletion is complete only when the target's controller has confirmed it. If that controller is replaced first, its
-// successor writes the old history back when it joins.
+// The deletion is complete only when the target's controller has confirmed it. If that controller restarts before
+// it confirms, the new controller writes the old history to the CIB again when it joins.
 func (s *nodeStates) reprobe(m *migration) (done bool) {
 	uuid := attrs.NodeID(s.Root, m.target)
 	node, remote := s.controllerOf(m.target)
@@ -404,7 +414,8 @@ func (s *nodeStates) onForgotten(f *wire.Forgotten) {
 	s.setReprobeTimer()
 }
 
-// setReprobeTimer sets the timer for the next time at which a migration's target is asked again.
+// setReprobeTimer sets the timer for the next retry of a request that tells a migration's target to erase a
+// resource's history.
 func (s *nodeStates) setReprobeTimer() {
 	var times []time.Duration
 	for _, m := range s.migrations {

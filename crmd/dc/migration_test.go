@@ -50,7 +50,8 @@ func TestNextDCProbesTargetOfInterruptedMigration(t *testing.T) {
 		t.Fatalf("the next DC must delete the target's history and keep the note, but writes:\n%s", got)
 	}
 
-	// The target fails to erase its own copy of the history, although the CIB no longer shows that history.
+	// The resource's history has been deleted from the CIB, but the target reports that it has failed to erase its
+	// local copy.
 	rsc := second.HistoryOf("2", "vm")
 	rsc.Parent().RemoveChild(rsc)
 	second.OnForgotten(&wire.Forgotten{ID: second.states.migrations[0].request, Why: "lrmd is restarting"})
@@ -71,8 +72,9 @@ func TestNextDCProbesTargetOfInterruptedMigration(t *testing.T) {
 	}
 }
 
-// The target has joined, but the DC's copy of the CIB does not show the history that it has written. That history may say
-// that the resource is stopped, so the migration must not be dropped yet.
+// This test checks that the DC keeps tracking an interrupted migration while its copy of the CIB is behind. That
+// copy might not yet show the history that the target wrote when it joined. If that history shows the resource as
+// stopped, the target needs a new probe.
 func TestMigrationIsKeptWhileTheCIBIsBehind(t *testing.T) {
 	d := controllerWith(t, `<node_state id="2" uname="node2"/><node_state id="3" uname="node3" unprobed_migrations="vm=node2"/>`)
 	d.writer.requireVersion(cib.Version{AdminEpoch: 9})
@@ -85,7 +87,9 @@ func TestMigrationIsKeptWhileTheCIBIsBehind(t *testing.T) {
 	}
 }
 
-// The source's record was erased before this DC took over, so only the order shows the migration.
+// This test checks that a new DC detects an interrupted migration whose migrate_to record was erased before this
+// DC took over. The only remaining evidence is the [view.MigrationOrder], which shows that a migrate_to action was
+// sent to the source.
 func TestNextDCFindsMigrationWhoseRecordWasErased(t *testing.T) {
 	d := controllerWith(t, `<node_state id="3" uname="node3"/><node_state id="2" uname="node2"><lrm id="2"><lrm_resources>`+
 		`<lrm_resource id="vm"><lrm_rsc_op id="vm_last_0" operation="monitor" call-id="5" rc-code="7" op-status="0"/>`+

@@ -17,9 +17,10 @@ import (
 	"github.com/quorate/quorate/crmd/view"
 )
 
-// The scheduler finds a node's state by its ID, and fences the node by its name. A restored configuration can pair IDs
-// and names differently than the ring does, for example if the cluster has been rebuilt since the backup. The wrong
-// machine would then be fenced, so the DC corrects the nodes section before it plans.
+// This file corrects the node IDs in the nodes section. The scheduler looks up a node's state by ID, but fences
+// the node by name. A configuration that was restored from a backup can pair IDs and names differently than the
+// ring does, for example if the cluster was rebuilt after the backup. The scheduler would then fence the wrong
+// machine, so the DC corrects the nodes section before it runs the scheduler.
 
 var errNodeIDs = errors.New("the node IDs in the CIB are being corrected")
 
@@ -40,10 +41,12 @@ func (s *nodeStates) correctNodeIDs() bool {
 	return true
 }
 
-// identifiedNodes returns the nodes for which the pairing of ID and name is certain. It omits nodes that may be
-// replacement machines, because a replacement takes over the old machine's entry only when it joins. A node may be a
-// replacement if the status section has another machine with its ID or name, or if it is absent and the CIB does not
-// know its name.
+// identifiedNodes returns the nodes for which the pairing of ID and name is certain. It omits any node that might
+// be a replacement machine, because a replacement takes over the old machine's entry only when the replacement
+// joins.
+//
+// A node might be a replacement in two cases. In the first, the status section has a different machine with the
+// same ID or name. In the second, the node is absent and the CIB does not know its name.
 func identifiedNodes(v *view.Cluster) []*peer.Node {
 	return slices.DeleteFunc(v.Peers.All(), func(n *peer.Node) bool {
 		if n.Name == "" || v.Peers.ByName(n.Name) != n {
@@ -65,9 +68,9 @@ func contradicts(e *etree.Element, n *peer.Node) bool {
 	return document.Get(e, "type") != "remote" && (document.ID(e) == n.UUID()) != hasName(e, n)
 }
 
-// dropFormerRemotes removes the old remote node entry and state of each machine that has become a cluster node,
-// provided that the remote node is idle. It reports whether it has found any. If the old entry stayed, it would
-// receive the cluster node's attributes, including shutdown requests.
+// dropFormerRemotes looks for idle remote nodes whose machines have become cluster nodes, and deletes their old
+// entries and states from the CIB. It reports whether it has found any such node. If an old entry stayed, it would
+// receive the attributes that are meant for the cluster node, including shutdown requests.
 func (s *nodeStates) dropFormerRemotes() bool {
 	found := false
 	for entry := range document.Children(document.Section(s.Root, "nodes"), "node") {
@@ -91,7 +94,8 @@ func isMislisted(section *etree.Element, n *peer.Node) bool {
 	return slices.ContainsFunc(section.SelectElements("node"), func(e *etree.Element) bool { return contradicts(e, n) })
 }
 
-// entryNamed returns the entry that has the name of n, or nil. Among several, it prefers the one with the right ID.
+// entryNamed returns the entry in the nodes section that has the name of node n, or nil. If several entries have
+// that name, it prefers the entry that also has n's ID.
 func entryNamed(section *etree.Element, n *peer.Node) *etree.Element {
 	var found *etree.Element
 	for e := range document.Children(section, "node") {

@@ -64,9 +64,10 @@ func nodeEntry(uuid, name string) cib.Request {
 	return cib.Request{Op: cib.OpModify, Section: "nodes", CanCreate: true, Data: document.Compact(e)}
 }
 
-// restoreUnfencedNodes restores the missing entry of each cluster node that is not known to be down, for example after
-// an older configuration was loaded. The scheduler ignores the state of a node that has no entry, so it would start
-// the node's resources elsewhere without fencing it.
+// restoreUnfencedNodes adds a cluster node back to the nodes section if its entry is missing and the node is not
+// known to be down. An entry can go missing when an older configuration is loaded, for example. The scheduler
+// ignores the state of a node that has no entry, so it would start the node's resources elsewhere without fencing
+// the node.
 func (s *nodeStates) restoreUnfencedNodes() {
 	if !s.Options.Bool("stonith-enabled") {
 		return
@@ -85,7 +86,7 @@ func (s *nodeStates) restoreUnfencedNodes() {
 	}
 }
 
-// restoreMembers restores the node entries, feature sets and boot IDs of members that the CIB has lost.
+// restoreMembers rewrites each member's node entry, feature set and boot ID if the CIB has lost them.
 func (j *joins) restoreMembers() {
 	nodes := document.Section(j.Root, "nodes")
 	for _, m := range j.round.In(join.Confirmed) {

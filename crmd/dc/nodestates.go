@@ -83,5 +83,6 @@ func (s *nodeStates) forgetWritten() {
 	s.lastQuorum = ""
 }
 
-// cancelRemoval stops the retries to delete a removed node, because it has joined again.
+// cancelRemoval stops retrying the deletion of a removed node from the CIB. Call it when the node has joined
+// again.
 func (s *nodeStates) cancelRemoval(name string) { delete(s.removing, name) }

@@ -18,8 +18,8 @@ import (
 // OnOutage records in the status section which daemons a node reports as unusable.
 //
 // If the node's executor is unusable and no other node can take over, OnOutage also restarts the timeouts of the
-// node's actions. Those actions have not run. If they were recorded as failed, their resources would stay stopped
-// after the executor has returned.
+// node's actions. Those actions have not run. If they timed out and were recorded as failed, their resources would
+// stay stopped even after the executor returned.
 func (d *Controller) OnOutage(n *peer.Node, o *wire.Outage) {
 	if slices.Contains(strings.Fields(o.Daemons), string(step.ExecutorDaemon)) && !d.hasUsableNode() {
 		d.transitions.noteProgress(n.Name)

@@ -12,9 +12,10 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// This file handles a DC whose CIB may be outdated. The DC first waits for the missing CIB daemons. If they stay
-// away, it plans as if it had no quorum and no-quorum-policy were "freeze". Healthy resources then keep running. The
-// DC can still stop a resource after a failure, a shutdown request or the loss of a ticket.
+// This file handles a DC whose CIB might be outdated because another node's CIB daemon is not running. The DC
+// first waits for the missing daemons. If they do not return, the DC plans as if it had no quorum and
+// no-quorum-policy were "freeze". Healthy resources then keep running. The DC can still stop a resource after a
+// failure, a shutdown request or the loss of a ticket.
 
 // followCIBCheck requests a scheduler run when the DC begins to suspect that its CIB is outdated, and again when the
 // CIB is known to be current.

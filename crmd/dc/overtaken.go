@@ -15,8 +15,9 @@ import (
 // does not prove that the node is down, so the DC fences the node again. If the machine boots faster than the agent
 // acts, this could go on forever, with each attempt switching off a newly booted node.
 //
-// If the second attempt is overtaken too, the DC therefore pauses for as long as that attempt took. This gives the
-// node enough time to rejoin, after which it needs no fencing. The node's resources stay blocked during the pause.
+// If the second attempt is overtaken too, the DC therefore delays the next attempt by the duration of the second
+// attempt. This pause gives the node enough time to rejoin, and a node that has rejoined needs no fencing. The
+// node's resources stay blocked during the pause.
 
 // An overtakenFencing tracks the retries of a fencing whose target rejoined before the fence agent had finished.
 type overtakenFencing struct {
@@ -28,9 +29,9 @@ type overtakenFencing struct {
 // overtakenFencings maps lowercase node names to their [overtakenFencing] entries.
 type overtakenFencings map[string]*overtakenFencing
 
-// noteResult records the result of a fencing, and starts a pause if a retry was overtaken. "Overtaken" means that the
-// devices succeeded, but the target may have rejoined in the meantime. Such a result either has Back set, or is
-// withdrawn and names a device.
+// noteResult records the result of a fencing, and starts a pause if the fencing was a retry and was overtaken.
+// "Overtaken" means that the fence devices succeeded, but the target might have rejoined in the meantime. The
+// event of an overtaken fencing either has its Back field set, or is marked as withdrawn and names a device.
 func (o overtakenFencings) noteResult(e fencing.Event, now time.Duration) {
 	if e.Action == "on" || e.Manual() {
 		return

@@ -18,9 +18,10 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// withMigrateToKey returns a migrate_from action with the transition key of its migrate_to attached. The key comes
-// from the source's history, because a former DC may have ordered the migrate_to. The action is returned unchanged if
-// it is not a migrate_from, or if the source has no record of a successful migrate_to to the action's node.
+// withMigrateToKey attaches to a migrate_from action the transition key of the corresponding migrate_to, and
+// returns the action. The key is read from the source's history, because a former DC might have requested the
+// migrate_to. Other kinds of action are returned unchanged. A migrate_from is also returned unchanged if the
+// source has no record of a successful migrate_to with the same target.
 func withMigrateToKey(c *view.Cluster, a graph.Action) graph.Action {
 	if a.Operation != "migrate_from" || a.Primitive == nil {
 		return a
@@ -47,9 +48,9 @@ func withTargetLastKey(c *view.Cluster, a graph.Action) graph.Action {
 	return a
 }
 
-// finishedMigrations returns the transition keys of the migrate_to records that the target's migrate_from record
-// proves to be finished. The next migrate_from replaces that record, so it must preserve the keys. There is at most
-// one key for each node.
+// finishedMigrations returns the transition keys of the migrate_to operations that are known to be finished
+// because the target's current migrate_from record names them. The next migrate_from will overwrite that record,
+// so the new record must carry these keys too. The result has at most one key for each source node.
 func finishedMigrations(c *view.Cluster, target, resource string) []string {
 	from := migrateFromRecord(historyByName(c, target, resource))
 	var keys []string

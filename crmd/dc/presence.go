@@ -12,9 +12,9 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// If fencing is enabled, the scheduler treats a node that is in the ring but has not joined as
-// pending, and starts no resource anywhere until that node has been probed. This is correct while the
-// node boots, but a controller that never starts must not block the cluster forever.
+// This file decides how the CIB describes a node that is in the ring but has not joined. If fencing is enabled,
+// the scheduler treats such a node as pending, and starts no resource anywhere until the node has been probed.
+// Waiting is correct while the node boots, but a controller that never starts must not block the cluster forever.
 
 // The presence type determines how the CIB describes a node that is in the ring.
 type presence int
@@ -64,15 +64,15 @@ func (s *nodeStates) presence(n *peer.Node) presence {
 	return presenceActual
 }
 
-// missingSince returns when a node began to be missing. A node is missing if it is in the
-// ring, but its controller is absent or has failed to join.
+// missingSince reports whether a node is missing, and if so, since when. A node is missing if it is in the ring,
+// but its controller is absent or has failed to join.
 func (s *nodeStates) missingSince(n *peer.Node) (since time.Duration, missing bool) {
 	mark := s.Record(n).Missing
 	return mark.At, mark.Set && (!n.Online() || s.joins.isWaived(n.Member))
 }
 
-// setMissingTimer sets the timer for the next time at which a controller will have been
-// missing for too long.
+// setMissingTimer sets the timer for the next time at which dc-deadtime or node-pending-timeout expires for a node
+// whose controller is missing.
 func (s *nodeStates) setMissingTimer() {
 	var next time.Duration
 	for _, n := range s.Peers.All() {

@@ -15,9 +15,11 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// A probe's record carries the time at which the probe began, by the clock of its node. If that clock is behind the
-// DC's, a failed probe can be older than its failure-timeout when it arrives. The scheduler would repeat such a probe
-// forever and never recover the resource. The scheduler's input therefore dates the probe from its arrival.
+// This file keeps a failed probe from expiring early because of clock skew. A probe's record holds the time at
+// which the probe began, according to the clock of the probed node. If that clock is behind the DC's clock, the
+// failure can seem older than failure-timeout as soon as the result arrives. The scheduler would then repeat the
+// probe forever and never recover the resource. In the scheduler's input, the DC therefore replaces the probe's
+// timestamp with the time at which the result arrived.
 
 // A failedProbe identifies the records of a probe that this DC ordered and that has failed.
 type failedProbe struct {
@@ -39,8 +41,8 @@ func (p failedProbe) recordsIn(root *etree.Element) []*etree.Element {
 	return records
 }
 
-// withProbeArrivals returns the CIB to pass to the scheduler. If any failed probes had expired when they arrived, the
-// result is a copy in which they have the time of their arrival.
+// withProbeArrivals returns the CIB to pass to the scheduler. If any failed probes would expire too early, the
+// result is a copy in which each such probe is stamped with the time at which its result arrived.
 func (t *transitions) withProbeArrivals(root *etree.Element) *etree.Element {
 	maps.DeleteFunc(t.failedProbes, func(p failedProbe, at time.Duration) bool { return !t.expiredEarly(p, t.Now.Mono-at) })
 	if len(t.failedProbes) == 0 {
@@ -55,8 +57,9 @@ func (t *transitions) withProbeArrivals(root *etree.Element) *etree.Element {
 	return root
 }
 
-// expiredEarly reports whether a failed probe has expired according to its record, although its age is less than the
-// failure-timeout. The age is the time since the result arrived.
+// expiredEarly reports whether a failed probe has expired according to the timestamp in its record, although age
+// is still less than failure-timeout. The argument "age" is the time that has passed since the probe's result
+// arrived.
 func (t *transitions) expiredEarly(p failedProbe, age time.Duration) bool {
 	records, c := p.recordsIn(t.Root), t.certifier.clusterState()
 	if len(records) == 0 || c == nil {

@@ -16,10 +16,10 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// A member normally writes its own history when it joins. It cannot do so while its CIB daemon is
-// down. If the DC went on without that member, it would not know of the operations that the CIB
-// lacks, and could start a resource a second time. The DC therefore writes the history that the
-// member has reported.
+// This file lets the DC write a member's operation history on the member's behalf. A member normally writes its
+// own history when it joins, but cannot do so while its CIB daemon is down. If the DC went on without that
+// history, the DC would not know about the operations that are missing from the CIB, and could start a resource a
+// second time. The DC therefore writes the history that the member has reported in its join messages.
 
 // writeReportedHistory writes the history that a member reported but has not written itself.
 func (j *joins) writeReportedHistory(n *peer.Node, report *wire.JoinConfirm) {

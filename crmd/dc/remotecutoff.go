@@ -16,18 +16,20 @@ import (
 	"github.com/quorate/quorate/internal/activelist"
 )
 
-// A remote node that was fenced from storage keeps its services running, and cannot stop them by itself. The status
-// section forgets that fencing at a cold start, or when a connection that has survived a split is recorded again. The DC
-// therefore keeps [view.RemoteCutOffAttr] set until the node no longer runs its old resources, even if its connection is
-// deleted meanwhile.
+// This file keeps a permanent record of remote nodes that were fenced from storage. Such a node keeps its services
+// running, and cannot stop them by itself. The status section loses the record of the fencing at a cold start. It
+// also loses the record when a connection that has survived a network split is written to the CIB again. The DC
+// therefore keeps [view.RemoteCutOffAttr] set until the node has stopped its old resources, even if the node's
+// connection resource is deleted in the meantime.
 
-// syncRemoteCutOff sets or deletes the cut-off mark of a remote node.
+// syncRemoteCutOff sets or deletes [view.RemoteCutOffAttr] for a remote node.
 func (s *nodeStates) syncRemoteCutOff(name string) {
 	state := s.NodeState(name)
 	isConnected, fencedAt := document.Get(state, "in_ccm") == "true", document.Get(state, "node_fenced")
 	switch {
 	case s.IsRemoteCutOff(name):
-		// The holder of the connection resets node_fenced only after it has recorded the node's resources.
+		// The cluster node that runs the connection resets node_fenced only after it has recorded the remote
+		// node's resources.
 		isUnfenced := !slices.Contains([]string{"", "0"}, s.Seen.Attr(name, nodes.UnfencedAttr))
 		if isConnected && fencedAt == "0" && (isUnfenced || staleResource(s.Cluster, name, name, true) == "") {
 			path := fmt.Sprintf("/configuration/nodes/node[@id='%s']/*/nvpair[@name='%s']", xpathSafe(name), view.RemoteCutOffAttr)

@@ -13,14 +13,17 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// temporaryEntry is the description attribute that marks a remote node's entry as temporary. The DC creates such an
-// entry if an administrator deletes a remote node and its connection while the node may still run resources. The DC
-// deletes the entry once the node is idle.
+// temporaryEntry is the value of the "description" attribute that marks a remote node's entry in the nodes section
+// as temporary. The DC creates such an entry if an administrator deletes a remote node and its connection while
+// the node might still run resources. The DC deletes the entry once the node is idle.
 const temporaryEntry = "kept until this removed node has been emptied or fenced"
 
-// syncRemoteEntries keeps [status.InUseAttr] set while a remote node may run resources, and deletes it once the node
-// is idle and has no configured connection, or has become a guest. Call it before each scheduler run, when the CIB is up
-// to date. The run does not wait for these writes, so that a CIB that refuses them cannot block a recovery.
+// syncRemoteEntries sets [status.InUseAttr] for each remote node that might run resources. It deletes the
+// attribute if the node has become a guest node, or if the node is idle and has no connection resource in the
+// configuration.
+//
+// Call it before each scheduler run, when the CIB is up to date. The run does not wait for these writes, so that a
+// refused write cannot block a recovery.
 func (s *nodeStates) syncRemoteEntries() {
 	if !s.Quorum.Quorate || s.DistrustsCIB() {
 		return

@@ -13,12 +13,12 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// The node that holds the connection to a remote node writes that node's state. The DC writes only the
-// facts that the holder cannot know.
+// The cluster node that runs the connection to a remote node also writes the remote node's state. The DC writes
+// only the facts that this cluster node cannot know.
 
-// markGuestsDown marks a guest node as down once its container has stopped or its host has been fenced. The graph has
-// a pseudo event for that moment. The transition engine does not report pseudo events, so the method checks whether
-// the event's inputs are done.
+// markGuestsDown marks a guest node as down once its container has stopped or its host has been fenced. The graph
+// represents that moment with a pseudo event. The transition engine does not report pseudo events, so the method
+// checks whether all actions that the pseudo event depends on are done.
 func (t *transitions) markGuestsDown() {
 	r := t.run
 	if r == nil || len(r.guests) == 0 {

@@ -63,9 +63,9 @@ func (t *transitions) continueRun(r, previous *run, g *graph.Graph) (*graph.Grap
 		t.schedule("a result arrived during the scheduler run")
 	}
 	if previous.leaves && !t.shutsDownSelf(plan.Graph) {
-		// Plan the DC's own shutdown again. Its shutdown action completed during the scheduler run, so the new graph
-		// omits that action. But the DC exits only at the end of the transition that contains the action, and that
-		// transition has just been replaced.
+		// Request another scheduler run to plan the DC's own shutdown again. The DC's shutdown action completed
+		// during the last run, so the new graph omits that action. However, the DC exits only at the end of a
+		// transition that contains its shutdown action, and that transition has just been replaced.
 		t.schedule("the shutdown of the DC is not in the new plan")
 	}
 	if len(plan.Held) > 0 {
@@ -127,13 +127,15 @@ func (t *transitions) nodeLimit() int {
 }
 
 const (
-	// defaultNodeLimit applies to all nodes. Each executor also limits its load by its processor count.
+	// defaultNodeLimit is the number of actions that the DC runs at once on each node if node-action-limit is not
+	// set. Each executor also limits its own load according to its number of processors.
 	defaultNodeLimit = 8
-	// unqueuedNodeLimit is the number of actions that even the smallest executor runs at once. This limit applies while a
-	// node with an older release could become the DC, because that DC would count an inherited action's time in the queue
-	// toward its timeout.
+	// unqueuedNodeLimit is the number of actions that even the smallest executor runs at once without queuing any.
+	// It replaces defaultNodeLimit while a node with an older release could become the DC. If such a DC took over
+	// a queued action, it would count the time in the queue toward the action's timeout.
 	unqueuedNodeLimit = 4
-	// queueAwareSince is the first protocol version whose DC allows for the time that an action spends in that queue.
+	// queueAwareSince is the first protocol version in which the DC allows for the time that an action spends in
+	// the executor's queue.
 	queueAwareSince = 3
 )
 
@@ -207,20 +209,23 @@ func (t *transitions) onTransitionDone(r *run, done transition.Done) {
 	}
 }
 
-// releaseSelf lets this node shut down. A transition must have reached the node's shutdown action.
+// releaseSelf sends the shutdown message to the DC's own node. Call it only after a transition has reached the
+// shutdown action of that node.
 func (t *transitions) releaseSelf() {
 	t.Log(step.Info, "nothing is left to do on this node; the DC now shuts itself down")
 	t.released = true
 	t.Send(&wire.Message{Shutdown: &wire.Shutdown{To: t.Cfg.Self}})
 }
 
-// cannotAct reports whether another member cannot complete actions, because its executor or CIB daemon is unusable. In
-// maintenance, that can last indefinitely, so a DC that is shutting down leaves those actions to the next DC.
+// cannotAct reports whether n is a member other than the DC that cannot complete actions because its executor or
+// CIB daemon is unusable. In maintenance mode, such an outage can last indefinitely. A DC that is shutting down
+// therefore leaves the member's actions to the next DC.
 func (t *transitions) cannotAct(n *peer.Node) bool {
 	return n != nil && n.ID != t.Cfg.Self && n.Online() && t.Record(n).VitalOutage
 }
 
-// releaseSelfIfStalled lets this node shut down if it waits only for actions on members that cannot act.
+// releaseSelfIfStalled lets the DC's own node exit if its shutdown is waiting only for actions on members whose
+// executor or CIB daemon is unusable.
 func (t *transitions) releaseSelfIfStalled() {
 	r := t.run
 	if r == nil || !r.leaves || t.released || len(r.flights) == 0 {
@@ -234,8 +239,8 @@ func (t *transitions) releaseSelfIfStalled() {
 	t.releaseSelf()
 }
 
-// failActionsOn fails all unfinished actions of a node that is gone, except its fencing. A
-// shutdown in flight is confirmed instead.
+// failActionsOn fails all unfinished actions on a node that has left the cluster. There are two exceptions: an
+// action that fences the node continues, and a shutdown action in flight is confirmed as successful.
 func (t *transitions) failActionsOn(n *peer.Node) {
 	r := t.run
 	if r == nil {

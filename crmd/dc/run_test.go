@@ -45,8 +45,8 @@ func TestTerminatedTransitionIsPlannedAgainWithBackoff(t *testing.T) {
 	}
 }
 
-// Some actions are confirmed only when a CIB write is answered. By then, a new plan may
-// have reused the action's ID for a different action.
+// This test checks that the answer to a CIB write confirms the right action. Some actions are confirmed only when
+// such an answer arrives. By then, a new plan might have given the action's ID to a different action.
 func TestLateAnswerConfirmsTheRenumberedAction(t *testing.T) {
 	web := &graph.Primitive{ID: "web"}
 	fence := graph.Action{Kind: graph.CrmEvent, Operation: "stonith", OnNode: "node3", OnNodeUUID: "3"}

@@ -40,10 +40,9 @@ func (t *transitions) invalidate(why string) {
 	t.abort(why)
 }
 
-// onConfigChange cancels the scheduler run in progress after a configuration change. If the
-// last maxStaleRuns runs were all canceled, it lets this run finish. The slightly outdated plan
-// is acceptable because another plan follows at once, as it does when the configuration changes
-// during a transition.
+// onConfigChange cancels the scheduler run in progress after a configuration change. However, if the last
+// maxStaleRuns runs were all canceled, the current run is allowed to finish. Its slightly outdated plan is
+// acceptable because another run follows at once, just as when the configuration changes during a transition.
 func (t *transitions) onConfigChange(why string) {
 	if t.staleRuns >= maxStaleRuns {
 		t.abort(why)
@@ -66,9 +65,9 @@ func (t *transitions) abort(why string) {
 	t.Emit(step.Abort{Abort: transition.Abort{Priority: transition.Infinity, Follow: transition.FollowRestart, Why: why}})
 }
 
-// setRecheckTimer sets the timer for the next periodic scheduler run: after
-// cluster-recheck-interval, or earlier if the scheduler expects its result to change with time
-// or the last transition was terminated.
+// setRecheckTimer sets the timer for the next periodic scheduler run, which is normally due after
+// cluster-recheck-interval. The run is due earlier if the scheduler has reported a time at which its result will
+// change, or if the last transition ended with the status "Terminated".
 func (t *transitions) setRecheckTimer() {
 	wait := t.Options.Duration("cluster-recheck-interval")
 	if !t.recheckBy.IsZero() {
@@ -111,9 +110,10 @@ func (t *transitions) haltTransition(why string) {
 	}
 }
 
-// recheck requests the periodic scheduler run. During a transition, it does so only if the scheduler's result may have changed
-// with time, for example because a failure has expired. A DC that is about to exit leaves that run to its successor, because
-// repeated attempts to reach a remote node could otherwise keep it from exiting.
+// recheck requests the periodic scheduler run. During a transition, it requests the run only if the scheduler's
+// result might have changed with time, for example because a failure has expired. A DC that is about to exit
+// leaves the run to the next DC. Otherwise, repeated attempts to reach a remote node could keep the DC from
+// exiting.
 func (t *transitions) recheck() {
 	if t.run != nil && t.run.leaves {
 		return
@@ -125,12 +125,14 @@ func (t *transitions) recheck() {
 	t.setRecheckTimer()
 }
 
-// fencingFollowUpDelay is how long the plan after a fencing waits for the running transition to end. A plan after each
-// fencing would slow down the recovery from the loss of several nodes.
+// fencingFollowUpDelay is the longest time for which the scheduler run that follows a fencing waits for the
+// current transition to end. Running the scheduler immediately after each fencing would slow down the recovery
+// when several nodes are lost.
 const fencingFollowUpDelay = 10 * time.Second
 
-// scheduleAfterFencing requests a scheduler run if a fencing has erased a history since the last run began. That history
-// may have blocked other actions, for example through a shutdown lock, an unmanaged resource or a fatal error.
+// scheduleAfterFencing requests a scheduler run if the history of a fenced node was erased after the last run
+// began. The erased history might have been blocking other actions, for example because it showed a shutdown lock,
+// an unmanaged resource or a fatal error.
 func (t *transitions) scheduleAfterFencing() {
 	erased := t.writer.unplannedErasure()
 	if erased.Set && (t.run == nil || t.Now.Mono >= erased.At+fencingFollowUpDelay) {
@@ -142,15 +144,17 @@ func (t *transitions) scheduleAfterFencing() {
 // [transitions.scheduleFollowUp] requests, in case a placement never settles.
 const maxFollowUps = 3
 
-// scheduleFollowUp requests another scheduler run if the finished transition may have made further actions possible.
-// This applies after three kinds of action.
+// scheduleFollowUp requests another scheduler run if the finished transition might have made further actions
+// possible. That is the case if the transition has completed an action of one of three kinds.
 //
-// The first is the start or migration of an instance of a globally unique clone. As in Pacemaker, the scheduler may need several
-// runs to gather such instances on the node that a colocated resource prefers. Without the extra run, the remaining
-// moves would restart that resource later, after an unrelated event.
+// The first kind starts or migrates an instance of a globally unique clone. As in Pacemaker, the scheduler can
+// need several runs to move all such instances to the node that a colocated resource prefers. Without the extra
+// run, the remaining instances would move only after some unrelated event, and the colocated resource would be
+// restarted then.
 //
-// The second is an action that the scheduler has marked, such as a stop that a postponed change waits for. The third is
-// the stop of a remote connection, which may have to start again with a new address.
+// The second kind is any action that the scheduler has marked with CRM_meta_replan, such as a stop that must
+// finish before a postponed change can be made. The third kind stops a remote connection, which might have to
+// start again with a new address.
 func (t *transitions) scheduleFollowUp(r *run) {
 	unsettled := false
 	for id, a := range r.actions { // any order: one match is enough

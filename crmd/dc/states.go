@@ -61,20 +61,20 @@ func (s *nodeStates) membershipOf(n *peer.Node) [][2]string {
 	return attrs
 }
 
-// isExpectedDown reports whether the DC may mark a node as intentionally down in the CIB. If the node left with
-// active resources, the DC may do so only while the CIB holds the node's operation history. Without that history, the
-// scheduler would assume that the resources have stopped.
+// isExpectedDown reports whether the DC may mark a node as intentionally down in the CIB. If the node shut down
+// while its resources were still active, the mark is allowed only as long as the CIB holds the node's operation
+// history. Without that history, the scheduler would assume that the resources have stopped.
 func (s *nodeStates) isExpectedDown(n *peer.Node) bool {
 	r := s.Record(n)
 	return r.ExpectedDown() && (!r.Is(nodes.Detached) || s.HasHistory(n.UUID()))
 }
 
-// wasLost reports whether a node left the ring unexpectedly and is not yet shown as down in the CIB. The DC must mark
-// such a node as an expected member, even after a loss of the status section. Otherwise the scheduler would assume
-// that the node was shut down cleanly.
+// wasLost reports whether a node left the ring unexpectedly and is not yet shown as down in the CIB. The DC must
+// set expected=member for such a node, even if the status section has been lost. Otherwise the scheduler would
+// assume that the node had shut down cleanly.
 //
-// The result is also true if a node left with active resources and its node_state has since disappeared. The CIB then
-// has no other trace of those resources.
+// The result is also true if a node shut down while its resources were still active, and its node_state has
+// disappeared afterward. The CIB then has no other trace of those resources.
 func (s *nodeStates) wasLost(n *peer.Node) bool {
 	r, state := s.Record(n), s.NodeState(n.UUID())
 	return r.Is(nodes.Lost) && document.Get(state, "expected") != "down" || r.Is(nodes.Detached) && !n.Ring && state == nil
@@ -143,9 +143,9 @@ func hasAttrs(state *etree.Element, attrs [][2]string) bool {
 	return true
 }
 
-// verifyCIB corrects the CIB if it contradicts what this DC knows. The DC of a partition that
-// has just merged may have overwritten this DC's updates. verifyCIB does nothing until the CIB
-// shows all of this DC's writes.
+// verifyCIB corrects the CIB if it contradicts what this DC knows. After a merge, for example, the DC of the other
+// partition might have overwritten this DC's updates. verifyCIB does nothing until the CIB shows all of this DC's
+// writes.
 func (s *nodeStates) verifyCIB() {
 	if !s.dirty || s.Root == nil || s.writer.isWriting() || s.writer.isCIBBehind() {
 		return

@@ -17,16 +17,17 @@ import (
 // that has a more recent CIB. With a quorum device, however, the node can regain quorum alone. Its status section may
 // then show a peer as down, although that peer has taken over all resources in the meantime.
 //
-// The other nodes may also have started resources on a remote node. The remote node keeps running those resources when
-// the other nodes are fenced or reboot. This case does not need a quorum device, because the reboot destroys the only
-// status section that shows the resources.
+// The other nodes might also have started resources on a remote node. The remote node keeps running those
+// resources when the other nodes are fenced or reboot. This problem can occur even without a quorum device,
+// because a reboot of the other nodes destroys the only status section that shows the resources.
 
-// DoubtAbsentNodes records that the absent nodes may have had quorum and may have used watchdog fencing against this
-// partition. The next plan with quorum then does not rely on what the CIB says about absent nodes and remote nodes.
+// DoubtAbsentNodes records that the absent nodes might have formed a quorum and fenced this partition by watchdog.
+// The next scheduler run with quorum then does not rely on what the CIB says about absent nodes and remote nodes.
 func (d *Controller) DoubtAbsentNodes() { d.transitions.doubtsAbsent = true }
 
 // dropDoubtedStatus removes possibly outdated entries from the status section after a call of
-// [Controller.DoubtAbsentNodes]. It reports whether it has found any. The scheduler must not run until none are left.
+// [Controller.DoubtAbsentNodes]. It reports whether it has found any such entry. The scheduler may run only after
+// all of them are gone.
 func (t *transitions) dropDoubtedStatus() bool {
 	if !t.doubtsAbsent || !t.Quorum.Quorate {
 		return false
@@ -61,8 +62,8 @@ func (t *transitions) forgetDoubtedRemotes() (found bool) {
 	return found
 }
 
-// markDoubtedNodesLost finds the absent nodes that the CIB shows as down, but that may have had quorum through a quorum
-// device. It marks them as lost, and reports whether it has found any.
+// markDoubtedNodesLost marks absent nodes as lost if the CIB shows them as down but a quorum device might have
+// given them quorum. It reports whether it has found any such node.
 func (t *transitions) markDoubtedNodesLost() (found bool) {
 	for _, n := range t.Peers.All() {
 		id := n.UUID()
@@ -75,8 +76,8 @@ func (t *transitions) markDoubtedNodesLost() (found bool) {
 		t.Nodes.Distrust() // Let the CIB override the in-memory record, or the DC would mark the node as down again.
 		t.writer.writeStatus("loss of "+n.Name, document.New("node_state", "id", id, "expected", "member"))
 		if t.HasHistory(id) && !t.Runs(id) {
-			// Delete the history. A node that has a history but no record of an armed watchdog cannot be fenced by a
-			// watchdog.
+			// Delete the node's history. Watchdog fencing would fail against a node that has an operation history
+			// but no record of an armed watchdog.
 			t.writer.deleteStatus(id, view.StatePath(id, "lrm"), nil)
 		}
 	}

@@ -52,7 +52,8 @@ type transitions struct {
 	settled    bool // some DC has run the scheduler since the cluster started
 	distrusted bool // at the last check, the DC's CIB was possibly outdated
 	released   bool // this node was told to shut down, so it makes no more decisions
-	// doubtsAbsent is set while absent nodes that the CIB shows as down may be running resources; see takeover.go.
+	// doubtsAbsent is true while absent nodes might be running resources even though the CIB shows those nodes as
+	// down; see takeover.go.
 	doubtsAbsent bool
 
 	progress map[string]time.Duration    // when each node's executor last finished an action, by node name

@@ -20,9 +20,9 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// whyNotUnfence returns the reason why an unfencing action must not run now, or "" if it may run.
-// The second result is true if an administrator should be told the reason. This applies to reasons
-// that may need manual action and do not appear elsewhere in the cluster status.
+// whyNotUnfence returns the reason why an unfencing action must not run now, or "" if the action may run. The
+// second result is true if an administrator should be told the reason, because the reason might require manual
+// action and appears nowhere else in the cluster status.
 func (f *fencer) whyNotUnfence(a *graph.Action) (why string, lasting bool) {
 	n, rival := f.Peers.ByName(a.OnNode), f.Rival()
 	switch {
@@ -47,7 +47,8 @@ func (f *fencer) isConnected(target string) bool {
 	return name != "" && document.Get(f.NodeState(name), "in_ccm") == "true" && len(f.Holders(name)) > 0
 }
 
-// whyOldCopyIsUnsafe returns a message about a resource that must stop before its node is unfenced, or "" if there is none.
+// whyOldCopyIsUnsafe checks whether a node runs a resource that must stop before the node is unfenced. It returns
+// a message that names the resource, or "" if there is no such resource.
 func (f *fencer) whyOldCopyIsUnsafe(name, uuid string) string {
 	n := f.Peers.ByName(name)
 	wasCutOff, unseen := n != nil && f.Record(n).AwaitsUnfencing || f.IsRemoteCutOff(name), f.unseenNode()
@@ -62,8 +63,8 @@ func (f *fencer) whyOldCopyIsUnsafe(name, uuid string) string {
 }
 
 // unseenNode returns the name of a node that is subject to startup fencing, or "" if there is none. Such a node
-// matters for unfencing, because it may have taken over resources from a node that was fenced from storage. After a
-// cold start, the cluster has no record of that fencing.
+// matters for unfencing, because it might have taken over resources from another node that was fenced from
+// storage. After a cold start, the cluster has no record of such a storage fencing.
 func (f *fencer) unseenNode() string {
 	listed := document.Section(f.Root, "nodes")
 	for _, n := range f.Peers.All() {
@@ -79,9 +80,9 @@ func (f *fencer) unseenNode() string {
 // there is none. Unfencing would reconnect the resource to disks that another node may have used in the meantime. The
 // scheduler normally stops such a resource first, but cannot if the resource is unmanaged.
 //
-// If mayBeCutOff is true, the target may have been fenced from storage, and every active resource that requires
-// unfencing is unsafe. Otherwise a resource is unsafe only if it is also active on another node. A resource whose
-// history was erased counts as active until it is probed.
+// The argument mayBeCutOff is true if the node might have been fenced from storage. In that case, every active
+// resource that requires unfencing is unsafe. Otherwise such a resource is unsafe only if it is also active on
+// another node. A resource whose history was erased counts as active until it is probed.
 func staleResource(v *view.Cluster, name, uuid string, mayBeCutOff bool) string {
 	if !mayBeCutOff && !v.Runs(uuid) {
 		return ""
@@ -100,7 +101,8 @@ func staleResource(v *view.Cluster, name, uuid string, mayBeCutOff bool) string 
 		if r.Variant != status.Primitive || !r.Is(status.NeedsUnfencing) || !isActiveOn(n) {
 			continue
 		}
-		// An unprobed copy of an anonymous clone is normally another instance, and not a second copy of this one.
+		// If r belongs to an anonymous clone, ignore copies on other nodes that have not been probed yet. Such a
+		// copy is normally a different instance of the clone, and not a duplicate of r.
 		isElsewhere := func(o *status.Node) bool { return o != n && isActiveOn(o) }
 		if mayBeCutOff || len(r.ActiveOn) > 1 || r.Is(status.Unique) && slices.ContainsFunc(c.Nodes, isElsewhere) {
 			return r.ID
@@ -109,9 +111,10 @@ func staleResource(v *view.Cluster, name, uuid string, mayBeCutOff bool) string 
 	return ""
 }
 
-// A node can lose access to its disks even if its fencing does not complete. For example, one device may revoke the
-// access and the next device of the level may fail, or the DC may be gone by the time the device acts. Such a node must
-// be unfenced. Otherwise it would stay a member and receive resources that cannot write to their disks.
+// A node can lose access to its disks even if its fencing does not complete. For example, one device might revoke
+// the access before the next device of the same level fails, or the DC might be gone by the time the device acts.
+// Such a node must be unfenced. Otherwise the node would stay a member, and the cluster would place resources
+// there that cannot write to their disks.
 
 // noteCutOff records that a fence device has revoked a node's access to storage or the network.
 func (f *fencer) noteCutOff(target string) {
@@ -138,8 +141,10 @@ func (f *fencer) checkUnfencingNeeded(e fencing.Event) {
 	}
 }
 
-// mayCutOffRemote reports whether a storage fence agent that has not answered may have cut off a remote node, or may still
-// do so. That happens if the agent's node is lost. Unlike a cluster node, a remote node does not ask the device for its status.
+// mayCutOffRemote reports whether the target is a remote node that might have lost its storage access, or might
+// still lose it, because of a fence agent that never reported a result. An agent reports no result if the node
+// that runs the agent is lost. Unlike a cluster node, a remote node does not query the fence device for its own
+// status.
 func (f *fencer) mayCutOffRemote(target string) bool {
 	return f.Root != nil && f.Remote(target) != "" && slices.ContainsFunc(f.Devices(""), func(d fencing.Device) bool {
 		return d.Unfences && f.Fences.MayStillCutOff(f.Now.Mono, d.ID, target)

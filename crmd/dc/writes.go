@@ -45,8 +45,9 @@ func (w *writer) writeThen(what string, req cib.Request, then func(v cib.Version
 	}
 }
 
-// replaceIfUnchanged replaces the configuration element that a path below the CIB's root selects. The write fails if the
-// configuration has changed since the local copy was read, because it could otherwise undo that change.
+// replaceIfUnchanged replaces the configuration element that matches path, which is an XPath relative to the CIB's
+// root. The write fails if the configuration is newer than the local copy, because the write could otherwise undo
+// the newer change.
 func (w *writer) replaceIfUnchanged(what, path string, e *etree.Element, then func(cib.Version, error)) {
 	root := fmt.Sprintf("/cib[@admin_epoch=%d and @epoch=%d]", w.Version.AdminEpoch, w.Version.Epoch)
 	req := cib.Request{Op: cib.OpReplace, XPath: root + path, Data: document.Compact(e)}
@@ -129,8 +130,8 @@ type versionCallback struct {
 	f func()
 }
 
-// runCallbacks calls the callbacks whose version has been reached, or all of them if the CIB was
-// replaced.
+// runCallbacks calls each callback that is waiting for a version that the local CIB has reached. If the CIB was
+// replaced, it calls all callbacks.
 func (w *writer) runCallbacks(replaced bool) {
 	list := w.callbacks
 	w.callbacks = nil
@@ -143,8 +144,8 @@ func (w *writer) runCallbacks(replaced bool) {
 	}
 }
 
-// writeDone handles the answer to a write. It also receives the answers to the local node's writes, so
-// that the scheduler's input includes them.
+// writeDone handles the answer to a CIB write. It also receives the answers to writes that this node makes outside
+// its DC role, so that the scheduler's input includes those writes too.
 func (w *writer) writeDone(token step.Token, v cib.Version, err error) {
 	if err == nil {
 		w.requireVersion(v)

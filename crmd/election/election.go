@@ -117,8 +117,8 @@ func (e *Election) settle() messaging.MemberID {
 	}
 	e.dc = slices.MinFunc(voters, e.compare)
 	e.decided = true
-	// Mark only the winner as the DC in the stored votes, because later decisions reuse
-	// them.
+	// Set the DC flag in the winner's stored vote and clear it in all other votes, because later decisions reuse
+	// these votes.
 	for m, v := range e.votes {
 		v.DC = m == e.dc
 		e.votes[m] = v

@@ -80,9 +80,8 @@ func TestForcedElectionUsesAvailableVotes(t *testing.T) {
 	}
 }
 
-// All members see the same membership changes and votes in the same order. They must
-// therefore reach the same decision at the same point, even if they took part in different
-// rounds before.
+// This test checks that all members reach the same decision at the same point if they see the same membership
+// changes and votes in the same order. It must not matter which earlier rounds each member took part in.
 func TestElectionIsDeterministic(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		n := rapid.IntRange(1, 5).Draw(t, "members")

@@ -17,9 +17,9 @@ const maxBatchSize = 64 << 10
 // batchWrites combines a CIB write of operation records with the similar writes that are queued directly behind it. It
 // returns the combined write and the tokens of the writes that it added.
 //
-// Batching helps a busy cluster, because every node has to apply every write. A batch has at most one result for each
-// resource, because a later record could overwrite that result before the DC has seen it. Writes with different
-// conditions are not combined.
+// Batching helps a busy cluster, because every node has to apply every write. A batch holds at most one result for
+// each resource, because a later record in the same batch could overwrite the result before the DC has seen it.
+// Writes with different XPath conditions are not combined.
 func batchWrites(first step.Action, waiting *queue[step.Action]) (step.Action, []step.Token) {
 	all, ok := first.(step.Write)
 	if !ok || all.History == "" {

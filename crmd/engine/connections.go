@@ -160,9 +160,10 @@ func (e *Engine) watchCIB(ctx context.Context) {
 	}
 }
 
-// openCIBWatch starts a watch. If the controller has a copy of the CIB, it first makes a query, which a restarted CIB
-// daemon delays until it has synchronized. That daemon's empty status section would otherwise replace the real one. A
-// controller without a copy cannot wait, because it needs the configuration to feed its watchdog.
+// openCIBWatch starts watching the CIB. If the controller already has a copy of the CIB, the method first sends a
+// query. A restarted CIB daemon answers that query only after it has synchronized with the other nodes. Without
+// this wait, the daemon's empty status section would replace the status section in the controller's copy. A
+// controller that has no copy skips the query, because it needs the configuration at once to feed its watchdog.
 func (e *Engine) openCIBWatch(ctx context.Context, hasCopy bool) (cib.Watch, error) {
 	if hasCopy {
 		if _, err := e.cfg.Store.Do(ctx, cib.Request{Op: cib.OpQuery, NoChildren: true}); err != nil {

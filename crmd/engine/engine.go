@@ -36,8 +36,8 @@ const (
 	stopTimeout = 5 * time.Second
 )
 
-// errOverflow ends the controller when a daemon has been unresponsive for so long that its queue is full. The
-// supervisor then restarts the controller.
+// errOverflow is the error with which the controller exits when another daemon has been unresponsive for so long
+// that the queue of requests for that daemon is full. The supervisor then restarts the controller.
 var errOverflow = errors.New("crmd: too many requests are queued for a daemon that does not answer")
 
 // A Fencer runs fence devices. The action "status" only checks that the device could fence the target.
@@ -67,7 +67,8 @@ type Config struct {
 	// Vouch tells the executor whether the node may keep running if it loses its SBD disks. It returns the
 	// name of the program that watches those disks.
 	Vouch func(context.Context, lrmd.Standing) (string, error)
-	// KeepLease saves the watchdog lease, so that a restarted controller can continue it. KeepLease may be nil.
+	// KeepLease saves the watchdog lease, so that a restarted controller can keep feeding the watchdog until the
+	// lease expires. KeepLease may be nil.
 	KeepLease func(step.Lease)
 	// Feed feeds the watchdog and returns the watchdog's name. A timeout of 0 disarms the
 	// watchdog.
@@ -428,8 +429,9 @@ func (e *Engine) awaitWrites() {
 func (e *Engine) leaveGroup(cause error) {
 	ctx, cancel := context.WithTimeout(e.ctx, stopTimeout)
 	defer cancel()
-	// In maintenance mode, resources stay active after the node has left, and may be changed by hand before it rejoins.
-	// Clear the executor's history, so that the next controller has them probed.
+	// In maintenance mode, resources stay active after the node has left, and an administrator might start or stop
+	// them by hand before the node rejoins. Clear the executor's history, so that the resources are probed when
+	// the node rejoins.
 	soon, done := context.WithTimeout(ctx, stopTimeout/2)
 	if err := e.cfg.Exec.Forget(soon, ""); err != nil {
 		e.cfg.Log.Warn("cannot clear the executor's history", "error", err.Error())

@@ -232,9 +232,9 @@ func TestNodeStatusQueriesAnotherNode(t *testing.T) {
 	})
 }
 
-// A controller loses the DC role during a transition, wins the role again and starts a new
-// transition. Late steps of the old transition must be ignored, because the new transition
-// reuses the same action IDs.
+// This test checks that the engine cancels an old transition when a new transition begins. Late steps of the old
+// transition must be ignored, because the new transition reuses the same action IDs. The situation arises when a
+// controller loses the DC role during a transition and then wins the role again.
 func TestStepsOfAnEarlierTransitionAreIgnored(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithCancelCause(t.Context())

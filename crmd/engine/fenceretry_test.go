@@ -18,7 +18,8 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// A slowSwitch is a fence agent whose first list or reboot action takes 20 s. A slow reboot fails.
+// A slowSwitch is a fake fence agent that takes 20 s for the first call of slowAction, which is "list" or
+// "reboot". If the slow call is a reboot, that reboot also fails.
 type slowSwitch struct {
 	slowAction string
 	wasSlow    atomic.Bool

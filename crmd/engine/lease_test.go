@@ -16,7 +16,8 @@ import (
 	"github.com/quorate/quorate/internal/clock"
 )
 
-// The next controller learns from the stored lease whether the watchdog is armed, so a failed feed must not change it.
+// This test checks that the stored watchdog lease is not updated after a failed attempt to feed the watchdog. A
+// restarted controller uses the stored lease to tell whether the watchdog is armed.
 func TestLeaseIsStoredOnlyAfterSuccessfulFeed(t *testing.T) {
 	for _, err := range []error{nil, os.ErrNotExist} {
 		synctest.Test(t, func(t *testing.T) {

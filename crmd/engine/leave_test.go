@@ -35,12 +35,14 @@ func (s *slowStore) Do(ctx context.Context, _ cib.Request) (cib.Result, error) {
 	}
 }
 
-// An idleExecutor has no history to forget.
+// An idleExecutor is a fake executor without any operation history. Its Forget method does nothing.
 type idleExecutor struct{ lrmd.Executor }
 
 func (idleExecutor) Forget(context.Context, string) error { return nil }
 
-// If the result of a node's last stop were lost, the other nodes would fence the node.
+// This test checks that a controller waits for its queued CIB writes before it leaves the cluster. One of those
+// writes might hold the result of the node's last stop operation. If that result were lost, the other nodes would
+// fence the node.
 func TestLeavingWaitsForQueuedWrites(t *testing.T) {
 	for name, tc := range map[string]struct {
 		takes     time.Duration

@@ -8,7 +8,8 @@ import (
 	"time"
 )
 
-// The controller polls for a restarting messaging daemon at a fixed, short interval at first.
+// While the messaging daemon is restarting, the controller's first attempts to reconnect use a short, fixed
+// interval.
 const (
 	messagingPoll  = 25 * time.Millisecond
 	messagingPolls = 200
@@ -16,8 +17,9 @@ const (
 
 // awaitMessaging sleeps before the given attempt to reach the messaging daemon. It returns false if ctx is done first.
 //
-// The first attempts use a short, fixed interval. With exponential backoff, it could take twice the length of an outage
-// to reconnect. That matters if fencing is disabled, because the node stops its resources unless it reconnects quickly.
+// The first attempts use a short, fixed interval. With exponential backoff, reconnecting could take twice as long
+// as the outage itself. The delay matters if fencing is disabled, because the node then stops its resources unless
+// it reconnects quickly.
 func (e *Engine) awaitMessaging(ctx context.Context, attempt int) bool {
 	if attempt < messagingPolls {
 		return e.sleep(ctx, messagingPoll)
@@ -27,8 +29,8 @@ func (e *Engine) awaitMessaging(ctx context.Context, attempt int) bool {
 
 // awaitExecutor sleeps before the given attempt to reach the local executor. It returns false if ctx is done first.
 //
-// The backoff grows to only 200 ms. An outage counts until the controller has reconnected, so a longer delay could get
-// the node fenced although its executor was back in time.
+// The backoff is capped at 200 ms. The executor counts as unavailable until the controller has reconnected, so a
+// longer delay could get the node fenced even though the executor had restarted in time.
 func (e *Engine) awaitExecutor(ctx context.Context, attempt int) bool {
 	const doublings = 2
 	return e.sleepBackoff(ctx, min(attempt, doublings))

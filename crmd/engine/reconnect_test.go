@@ -17,7 +17,8 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// An absentBus refuses all calls, and notes the time of the first call after a given time.
+// An absentBus is a fake messaging bus that refuses all calls. It uses the channel "called" to report when it was
+// first called after the time "back".
 type absentBus struct {
 	messaging.Bus
 	back   time.Time
@@ -64,7 +65,8 @@ func TestControllerReconnectsPromptlyAfterMessagingRestarts(t *testing.T) {
 	}
 }
 
-// An absentExecutor refuses all watches in the same way as an absentBus.
+// An absentExecutor is a fake executor that refuses all calls of Watch, and reports their time in the same way as
+// an absentBus.
 type absentExecutor struct {
 	lrmd.Executor
 	absence *absentBus
@@ -72,8 +74,9 @@ type absentExecutor struct {
 
 func (x absentExecutor) Watch(context.Context) (lrmd.Watch, error) { return nil, x.absence.refuse() }
 
-// The outage of an executor counts until the controller has reconnected. A late reconnection could therefore get a node
-// fenced although its executor was back in time.
+// This test checks that the controller reconnects promptly once the executor is back. The executor counts as
+// unavailable until the controller has reconnected, so a late reconnection could get the node fenced even though
+// the executor had restarted in time.
 func TestControllerReconnectsPromptlyAfterExecutorRestarts(t *testing.T) {
 	for length := 10 * time.Millisecond; length < 30*time.Second; length += 730 * time.Millisecond {
 		synctest.Test(t, func(t *testing.T) {

@@ -22,8 +22,8 @@ func (b settingsBus) Cmap(context.Context, string) ([]messaging.CmapEntry, error
 	return b.entries, nil
 }
 
-// The engine must report the ring's timeouts to the state machine, which derives its fencing deadlines from them.
-// With deadlines that are too short for the ring, it would fence a node twice.
+// This test checks that the engine reports the ring's timeouts to the state machine, which derives its fencing
+// deadlines from them. If the deadlines were too short for the ring, the state machine would fence a node twice.
 func TestRingTimeoutsAreReportedToTheCore(t *testing.T) {
 	bus := settingsBus{entries: []messaging.CmapEntry{
 		{Key: "runtime.config.quorum.hold", Value: "18000"},

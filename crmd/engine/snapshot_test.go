@@ -34,8 +34,9 @@ func (emptyWatch) Snapshot() lrmd.Snapshot                   { return lrmd.Snaps
 func (emptyWatch) Next(context.Context) (lrmd.Result, error) { return lrmd.Result{}, lrmd.ErrClosed }
 func (emptyWatch) Close() error                              { return nil }
 
-// If an executor takes a snapshot and then accepts an operation, the state machine must get the two events in that
-// order. Otherwise it would find the accepted operation missing from the snapshot, and would consider it lost.
+// This test checks the order of events when an executor takes a snapshot and then accepts an operation. The state
+// machine must get the snapshot first. If the snapshot came second, the state machine would notice that the
+// accepted operation is missing from the snapshot, and would consider the operation lost.
 func TestExecutorAnswerIsDeliveredAfterOlderSnapshot(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		x := slowSnapshotExecutor{arrives: make(chan struct{})}
@@ -56,9 +57,10 @@ func TestExecutorAnswerIsDeliveredAfterOlderSnapshot(t *testing.T) {
 
 func (slowSnapshotExecutor) Forget(context.Context, string) error { return nil }
 
-// If an executor takes a snapshot and then answers a resource refresh, the state machine must get the two events in
-// that order. Otherwise it would rebuild its history from the outdated snapshot. Monitors that the refresh has
-// canceled would then appear to be running, and would never be restarted.
+// This test checks the order of events when an executor takes a snapshot and then completes a resource refresh.
+// The state machine must get the snapshot first. If the snapshot came second, the state machine would rebuild its
+// history from outdated data. Monitors that the refresh had canceled would then appear to be running, and would
+// never be restarted.
 func TestRefreshIsAnsweredAfterOlderSnapshot(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		x := slowSnapshotExecutor{arrives: make(chan struct{})}
