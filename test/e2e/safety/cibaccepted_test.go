@@ -12,7 +12,9 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// After any edit that the CIB accepts, a lost node's service must be recovered, or the status must show a block.
+// This test checks that an unusual edit of the CIB cannot silently disable recovery. The test submits the edit and
+// then powers off node3, which runs the service. Either the service must be recovered, or the status must show
+// "Recovery Blocked".
 func TestAcceptedEditDoesNotSilentlyDisableRecovery(t *testing.T) {
 	const (
 		other = `<resources><primitive id="o" class="ocf" provider="test" type="service"><instance_attributes id="p">

@@ -12,8 +12,10 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// The cluster has taken over a cib.xml, and nobody has changed it since. A replaced node that has never had quorum
-// is erased before it joins. In the control, the cluster has made one write since the takeover.
+// This test checks that the erased CIB of a new node does not replace the CIB of the cluster. The cluster starts
+// from a cib.xml that was edited offline, and no administrator changes the CIB afterward. Node3 starts in
+// isolation with an empty disk, so it has never had quorum. An administrator erases the CIB on node3, and node3
+// then joins. In the control case, the administrator makes one write to the cluster before the erasure.
 func TestErasedNewNodeDoesNotReplaceInheritedCIB(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := startedCluster(t, noFencing+"primitive kept ocf:test:service params mark=active")
@@ -36,7 +38,8 @@ func TestErasedNewNodeDoesNotReplaceInheritedCIB(t *testing.T) {
 	})
 }
 
-// After an edit of the root element, a failed service must be recovered, or the status must show a block.
+// This test checks that an edit of the root element of the CIB cannot silently disable recovery. The service fails
+// after the edit. Either the service must be recovered, or the status must show "Recovery Blocked".
 func TestRootEditDoesNotSilentlyDisableRecovery(t *testing.T) {
 	t.Parallel()
 	for title, edit := range map[string]string{
@@ -68,8 +71,9 @@ func TestRootEditDoesNotSilentlyDisableRecovery(t *testing.T) {
 	}
 }
 
-// A replaced node gets an old dump as its cib.xml, and is erased without quorum. The dump has a lower version than
-// the cluster's CIB. In the control, the node starts without a file.
+// This test checks that the erased CIB of a replaced node does not replace the CIB of the cluster. Node3 starts in
+// isolation, and its cib.xml is an old dump with a lower version than the cluster's CIB. An administrator erases
+// the CIB on node3, and node3 then joins. In the control case, node3 starts without a cib.xml.
 func TestErasedOldDumpDoesNotReplaceWrittenCIB(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := startedCluster(t, noFencing)
@@ -88,7 +92,8 @@ func TestErasedOldDumpDoesNotReplaceWrittenCIB(t *testing.T) {
 	})
 }
 
-// Fencing is disabled under one name of the option, and later enabled under the same name or the other one.
+// This test checks that fencing-enabled and stonith-enabled act as one option. The test disables fencing with one
+// of these names, and enables it again with either name. A lost node must then be fenced.
 func TestFencingIsEnabledUnderEitherName(t *testing.T) {
 	t.Parallel()
 	for _, names := range [][2]string{{"fencing", "fencing"}, {"fencing", "stonith"}, {"stonith", "fencing"}} {

@@ -27,8 +27,10 @@ func (c *cluster) logStatusAtEnd(node int) {
 	c.t.Logf("%d fencings, actions:\n%s\n%s", c.fencings(), c.read("actions.log"), out)
 }
 
-// An attribute is missing for 4 s, and its dampening delay is 10 s. The timer of an earlier update, whose value
-// has already been written, must not publish the change.
+// This test checks that a leftover timer does not shorten the dampening delay of an attribute, which is 10 s.
+// Node2 starts a timer by repeating an update that has already been written to the CIB. Node3 then deletes its own
+// value and sets it again 4 s later. The timer expires between these two steps. It must not write the deletion to
+// the CIB, because the instance on node3 would then stop.
 func TestLeftoverTimerDoesNotShortenDampening(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := clusterWithAttributes(t, 0, "")
@@ -48,7 +50,9 @@ func TestLeftoverTimerDoesNotShortenDampening(t *testing.T) {
 	})
 }
 
-// An edited dump is installed as cib.xml on one stopped node. A typing mistake in it must not disable the cluster.
+// This test checks that an invalid cib.xml on one node does not disable recovery. An edited dump with a high
+// version and a misspelled XML attribute is installed on node3 while node3 is stopped. Node3 then starts, and
+// node1 loses power. The service of node1 must be recovered.
 func TestInvalidStoredCIBDoesNotDisableRecovery(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := startedCluster(t, fenceDevice+service+"\nlocation home svc 100: node1")
@@ -69,7 +73,8 @@ func TestInvalidStoredCIBDoesNotDisableRecovery(t *testing.T) {
 	})
 }
 
-// The administrator renames the set of cluster properties, and its nvpairs keep their IDs.
+// This test checks that a lost node is still fenced after an administrator has renamed the set of cluster
+// properties. The nvpairs in the set keep their IDs.
 func TestRenamedPropertySetDoesNotDisableRecovery(t *testing.T) {
 	c := clusterWithAttributes(t, 0, "")
 	defer c.logStatusAtEnd(2)
@@ -91,7 +96,9 @@ func TestAttributeOfUnseenNodeDoesNotPreventFencing(t *testing.T) {
 	c.check(c.fileContains("fencing.log", "fenced")())
 }
 
-// After a power failure, the administrator edits cib.xml with CIB_file before starting the cluster.
+// This test checks that an offline edit of cib.xml keeps the writes that were made just before a power failure.
+// After the power failure, an administrator edits the file on each node by using CIB_file, and then starts the
+// cluster.
 func TestOfflineEditKeepsLoggedWrites(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := startedCluster(t, noFencing)
@@ -126,7 +133,9 @@ func TestMistypedStatusReplacementDoesNotDisableRecovery(t *testing.T) {
 	})
 }
 
-// An attribute of node3 is missing for a few seconds, and its delay is 60 s. Meanwhile, node2 shuts down.
+// This test checks that the shutdown of another node does not end the dampening delay of an attribute, which is 60
+// s. Node3 deletes its value and sets it again a few seconds later. Node2 shuts down between these two steps. The
+// instance on node3 depends on the attribute and must keep running.
 func TestShutdownOfOtherNodeDoesNotEndDampening(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := clusterWithAttributes(t, 0, "")

@@ -13,7 +13,8 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// commitOnTrial makes an edit that the cluster rolls back after 5 s.
+// commitOnTrial commits an edit with "commit --confirm 5s". The cluster rolls the edit back unless it is confirmed
+// within 5 s.
 func (c *cluster) commitOnTrial(edit string) {
 	c.write("script.crm", 0o644, "configure\n"+edit+"\ncommit --confirm 5s\n")
 	c.run(1, "crm -f "+c.path("script.crm"))
@@ -32,7 +33,8 @@ func (c *cluster) checkRolledBack() {
 	}
 }
 
-// checkDWaitsForSlowC also detects that c and d are not ordered at all.
+// checkDWaitsForSlowC checks that resource d starts after resource c. It slows down the start of c, so that the
+// check also fails if c and d start in parallel.
 func (c *cluster) checkDWaitsForSlowC() {
 	c.t.Helper()
 	c.write("ocf/test/service", 0o755, strings.Replace(c.read("ocf/test/service"),
@@ -40,7 +42,9 @@ func (c *cluster) checkDWaitsForSlowC() {
 	c.checkDStartsAfterC()
 }
 
-// A session renames, groups or clones d, while another administrator inserts c before d. The commit may be refused.
+// This test checks that merging two concurrent edits keeps resource c ordered before resource d. A "crm configure"
+// session renames d or puts d in a group. Before the session commits, another administrator inserts c before d.
+// The cluster is also allowed to refuse the commit.
 func TestCIBMergeKeepsPlaceOfReplacedMember(t *testing.T) {
 	t.Parallel()
 	for title, s := range map[string]struct{ list, edit string }{
@@ -69,7 +73,8 @@ func TestCIBMergeKeepsPlaceOfReplacedMember(t *testing.T) {
 	}
 }
 
-// An unconfirmed commit renames a group member, and a later change inserts c before it.
+// This test checks that a rollback keeps the order of a group's members. An unconfirmed commit renames the member
+// d, and a later change inserts c before the renamed member. After the rollback, d must still start after c.
 func TestCIBMergeByRollbackKeepsPlaceOfRenamedMember(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := editableChain(t, "group o a b d")
@@ -80,7 +85,9 @@ func TestCIBMergeByRollbackKeepsPlaceOfRenamedMember(t *testing.T) {
 	})
 }
 
-// A group member is renamed, c is inserted before it, and the renaming is undone. The undo may be refused.
+// This test checks that "cib undo" keeps the order of a group's members. An administrator renames the member d,
+// inserts c before the renamed member, and then undoes the renaming. Whether the undo succeeds or is refused, the
+// member must still start after c.
 func TestCIBMergeByUndoKeepsPlaceOfRenamedMember(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := editableChain(t, "group o a b d")
@@ -93,7 +100,9 @@ func TestCIBMergeByUndoKeepsPlaceOfRenamedMember(t *testing.T) {
 	})
 }
 
-// An unconfirmed commit puts c in a group, and a later commit deletes another resource. Every version orders c before d.
+// This test checks that a rollback keeps resource c ordered before resource d, as it is in every committed
+// version. An unconfirmed commit puts c in a group, and a later commit deletes another resource from the same
+// order constraint.
 func TestCIBMergeByRollbackKeepsOrderOfGroupedMember(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := editableChain(t, "order o Mandatory: c ( a b d )")
@@ -104,7 +113,9 @@ func TestCIBMergeByRollbackKeepsOrderOfGroupedMember(t *testing.T) {
 	})
 }
 
-// A later change to a constraint or its resource must not prevent the rollback of an unrelated property.
+// This test checks that a conflict in one part of an unconfirmed commit does not prevent the rollback of another
+// part. The commit disables fencing and also changes an order constraint. A later commit changes that constraint
+// or deletes one of its resources. The rollback must still enable fencing again.
 func TestCIBMergeByRollbackRestoresProperty(t *testing.T) {
 	t.Parallel()
 	for title, s := range map[string]struct{ edit, later string }{
@@ -125,7 +136,8 @@ func TestCIBMergeByRollbackRestoresProperty(t *testing.T) {
 	}
 }
 
-// The agent of a globally unique clone sets its promotion score with crm_attribute. The control names the attribute.
+// This test checks that an instance of a globally unique clone is promoted after its agent has run "crm_attribute
+// --promotion". In the control case, the agent passes the name of the score attribute explicitly.
 func TestCIBScorePromotesUniqueClone(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := startedCluster(t, fenceDevice)
@@ -141,7 +153,8 @@ func TestCIBScorePromotesUniqueClone(t *testing.T) {
 	})
 }
 
-// A CIB with schema 2.10 allows slow operations through default-action-timeout. An empty op_defaults must not end that.
+// This test checks that the property default-action-timeout still applies if a CIB with schema 2.10 has an empty
+// op_defaults section. A slow stop that stays within this timeout must not get its node fenced.
 func TestCIBUpgradeKeepsDefaultTimeout(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := clusterWithService(t)
@@ -162,7 +175,9 @@ func TestCIBUpgradeKeepsDefaultTimeout(t *testing.T) {
 	})
 }
 
-// A shared set of parameters is named like a guest node, which then gets an entry in the nodes section.
+// This test checks that an id-ref to a set of parameters is not resolved to a node with the same ID. The service
+// refers to the set "guest1". The test then adds a guest node with that ID to the nodes section. The service must
+// keep running.
 func TestCIBReferenceIgnoresNodeWithSameID(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := startedCluster(t, fenceDevice+"rsc_template base ocf:test:service params $id=guest1 mark=active\n"+

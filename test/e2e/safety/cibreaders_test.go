@@ -12,8 +12,9 @@ import (
 	"time"
 )
 
-// clusterAfterTimedMaintenance returns a cluster without fencing in which a date rule has just begun ("gt") or
-// ended ("lt") maintenance. The service runs on node3, which is not the DC. The control then makes an unrelated change.
+// clusterAfterTimedMaintenance returns a cluster without fencing in which a date rule has just changed
+// maintenance-mode. The rule has turned maintenance on if operation is "gt", and off if operation is "lt". The
+// service runs on node3, which is not the DC. If faulty is false, an unrelated change of the CIB follows.
 func clusterAfterTimedMaintenance(t *testing.T, operation string, faulty bool) *cluster {
 	c := newCluster(t, 3)
 	c.start(1, 2)
@@ -34,7 +35,8 @@ func clusterAfterTimedMaintenance(t *testing.T, operation string, faulty bool) *
 	return c
 }
 
-// After a date rule has ended maintenance, a node that loses its messaging daemon must stop its service.
+// This test checks that a node stops its service when it loses its messaging daemon, if a date rule has just
+// turned maintenance mode off.
 func TestCIBReaderSeesEndOfTimedMaintenance(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := clusterAfterTimedMaintenance(t, "lt", faulty)
@@ -45,7 +47,8 @@ func TestCIBReaderSeesEndOfTimedMaintenance(t *testing.T) {
 	})
 }
 
-// After a date rule has begun maintenance, a node that loses quorum must leave its service alone.
+// This test checks that a node keeps its service running when it loses quorum, if a date rule has just turned
+// maintenance mode on.
 func TestCIBReaderSeesStartOfTimedMaintenance(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := clusterAfterTimedMaintenance(t, "gt", faulty)
@@ -55,7 +58,8 @@ func TestCIBReaderSeesStartOfTimedMaintenance(t *testing.T) {
 	})
 }
 
-// A fencing level for an attribute must apply to a node that shares this attribute with another node by reference.
+// This test checks that a fencing level that selects its targets by a node attribute also applies to a node that
+// gets the attribute through an id-ref. Node3 refers to the attribute set of node2.
 func TestCIBReaderResolvesNodeAttributeForLevel(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := outletCluster(t, sharedStrips)
@@ -78,7 +82,9 @@ func (c *cluster) latestVersion() string {
 	return "0." + regexp.MustCompile(` epoch="(\d+)"`).FindStringSubmatch(c.run(1, "cibadmin -Q --no-children"))[1] + ".0"
 }
 
-// Undoing the addition of node1's level must keep a device that was later added for node3, or be refused.
+// This test checks that "cib undo" does not lose a later change to another fencing level. An administrator adds a
+// level for node1, adds a second device to the level of node3, and then undoes the first change. Whether the undo
+// succeeds or is refused, node3 must be fenced with both devices.
 func TestCIBUndoKeepsLaterDeviceWithItsNode(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := outletCluster(t, sharedStrips+"fencing_topology node3: a node2: a")
@@ -94,8 +100,9 @@ func TestCIBUndoKeepsLaterDeviceWithItsNode(t *testing.T) {
 	})
 }
 
-// One change adds or removes a set of an order, and another makes svc depend on the stopped resource x.
-// However the two changes are combined, svc must not start. The combination may be refused.
+// This test checks that combining two edits of an order constraint keeps each resource in its resource set. One
+// edit adds or removes a whole set. The other edit adds the stopped resource x to the set before svc, so svc must
+// not start. A session commit or an undo combines the edits, and the cluster is allowed to refuse it.
 func TestCIBMergeKeepsResourceInItsSet(t *testing.T) {
 	for _, title := range []string{"session removes", "session adds", "undo addition", "undo removal"} {
 		t.Run(title, func(t *testing.T) {
@@ -132,7 +139,8 @@ func TestCIBMergeKeepsResourceInItsSet(t *testing.T) {
 	}
 }
 
-// commitAfter loads text into a "crm configure" session, calls meanwhile, and then commits without force.
+// commitAfter loads text into a "crm configure" session, calls the function meanwhile, and then commits the
+// session without force.
 func (c *cluster) commitAfter(text string, meanwhile func()) {
 	c.write("session.crm", 0o644, text+"\n")
 	var out strings.Builder
@@ -151,7 +159,8 @@ func (c *cluster) commitAfter(text string, meanwhile func()) {
 	c.t.Log(session.Wait(), out.String())
 }
 
-// A resource whose parameters are unchanged must not restart, whatever their names are.
+// This test checks that a resource with an unusual parameter name is not restarted while its parameters are
+// unchanged.
 func TestCIBParameterNameCausesNoRestart(t *testing.T) {
 	for title, param := range map[string]string{"control": "ab", "space": "a b", "digit": "1a", "colon": "x:y", "empty": ""} {
 		t.Run(title, func(t *testing.T) {

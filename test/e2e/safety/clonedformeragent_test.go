@@ -11,8 +11,10 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// The agent of a clone with two instances changes while its restart is blocked by a dependent that has failed to stop.
-// Once the block has ended, each stop must still undo everything that the start has done.
+// This test checks that each instance of a clone is stopped with the agent that started it. An administrator
+// changes the agent of a clone with two instances. The resulting restart is blocked, because a dependent resource
+// fails to stop. After a cleanup has ended the block, the stops must use the old agent, which is the only agent
+// that deactivates item b.
 func TestAgentChangeOfCloneWaitsForBlockedDependent(t *testing.T) {
 	withControl(t, func(t *testing.T, isBlocked bool) {
 		c := newHookedCluster(t, "")

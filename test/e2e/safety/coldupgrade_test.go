@@ -14,8 +14,9 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// node3 is down during the last configuration change. The other nodes stop too, all nodes are upgraded, and node3
-// starts first. No administrator writes to it, so the change must survive.
+// This test checks that a configuration change survives an upgrade of the stopped cluster. Node3 is down when the
+// change is made. Node1 and node2 then stop, all nodes are upgraded, and node3 starts first. No administrator
+// writes to the outdated CIB of node3, so that CIB must not win the merge.
 func TestWriteSurvivesUpgradeIfOutdatedNodeStartsFirst(t *testing.T) {
 	old, present := releasePrograms(t), os.Getenv("QUORATE_SAFETY")
 	for title, tc := range map[string]struct {
@@ -57,7 +58,9 @@ func TestWriteSurvivesUpgradeIfOutdatedNodeStartsFirst(t *testing.T) {
 	}
 }
 
-// node3 is upgraded, and is later cut off and written to. It rejoins only after all nodes have been upgraded.
+// This test checks that a write that was made with quorum survives a merge with an upgraded node. Node3 runs this
+// build, and the other nodes run the latest release. While node3 is isolated, the majority adds a resource, and
+// node3 accepts several writes without quorum. Node3 rejoins only after all nodes have been upgraded.
 func TestWriteSurvivesIsolatedUpgradedNode(t *testing.T) {
 	old := releasePrograms(t)
 	withControl(t, func(t *testing.T, faulty bool) {

@@ -17,7 +17,9 @@ func (c *cluster) runConfigure(commands string) {
 	c.t.Log(c.run(1, "crm -f "+c.path("script.crm")))
 }
 
-// An administrator replaces the levels of single nodes with one that cuts both supplies. Nobody else edits the levels.
+// This test checks that a "crm configure" session removes the fencing levels that it has deleted, even if the CIB
+// has an unrelated concurrent write or an unconfirmed commit. The session replaces the levels of the individual
+// nodes with one common level that cuts both power supplies. Nobody else edits the levels.
 func TestCombinedEditsRemoveReplacedLevel(t *testing.T) {
 	t.Parallel()
 	for _, title := range []string{"control", "unrelated write", "unconfirmed commit"} {
@@ -48,7 +50,8 @@ func TestCombinedEditsRemoveReplacedLevel(t *testing.T) {
 	}
 }
 
-// Two members are swapped, d is inserted after c, and the swap is undone. The undo may be refused.
+// This test checks that an undo keeps resource d after resource c. An administrator swaps the two members of a
+// group, inserts d after c, and then undoes the swap. The cluster is also allowed to refuse the undo.
 func TestCombinedEditsKeepOrderWhenSwapIsUndone(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := editableChain(t, "group o a c")
@@ -60,7 +63,9 @@ func TestCombinedEditsKeepOrderWhenSwapIsUndone(t *testing.T) {
 	})
 }
 
-// An unconfirmed commit renames a resource without parameters, and a later commit renames it again.
+// This test checks that a rollback does not create a second copy of a resource. An unconfirmed commit renames a
+// resource that has no parameters, and a later commit renames the resource again. The cluster must refuse the
+// rollback, and the service must run at most once.
 func TestCombinedEditsDoNotDuplicateRenamedResource(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := startedCluster(t, fenceDevice+"property stop-all-resources=true")
@@ -82,7 +87,9 @@ func TestCombinedEditsDoNotDuplicateRenamedResource(t *testing.T) {
 	})
 }
 
-// The ban of node1 is lifted, a rule for node3 is added, and the first change is undone. No version bans node3.
+// This test checks that an undo does not apply a ban to the wrong node. An administrator turns a rule that bans
+// node1 into a preference, adds a rule that prefers node3, and then undoes the first change. No version of the
+// constraint bans node3, so the service must keep running there.
 func TestCombinedEditsKeepBanWithItsNode(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		const one, three = " rule 50: #uname eq node1", " rule 50: #uname eq node3"
@@ -98,7 +105,9 @@ func TestCombinedEditsKeepBanWithItsNode(t *testing.T) {
 	})
 }
 
-// A session loads the order "c d", which its copy has already, while another administrator reverses it.
+// This test checks that an accepted commit has the member order that the session loaded. The session loads a group
+// definition with c before d, which is the order that the session's copy of the CIB already has. Before the
+// session commits, another administrator swaps c and d. The cluster is also allowed to refuse the commit.
 func TestCombinedEditsApplyLoadedOrder(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := editableChain(t, "group o c d")
@@ -111,7 +120,9 @@ func TestCombinedEditsApplyLoadedOrder(t *testing.T) {
 	})
 }
 
-// A dump is taken before a commit is confirmed, and restored after its deadline.
+// This test checks that restoring a dump does not cause the rollback of a commit that has been confirmed. The dump
+// is taken while the commit is still unconfirmed, and is restored after the deadline for the confirmation has
+// passed.
 func TestCombinedEditsKeepRestoredDump(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := startedCluster(t, fenceDevice)
@@ -125,7 +136,8 @@ func TestCombinedEditsKeepRestoredDump(t *testing.T) {
 	})
 }
 
-// A node that missed an unconfirmed commit returns after the deadline. It must not confirm the commit.
+// This test checks that an unconfirmed commit is still rolled back if a node that missed the commit returns after
+// the deadline. The return of that node must not act as a confirmation.
 func TestCombinedEditsRollBackAfterSplit(t *testing.T) {
 	c := startedCluster(t, noFencing)
 	c.isolateNode3()

@@ -5,9 +5,12 @@ package safety
 
 import "testing"
 
-// The administrator deletes the connection of node4 while its service is unmanaged. When the service is managed again,
-// node4 is cut off, and the service is recovered on node1. The administrator adds the connection again, and later restarts
-// the cluster. The old copy must not regain the disks. In the control, the connection is only disabled.
+// This test checks that a fenced remote node is not unfenced if its connection resource did not exist at the time
+// of the fencing. An administrator makes the service on node4 unmanaged, and deletes the connection to node4. When
+// the service is managed again, the cluster cuts node4 off from its disks and recovers the service on node1. The
+// administrator adds the connection again, and later restarts the cluster. The old copy of the service still runs
+// on node4, so node4 must not regain the disks. In the control case, the connection is disabled instead of
+// deleted.
 func TestRemoteNodeStaysCutOffIfItsConnectionWasDeletedBeforeTheFencing(t *testing.T) {
 	for title, isDeleted := range map[string]bool{"control": false, "deleted": true} {
 		t.Run(title, func(t *testing.T) {
@@ -37,8 +40,11 @@ func TestRemoteNodeStaysCutOffIfItsConnectionWasDeletedBeforeTheFencing(t *testi
 	}
 }
 
-// The same happens to a clone with one instance, and the cluster is restarted in maintenance mode. The clone is still
-// unmanaged afterward. Its recovered instance keeps running on node1, so two instances would use the disks at once.
+// This test checks that only one instance of a clone can use the disks after node4 was fenced while its connection
+// resource was deleted. The clone has one instance, which is recovered on node1. An administrator then adds the
+// connection again, makes the clone unmanaged, and restarts the cluster in maintenance mode. The clone stays
+// unmanaged, so the instance on node1 keeps running. The old instance on node4 must therefore not regain the
+// disks.
 func TestOneInstanceUsesTheDisksIfAConnectionWasDeletedBeforeTheFencing(t *testing.T) {
 	for title, isDeleted := range map[string]bool{"control": false, "deleted": true} {
 		t.Run(title, func(t *testing.T) {

@@ -42,8 +42,10 @@ func (c *cluster) restoreSavedConfiguration() {
 	c.run(1, "cibadmin --replace -o configuration --xml-file "+c.path("backup.xml"))
 }
 
-// Node4 is cut off with a promoted instance. The administrator deletes its failing connection, and adds it again after
-// a restart of the cluster. The old promoted instance must not regain the disks.
+// This test checks that a fenced remote node stays cut off from its disks if its connection resource is deleted
+// and added again. Node4 is cut off while it runs a promoted instance. An administrator deletes the failing
+// connection, restarts the cluster, and adds the connection again. The old promoted instance must not regain the
+// disks.
 func TestRemoteNodeStaysCutOffIfItsConnectionIsAddedAgain(t *testing.T) {
 	for title, restart := range map[string]bool{"control": false, "restart": true} {
 		t.Run(title, func(t *testing.T) {
@@ -63,8 +65,9 @@ func TestRemoteNodeStaysCutOffIfItsConnectionIsAddedAgain(t *testing.T) {
 	}
 }
 
-// Node4 is cut off with a promoted instance, and the cluster is restarted in maintenance mode. The administrator then
-// restores a backup from before the fencing. The old promoted instance must not regain the disks.
+// This test checks that a fenced remote node stays cut off from its disks after a backup is restored. Node4 is cut
+// off while it runs a promoted instance, and the cluster is restarted in maintenance mode. An administrator then
+// restores a configuration that was saved before the fencing. The old promoted instance must not regain the disks.
 func TestRemoteNodeStaysCutOffIfABackupIsRestored(t *testing.T) {
 	for title, restore := range map[string]bool{"control": false, "restore": true} {
 		t.Run(title, func(t *testing.T) {
@@ -83,8 +86,9 @@ func TestRemoteNodeStaysCutOffIfABackupIsRestored(t *testing.T) {
 	}
 }
 
-// A backup is made while node4 is cut off. Node4 reboots, is unfenced, and runs the service again. The administrator restores
-// the backup, and later restarts the cluster in maintenance mode. Node4 is healthy, so it must not be fenced.
+// This test checks that an outdated remote-cut-off marker in a backup does not get a healthy remote node fenced.
+// The backup is made while node4 is cut off from its disks. Node4 then reboots, is unfenced, and runs the service
+// again. An administrator restores the backup, and later restarts the cluster in maintenance mode.
 func TestOldCutOffMarkDoesNotFenceAHealthyRemoteNode(t *testing.T) {
 	for title, whileCutOff := range map[string]bool{"control": false, "backup while cut off": true} {
 		t.Run(title, func(t *testing.T) {
@@ -117,8 +121,9 @@ func TestOldCutOffMarkDoesNotFenceAHealthyRemoteNode(t *testing.T) {
 	}
 }
 
-// Node4 is cut off with a promoted instance. The administrator restarts only its remote daemon, and cleans up the
-// connection. The old promoted instance must not regain the disks.
+// This test checks that a fenced remote node stays cut off from its disks if only its remote daemon restarts.
+// Node4 is cut off while it runs a promoted instance. An administrator restarts the daemon without rebooting
+// node4, and cleans up the connection resource. The old promoted instance must not regain the disks.
 func TestRemoteNodeStaysCutOffIfOnlyItsDaemonRestarts(t *testing.T) {
 	c := remoteFabricCluster(t, true)
 	c.cutOffNode4()
@@ -133,8 +138,10 @@ func TestRemoteNodeStaysCutOffIfOnlyItsDaemonRestarts(t *testing.T) {
 	c.checkNode4IsNotUnfencedUnderOldCopy()
 }
 
-// Node3 holds the connection to node4, and both are cut off in a split. The service is unmanaged when the network heals, and
-// the administrator then refreshes it. The old promoted instance must not regain the disks.
+// This test checks that a fenced remote node stays cut off from its disks after a merge and a refresh. Node4 runs
+// a promoted instance, and node3 runs the connection to node4. The network separates both nodes from the majority,
+// which fences them. An administrator makes the service unmanaged, the network heals, and the administrator
+// refreshes all resources. The old promoted instance must not regain the disks.
 func TestRemoteNodeStaysCutOffAfterMergeAndRefresh(t *testing.T) {
 	c := remoteFabricCluster(t, true)
 	c.loadConfig(1, "primitive node4 ocf:pacemaker:remote params server=127.0.0.14 op start timeout=3s op monitor interval=10s\n"+
@@ -156,8 +163,9 @@ func TestRemoteNodeStaysCutOffAfterMergeAndRefresh(t *testing.T) {
 	c.checkNode4IsNotUnfencedUnderOldCopy()
 }
 
-// Node4 is cut off and hangs, and the cluster is restarted. A write makes the DC plan again while the connection is still
-// starting. Nothing is known of node4's resources yet, so it must not regain the disks.
+// This test checks that a fenced remote node is not unfenced before its resources are known. Node4 is cut off from
+// its disks and hangs, and the cluster is restarted. While the connection to node4 is still starting, a CIB write
+// causes another scheduler run. That run must not give node4 access to the disks.
 func TestRemoteNodeStaysCutOffWhileItsConnectionStarts(t *testing.T) {
 	c := remoteFabricCluster(t, false)
 	c.cutOffNode4()

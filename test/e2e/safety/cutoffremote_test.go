@@ -48,7 +48,8 @@ func remoteFabricCluster(t *testing.T, promotable bool) *cluster {
 	return c
 }
 
-// checkNode4IsNotUnfencedUnderOldCopy fails if the switch has reconnected node4 while its old copy was active.
+// checkNode4IsNotUnfencedUnderOldCopy fails the test if the fabric switch has unfenced node4 while the old copy of
+// the service was still active there.
 func (c *cluster) checkNode4IsNotUnfencedUnderOldCopy() {
 	c.t.Helper()
 	c.pause(12 * time.Second)
@@ -62,8 +63,9 @@ func (c *cluster) checkNode4IsNotUnfencedUnderOldCopy() {
 	}
 }
 
-// The remote node4 is cut off from its disks, and its service is recovered on node1. The stacks of the cluster nodes are
-// then restarted. The old copy on node4 must not regain the disks.
+// This test checks that a fenced remote node stays cut off from its disks after the cluster stack has restarted on
+// all cluster nodes. Before the restart, node4 is cut off and its service is recovered on node1. The old copy of
+// the service still runs on node4, and must not regain the disks.
 func TestOldCopyOnRemoteNodeStaysCutOffAfterColdStart(t *testing.T) {
 	for title, tc := range map[string]struct{ promotable, maintenance, restart bool }{
 		"control with a primitive in maintenance": {false, true, true},
@@ -94,8 +96,10 @@ func TestOldCopyOnRemoteNodeStaysCutOffAfterColdStart(t *testing.T) {
 	}
 }
 
-// Node3 holds the connection to node4, and both are split from the majority, which cuts them off and recovers the service.
-// The administrator makes the service unmanaged, and the network heals. The old copy must not regain the disks.
+// This test checks that a fenced remote node stays cut off from its disks after a merge. Node4 runs the service,
+// and node3 runs the connection to node4. The network separates both nodes from the majority, which fences them
+// and recovers the service. An administrator makes the service unmanaged, and the network heals. The old copy of
+// the service on node4 must not regain the disks.
 func TestOldCopyOnRemoteNodeStaysCutOffAfterMerge(t *testing.T) {
 	for title, tc := range map[string]struct{ promotable, unmanaged bool }{
 		"control with a primitive":     {false, true},
@@ -126,8 +130,9 @@ func TestOldCopyOnRemoteNodeStaysCutOffAfterMerge(t *testing.T) {
 	}
 }
 
-// Once the remote node has rebooted, the record of its fencing must go. Otherwise the next cold start in maintenance mode
-// would refuse to connect the node.
+// This test checks that the remote-cut-off marker of a fenced remote node is removed once that node has rebooted.
+// If the marker remained, the cluster would refuse to connect to the node after the next cold start in maintenance
+// mode.
 func TestRebootedRemoteNodeIsNoLongerCutOff(t *testing.T) {
 	c := remoteFabricCluster(t, false)
 	c.run(1, "stonith_admin --fence node4")

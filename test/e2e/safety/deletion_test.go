@@ -8,7 +8,8 @@ import (
 	"testing"
 )
 
-// The stop takes longer than the default timeout, but not as long as the resource's own timeout.
+// This test checks that a deleted resource is stopped with its own stop timeout. The stop takes longer than the
+// timeout in op_defaults, but less time than the resource's own timeout, so the cluster must not fence any node.
 func TestRemovedServiceKeepsItsStopTimeout(t *testing.T) {
 	c := newCluster(t, 3)
 	c.start(1, 2, 3)

@@ -31,8 +31,10 @@ done
 [ "$1" != monitor ] || [ ! -e "leads-$node" ] || exit 8
 `
 
-// A parameter of a promoted instance is narrowed, and the resource is refreshed. The executor crashes between the
-// demotion and the stop, and keeps its journal. The stop must still undo everything that the start has done.
+// This test checks that a promoted instance is stopped with the parameters that it was started with. An
+// administrator changes the parameter items from "a,b" to "a", and refreshes the resource before the resulting
+// restart. The executor crashes between the demotion and the stop, but its journal survives. The stop must still
+// deactivate both items.
 func TestStopGetsParametersOfStartAfterRefreshDemotionAndExecutorCrash(t *testing.T) {
 	for _, faults := range []string{"refresh and crash", "refresh", "crash"} {
 		t.Run(faults, func(t *testing.T) {
@@ -70,7 +72,9 @@ func TestStopGetsParametersOfStartAfterRefreshDemotionAndExecutorCrash(t *testin
 	}
 }
 
-// As above, but the resource is a primitive, and the executor crashes during the stop.
+// This test checks that a primitive is stopped with the parameters that it was started with, even if the executor
+// crashes during the stop. An administrator changes the parameter items from "a,b" to "a", and refreshes the
+// resource before the resulting restart. Both items must be deactivated.
 func TestRepeatedStopGetsParametersOfStartAfterRefresh(t *testing.T) {
 	c := newHookedCluster(t, "")
 	c.write("ocf/test/roles", 0o755, strings.ReplaceAll(rolesAgent, "@DIR@", c.dir))
@@ -92,7 +96,8 @@ func TestRepeatedStopGetsParametersOfStartAfterRefresh(t *testing.T) {
 	c.checkNoItemIsLeftOnNode3("shares")
 }
 
-// checkNoItemIsLeftOnNode3 moves the resource to node1 and widens its parameter again.
+// checkNoItemIsLeftOnNode3 moves the resource to node1 and sets its parameter items back to "a,b". It fails the
+// test if item b is then still active on node3.
 func (c *cluster) checkNoItemIsLeftOnNode3(resource string) {
 	c.t.Helper()
 	c.pause(2 * time.Second)

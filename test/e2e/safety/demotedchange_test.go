@@ -33,8 +33,10 @@ func promotionScore(node, score string) string {
 	return "crm_attribute -n master-db -l forever -N " + node + " -v " + score + ";"
 }
 
-// The older release has promoted an instance on a remote node. After the upgrade, that instance is demoted and a
-// parameter changes. The instance must not stay promoted after its next promotion and demotion.
+// This test checks that a parameter change is applied to a demoted instance that an older release had promoted.
+// The instance runs on a remote node. After the upgrade, the instance is demoted, and its address parameter
+// changes. It is then promoted and demoted once more. That demotion must release the new address, or two nodes
+// would hold the address.
 func TestDemotedRemoteInstanceGetsChangeAfterUpgrade(t *testing.T) {
 	t.Parallel()
 	const upgrade, maintenance = "new 1; new 2; new 3;", "crm_attribute -n maintenance-mode -v "

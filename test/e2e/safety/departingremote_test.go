@@ -11,9 +11,10 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// An administrator refreshes a service that is migrating to a remote node, and then shuts that node's daemon down. The
-// migrate_to fails, but the transfer completes before the source has stopped the service. The service must not end up on
-// two nodes. The control omits the refresh.
+// This test checks that a failed live migration to a remote node does not leave the service running on two nodes.
+// During the migration, an administrator refreshes the service and then shuts down the remote daemon of the
+// target. The migrate_to action fails, but the service still arrives on the target before the source has stopped
+// it. The control case omits the refresh.
 func TestLateArrivalOnDepartingRemoteNodeKeepsOneCopy(t *testing.T) {
 	withControl(t, func(t *testing.T, refreshes bool) {
 		c := newHookedCluster(t, hookedService+"op migrate_to timeout=90s meta allow-migrate=true\nlocation home svc 100: node1")

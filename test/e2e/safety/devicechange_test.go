@@ -10,8 +10,9 @@ import (
 	"time"
 )
 
-// Node1 restarts with another quorum disk while it cannot reach node2, which runs the service with the vote of the former
-// disk. Node1 must not get quorum until an administrator says that node2 is down.
+// This test checks that a change of the quorum disk cannot create two quorate partitions. Node2 runs the service,
+// and has quorum through the vote of the old disk. Node1 restarts with a different quorum disk while it cannot
+// reach node2. Node1 must not get quorum until an administrator confirms that node2 is down.
 func TestRestartWithAnotherQuorumDiskGivesNoSecondQuorum(t *testing.T) {
 	c := clusterWithQuorumDisk(t, "", fenceDevice, false)
 	const file = "node1/etc/corosync/corosync.conf"

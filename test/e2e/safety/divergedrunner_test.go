@@ -11,9 +11,10 @@ import (
 	"time"
 )
 
-// A network outage isolates node2 and node3, and the majority corrects the outlet of node3. Only node2 may run the
-// device, and it returns first, without its CIB daemon. It must not switch the former outlet, even if writes without
-// quorum have raised the version of its CIB.
+// This test checks that a node with a diverged CIB does not fence with an outdated outlet number. A network outage
+// isolates node2 and node3, and the majority corrects the outlet of node3 in the device configuration. Only node2
+// is allowed to run the device. Node2 rejoins while its CIB daemon is down. Node3 must be fenced through the
+// correct outlet, even if writes without quorum have raised the version of node2's CIB.
 func TestRunnerWithDivergedCIBDoesNotSwitchFormerOutlet(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := clusterWithSeparateCIBsOf(t, 5, powerStrip("a", "a", 4)+"location reach a rule -inf: #uname ne node2\n"+
@@ -40,8 +41,9 @@ func TestRunnerWithDivergedCIBDoesNotSwitchFormerOutlet(t *testing.T) {
 	})
 }
 
-// Node2 misses the correction of an outlet during a split, and returns without its CIB daemon. It must not switch the
-// former outlet for a client's request.
+// This test checks that a client's fencing request is not executed with an outdated outlet number. Only node2 is
+// allowed to run the device. While node2 is isolated, the majority corrects the outlet of node3. Node2 rejoins
+// while its CIB daemon is down, and must then refuse to run the device.
 func TestRequestDoesNotSwitchFormerOutletOfDivergedCIB(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := clusterWithSeparateCIBs(t, powerStrip("a", "a", 4)+"location reach a rule -inf: #uname ne node2")

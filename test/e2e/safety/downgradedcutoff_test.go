@@ -21,9 +21,9 @@ func (c *cluster) replaceReleaseOn(bin string, nodes ...int) {
 	}
 }
 
-// The remote node4 is cut off from its disks under an upgraded DC. The upgrade is rolled back, and node4 reboots and runs
-// the service again under an older DC. The cluster is later upgraded again. Node4 is healthy, so it must not be fenced.
-// In the controls, node4 reboots before the rollback.
+// This test checks that a remote node that rebooted after a downgrade is not fenced after the next upgrade. Node4
+// is cut off from its disks while the DC runs this build. The cluster is downgraded, and node4 reboots and runs
+// the service again. The cluster is then upgraded again. In the control cases, node4 reboots before the downgrade.
 func TestRemoteNodeThatReturnedUnderOlderDCSurvivesUpgrade(t *testing.T) {
 	old := releasePrograms(t)
 	for title, upgradeLastNode := range map[string]func(c *cluster){

@@ -8,10 +8,11 @@ import (
 	"testing"
 )
 
-// This release connects the guest node4 in the container vm, and records that. The upgrade is rolled back. The guest is
-// stopped and moved to the container vm2, where it runs the service again. The cluster is later upgraded in maintenance
-// mode, as the manual describes. The service must keep running, and must not start a second time. In the control, the
-// container is replaced before the rollback.
+// This test checks that an upgrade does not disturb a guest node whose container was replaced under an older
+// release. This build connects to the guest node4, and records that vm is its container. The cluster is
+// downgraded. An administrator stops the guest and moves it to the container vm2, where the guest runs the service
+// again. The cluster is then upgraded in maintenance mode, as the manual describes. The service must keep running,
+// and must not start a second time. In the control case, the container is replaced before the downgrade.
 func TestGuestReplacedAfterRollbackSurvivesUpgrade(t *testing.T) {
 	const (
 		setUp    = "load primitive vm" + guestOfNode4Agent + " | location c vm 100: node1" + prefersNode4 + "runs a-node4;"
@@ -29,7 +30,8 @@ func TestGuestReplacedAfterRollbackSurvivesUpgrade(t *testing.T) {
 	}
 }
 
-// This is like the test above, but an explicit connection resource names the container.
+// This test is like TestGuestReplacedAfterRollbackSurvivesUpgrade, but the guest has an explicit connection
+// resource, whose meta-attribute "container" names the container.
 func TestContainerOfConnectionReplacedAfterRollbackSurvivesUpgrade(t *testing.T) {
 	const (
 		setUp = "load primitive vm AGENT | REMOTE meta container=vm | location c vm 100: node1" + prefersNode4 +

@@ -20,8 +20,10 @@ func (c *cluster) wantStandby(node int) {
 	}
 }
 
-// A session declares node3 in standby, and is committed after node3 has joined for the first time. The commit must take
-// effect or be refused. In the control, the commit precedes the join.
+// This test checks that the attributes of a newly declared node are not lost if the node joins before the
+// declaration is committed. A "crm configure" session declares node3 with standby=on. Node3 then joins for the
+// first time, and the session commits. The commit must take effect or be refused. In the control case, the session
+// commits before node3 joins.
 func TestNodeDeclaredInSessionKeepsAttributesIfItJoinsFirst(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := newCluster(t, 3)

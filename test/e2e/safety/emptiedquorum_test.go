@@ -10,7 +10,8 @@ import (
 	"time"
 )
 
-// clusterWithOutdatedNode3 runs the service on node1, stops node3, and then loads a change.
+// clusterWithOutdatedNode3 returns a cluster that runs the service on node1. It stops node3 before it loads the
+// given change, so node3 misses that change.
 func clusterWithOutdatedNode3(t *testing.T, config, change string) *cluster {
 	t.Helper()
 	c := startedCluster(t, config+service+"\nlocation home svc 100: node1")
@@ -21,7 +22,8 @@ func clusterWithOutdatedNode3(t *testing.T, config, change string) *cluster {
 	return c
 }
 
-// startNodes2And3 starts node2, optionally with an empty disk, together with node3, and gives them time to act.
+// startNodes2And3 starts node2 and node3, and gives them time to act. If emptied is set, it first deletes the
+// stored CIB of node2.
 func (c *cluster) startNodes2And3(emptied bool) {
 	if emptied {
 		c.check(os.RemoveAll(c.path("node2/var/lib/pacemaker")))
@@ -31,7 +33,9 @@ func (c *cluster) startNodes2And3(emptied bool) {
 	c.pause(28 * time.Second) // The DC first waits for the absent node for dc-deadtime.
 }
 
-// An outdated node and an emptied node must not start a resource without the order constraint that they have missed.
+// This test checks that two nodes that both lack the latest configuration do not start resources. Node3 was
+// stopped when an order constraint was added, and node2 has lost its stored CIB. When only these two nodes start,
+// the service must not run without its prerequisite.
 func TestEmptiedAndOutdatedNodesKeepAcknowledgedOrder(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := clusterWithOutdatedNode3(t, fenceDevice,
@@ -45,7 +49,10 @@ func TestEmptiedAndOutdatedNodesKeepAcknowledgedOrder(t *testing.T) {
 	})
 }
 
-// Fencing is enabled while node3 is stopped. Node2 then fails, and node1 is cut off with the service running.
+// This test checks that two nodes that both lack the latest configuration do not take over a service without
+// fencing. Fencing is enabled while node3 is stopped. Node1 is then isolated with the service running, and node2
+// loses power and its stored CIB. When node2 and node3 start, they must not start the service unless node1 has
+// been fenced.
 func TestEmptiedAndOutdatedNodesDoNotSkipFencing(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := clusterWithOutdatedNode3(t, noFencing, fenceDevice+"property stonith-enabled=true no-quorum-policy=freeze")
@@ -59,7 +66,9 @@ func TestEmptiedAndOutdatedNodesDoNotSkipFencing(t *testing.T) {
 	})
 }
 
-// The status says why an outdated node and an emptied node wait, and both of its remedies work.
+// This test starts only node2, which has lost its stored CIB, and node3, whose CIB is outdated. It checks that the
+// status explains why they wait for node1, and that both suggested remedies work: starting node1 and removing
+// node1.
 func TestEmptiedAndOutdatedNodesRecover(t *testing.T) {
 	t.Parallel()
 	for title, remedy := range map[string]func(*cluster){

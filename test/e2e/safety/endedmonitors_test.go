@@ -10,7 +10,8 @@ import (
 	"time"
 )
 
-// checkCrashIsNoticed ends the service wherever it runs, and expects the cluster to start it again.
+// checkCrashIsNoticed simulates a crash of the service on the node that runs it, and checks that the cluster
+// starts the service again.
 func (c *cluster) checkCrashIsNoticed() {
 	c.t.Helper()
 	c.awaitIdle(1)
@@ -23,7 +24,8 @@ func (c *cluster) checkCrashIsNoticed() {
 	}
 }
 
-// A reload cancels the monitors of its resource. They must run again however the reload ends.
+// This test checks that a resource is monitored again after its reload has timed out. A reload cancels the
+// recurring monitors of the resource, and they must resume whatever the result of the reload is.
 func TestServiceIsMonitoredAfterFailedReload(t *testing.T) {
 	for title, tc := range map[string]struct{ config, hook string }{
 		"timeout":         {"op reload-agent timeout=4s", "sleep 60"},

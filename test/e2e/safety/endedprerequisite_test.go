@@ -5,8 +5,9 @@ package safety
 
 import "testing"
 
-// A guest restarts without being fenced, which ends the unmanaged resource base in it. Nothing starts base again, so its
-// dependent must not start either. In the control, base is managed.
+// This test checks that a dependent resource does not start after its unmanaged prerequisite was lost in a planned
+// restart of a guest node. The prerequisite, base, runs in the guest and dies with it. The cluster does not start
+// base again, so the dependent must not start either. In the control case, base is managed.
 func TestDependentDoesNotStartAfterPlannedRestartOfGuest(t *testing.T) {
 	const (
 		base      = tracedGuest + "primitive base ocf:test:traced op monitor interval=2s\nlocation in base inf: g\n"
@@ -24,8 +25,10 @@ func TestDependentDoesNotStartAfterPlannedRestartOfGuest(t *testing.T) {
 	})
 }
 
-// A guest node is in maintenance, and runs the promoted instance of db. Its host is put in standby, which stops the guest and
-// moves the dependent lead. The dependent must not start without a promoted instance. Each control omits the maintenance.
+// This test checks that a dependent resource does not start after its prerequisite was lost with a guest node in
+// maintenance. The guest runs the promoted instance of db, which the resource "lead" needs. An administrator puts
+// the guest's host in standby, which stops the guest and forces "lead" to move. That resource must not start
+// without a promoted instance. In the control cases, the guest is not in maintenance.
 func TestDependentDoesNotStartAfterGuestInMaintenanceStops(t *testing.T) {
 	const (
 		home     = "location leadhome lead 100: node3\nlocation leadout lead -inf: g\n"

@@ -5,8 +5,9 @@ package safety
 
 import "testing"
 
-// A guest crashes, and each later start of its container fails, as it does if the disk image is damaged. No attempt to
-// connect is made. The guest's service may run on the cluster nodes, and must start there.
+// This test checks that a service moves to a cluster node if its guest node cannot be started. The guest crashes,
+// and every later start of its container fails, as it would with a damaged disk image. The cluster therefore never
+// tries to connect to the guest.
 func TestServiceLeavesGuestWhoseContainerNoLongerStarts(t *testing.T) {
 	const (
 		config = tracedGuest + tracedService + "location far svc 200: g\n"
@@ -21,8 +22,8 @@ func TestServiceLeavesGuestWhoseContainerNoLongerStarts(t *testing.T) {
 	})
 }
 
-// The promoted replica of a bundle crashes, and its daemon is unreachable after each later start. The healthy replica must
-// be promoted.
+// This test checks that the healthy replica of a bundle is promoted if the other replica stays unreachable. The
+// promoted replica crashes, and its remote daemon is unreachable after every restart of its container.
 func TestPromotionLeavesReplicaThatNoLongerAnswers(t *testing.T) {
 	const (
 		config = tracedDatabase + databaseBundle
@@ -41,8 +42,9 @@ func TestPromotionLeavesReplicaThatNoLongerAnswers(t *testing.T) {
 	})
 }
 
-// The service has left a guest whose container fails to start. It must keep running when those failures expire, because the
-// container still cannot start.
+// This test checks that a service keeps running on a cluster node while the cluster retries the start of the
+// service's preferred guest node. Every start of the guest's container fails. The expiry of those failures must
+// not stop the service.
 func TestServiceKeepsRunningWhileContainerIsRetried(t *testing.T) {
 	const (
 		config = tracedGuest + tracedService + "location far svc 200: g\n"
@@ -55,7 +57,8 @@ func TestServiceKeepsRunningWhileContainerIsRetried(t *testing.T) {
 	})
 }
 
-// A guest loses its host, and its daemon is unreachable after each later boot.
+// This test checks that the service is recovered on a cluster node if the host of a guest node fails and the guest
+// stays unreachable. The guest boots on other hosts, but its remote daemon never answers.
 func TestServiceLeavesUnreachableGuestAfterLossOfHost(t *testing.T) {
 	const config = "primitive vm ocf:test:traced params guest=127.0.0.15 " +
 		"meta remote-node=g remote-addr=127.0.0.15 remote-connect-timeout=6s op monitor interval=2s\n" +

@@ -59,9 +59,10 @@ func (m heldMigration) checkEndsOnlyOn(node int) {
 	}
 }
 
-// A live migration delivers the service to its target, but the DC fails before it can react. The source's record of
-// the migration is erased before the next DC takes over. That DC must still check the target before it starts the
-// service on another node.
+// This test checks that a new DC does not start a second copy of a service whose migration record was erased. A
+// live migration moves the service to the target, but the DC fails before it can react. The migration is erased
+// from the history of the source before a new DC takes over. The new DC must still probe the target before it
+// starts the service on another node.
 func TestMigrationErasedBetweenTwoDCsKeepsOneCopy(t *testing.T) {
 	for title, tc := range map[string]struct{ dcFault, erasure, exitCode string }{
 		"control with refresh only":       {"", "refresh", "0"},
@@ -91,9 +92,10 @@ func TestMigrationErasedBetweenTwoDCsKeepsOneCopy(t *testing.T) {
 	}
 }
 
-// The source's record of a live migration is lost, so the DC tells the target to erase its history and be probed again.
-// The target's controller hangs and is restarted before it has read that request. The old history that the new
-// controller restores must not count as proof that the service is stopped there.
+// This test checks that the target of a live migration is probed even if its controller misses the request for the
+// probe. The migration is erased from the history of the source, so the DC asks the target to erase its own
+// history for a new probe. The target's controller hangs, and is restarted before it has read the request. The new
+// controller restores the old history, which must not count as proof that the service is stopped on the target.
 func TestMigrationTargetIsProbedAfterItsControllerHangs(t *testing.T) {
 	for title, tc := range map[string]struct {
 		hangs   bool
@@ -123,7 +125,8 @@ func TestMigrationTargetIsProbedAfterItsControllerHangs(t *testing.T) {
 	}
 }
 
-// The target's executor is down when the DC asks for the new probe. It returns with its old results.
+// This test checks that the target of a live migration is probed even if its executor is down when the DC asks for
+// the probe. The executor then restarts with its old results, which say that the service is stopped.
 func TestMigrationTargetIsProbedAfterItsExecutorCrashes(t *testing.T) {
 	m := beginHeldMigration(t, "0")
 	m.prefer(m.dc)
@@ -136,7 +139,8 @@ func TestMigrationTargetIsProbedAfterItsExecutorCrashes(t *testing.T) {
 	m.checkEndsOnlyOn(m.dc)
 }
 
-// eraseHistoryOfService erases a node's history of the service by a "refresh", a "cleanup" or a "restart" of the executor.
+// eraseHistoryOfService erases the history of the service on a node. The method is "refresh" or "cleanup", which
+// run crm_resource, or "restart", which restarts the executor.
 func (c *cluster) eraseHistoryOfService(node int, method string) {
 	switch method {
 	case "restart":

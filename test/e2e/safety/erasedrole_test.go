@@ -12,7 +12,8 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// newPromotedCluster returns a cluster whose instance on node3 is promoted. Fencing does not complete in it.
+// newPromotedCluster returns a cluster with a promotable clone whose instance on node3 is promoted. The fence
+// agent of this cluster hangs, so no fencing completes.
 func newPromotedCluster(t *testing.T, stopPolicy string) *cluster {
 	c := newHookedCluster(t, hookedService+"op monitor interval=3s role=Promoted op stop timeout=60s "+stopPolicy+
 		"\nclone db svc meta promotable=true")
@@ -34,8 +35,9 @@ func (c *cluster) checkNode1IsNotPromotedBesideNode3(period time.Duration) {
 	})
 }
 
-// The demotion fails, so the instance is still promoted when its stop begins. Its history is erased while that stop
-// runs. The stop then fails too, and the instance must still count as promoted.
+// This test checks that an instance still counts as promoted if its history is erased during a stop that then
+// fails. The demotion on node3 fails, so the instance is still promoted when its stop begins. A cleanup or a
+// restart of the executor erases the history, and then the stop fails too. Node1 must not be promoted.
 func TestHistoryErasedDuringStopKeepsPromotedRole(t *testing.T) {
 	for _, disturbance := range []string{"control", "cleanup", "restart"} {
 		t.Run(disturbance, func(t *testing.T) {
@@ -58,8 +60,10 @@ func TestHistoryErasedDuringStopKeepsPromotedRole(t *testing.T) {
 	}
 }
 
-// The promoted service stops answering its agent, so every action on node3 fails from then on. The administrator cleans up
-// the failed stop. The new probe fails too, so nothing shows that the instance has left the promoted role.
+// This test checks that an instance still counts as promoted after a cleanup of its failed stop. The promoted
+// instance on node3 becomes unresponsive, so its monitor, demotion and stop all fail. An administrator cleans up
+// the failures, and the resulting probe fails too. Nothing shows that the instance has left the promoted role, so
+// node1 must not be promoted.
 func TestCleanupOfFailedStopKeepsPromotedRole(t *testing.T) {
 	for _, tc := range []struct{ title, policy, status string }{{"block", "on-fail=block", "blocked"}, {"default", "", "UNCLEAN"}} {
 		for _, command := range []string{"control", "cleanup"} {

@@ -27,7 +27,9 @@ func (c *cluster) hangDirectory(dir string) {
 	c.check(syscall.Mount("hung", c.path(dir), "fuse", 0, fmt.Sprintf("fd=%d,rootmode=40000,user_id=0,group_id=0", fd)))
 }
 
-// The init script lives on the application's volume. The control reaches it through a wrapper instead of a link.
+// This test checks that a monitor times out and recovery begins if the volume that holds an init script hangs. The
+// file in /etc/init.d is a wrapper that calls the script (the control case), a symbolic link to the script, or a
+// script whose interpreter is on the volume.
 func TestMonitorTimesOutIfVolumeOfScriptHangs(t *testing.T) {
 	for _, kind := range []string{"wrapper", "link", "interpreter"} {
 		t.Run(kind, func(t *testing.T) {
@@ -63,7 +65,8 @@ func TestMonitorTimesOutIfVolumeOfScriptHangs(t *testing.T) {
 	}
 }
 
-// An operation counts as failed only when it is interrupted for the third time.
+// This test checks that a node is not fenced if its executor is interrupted twice during a slow stop. An operation
+// counts as failed only when it is interrupted for the third time.
 func TestSlowStopSurvivesTwoInterruptions(t *testing.T) {
 	for _, first := range []string{"crash", "restart"} {
 		t.Run(first, func(t *testing.T) {
@@ -98,7 +101,8 @@ func TestVeryLongStopTimeoutDoesNotFence(t *testing.T) {
 	}
 }
 
-// The stop removes the PID file and then fails, so a second stop finds nothing to do.
+// This test checks that a failed stop gets its node fenced, even if the preceding start has left a process behind.
+// The stop removes the service's PID file before it fails, so a repeated stop would wrongly report success.
 func TestLeftoverProcessDoesNotHideFailedStop(t *testing.T) {
 	for title, helper := range map[string]string{"control": "", "leftover": "sleep 100 &\n"} {
 		t.Run(title, func(t *testing.T) {
@@ -115,7 +119,9 @@ func TestLeftoverProcessDoesNotHideFailedStop(t *testing.T) {
 	}
 }
 
-// Like the Delay agent, this agent returns at once if an earlier call has begun the stop.
+// This test checks that a clone notification does not kill a stop that began before the executor restarted. Like
+// the Delay agent, the test's agent returns at once if an earlier call has begun the stop. The prerequisite of the
+// clone must not stop until the original stop has finished.
 func TestNotificationDoesNotKillInheritedStop(t *testing.T) {
 	for _, title := range []string{
 		"notify=false restart and controller crash",
@@ -221,7 +227,9 @@ func TestInheritedRoleChangeDelaysOtherPromotion(t *testing.T) {
 	}
 }
 
-// Every stop takes 23 of its 40 seconds, like that of a script with a fixed sleep.
+// This test checks that a slow stop after a failed start does not get its node fenced, even if the start has left
+// a process behind. Every run of the stop takes 23 s, as a script with a fixed sleep would, and the timeout is 40
+// s.
 func TestSlowStopAfterFailedStartDoesNotFence(t *testing.T) {
 	for title, helper := range map[string]string{"control": "", "leftover": "sleep 10 &\n"} {
 		t.Run(title, func(t *testing.T) {

@@ -11,7 +11,9 @@ import (
 	"time"
 )
 
-// A level that has switched an outlet off must be completed, even if it gains a device and its client has left.
+// This test checks that a reboot through a fencing level does not leave an outlet switched off. While the first
+// device is switching off, the requesting client exits, and an administrator adds a device to the level. The first
+// outlet must still be switched on again.
 func TestExtendedLevelRestoresPower(t *testing.T) {
 	for title, level := range map[string]string{"unchanged": "a,b", "extended": "a,b,c"} {
 		t.Run(title, func(t *testing.T) {

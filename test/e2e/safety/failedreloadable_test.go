@@ -32,8 +32,10 @@ func newListenerCluster(t *testing.T, operations string) *cluster {
 	return c
 }
 
-// The promoted instance fails once while it is unmanaged, and its policy asks only for a demotion. A reloadable parameter
-// changes before it is managed again. The demoted instance is healthy, so its node must not be fenced.
+// This test checks that an instance that is demoted after a failure is reloaded before it is monitored. The
+// promoted instance fails one monitor with on-fail=demote while it is unmanaged. One commit then changes its
+// reloadable port and makes it managed again. A monitor before the reload would fail and get the healthy node
+// fenced.
 func TestReloadPrecedesMonitorAfterDemotionForFailure(t *testing.T) {
 	const operations = "op monitor interval=2s on-fail=fence op monitor interval=3s role=Promoted on-fail=demote"
 	withControl(t, func(t *testing.T, changesPort bool) {

@@ -10,8 +10,9 @@ import (
 	"time"
 )
 
-// buildFakeDriver is like buildFakeWatchdog, but lrmd runs its real device code on a regular file and the fake driver
-// hook of the unit tests. The driver fails every request once the node's root has a file named "watchdog-failed".
+// buildFakeDriver is a build script like buildFakeWatchdog, but the resulting lrmd runs its real watchdog code.
+// That code uses a regular file as the device, and the fake ioctl hook of the unit tests as the driver. The driver
+// fails every request once the file "watchdog-failed" exists in the node's root directory.
 const buildFakeDriver = `set -e
 cd ../../..
 cp $QUORATE_SAFETY/{quorate,messagingd,cibd,pengined,transitiond,crmd} $OUT
@@ -72,8 +73,9 @@ func clusterWithFailedWatchdog(t *testing.T, bin string) *cluster {
 	return c
 }
 
-// The timer in lrmd replaces a failed watchdog until the other nodes know of the failure. That timer must still reset
-// an isolated node after an administrator has raised the timeout or restarted lrmd.
+// This test checks that an isolated node with a failed watchdog is still reset. A timer in lrmd stands in for the
+// watchdog until the other nodes know of the failure. That timer must keep working after an administrator has
+// raised stonith-watchdog-timeout or restarted lrmd.
 func TestTimerReplacesFailedWatchdogAfterAnAdministratorCommand(t *testing.T) {
 	bin := fakeDriverPrograms(t)
 	for title, command := range map[string]func(*cluster){
@@ -117,8 +119,10 @@ func TestDisablingAFailedWatchdogDoesNotResetTheNode(t *testing.T) {
 	})
 }
 
-// The timeout changes while the other nodes run only their messaging daemons, and the last node then restarts its
-// Pacemaker daemons. The other nodes still rely on the old timeout.
+// This test checks that a node keeps its old watchdog timeout while its peers still rely on that timeout. The
+// peers run only their messaging daemons, so they do not see that an administrator raises
+// stonith-watchdog-timeout. The node that runs the service then restarts its Pacemaker daemons, and is isolated.
+// It must be reset before a peer takes over the service.
 func TestUnseenWatchdogChangeIsSafeAfterAStackRestart(t *testing.T) {
 	bin := fakeWatchdogPrograms(t)
 	for title, size := range map[string]int{"tie-breaker": 2, "majority": 3} {
@@ -144,8 +148,10 @@ func TestUnseenWatchdogChangeIsSafeAfterAStackRestart(t *testing.T) {
 	}
 }
 
-// The administrator sets no-quorum-policy=ignore while the other nodes run only their messaging daemons, and then
-// restarts the Pacemaker daemons of the last node. The other nodes still rely on that node's watchdog.
+// This test checks that node3 keeps its watchdog armed while node1 and node2 still rely on that watchdog. Node1
+// and node2 run only their messaging daemons, so they do not see that an administrator sets
+// no-quorum-policy=ignore. Node3 then restarts its Pacemaker daemons, and is isolated. It must be reset before
+// another node takes over the service.
 func TestNodeThatIgnoresQuorumKeepsItsWatchdogAfterAStackRestart(t *testing.T) {
 	bin := fakeWatchdogPrograms(t)
 	withControl(t, func(t *testing.T, restarts bool) {

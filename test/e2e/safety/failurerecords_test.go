@@ -17,7 +17,9 @@ func (c *cluster) prependToAgent(command string) {
 	c.write("ocf/test/hooked", 0o755, strings.Replace(c.read("ocf/test/hooked"), "case $1 in", command+"\ncase $1 in", 1))
 }
 
-// The probes reject a parameter. Correcting the parameter clears their failures without a cleanup.
+// This test checks that a crash of the executor does not bring back a failure that has been cleared. The probes of
+// a clone fail because of an invalid parameter. Correcting the parameter clears these failures without a cleanup.
+// The executor of node3 later crashes during a stop, and the healthy instance on node1 must keep running.
 func TestExecutorCrashDoesNotRestoreClearedFailure(t *testing.T) {
 	for _, fault := range []string{"control", "crash"} {
 		t.Run(fault, func(t *testing.T) {
@@ -44,7 +46,9 @@ func TestExecutorCrashDoesNotRestoreClearedFailure(t *testing.T) {
 	}
 }
 
-// The stop removes the PID file and then hangs, so a second stop finds nothing to do.
+// This test checks that a stop that times out gets its node fenced, even if the stop ran for longer than
+// failure-timeout and the controller crashed before recording the result. The stop removes the service's PID file
+// before it hangs, so a repeated stop would wrongly report success.
 func TestSlowStopFailureHasNotExpiredWhenItArrives(t *testing.T) {
 	for _, title := range []string{"25s control", "0 crash", "25s crash"} {
 		t.Run(title, func(t *testing.T) {
@@ -71,7 +75,9 @@ func TestSlowStopFailureHasNotExpiredWhenItArrives(t *testing.T) {
 	}
 }
 
-// The software of a running service is missing on its node. The stop has to wait for a slow dependent.
+// This test checks that a service does not start a second time when the failure of its probe expires. The service
+// runs on node3, but every action there reports "not installed". The stop of the service has to wait for a slow
+// dependent resource, and failure-timeout passes meanwhile.
 func TestExpiryOfUncheckedProbeKeepsOneCopy(t *testing.T) {
 	for _, expiry := range []string{"0", "10s"} {
 		t.Run(expiry, func(t *testing.T) {
@@ -89,7 +95,8 @@ func TestExpiryOfUncheckedProbeKeepsOneCopy(t *testing.T) {
 	}
 }
 
-// The service runs, but its health check fails. Failures of stops are not ignored.
+// This test checks that a service still counts as active if its probe fails with on-fail=ignore. The service keeps
+// running on node3, but its health check fails. The policy "ignore" does not apply to the stop operation.
 func TestIgnoredProbeFailureStillCountsAsActive(t *testing.T) {
 	t.Parallel()
 	for title, policy := range map[string]string{
@@ -116,7 +123,9 @@ func TestIgnoredProbeFailureStillCountsAsActive(t *testing.T) {
 // failingHealthCheck makes monitors fail for as long as the service runs on node3.
 const failingHealthCheck = `[ "$1 $node" != "monitor node3" ] || [ ! -e active-node3 ] || exit 1`
 
-// A refresh during maintenance finds the service unhealthy, and that failure expires before the maintenance ends.
+// This test checks that a service still counts as active after the failure of its probe has expired. A refresh in
+// maintenance mode finds the service running but unhealthy. That failure expires before the maintenance ends, and
+// the service must not run twice afterward.
 func TestExpiredProbeFailureStillCountsAsActive(t *testing.T) {
 	t.Parallel()
 	for _, expiry := range []string{"0", "5s"} {
@@ -140,7 +149,9 @@ func TestExpiredProbeFailureStillCountsAsActive(t *testing.T) {
 	}
 }
 
-// The stack stops during maintenance and leaves an unhealthy service running, so its node has to be fenced.
+// This test checks that a node that has left an unhealthy service running is fenced, even after the failure of the
+// service's probe has expired. The probe fails on node3 in maintenance mode, and the cluster stack on node3 then
+// stops. The service must not run twice when the maintenance ends.
 func TestExpiredProbeFailureOfDepartedNodeKeepsOneCopy(t *testing.T) {
 	t.Parallel()
 	for _, expiry := range []string{"0", "15s"} {

@@ -17,12 +17,13 @@ func (c *cluster) checkNoNodeIsFenced() {
 	}
 }
 
-// withoutSoftwareOn returns an agent that reports "not installed" on a node.
+// withoutSoftwareOn returns a copy of the given agent script that reports "not installed" on the given node.
 func withoutSoftwareOn(node, agent string) string {
 	return strings.Replace(agent, "case $1", "[ $node != "+node+" -o $1 = meta-data ] || exit 5\ncase $1", 1)
 }
 
-// The monitor for the Stopped role must not run where the probe is about to find the service.
+// This test checks that a monitor for the Stopped role does not run on a node until the probe there has finished.
+// The service is running on node3, so such a monitor would fail and get node3 fenced.
 func TestStoppedRoleMonitorWaitsForProbe(t *testing.T) {
 	for _, title := range []string{"managed refresh", "unmanaged refresh", "unmanaged restart"} {
 		t.Run(title, func(t *testing.T) {
@@ -57,7 +58,8 @@ func TestStoppedRoleMonitorSparesNodeWithoutSoftware(t *testing.T) {
 	}
 }
 
-// The service keeps running with the old parameter, so a monitor with the new one cannot find it.
+// This test checks that changing a parameter of an unmanaged service does not get its node fenced. The service
+// keeps running with the old value, so a monitor with the new value would report that the service is not running.
 func TestChangeOfUnmanagedServiceIsNoFailure(t *testing.T) {
 	for title, setting := range map[string]string{"maintenance": "maintenance=true", "unmanaged": "is-managed=false"} {
 		t.Run(title, func(t *testing.T) {

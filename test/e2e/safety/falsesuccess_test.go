@@ -11,12 +11,14 @@ import (
 	"time"
 )
 
-// installShipped makes a shipped agent available as ocf:test:NAME. The prefix is a command that wraps the agent.
+// installShipped installs one of Quorate's own agents as ocf:test:AGENT. If prefix is not empty, it is a command
+// through which the agent is run.
 func (c *cluster) installShipped(agent, prefix string) {
 	c.write("ocf/test/"+agent, 0o755, "#!/bin/sh\nexec "+prefix+" quorate ocf "+agent+" \"$@\"\n")
 }
 
-// The service hangs, so its stop fails. The script never says that the service has stopped.
+// This test checks that the failed stop of a Heartbeat script gets its node fenced, even if the script's status
+// action fails too. The service hangs, and the status action never reports that it has stopped.
 func TestFailedHeartbeatStopIsNotHiddenByFailedStatus(t *testing.T) {
 	for title, status := range map[string]string{
 		"control":       "exit 1",
@@ -46,7 +48,8 @@ esac
 	}
 }
 
-// With the option nofail, the mount command exits with 0 if it cannot find the disk.
+// This test checks that a service does not start if the disk of its file system is missing. With the mount option
+// nofail, the mount command exits with 0 in that case.
 func TestServiceDoesNotStartWithoutItsFileSystem(t *testing.T) {
 	for _, options := range []string{"defaults", "defaults,nofail"} {
 		t.Run(options, func(t *testing.T) {
@@ -63,7 +66,8 @@ func TestServiceDoesNotStartWithoutItsFileSystem(t *testing.T) {
 	}
 }
 
-// Each node has its own network namespace for the address. A route leads the address's network to the loopback device.
+// This test checks that an IPaddr2 address is active on at most one node if its network is routed to the loopback
+// device. Each node runs the agent in a separate network namespace.
 func TestAddressOnLoopbackRouteIsActiveOnce(t *testing.T) {
 	for title, params := range map[string]string{"control": "nic=lo", "no nic": ""} {
 		t.Run(title, func(t *testing.T) {
@@ -95,7 +99,8 @@ func TestAddressOnLoopbackRouteIsActiveOnce(t *testing.T) {
 	}
 }
 
-// The stop fails after the daemon has exited, so a second stop would report success.
+// This test checks that "crm_resource --fail" does not unblock a service whose stop has failed. The stop fails
+// after the service's daemon has exited, so a repeated stop would wrongly report success.
 func TestSimulatedFailureDoesNotEraseFailedStop(t *testing.T) {
 	for _, command := range []string{"--locate", "--fail -N node3"} {
 		t.Run(command, func(t *testing.T) {
@@ -136,7 +141,9 @@ func TestAttributeResourceSurvivesOutageOfCIBDaemon(t *testing.T) {
 	}
 }
 
-// The monitor reports "degraded" from its first run, so its pending record is never replaced.
+// This test checks that a degraded service keeps running and is still monitored after a refresh or a restart of
+// the executor. The monitor reports "degraded" from its first run on, so its pending record in the history is
+// never replaced by an ordinary result.
 func TestDegradedServiceIsKeptAndStillMonitored(t *testing.T) {
 	for title, disturb := range executorDisturbances {
 		t.Run(title, func(t *testing.T) {
@@ -174,7 +181,9 @@ func TestSimulatedFailureDoesNotWithdrawFencing(t *testing.T) {
 	}
 }
 
-// The agent changes the visible state at once, and then needs time to finish its work.
+// This test checks that the order of a group holds if a refresh is requested while the executor is down. The
+// executor crashes during a start or stop. The agent changes the state that a probe sees at once, but needs 10 s
+// more to finish. The action of the other group member must not begin before then.
 func TestOrderHoldsIfRefreshWaitsForRestartedExecutor(t *testing.T) {
 	for _, tc := range []struct{ action, change, group string }{
 		{"start", "touch", "svc next meta target-role=Stopped"},
@@ -205,7 +214,9 @@ func TestOrderHoldsIfRefreshWaitsForRestartedExecutor(t *testing.T) {
 	}
 }
 
-// The scripts of the heartbeat package print this error and exit with 1 if the service is active but unhealthy.
+// This test checks that a service does not count as stopped if the status action of its Heartbeat script fails.
+// The scripts of the heartbeat package print "ERROR: Generic error" and exit with 1 if the service is active but
+// unhealthy.
 func TestFailedHeartbeatProbeDoesNotCountAsStopped(t *testing.T) {
 	for title, status := range map[string]string{
 		"control":       "echo 'INFO:  Running OK'",

@@ -73,8 +73,8 @@ func (c *cluster) awaitText(file, text string) {
 	lab.Until(c.t, limit, file+" has "+text, c.fileContains(file, text))
 }
 
-// checkNoMoreSwitching calls release, and checks that node3 is not switched afterward. A node whose executor
-// stays away is fenced for that reason, so other outlets are ignored.
+// checkNoMoreSwitching calls release, and checks that no fence device switches node3 afterward. It ignores the
+// outlets of other nodes, because a node whose executor stays down is legitimately fenced.
 func (c *cluster) checkNoMoreSwitching(release func()) {
 	c.t.Helper()
 	before := c.read("outlets.log")
@@ -87,8 +87,10 @@ func (c *cluster) checkNoMoreSwitching(release func()) {
 	})
 }
 
-// Node3 has two power supplies. While its management controller is not answering, one commit maps the node to both
-// strips and puts them in one level. Neither the old nor the new configuration lets one strip fence the node.
+// This test checks that a running fencing does not combine the old fencing levels with new device parameters.
+// Node3 has two power supplies. While the management controller of node3 is not answering, one commit maps node3
+// to both power strips and puts the strips in one level. Neither the old nor the new configuration allows a single
+// strip to fence node3, so both strips must switch it off.
 func TestFencingDoesNotCombineOldLevelsWithNewParameters(t *testing.T) {
 	const (
 		devices = `primitive bmc stonith:fence_outlets params unit=bmc pcmk_host_list=node3
@@ -159,7 +161,8 @@ location device bmc 100: node2`)
 	}
 }
 
-// A controller that was paused must read the target's return before it acts on the end of a fencing delay.
+// This test checks that a paused controller does not fence a node that has rejoined during the fencing delay. When
+// the controller resumes, it must process the return of the target before it acts on the expired delay.
 func TestPausedControllerDoesNotFenceReturnedNode(t *testing.T) {
 	for title, sig := range map[string]syscall.Signal{"running": syscall.SIGCONT, "paused": syscall.SIGSTOP} {
 		t.Run(title, func(t *testing.T) {
@@ -178,7 +181,9 @@ location device bmc 100: node2`)
 	}
 }
 
-// Node names ignore case, but the names of outlets and virtual machines do not.
+// This test checks that a fence agent receives its target's name as it is spelled in the configuration, not as the
+// administrator typed it. Node names are case-insensitive, but the names of outlets and virtual machines are
+// case-sensitive.
 func TestAgentGetsTheConfiguredSpellingOfItsTarget(t *testing.T) {
 	for _, typed := range []string{"node3", "NODE3"} {
 		t.Run(typed, func(t *testing.T) {

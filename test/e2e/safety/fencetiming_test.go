@@ -87,7 +87,9 @@ location device bmc 100: node2`)
 	}
 }
 
-// An administrator's failed tests of a device must not delay or end the cluster's own attempts after a repair.
+// This test checks that failed manual fencing requests do not delay or prevent automatic fencing. An administrator
+// tests a broken device several times and then repairs it. When node3 fails afterward, its service must be
+// recovered promptly.
 func TestFailedManualFencingsDoNotHoldUpRecovery(t *testing.T) {
 	for title, tests := range map[string]int{"no test": 0, "seven tests": 7} {
 		t.Run(title, func(t *testing.T) {
@@ -147,7 +149,8 @@ func TestHungMetadataDoesNotPreventFencing(t *testing.T) {
 	})
 }
 
-// The delay must let node1 survive a split, even if each device needs 3 s to list its nodes.
+// This test checks that the delay on the device that fences node1 lets node1 survive a split, even if each device
+// takes 3 s to list its targets.
 func TestSlowListDoesNotSpreadDelay(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := newCluster(t, 2, "token: 3000")

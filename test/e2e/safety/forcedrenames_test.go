@@ -17,7 +17,8 @@ func TestLateEditCIBUndoDoesNotDuplicateResource(t *testing.T) {
 	undoFirstOfTwoRenames(t, "cib undo ")
 }
 
-// undoFirstOfTwoRenames checks that the service runs only once after the undo, which may be refused.
+// undoFirstOfTwoRenames renames a resource twice, and then tries to undo the first renaming with the given
+// command. It checks that the service runs at most once, whether the undo succeeds or is refused.
 func undoFirstOfTwoRenames(t *testing.T, undo string) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := startedCluster(t, fenceDevice+"property stop-all-resources=true")
@@ -36,7 +37,9 @@ func undoFirstOfTwoRenames(t *testing.T, undo string) {
 	})
 }
 
-// An unconfirmed commit turns a preference into a rule that bans every node. A later commit appends another rule.
+// This test checks that a commit is rolled back even if a later commit has extended the same location constraint.
+// The unconfirmed commit replaces a node preference with a rule that bans every node, and the later commit appends
+// another rule.
 func TestLateEditRollbackRestoresPlainLocation(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		const mistake, extra = "location l c rule -inf: #uname ne node9", " rule 50: #uname eq node3"
@@ -48,7 +51,9 @@ func TestLateEditRollbackRestoresPlainLocation(t *testing.T) {
 	})
 }
 
-// An unconfirmed commit changes a ban. A later commit uses the constraint for another resource.
+// This test checks that a rollback does not apply a ban to the wrong resource. An unconfirmed commit changes the
+// ban of the resource "old" from node3 to node2. A later commit reuses the constraint's ID for svc. After the
+// rollback, svc must still run on node3.
 func TestLateEditRollbackKeepsBanWithItsResource(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := clusterWithService(t)
@@ -61,7 +66,8 @@ func TestLateEditRollbackKeepsBanWithItsResource(t *testing.T) {
 	})
 }
 
-// The script always exits with 0, and names the PID file that is missing.
+// This test checks that a stopped Heartbeat service is started even if its status message contains the word
+// "RUNNING". The script always exits with 0, and its message names the missing file RUNNING_PID.
 func TestLateEditStoppedHeartbeatScriptIsStarted(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := newHookedCluster(t, "")

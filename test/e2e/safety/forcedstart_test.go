@@ -10,8 +10,9 @@ const (
 	forceStart = "crm_resource -r svc --force-start --force"
 )
 
-// The administrator restarts the service by hand on its own node, where probes are turned off. The service is due to
-// move when the maintenance ends.
+// This test checks that a service does not run twice after it was restarted by hand on a node where probes are
+// disabled. During maintenance, an administrator restarts the service on node1 with --force-stop and
+// --force-start, and bans it from node1. The service moves when the maintenance ends.
 func TestForcedRestartWithoutProbesKeepsOneCopy(t *testing.T) {
 	for title, config := range map[string]string{
 		"discovery":      "\nlocation home svc resource-discovery=never 100: node1",
@@ -24,7 +25,8 @@ func TestForcedRestartWithoutProbesKeepsOneCopy(t *testing.T) {
 	}
 }
 
-// The administrator restarts one instance by hand while its node is in maintenance.
+// This test checks that a service does not run twice after it was restarted by hand with a new parameter while its
+// node was in maintenance. The service is banned from that node, so it moves when the maintenance ends.
 func TestForcedRestartOnNodeInMaintenanceKeepsOneCopy(t *testing.T) {
 	playStrict(t, strictService+"\nlocation home svc 100: node1", "crm node maintenance node1", "idle",
 		"crm resource ban svc node1", forceStop, "crm_resource -r svc -p mark -v b", forceStart, "idle", "crm node ready node1", "idle")

@@ -10,8 +10,10 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// Node2 has copied the slot name of node3, and the administrator corrects that as lrmd's log advises. Node3 loses power
-// while the daemons of node2 are stopped. Its slot must survive their start, so that it can be fenced.
+// This test checks that correcting the SBD slot name of one node does not release the slot of another node. Node2
+// is wrongly configured with the slot name of node3, and an administrator corrects the name as lrmd's log advises.
+// Node3 loses power while the daemons of node2 are stopped. The slot of node3 must still exist after those daemons
+// have started, so that node3 can be fenced.
 func TestCorrectedSlotNameLeavesSlotOfOtherNode(t *testing.T) {
 	bin := fakeWatchdogPrograms(t)
 	withControl(t, func(t *testing.T, isCopied bool) {

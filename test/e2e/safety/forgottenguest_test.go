@@ -5,8 +5,9 @@ package safety
 
 import "testing"
 
-// In maintenance mode, an administrator boots a disabled guest by hand, starts its service and refreshes all resources.
-// The service must not start elsewhere before the container has stopped.
+// This test checks that a service that was started by hand in a disabled guest node does not run twice. In
+// maintenance mode, an administrator boots the guest, starts the service in it, and refreshes all resources. When
+// the maintenance ends, the service must not start elsewhere until the guest's container has stopped.
 func TestServiceWaitsForStopOfGuestBootedByHand(t *testing.T) {
 	const (
 		guest = "primitive vm ocf:test:traced params guest=127.0.0.15 " +
@@ -32,8 +33,9 @@ func TestServiceWaitsForStopOfGuestBootedByHand(t *testing.T) {
 	})
 }
 
-// A probe finds the container of an idle, disconnected guest on a host that it has to leave. Afterward, the guest must be
-// connected and its service must start.
+// This test checks that a guest node is connected after a probe has found its container on a host that the
+// container has to leave. The guest runs no resources and is disconnected at the time of the probe. After the
+// container has moved, the service must start in the guest.
 func TestMigratableGuestFoundByProbeIsConnected(t *testing.T) {
 	const (
 		idle = "|crm resource stop svc|idle"

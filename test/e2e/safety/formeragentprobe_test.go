@@ -8,8 +8,9 @@ import (
 	"testing"
 )
 
-// newWideAgentCluster returns a cluster in which the agent "wide" runs the items a and b on node3. The service on node2 is
-// ordered after them. The agent "narrow" runs only the item a.
+// newWideAgentCluster returns a cluster that runs the resource "shares" on node3 with the agent "wide", which
+// manages items a and b. The service on node2 is ordered after that resource. The function also installs the agent
+// "narrow", which manages only item a.
 func newWideAgentCluster(t *testing.T, stopPolicy string) *cluster {
 	c := newHookedCluster(t, "")
 	for agent, items := range map[string]string{"wide": "a,b", "narrow": "a"} {
@@ -26,7 +27,8 @@ func sharesWithAgent(agent string) string {
 	return "primitive shares ocf:test:" + agent + " op monitor interval=2s\n"
 }
 
-// checkItemBMovesToNode1 moves the items to node1, returns to the agent "wide", and fails if the item b is then active twice.
+// checkItemBMovesToNode1 moves the resource "shares" to node1 and changes its agent back to "wide". It fails the
+// test if item b is then still active on node3.
 func (c *cluster) checkItemBMovesToNode1() {
 	c.awaitIdle(1)
 	c.loadConfig(1, "location home shares 100: node1")
@@ -39,8 +41,9 @@ func (c *cluster) checkItemBMovesToNode1() {
 	}
 }
 
-// The agent of a resource changes while its restart is blocked by a dependent that has failed to stop. Once the block has
-// ended, the stop must still undo everything that the start has done.
+// This test checks that a resource is stopped with the agent that started it. An administrator changes the agent
+// from "wide" to "narrow". The resulting restart is blocked, because a dependent resource fails to stop. After a
+// cleanup has ended the block, the stop must use "wide", which is the only agent that deactivates item b.
 func TestAgentChangeWaitsForBlockedDependent(t *testing.T) {
 	withControl(t, func(t *testing.T, isBlocked bool) {
 		c := newWideAgentCluster(t, "on-fail=block")
@@ -57,8 +60,9 @@ func TestAgentChangeWaitsForBlockedDependent(t *testing.T) {
 	})
 }
 
-// A resource has failed once and has been recovered. Later its agent changes, and the old failure is cleaned up before the
-// restart that the change causes.
+// This test checks that a resource is stopped with the agent that started it, even after a cleanup. The resource
+// fails once and is recovered. An administrator later changes its agent, and cleans up the old failure before the
+// resulting restart.
 func TestCleanupOfRecoveredFailureKeepsAgentOfStart(t *testing.T) {
 	withControl(t, func(t *testing.T, cleansUp bool) {
 		c := newWideAgentCluster(t, "")

@@ -9,7 +9,9 @@ import (
 	"time"
 )
 
-// The source of a migration shuts down, and its target does so later. The source's return must not get the target fenced.
+// This test checks that the former target of a live migration is not fenced after a clean shutdown. The service
+// migrates from node3 to node2. Node3 shuts down, node2 shuts down later, and node3 then starts again. The cluster
+// must not fence any node.
 func TestFormerMigrationTargetIsNotFenced(t *testing.T) {
 	for title, refreshes := range map[string]bool{"control": false, "refresh": true} {
 		t.Run(title, func(t *testing.T) {

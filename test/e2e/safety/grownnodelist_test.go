@@ -10,8 +10,9 @@ import (
 	"time"
 )
 
-// clusterWithSpareNodes starts node1 to node3 with fake watchdogs and a nodelist of only those nodes. It runs the
-// service on the node home. It then lists all nodes in the corosync.conf of every node, but does not reload.
+// clusterWithSpareNodes starts node1 to node3 with fake watchdogs and a nodelist of only these three nodes. The
+// service runs on the node whose number is home. The function then extends the nodelist in each corosync.conf to
+// size nodes, but does not reload the files.
 func clusterWithSpareNodes(t *testing.T, bin string, size, home int) *cluster {
 	c := newCluster(t, size)
 	c.bin = bin
@@ -47,7 +48,8 @@ func (c *cluster) separateAddresses(a, b string) {
 	c.dropPackets(fmt.Sprintf("ip saddr %s ip daddr %s drop; ip saddr %[2]s ip daddr %[1]s", a, b))
 }
 
-// checkOneInstanceWithWatchdogs powers off each node whose watchdog is due, and fails if the service runs twice.
+// checkOneInstanceWithWatchdogs fails the test if the service runs twice during the given period. It simulates
+// watchdog resets by powering off each node whose fake watchdog has expired.
 func (c *cluster) checkOneInstanceWithWatchdogs(size int, period time.Duration) {
 	wasReset := map[int]bool{}
 	for began := time.Now(); time.Since(began) < period; c.pause(50 * time.Millisecond) {
@@ -68,8 +70,10 @@ func (c *cluster) checkOneInstanceWithWatchdogs(size int, period time.Duration) 
 	c.t.Logf("the service runs on %v; nodes that were reset: %v", c.activeNodes(), wasReset)
 }
 
-// A fourth node is added to every corosync.conf. The three members restart one at a time before the reload, as during
-// an upgrade. The network then splits in half, and the new node starts. Two of four nodes must not have quorum.
+// This test checks that two of four nodes do not get quorum after a rolling restart with a longer nodelist. A
+// fourth node is added to every corosync.conf. The three members restart one at a time, as during an upgrade, and
+// only then is the file reloaded. The network then splits in half, and the new node starts. The service must not
+// run twice.
 func TestHalvesLackQuorumAfterRollingRestartWithLongerNodelist(t *testing.T) {
 	bin := fakeWatchdogPrograms(t)
 	withControl(t, func(t *testing.T, restarts bool) {
@@ -90,8 +94,9 @@ func TestHalvesLackQuorumAfterRollingRestartWithLongerNodelist(t *testing.T) {
 	})
 }
 
-// Two nodes are added to every corosync.conf, and node1 restarts before the reload. The network then splits, and the new
-// nodes start on different sides. The side with two of five nodes must not have quorum.
+// This test checks that two of five nodes do not get quorum after one node has restarted with a longer nodelist.
+// Two nodes are added to every corosync.conf of a three-node cluster, and node1 restarts before the file is
+// reloaded. The network then splits, and one new node starts on each side. The service must not run twice.
 func TestMinorityLacksQuorumAfterOneRestartBeforeReload(t *testing.T) {
 	bin := fakeWatchdogPrograms(t)
 	withControl(t, func(t *testing.T, restarts bool) {

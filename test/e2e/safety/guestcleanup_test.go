@@ -5,8 +5,9 @@ package safety
 
 import "testing"
 
-// A guest crashes while its container is unmanaged, and the container's monitor still succeeds. A cleanup must not make
-// the guest count as connected, because a resource that is ordered after the guest's service would then start.
+// This test checks that a cleanup does not make a crashed guest node count as connected. The guest crashes while
+// its container is unmanaged, and the container's monitor still succeeds. A resource that is ordered after the
+// guest's service must not start after the cleanup.
 func TestCleanupDoesNotStartDependentOfLostGuest(t *testing.T) {
 	const (
 		app     = "primitive app ocf:test:traced params needs=up.svc meta target-role=Stopped\nlocation near app inf: node2\n"
@@ -20,9 +21,10 @@ func TestCleanupDoesNotStartDependentOfLostGuest(t *testing.T) {
 	})
 }
 
-// A guest crashes while its container is unmanaged, and the monitor of its connection reports that. The guest must be
-// recovered once the container is managed again, even after a cleanup. The service has no monitor of its own. After a
-// cleanup, the cluster first tries to reconnect for as long as remote-connect-timeout allows.
+// This test checks that a crashed guest node is recovered once its container is managed again, even after a
+// cleanup. The guest crashes while the container is unmanaged. Only the monitor of the connection reports the
+// crash, because the service has no monitor. After a cleanup, the cluster first tries to reconnect until
+// remote-connect-timeout has passed.
 func TestLostGuestIsRecoveredAfterCleanup(t *testing.T) {
 	const (
 		guest = tracedGuest + "primitive svc ocf:test:traced\nlocation far svc 200: g|" +

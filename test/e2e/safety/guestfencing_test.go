@@ -5,7 +5,8 @@ package safety
 
 import "testing"
 
-// A guest has to be fenced while its service is told to move. The service must not run twice.
+// This test checks that a service does not run twice if an administrator moves it while its guest node has to be
+// fenced.
 func TestGuestIsFencedBeforeItsServiceMoves(t *testing.T) {
 	const (
 		moves  = "|crm resource move svc node2|file up.svc.node2|idle"
@@ -23,8 +24,9 @@ func TestGuestIsFencedBeforeItsServiceMoves(t *testing.T) {
 	})
 }
 
-// A service cannot be stopped in a guest whose container must not be stopped either. The service must not start
-// elsewhere, and the status must name the block.
+// This test checks that a service does not start elsewhere if its stop fails in a guest node that cannot be
+// fenced. Fencing a guest means stopping its container, which the cluster is not allowed to do here. The status
+// must report that recovery is blocked.
 func TestFailedStopInGuestThatCannotBeFenced(t *testing.T) {
 	const (
 		guest = tracedGuest + tracedService + "location far svc 200: g"
@@ -40,7 +42,8 @@ func TestFailedStopInGuestThatCannotBeFenced(t *testing.T) {
 	})
 }
 
-// Commands that remove or confirm a connected guest node must not let its resources start a second time.
+// This test checks that the resources of a connected guest node do not start a second time if an administrator
+// tries to remove the node or to declare it down with "crm node clearstate".
 func TestRemovalOfConnectedGuestKeepsOneCopy(t *testing.T) {
 	commands := func(node string) string {
 		return "|try crm_node --force -R " + node + "|sleep 4|try crm -F node clearstate " + node + "|sleep 4|try crm -F node delete " + node +

@@ -8,8 +8,8 @@ import (
 	"testing"
 )
 
-// movableAgent is the agent of a virtual machine that can migrate live. The file up.vm.HOST holds the process ID of the
-// guest's daemon. The action "poweroff HOST" ends the guest if it runs on that host.
+// movableAgent is the agent of a virtual machine that can migrate live. The file up.vm.HOST holds the process ID
+// of the guest's remote daemon. The action "poweroff HOST" kills the guest if it runs on that host.
 const movableAgent = `#!/bin/sh
 cd "${0%/ocf/*}"
 m=${2:-${QUORATE_ROOT##*/}} a=$1
@@ -47,7 +47,8 @@ func movableGuest(meta string) string {
 
 func losesHost(n string) string { return "|sh $PWD/ocf/test/movable poweroff node" + n + "|off " + n }
 
-// An unmanaged guest is migrated by hand as documented, and its former host dies. The guest must keep running.
+// This test checks that a guest node keeps running if its former host dies. Before that, an administrator makes
+// the guest's container unmanaged and migrates it by hand, as the documentation describes.
 func TestGuestMigratedByHandSurvivesLossOfFormerHost(t *testing.T) {
 	moved := movableGuest("allow-migrate=true") + "|crm resource unmanage vm|idle|sh mv up.vm.node3 up.vm.node1" +
 		"|crm resource refresh vm|load location away vm 500: node1|idle"

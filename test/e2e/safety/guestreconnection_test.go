@@ -5,8 +5,9 @@ package safety
 
 import "testing"
 
-// A guest is migrated by hand in maintenance mode as documented, and its former host dies. When the maintenance ends,
-// the healthy guest must keep running.
+// This test checks that a guest node keeps running after its former host has died during maintenance. In
+// maintenance mode, an administrator migrates the guest by hand, as the documentation describes. The former host
+// then dies, and the maintenance ends.
 func TestGuestMigratedInMaintenanceModeSurvivesLossOfFormerHost(t *testing.T) {
 	moved := movableGuest("allow-migrate=true") +
 		"|load primitive app ocf:test:traced\nlocation near app inf: node2\norder needs Mandatory: svc app|idle|sh echo 3 >slow.stop.app" +
@@ -18,8 +19,9 @@ func TestGuestMigratedInMaintenanceModeSurvivesLossOfFormerHost(t *testing.T) {
 	})
 }
 
-// A guest hangs during maintenance and is disconnected. While the cluster tries to connect again, an unrelated change
-// causes a new plan. A dependent of the guest's service must still wait for the connection.
+// This test checks that a resource that depends on a guest node's service does not start while the cluster is
+// reconnecting to the guest. The guest fails during maintenance and is disconnected. After the maintenance, an
+// unrelated change causes another scheduler run while the connection is starting.
 func TestDependentWaitsWhileLostGuestIsBeingConnected(t *testing.T) {
 	const lost = serviceInGuest + "primitive app ocf:test:traced params needs=up.svc meta target-role=Stopped\n" +
 		"location near app inf: node2\norder needs Mandatory: svc app" + stepsMaintenance +
@@ -30,8 +32,9 @@ func TestDependentWaitsWhileLostGuestIsBeingConnected(t *testing.T) {
 	})
 }
 
-// A guest hangs while its container is in maintenance, and the administrator cleans up the failures. When the
-// maintenance ends, a dependent of the guest's service must not start before that service is back.
+// This test checks that a resource that depends on a guest node's service does not start until that service is
+// running again. The guest fails while its container is in maintenance. An administrator cleans up the failures
+// and then ends the maintenance.
 func TestDependentWaitsAfterCleanupOfHungGuest(t *testing.T) {
 	const lost = serviceInGuest + "primitive app ocf:test:traced params needs=up.svc\n" +
 		"location near app inf: node2\norder needs Mandatory: svc app|crm resource maintenance vm on|idle" +
@@ -43,8 +46,9 @@ func TestDependentWaitsAfterCleanupOfHungGuest(t *testing.T) {
 	})
 }
 
-// A network outage disconnects a healthy guest during maintenance, and its host is put in standby. When the
-// maintenance ends, the guest's service must outlast a dependent on another node.
+// This test checks that a guest node's service stops only after a dependent resource on another node has stopped.
+// During maintenance, a network outage disconnects the healthy guest, and an administrator puts its host in
+// standby. The guest therefore has to stop when the maintenance ends.
 func TestGuestStopsAfterDependentsAfterOutageInMaintenance(t *testing.T) {
 	const (
 		guest = serviceInGuest + "primitive app ocf:test:traced\nlocation near app inf: node2\norder needs Mandatory: svc app" +
@@ -58,8 +62,9 @@ func TestGuestStopsAfterDependentsAfterOutageInMaintenance(t *testing.T) {
 	})
 }
 
-// A remote node dies during maintenance and is disconnected. While the cluster tries to connect again, an unrelated
-// change causes a new plan. A dependent of the node's service must still wait.
+// This test checks that a resource that depends on a remote node's service does not start while the cluster is
+// reconnecting to that node. The remote node dies during maintenance and is disconnected. After the maintenance,
+// an unrelated change causes another scheduler run while the connection is starting.
 func TestDependentWaitsWhileLostRemoteNodeIsBeingConnected(t *testing.T) {
 	const lost = "primitive node4 ocf:pacemaker:remote params server=127.0.0.14 op monitor interval=2s timeout=6s\n" +
 		tracedService + "location far svc 200: node4\nprimitive app ocf:test:traced params needs=up.svc meta target-role=Stopped\n" +

@@ -8,9 +8,10 @@ import (
 	"testing"
 )
 
-// A guest node inherits maintenance from its host. An administrator restarts a service in the guest by hand with one more
-// item, and refreshes all resources, which also erases the history of the container. The next stop must get the new
-// parameters.
+// This test checks that a refresh of all resources tells the cluster that a service in a guest node runs with new
+// parameters. The guest is in maintenance because its host is. An administrator adds item b to the service's
+// parameters, restarts the service by hand, and refreshes all resources. That refresh also erases the history of
+// the container. The next stop must use the new parameters, so that it deactivates item b.
 func TestRefreshOfAllResourcesDeclaresNewParametersInGuest(t *testing.T) {
 	for title, refresh := range map[string]string{
 		"control":       "crm_resource --refresh -r shares",
@@ -38,8 +39,10 @@ func TestRefreshOfAllResourcesDeclaresNewParametersInGuest(t *testing.T) {
 	}
 }
 
-// The administrator refreshes the container first, and the service while the container's probe is still running. The guest
-// is still in maintenance, so the next stop must get the new parameters.
+// This test checks that a refresh of a service in a guest node takes effect while the guest's container is being
+// probed. The guest's host is in maintenance, and an administrator has restarted the service by hand with new
+// parameters. The administrator refreshes the container, and refreshes the service before the container's probe
+// has finished. The guest still counts as in maintenance, so the next stop must use the new parameters.
 func TestRefreshDuringProbeOfContainerDeclaresNewParametersInGuest(t *testing.T) {
 	c := newRemoteRollbackCluster(t, "guest")
 	c.write("ocf/test/list", 0o755, strings.ReplaceAll(listAgent, "@DIR@", c.dir))

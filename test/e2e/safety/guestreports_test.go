@@ -18,13 +18,15 @@ const (
 	banningRule   = "rule -inf: not_defined ready"
 )
 
-// stepsAdmit admits the service to node1 permanently, and to another node through a transient attribute.
+// stepsAdmit returns steps that restrict the service, by the given location rule, to nodes with the attribute
+// "ready". The steps set that attribute permanently on node1, and as a transient attribute on the given node.
 func stepsAdmit(node, rule string) string {
 	return "|crm_attribute -n ready -v 1 -N node1|crm_attribute -n ready -v 1 -l reboot -N " + node +
 		"|load location usable svc " + rule + "|idle"
 }
 
-// The guest's daemon and all stacks restart in maintenance mode. The guest's service must not start a second time.
+// This test checks that the service of a guest node does not start a second time after a restart in maintenance
+// mode. The guest's remote daemon restarts, and so does the cluster stack on every cluster node.
 func TestGuestReportIsAwaitedAfterRestart(t *testing.T) {
 	const upgrade = stepsMaintenance + stepsRestartDaemon + stepsRestartStacks + stepsResume
 	runNestedCases(t, map[string]string{
@@ -35,7 +37,8 @@ func TestGuestReportIsAwaitedAfterRestart(t *testing.T) {
 	})
 }
 
-// The service runs on node4, and the connection to node5 needs it. A cold start must not start a second copy.
+// This test checks that a cold start of the cluster nodes does not start a second copy of a service that still
+// runs on the remote node node4. The connection to another remote node, node5, is ordered after that service.
 func TestPrerequisiteOfAnotherConnectionKeepsOneCopy(t *testing.T) {
 	const nodes = tracedRemote + tracedService + "location far svc 200: node4" +
 		"|sh mkdir -p node5/etc; cp -a node4/etc/pacemaker node5/etc; " +
@@ -49,7 +52,8 @@ func TestPrerequisiteOfAnotherConnectionKeepsOneCopy(t *testing.T) {
 	})
 }
 
-// A healthy guest has to stop after maintenance. Its service must outlast a dependent on another node.
+// This test checks that a guest node's service stops only after a dependent resource on another node has stopped.
+// The healthy guest has to stop when maintenance ends, because its host is in standby.
 func TestGuestStopsAfterDependentsWhenMaintenanceEnds(t *testing.T) {
 	const (
 		app   = "primitive app ocf:test:traced\nlocation near app inf: node2\n"

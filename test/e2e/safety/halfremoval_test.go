@@ -10,8 +10,9 @@ import (
 	"time"
 )
 
-// node4 was put in standby, has shut down cleanly, and is removed. The node on which the command runs is slow to
-// delete the entry, or never does. The retired machine must not be fenced meanwhile.
+// This test checks that a node is not fenced while it is being removed from the cluster. Node4 has shut down
+// cleanly and has a standby attribute. An administrator removes node4 on another node, which is slow to delete
+// node4's entry from the CIB, or crashes before it does so.
 func TestRemovalOfNodeWithAttributesDoesNotFenceIt(t *testing.T) {
 	t.Parallel()
 	for _, fault := range []string{"control", "cibd is down", "crmd pauses", "crmd crashes"} {
@@ -32,7 +33,8 @@ func TestRemovalOfNodeWithAttributesDoesNotFenceIt(t *testing.T) {
 				c.awaitIdle(dc)
 				c.signal(admin, "cibd", syscall.SIGKILL)
 			case strings.HasPrefix(fault, "crmd"):
-				// Holding up the ring only times the fault: it strikes after the message is sent and before it is delivered.
+				// Pausing the ring only serves to time the fault. The controller must fail after it has sent its
+				// message, but before the message is delivered.
 				c.signalProcesses(third, "messagingd", syscall.SIGSTOP)
 			}
 			done := make(chan struct{})

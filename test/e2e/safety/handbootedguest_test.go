@@ -8,8 +8,9 @@ import (
 	"testing"
 )
 
-// A guest and its service are stopped. In maintenance mode, an administrator starts both by hand where they last ran,
-// enables them and refreshes all resources. The service must not start a second time when the maintenance ends.
+// This test checks that a service that was started by hand in a guest node does not start a second time. The guest
+// and the service are both disabled at first. In maintenance mode, an administrator enables both, starts them by
+// hand where they last ran, and refreshes all resources. The maintenance then ends.
 func TestServiceInGuestBootedByHandDoesNotStartTwice(t *testing.T) {
 	const (
 		guest = "primitive vm ocf:test:traced params guest=127.0.0.15 " +
@@ -33,10 +34,11 @@ func TestServiceInGuestBootedByHandDoesNotStartTwice(t *testing.T) {
 	})
 }
 
-// Neither a guest nor its service can start during a storage outage. An administrator then puts the guest's host and
-// the service in maintenance, and starts both by hand. The administrator then refreshes all resources, and the
-// service's maintenance ends while the container's probe is still running. In the control, the guest's start is never
-// attempted.
+// This test checks that a service does not start elsewhere while the container of its guest node is being probed.
+// During a storage outage, both the guest and the service fail to start. An administrator then puts the guest's
+// host and the service in maintenance, starts the guest and the service by hand, and refreshes all resources. The
+// maintenance ends while the container's probe is still running. In the control case, the cluster never tries to
+// start the guest.
 func TestServiceWaitsForProbeOfContainerThatFailedToStart(t *testing.T) {
 	const (
 		config = tracedGuest + "location only vm rule -inf: #uname ne node2\n" + tracedService + "location far svc 200: g\n"
@@ -53,9 +55,11 @@ func TestServiceWaitsForProbeOfContainerThatFailedToStart(t *testing.T) {
 	})
 }
 
-// A replica of a bundle is down. In maintenance mode, an administrator starts its container, switches the promoted role
-// over to it by hand and refreshes all resources. Its host is still banned, so the cluster stops the container after the
-// maintenance. No second instance may be promoted before that.
+// This test checks that a bundle does not get two promoted instances after a switchover by hand. One replica is
+// down because the bundle is banned from node2. In maintenance mode, an administrator starts that replica's
+// container on node2, moves the promoted role to the replica, and refreshes all resources. The ban still applies,
+// so the cluster stops the container after the maintenance. The cluster must not promote another instance until
+// the container has stopped.
 func TestPromotionWaitsForStopOfReplicaStartedByHand(t *testing.T) {
 	const (
 		config = tracedDatabase + "bundle box podman image=i replicas=2 promoted-max=1 network ip-range-start=127.0.0.21 primitive db\n" +

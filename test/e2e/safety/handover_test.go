@@ -110,7 +110,10 @@ func TestBlockAfterFailedMigrationSurvivesExecutorCrash(t *testing.T) {
 	}
 }
 
-// The helper of a failed operation completes its work and exits while the operation that should undo it is running.
+// This test checks that a resource does not become active or promoted on two nodes through a leftover process. A
+// start or promotion fails on node3, but leaves a background process. That process completes the work and exits
+// while the following stop or demotion is running. The executor crashes during that stop or demotion, except in
+// the control case.
 func TestInheritedResultIsCheckedAgainstLeftovers(t *testing.T) {
 	for _, tc := range []struct{ action, undo, state string }{{"start", "stop", "active"}, {"promote", "demote", "promoted"}} {
 		for _, fault := range []string{"nothing", "crash"} {

@@ -13,8 +13,9 @@ const (
 	blockContainerDependent = "|sh touch fail.stop.d|crm resource stop d|event stop d node2 fails|sleep 2"
 )
 
-// A bundle runs in a guest whose container has failed but cannot be stopped. The guest keeps running, so the replica must
-// not start on another node. In the control, the container can stop.
+// This test checks that a bundle's replica does not start on another node while it might still be running in a
+// guest node. The guest's container has failed, but the cluster cannot stop it, so the guest keeps running. In the
+// control case, the container can be stopped.
 func TestBundleStaysInGuestWhoseContainerCannotStop(t *testing.T) {
 	const (
 		config    = tracedGuest + containerDependent + "bundle box podman image=i\nlocation inside box 200: g|file up.box-podman-0.vm@node3"
@@ -35,8 +36,9 @@ func TestBundleStaysInGuestWhoseContainerCannotStop(t *testing.T) {
 	})
 }
 
-// A demotion with on-fail=fence fails in a guest whose container cannot be stopped. The instance may still be promoted,
-// so no other instance may be promoted. In the control, the container can stop.
+// This test checks that no other instance is promoted after a demotion with on-fail=fence has failed in a guest
+// node that cannot be fenced. The guest's container cannot be stopped, so the instance in the guest might still be
+// promoted. In the control case, the container can be stopped.
 func TestFailedDemotionInGuestThatCannotBeFencedBlocksPromotion(t *testing.T) {
 	const (
 		config = tracedGuest + containerDependent + "primitive db ocf:test:traced params many=1 op demote interval=0 timeout=20s on-fail=fence\n" +
@@ -49,8 +51,9 @@ func TestFailedDemotionInGuestThatCannotBeFencedBlocksPromotion(t *testing.T) {
 	})
 }
 
-// The host of a guest is cut off, which also forces a prerequisite of a group in the guest to stop. That stop must wait for
-// the fencing of the host. In the control, no dependent of the container is blocked.
+// This test checks that a prerequisite of a group in a guest node does not stop until the guest's host has been
+// fenced. The host, node3, is isolated, and a colocation constraint then forces the prerequisite on node2 to stop.
+// A resource that depends on the guest's container is blocked, except in the control case.
 func TestPrerequisiteWaitsForHostDespiteBlockedDependent(t *testing.T) {
 	const (
 		config = tracedGuest + containerDependent + tracedService + "group apps svc\nlocation far apps inf: g\n" +
@@ -66,8 +69,9 @@ func TestPrerequisiteWaitsForHostDespiteBlockedDependent(t *testing.T) {
 	})
 }
 
-// A migration from node1 to node2 failed and was recovered. Later, both nodes run an instance, and node2 is probed again
-// during its maintenance. A third instance must not start. In the control, the migration succeeds.
+// This test checks that an old failed migration does not make a clone exceed clone-max=2. A migration from node1
+// to node2 fails and is recovered. Later, both nodes run an instance, and node2 is probed again while it is in
+// maintenance. A third instance must not start. In the control case, the migration succeeds.
 func TestOldFailedMigrationDoesNotExceedCloneMax(t *testing.T) {
 	const (
 		config = "primitive svc ocf:test:traced params many=1 meta allow-migrate=true op monitor interval=2s\n" +
@@ -98,8 +102,10 @@ func TestServiceOfGuestIsRecoveredDespiteBlockedDependent(t *testing.T) {
 	runWalkCases(t, map[string]string{"control": config + loss, "blocked dependent": config + blockContainerDependent + loss})
 }
 
-// A demotion fails in a guest, and so does the monitor of its container. An administrator puts the container in maintenance
-// before it has stopped. The instance is still promoted, so no other instance may be promoted. Each control omits one cause.
+// This test checks that no other instance is promoted while a guest node still runs an instance whose demotion has
+// failed. The monitor of the guest's container fails too, but an administrator puts the container in maintenance
+// before the cluster has stopped it. One control case omits the maintenance, and the other omits the failure of
+// the demotion.
 func TestFailedDemotionInGuestOfUnmanagedContainerBlocksPromotion(t *testing.T) {
 	const (
 		config = tracedGuest + containerDependent + "primitive db ocf:test:traced params many=1\n" +

@@ -13,7 +13,8 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// An administrator must be able to fence a node because its daemons hang, and to fence while others are stopped.
+// This test checks that a manual fencing request succeeds if the CIB daemon of the target hangs or is stopped. The
+// request must also succeed if another node has been lost or is restarting its CIB daemon.
 func TestRequestFencesImpairedNode(t *testing.T) {
 	t.Parallel()
 	freeze := func(c *cluster, n int) {
@@ -86,7 +87,9 @@ func TestPowerRequestsKeepTheirOrder(t *testing.T) {
 	})
 }
 
-// A request that arrives during the cluster's own fencing must share that fencing, and spare the node's next boot.
+// This test checks that a fencing request is merged with an automatic fencing of the same node that is already
+// running. The request must not fence the node a second time after its reboot, even if the DC's CIB daemon is down
+// when the request arrives.
 func TestHeldRequestSharesRunningFencing(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := clusterWithSeparateCIBs(t, fenceDevice+service+preferNode3)
@@ -113,7 +116,9 @@ func TestHeldRequestSharesRunningFencing(t *testing.T) {
 	})
 }
 
-// A node whose CIB daemon is back must not withdraw because that daemon waits for a peer.
+// This test checks that a node keeps its resources while its restarted CIB daemon waits to synchronize with a
+// peer. That wait must not count as part of the daemon's outage, because a long outage makes the node stop its
+// resources and leave the cluster.
 func TestWaitForSynchronizationIsNoOutage(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := clusterWithSeparateCIBs(t, fenceDevice+service+preferNode3)
@@ -133,7 +138,10 @@ func TestWaitForSynchronizationIsNoOutage(t *testing.T) {
 	})
 }
 
-// A fencing through a former outlet must not count after its DC has regained quorum and received the current CIB.
+// This test checks that a fencing through an outdated outlet number does not count as a successful fencing. Node1
+// is down while the outlet of node3 is corrected. Node1 then starts alone, and an administrator requests the
+// fencing of node3 there. Once node1 has regained quorum and received the current CIB, node3 must be fenced
+// through the correct outlet.
 func TestRequestWithoutQuorumDoesNotCountFormerOutlet(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := outletCluster(t, powerStrip("a", "a", 4))
@@ -180,7 +188,8 @@ func TestRefusedRequestsCauseNoBackoff(t *testing.T) {
 	})
 }
 
-// A request must be answered while the DC is shutting down, because a stop may depend on the fencing.
+// This test checks that a fencing request is answered while the DC is shutting down. The stop of a resource might
+// depend on that fencing.
 func TestRequestIsServedDuringShutdownOfDC(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := newCluster(t, 2)

@@ -11,8 +11,10 @@ import (
 	"time"
 )
 
-// Only the storage device of the level has an effect, so the service keeps running on node3 without its disks. When
-// the stack of node3 returns during maintenance, that stale copy must not regain the disks.
+// This test checks that a node stays cut off from its disks after it was fenced by a level that begins with a
+// heuristic device. Only the storage device of the level has an effect, so the service keeps running on node3
+// without its disks. When the cluster stack on node3 starts again during maintenance, that old copy of the service
+// must not regain the disks.
 func TestHeuristicLevelKeepsNodeCutOff(t *testing.T) {
 	for title, level := range map[string]string{"control": "other,ping,disk", "fault": "ping,other,disk"} {
 		t.Run(title, func(t *testing.T) {
@@ -49,7 +51,8 @@ fencing_topology `+level+"\n"+service+preferNode3+"\nlocation spare svc 50: node
 	}
 }
 
-// Two nodes cut each other off at a fabric switch. They must not both reopen their ports and run the service.
+// This test checks that two nodes that have fenced each other at a fabric switch do not both unfence themselves
+// and run the service. Their fencing level begins with a heuristic device.
 func TestHeuristicLevelKeepsRivalsCutOff(t *testing.T) {
 	for title, level := range map[string]string{"control": "other,ping,disk", "fault": "ping,other,disk"} {
 		t.Run(title, func(t *testing.T) {

@@ -5,9 +5,11 @@ package safety
 
 import "testing"
 
-// A network outage disconnects a guest during maintenance, while its service is being probed after a refresh. The service
-// needs app on node2, and app needs a clone that runs everywhere. Both app and the guest are then stopped. The service
-// must not lose app while it runs.
+// This test checks that a prerequisite does not stop while its dependent service might still be running in a
+// disconnected guest node. The service is ordered after app on node2, and app is ordered after a clone that runs
+// on every node. During maintenance, an administrator refreshes the service, and a network outage disconnects the
+// guest before the probe has finished. The administrator then disables app and the guest, and ends the
+// maintenance. The guest must stop before app does.
 func TestHiddenServiceInDisconnectedGuestEndsBeforeItsPrerequisite(t *testing.T) {
 	const (
 		guest = serviceInGuest + "primitive app ocf:test:traced params serves=up.svc\nlocation near app inf: node2\n" +

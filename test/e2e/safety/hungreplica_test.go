@@ -42,7 +42,9 @@ func (c *cluster) makeUnkillable(node int, daemon string) {
 	})
 }
 
-// One replica hangs during a network outage. The other two must still recover a failed resource after the merge.
+// This test checks that a hung CIB daemon does not block the merge after a network outage. The daemon of node3
+// hangs during the outage. After the merge, the cluster must accept writes again, and every instance of the clone
+// must keep running.
 func TestHangingReplicaDoesNotBlockMerge(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := clusterWithAttributes(t, 0, "")
@@ -61,8 +63,9 @@ func TestHangingReplicaDoesNotBlockMerge(t *testing.T) {
 	})
 }
 
-// A CIB daemon hangs and cannot be killed, as in uninterruptible sleep. Its supervisor is paused to simulate that.
-// The healthy nodes must keep their instances, and must be able to write again.
+// This test checks that the healthy nodes keep their clone instances and can write to the CIB again if the CIB
+// daemon of node3 hangs and cannot be killed. The test simulates such an uninterruptible sleep by pausing both the
+// daemon and its supervisor.
 func TestUnkillableReplicaDoesNotBlockOtherNodes(t *testing.T) {
 	withControl(t, func(t *testing.T, outage bool) {
 		c := clusterWithAttributes(t, 3, "cibd")
@@ -91,7 +94,8 @@ func TestUnkillableReplicaDoesNotBlockOtherNodes(t *testing.T) {
 	})
 }
 
-// The CIB daemon of a node that runs nothing hangs and cannot be killed. A failure on another node must be recovered.
+// This test checks that a resource failure on node1 is recovered while the CIB daemon of an idle node hangs and
+// cannot be killed.
 func TestUnkillableReplicaOnIdleNodeDoesNotBlockRecovery(t *testing.T) {
 	t.Parallel()
 	for title, tc := range map[string]struct {

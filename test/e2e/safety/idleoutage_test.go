@@ -13,11 +13,13 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// beyondWithdrawal is longer than the daemon outage after which an idle node leaves the cluster.
+// beyondWithdrawal is longer than the time for which an idle node stays in the cluster while one of its daemons is
+// down.
 const beyondWithdrawal = 25 * time.Second
 
-// An administrator moves a service by hand to the idle node3, and a daemon of node3 then fails. The refresh must fail
-// until the daemon is back. It must then find the service.
+// This test checks that a refresh fails while a node is unable to run the probe. In maintenance mode, an
+// administrator moves the service by hand to node3, which the cluster considers idle. A daemon of node3 then
+// stops. Once the daemon is running again, the refresh must succeed and find the service on node3.
 func TestRefreshFailsUntilAnIdleNodeCanProbeAgain(t *testing.T) {
 	for _, daemon := range []string{"cibd", "lrmd"} {
 		t.Run(daemon, func(t *testing.T) {
@@ -42,8 +44,9 @@ func TestRefreshFailsUntilAnIdleNodeCanProbeAgain(t *testing.T) {
 	}
 }
 
-// The idle node3 stays in the cluster without one of its daemons, because another resource is unmanaged. The cluster must
-// not keep waiting for an action that it sends there, whether that is a start or a probe.
+// This test checks that the cluster does not wait indefinitely for a start or a probe on a node that lacks one of
+// its daemons. The idle node3 has not left the cluster during this outage, because the configuration has an
+// unmanaged resource. Node3 must be fenced, and the service must run on node1.
 func TestServiceIsRecoveredFromAnIdleNodeWithAFailedDaemon(t *testing.T) {
 	for action, send := range map[string]func(*cluster){
 		"start": func(c *cluster) { c.run(1, "crm resource move svc node3") },

@@ -9,7 +9,8 @@ import (
 	"time"
 )
 
-// An option takes its value from another nvpair through id-ref. Setting the option must take effect, or draw a message.
+// This test checks that crm_attribute either changes a cluster option or prints a message if the option takes its
+// value from another nvpair through an id-ref.
 func TestOptionWithReferencedValueCanBeSet(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := clusterWithService(t)
@@ -25,8 +26,9 @@ func TestOptionWithReferencedValueCanBeSet(t *testing.T) {
 	})
 }
 
-// The option --all promises to commit the status section of a shadow copy. A revocation in that copy must take effect,
-// or draw a message. In the control, the ticket is revoked in the cluster.
+// This test checks that "crm_shadow --commit --all", which promises to commit the status section too, does not
+// silently drop the revocation of a ticket. Either the revocation in the shadow copy must take effect, or the
+// command must print a message. In the control case, the ticket is also revoked in the live cluster.
 func TestShadowCommitWithStatusRevokesTicket(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := clusterWithService(t)

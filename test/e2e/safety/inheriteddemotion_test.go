@@ -5,8 +5,11 @@ package safety
 
 import "testing"
 
-// A promotion restarts the service as a daemon and gives up waiting for it. The demotion that follows finds nothing, and
-// the daemon then completes the promotion. The executor crashes during the demotion, except in the control.
+// This test checks that a demotion is repeated if it reports "not running" after a crash of the executor. A
+// promotion restarts the service in the background, gives up waiting for it, and fails. The following demotion
+// does not see a running service, and the background process then completes the promotion. The disk that the
+// promoted role needs must not be stopped while the instance is promoted. The executor crashes during the
+// demotion, except in the control case.
 func TestInheritedDemotionThatFindsNothingIsRepeated(t *testing.T) {
 	for _, fault := range []string{"nothing", "crash"} {
 		t.Run(fault, func(t *testing.T) {
@@ -30,8 +33,9 @@ func TestInheritedDemotionThatFindsNothingIsRepeated(t *testing.T) {
 	}
 }
 
-// A demotion removes the file by which the agent finds the service, and then fails with "not installed". A second run
-// would find nothing, so it must not replace that failure after a crash of the executor.
+// This test checks that the failure of a demotion is not lost if the executor crashes during the demotion. The
+// demotion removes the file by which the agent finds the service, and then fails with "not installed". A second
+// run would report "not running", and that result must not replace the failure.
 func TestInheritedDemotionKeepsItsFailure(t *testing.T) {
 	c := newHookedCluster(t, "")
 	c.setPromotionScore(3, "100")
@@ -50,8 +54,9 @@ func TestInheritedDemotionKeepsItsFailure(t *testing.T) {
 	}
 }
 
-// addDiskBelowPromotedRole configures a promotable clone and a prerequisite of its promoted role. The file "broken"
-// appears if that prerequisite is stopped under a promoted instance.
+// addDiskBelowPromotedRole configures the given promotable clone, and a resource "disk" that is a prerequisite of
+// the promoted role. The disk's agent creates the file "broken" if it is stopped while the instance on its node is
+// promoted.
 func (c *cluster) addDiskBelowPromotedRole(clone string) {
 	c.write("ocf/test/disk", 0o755, `#!/bin/sh
 cd `+c.dir+`

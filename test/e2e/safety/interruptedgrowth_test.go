@@ -12,10 +12,11 @@ import (
 	"time"
 )
 
-// Two nodes are added to a cluster of five in the documented order: edit the files, reload while all members are present,
-// and start the new nodes. The network splits just as node2 sends the deciding vote of the reload, so only node1 and
-// node2 commit. The reload reports success. The service must not run twice. In the control, the network splits just after
-// the reload.
+// This test checks that the service does not run twice if the network splits during a reload that adds nodes. Two
+// nodes are added to a cluster of five in the documented order: edit the files, reload while all members are
+// present, and start the new nodes. The network splits just as node2 sends the last vote for the reload, so only
+// node1 and node2 apply the new nodelist. The reload still reports success. In the control case, the network
+// splits just after the reload.
 func TestSplitDuringReloadThatAddsNodesRunsServiceOnce(t *testing.T) {
 	bin := fakeWatchdogPrograms(t)
 	withControl(t, func(t *testing.T, duringReload bool) {
@@ -40,7 +41,8 @@ func TestSplitDuringReloadThatAddsNodesRunsServiceOnce(t *testing.T) {
 			c.write(name(n)+file, 0o644, full)
 		}
 
-		// Record the lengths of node2's everyday packets, so that its vote can be told from them.
+		// Record the lengths of the packets that node2 normally sends, so that the packet filter can recognize
+		// node2's vote by its different length.
 		c.inNamespace("nft", `table ip test {
 			set lengths { typeof meta length; flags dynamic; }
 			set split { typeof meta l4proto; flags dynamic; }
@@ -52,7 +54,7 @@ func TestSplitDuringReloadThatAddsNodesRunsServiceOnce(t *testing.T) {
 		}`)
 		c.pause(5 * time.Second)
 
-		// Make node2 the last voter by delaying the read of its file.
+		// Make node2 vote last by replacing its corosync.conf with a named pipe, which blocks the read.
 		slow := c.path(name(2) + file)
 		c.check(os.Remove(slow))
 		c.check(syscall.Mkfifo(slow, 0o644))

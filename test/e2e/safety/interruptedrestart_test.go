@@ -5,8 +5,9 @@ package safety
 
 import "testing"
 
-// A prerequisite fails or is lost, and the DC plans again while the dependent group is stopping. The group's first member
-// must still be restarted.
+// This test checks that a whole group is restarted after its prerequisite has failed or was lost with its node.
+// The scheduler runs again while the group is still stopping. The first member of the group has not stopped by
+// then, and must still be restarted.
 func TestInterruptedRecoveryRestartsAllDependents(t *testing.T) {
 	const config = tracedService + "location far svc 200: node3\n" +
 		"primitive one ocf:test:traced\nprimitive two ocf:test:traced\nprimitive three ocf:test:traced\n" +
@@ -32,7 +33,9 @@ func TestRebootDuringFailoverRestartsAllDependents(t *testing.T) {
 	runNestedCases(t, map[string]string{"control": config + check, "reboot": config + "|start 3" + check})
 }
 
-// With require-all=false, a prerequisite that is still starting must not let the last running one stop under the dependent.
+// This test checks an order constraint whose set of prerequisites has require-all=false. A prerequisite that is
+// still starting does not satisfy the constraint. The only running prerequisite must therefore not stop while the
+// dependent resource is running.
 func TestStartingPrerequisiteDoesNotSatisfyAnOrderSet(t *testing.T) {
 	const config = "primitive ip1 ocf:test:traced\nprimitive ip2 ocf:test:traced meta target-role=Stopped\n" +
 		"primitive app ocf:test:traced\norder o Mandatory: [ ip1 ip2 ] app|sh echo 10 >slow.start.ip2"
@@ -43,7 +46,8 @@ func TestStartingPrerequisiteDoesNotSatisfyAnOrderSet(t *testing.T) {
 	})
 }
 
-// A prerequisite dies, and a refresh erases the history of its dependent too. The dependent's probe is the slower one.
+// This test checks that a resource is restarted if a refresh finds that its prerequisite has died. The refresh
+// erases the history of both resources, and the probe of the dependent resource finishes last.
 func TestRefreshAfterFailureRestartsTheDependent(t *testing.T) {
 	const config = "primitive fs ocf:test:traced\nprimitive app ocf:test:traced\ngroup g fs app\nlocation home g 200: node3" +
 		"|sh echo 2 >slow.monitor.app; rm up.fs.node3"

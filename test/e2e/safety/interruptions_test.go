@@ -14,7 +14,8 @@ import (
 )
 
 // hookedAgent is an agent for a fake service that can be promoted and migrated. The files active-NODE and
-// promoted-NODE hold its state. If the file hook-ACTION-NODE exists, the next such action runs it first.
+// promoted-NODE hold the service's state. If the file hook-ACTION-NODE exists, the next run of ACTION on NODE
+// first renames the file to ran-ACTION-NODE and executes it as shell code.
 const hookedAgent = `#!/bin/sh
 cd @DIR@
 node=${QUORATE_ROOT##*/}
@@ -71,7 +72,8 @@ func (c *cluster) setPromotionScore(node int, score string) {
 	c.run(1, "crm_attribute -l forever -n master-svc -N "+name(node)+" -v "+score)
 }
 
-// A promotion gives up waiting for a helper, which is still able to bring the service up in the promoted role.
+// This test checks that a failed promotion cannot complete after another node has been promoted. The promotion on
+// node3 fails, but leaves a background process that could still bring the service up in the promoted role.
 func TestFailedPromotionCannotCompleteAfterFailover(t *testing.T) {
 	for title, prelude := range map[string]string{
 		"service keeps running": "",
@@ -94,7 +96,9 @@ func TestFailedPromotionCannotCompleteAfterFailover(t *testing.T) {
 	}
 }
 
-// The helper of an interrupted start has its own session, as it would under "su -c", and outlasts the repeated start.
+// This test checks that an interrupted start cannot activate the service after the service has moved to another
+// node. The executor crashes during a start whose child process has its own session, as it would under "su -c".
+// That process is still waiting when the repeated start finishes.
 func TestInterruptedStartCannotCompleteAfterMove(t *testing.T) {
 	for _, migrate := range []string{"allow-migrate=false", "allow-migrate=true"} {
 		t.Run(migrate, func(t *testing.T) {
@@ -115,7 +119,8 @@ func TestInterruptedStartCannotCompleteAfterMove(t *testing.T) {
 	}
 }
 
-// The exit code 190 means "active but degraded", and counts as a success.
+// This test checks that a daemon that was launched by a successful promotion does not make the later demotion
+// fail. The exit code 190, which means "active but degraded", also counts as a success.
 func TestDaemonOfSuccessfulPromotionDoesNotFailDemotion(t *testing.T) {
 	for _, code := range []string{"0", "190"} {
 		t.Run(code, func(t *testing.T) {
@@ -179,7 +184,9 @@ func TestServiceRunsOnceAfterDisturbedMigration(t *testing.T) {
 	}
 }
 
-// Like the apache and mysql agents, the Delay agent returns at once if an earlier call has begun the action.
+// This test checks that the order of a group holds if the executor crashes or restarts during a slow start or
+// stop. Like the apache and mysql agents, the Delay agent returns at once if an earlier call has begun the same
+// action.
 func TestOrderHoldsIfExecutorInterruptsDelayAgent(t *testing.T) {
 	const (
 		agent = "/usr/lib/ocf/resource.d/heartbeat/Delay"
@@ -257,7 +264,9 @@ func TestBlockAfterFailedStartSurvivesExecutorRestart(t *testing.T) {
 	}
 }
 
-// A failed stop can leave a part of the service behind, although the daemon that a probe looks for has exited.
+// This test checks that a failed stop gets its node fenced, even if a probe would report that the service is
+// stopped. The daemon that the probe looks for has exited, but the failed stop might have left other parts of the
+// service running.
 func TestFailedStopIsFencedAlthoughDaemonHasExited(t *testing.T) {
 	for _, disturbance := range []string{"nothing", "crash", "restart"} {
 		t.Run(disturbance, func(t *testing.T) {

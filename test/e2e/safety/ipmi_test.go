@@ -22,7 +22,8 @@ case $* in
 esac
 `
 
-// ipmiCluster starts a cluster in which the installed fence_ipmilan serves node2 and node3 with the extra parameters.
+// ipmiCluster starts a cluster that fences node2 and node3 with the installed fence_ipmilan agent. Both fence
+// devices get the extra parameters in params.
 func ipmiCluster(t *testing.T, params string) *cluster {
 	t.Helper()
 	agent, err := exec.LookPath("fence_ipmilan")
@@ -42,7 +43,8 @@ func ipmiCluster(t *testing.T, params string) *cluster {
 	return c
 }
 
-// Under Pacemaker, the agents turn off their own timeouts, so that only the cluster's timeout applies.
+// This test checks that fence_ipmilan can use the whole fencing timeout if the management controller is slow.
+// Under Pacemaker, fence agents disable their own timeouts, so that only the cluster's timeout applies.
 func TestSlowControllerGetsTheWholeFencingTimeout(t *testing.T) {
 	for title, params := range map[string]string{"default": "", "agent timeouts disabled": "disable_timeout=true"} {
 		t.Run(title, func(t *testing.T) {

@@ -28,7 +28,9 @@ func (c *cluster) restartCIBAroundOutage(when string, whileSplit func()) {
 	}
 }
 
-// A standby ends while the node's CIB daemon is down. The daemon's snapshot must not bring the standby back.
+// This test checks that a restarted CIB daemon does not restore an old standby attribute from its snapshot. An
+// administrator takes node3 out of standby while the CIB daemon of node3 is down. The daemon restarts before or
+// during a network outage.
 func TestIsolatedRestartDoesNotRestoreEndedStandby(t *testing.T) {
 	t.Parallel()
 	for _, policy := range []string{"freeze", "stop"} {
@@ -57,7 +59,8 @@ func TestIsolatedRestartDoesNotRestoreEndedStandby(t *testing.T) {
 	}
 }
 
-// A CIB daemon that was down when the network failed must still report its later deletions in the merge.
+// This test checks that an attribute that node3 deletes during a network outage stays deleted after the merge.
+// This must hold even if the CIB daemon of node3 was down when the outage began.
 func TestAttributeDeletedAfterIsolatedRestartStaysDeleted(t *testing.T) {
 	t.Parallel()
 	for _, when := range []string{"before", "during"} {
@@ -76,7 +79,9 @@ func TestAttributeDeletedAfterIsolatedRestartStaysDeleted(t *testing.T) {
 	}
 }
 
-// Maintenance begins while a node's CIB daemon is down. The configuration on that node's disk must not end it.
+// This test checks that node3 does not stop its resources in a network outage if maintenance mode was turned on
+// while its CIB daemon was down. The outdated configuration on node3's disk must not override the maintenance
+// mode.
 func TestIsolatedRestartKeepsMaintenanceMode(t *testing.T) {
 	t.Parallel()
 	for _, when := range []string{"before", "after"} {

@@ -11,8 +11,9 @@ import (
 	"time"
 )
 
-// A fence agent needs 5 s of its 7 s. Its controller notices the end of the fencing delay 1 s late. The agent must
-// still be allowed to finish, because the device may act although its agent is killed.
+// This test checks that a short pause of the controller does not get a fence agent killed. The agent needs 5 s,
+// and its timeout is 7 s. The controller notices the end of the fencing delay 1 s late. The agent must still be
+// allowed to finish, because a device might act even after its agent has been killed.
 func TestShortPauseDoesNotKillFenceAgent(t *testing.T) {
 	withControl(t, func(t *testing.T, isPaused bool) {
 		c := outletCluster(t, `primitive bmc stonith:fence_outlets params unit=bmc pcmk_host_list=node3 pcmk_delay_base=3s pcmk_reboot_timeout=7s

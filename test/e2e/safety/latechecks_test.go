@@ -11,7 +11,9 @@ import (
 	"time"
 )
 
-// The promoted instance runs on node4, whose connection is colocated with any instance of the same clone.
+// This test checks that a cold start of the cluster nodes does not promote a second instance. The promoted
+// instance keeps running on the remote node node4. The connection to node4 is colocated with the same clone, in
+// any role.
 func TestColocatedConnectionKeepsOnePromotion(t *testing.T) {
 	steps := func(colocation string) string {
 		return tracedRemote + tracedDatabase + "clone dbs db meta promotable=true\nlocation lead dbs role=Promoted 200: node4" +
@@ -50,7 +52,10 @@ func sizedRunner(t *testing.T, edits ...string) func(steps string) {
 	}
 }
 
-// A probe takes more than half of its timeout, so the check of the role with the earlier parameters times out.
+// This test checks that a second instance is not promoted if a probe times out. A parameter changes in maintenance
+// mode, and the clone is refreshed. The probe then runs the agent a second time with the earlier parameters, to
+// find out whether the instance is promoted. Each run takes more than half of the timeout, so the second run times
+// out.
 func TestTimedOutRoleCheckKeepsOnePromotion(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		run := sizedRunner(t, "\ncode=", "\n[ $action = probe ] && [ -e busy ] && sleep $(cat busy)\ncode=")
@@ -70,7 +75,8 @@ func TestFailureDuringHeldReloadIsRecovered(t *testing.T) {
 	})
 }
 
-// Node2 once deleted an attribute that it did not have. Its shutdown must not end the dampening of node3's value.
+// This test checks that the shutdown of node2 does not end the dampening delay of an attribute of node3. Earlier,
+// node2 has deleted the same attribute, although node2 did not have a value for it.
 func TestOldDeletionDoesNotEndDampening(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := clusterWithService(t)
@@ -89,7 +95,10 @@ func TestOldDeletionDoesNotEndDampening(t *testing.T) {
 	})
 }
 
-// The only device of node3 is corrected while its agent switches the wrong outlet, and then the DC changes.
+// This test checks that a new DC does not accept the result of a fence device that has been moved or disabled
+// since the fencing began. The agent of node3's only device is switching the wrong outlet when an administrator
+// corrects the configuration. The DC's controller then crashes. The service must not be recovered until the
+// correct outlet is off.
 func TestWithdrawnDeviceIsNotBelievedByNextDC(t *testing.T) {
 	t.Parallel()
 	for _, title := range []string{"control", "moved", "stopped"} {
@@ -114,8 +123,10 @@ func TestWithdrawnDeviceIsNotBelievedByNextDC(t *testing.T) {
 	}
 }
 
-// An instance arrived by live migration, and was restarted with another parameter. One commit undoes that change and
-// moves the instance. It must restart, because a migration would not apply the change.
+// This test checks that an instance is restarted instead of migrated if a commit both moves it and changes a
+// parameter. A migration would not apply the change. The instance arrived on its node by an earlier live migration
+// with mode=A, and was then restarted with mode=B. The commit sets mode=A again, which matches the record of that
+// earlier migration.
 func TestEarlierArrivalDoesNotHideChangeFromMigration(t *testing.T) {
 	steps := func(mode string) string {
 		return "CLONE meta allow-migrate=true | clone dbs db meta promotable=true clone-max=2 | location l dbs -inf: node1;" +
@@ -126,7 +137,9 @@ func TestEarlierArrivalDoesNotHideChangeFromMigration(t *testing.T) {
 	runSizedScenarios(t, map[string]string{"control": steps("C"), "undone": steps("A")})
 }
 
-// The promoted instance runs on node4. Its connection is colocated with an address that needs only a started instance.
+// This test checks that a cold start of the cluster nodes does not promote a second instance. The promoted
+// instance keeps running on the remote node node4. The connection to node4 is colocated with the resource "net",
+// which is ordered after the clone's start or promotion.
 func TestIndirectlyNeededCloneKeepsOnePromotion(t *testing.T) {
 	steps := func(constraints string) string {
 		return tracedRemote + tracedDatabase + "clone dbs db meta promotable=true\nlocation lead dbs role=Promoted 200: node4" +
@@ -146,7 +159,8 @@ func TestIndirectlyNeededCloneKeepsOnePromotion(t *testing.T) {
 	})
 }
 
-// A resource fails after its reload was handed to the executor. It must be recovered.
+// This test checks that a resource is recovered if its monitor fails while a reload is waiting in the executor's
+// queue.
 func TestFailureDuringSubmittedReloadIsRecovered(t *testing.T) {
 	const slow = "PLAIN; write slow-monitor &; pause 2 &; write exit-monitor 1 &;"
 	runSizedScenarios(t, map[string]string{
@@ -155,7 +169,9 @@ func TestFailureDuringSubmittedReloadIsRecovered(t *testing.T) {
 	})
 }
 
-// The check of the role with the earlier parameters fails.
+// This test checks that a second instance is not promoted if a probe cannot determine the role of an instance. A
+// parameter changes during maintenance. The probe therefore runs the agent a second time with the earlier
+// parameters, and that run fails.
 func TestFailedRoleCheckKeepsOnePromotion(t *testing.T) {
 	t.Parallel()
 	const cluster, resume = "MAINTENANCE true; SET address -v B; write broken; REFRESH -N node3;", "SWITCH; MAINTENANCE false"

@@ -9,7 +9,8 @@ import (
 	"time"
 )
 
-// A controller that reads an order late must not run it, because another node has fenced the target since.
+// This test checks that a paused controller discards a fencing command that has expired by the time the controller
+// reads it. Another node has already fenced the target, and the target has rebooted.
 func TestPausedControllerDropsExpiredOrder(t *testing.T) {
 	for title, sig := range map[string]syscall.Signal{"running": syscall.SIGCONT, "paused": syscall.SIGSTOP} {
 		t.Run(title, func(t *testing.T) {

@@ -36,8 +36,9 @@ func (c *cluster) currentDC() int {
 	return int(rest[0] - '0')
 }
 
-// node4 is removed and then declared again in standby, so that its replacement runs nothing when it joins. The DC's
-// controller is paused during these two commands. The new entry must remain.
+// This test checks that a removal that the DC processes late does not delete a newer entry for the same node.
+// While the DC's controller is paused, an administrator removes node4 and declares it again with standby=on. The
+// replacement machine must be in standby when it joins.
 func TestLateRemovalKeepsNewEntryOfNode(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := clusterWithStoppedNode4(t)
@@ -61,8 +62,9 @@ func TestLateRemovalKeepsNewEntryOfNode(t *testing.T) {
 	})
 }
 
-// Node names are case-insensitive. A removal that reports success must remove the entry, or the next cold start
-// fences the machine that has left the cluster.
+// This test checks that the removal of a node ignores the case of the node's name. A removal that reports success
+// must delete the node's entry from the CIB. Otherwise the next cold start would fence the machine that has left
+// the cluster.
 func TestRemovalAcceptsAnySpellingOfNodeName(t *testing.T) {
 	t.Parallel()
 	for title, removal := range map[string]string{
@@ -94,8 +96,10 @@ func TestRemovalAcceptsAnySpellingOfNodeName(t *testing.T) {
 	}
 }
 
-// node4 is removed while node3 is stopped. During the next start of the cluster, "crm node ready --all" is run on node3
-// before the cibd of another node runs. The removal must remain. In the control, node3 has received it.
+// This test checks that a command on a node with an outdated CIB does not bring back a removed node. Node4 is
+// removed while node3 is stopped. During the next start of the cluster, an administrator runs "crm node ready
+// --all" on node3 before any other node has started its cibd. In the control case, node3 stops only after the
+// removal.
 func TestCommandForAllNodesOnOutdatedNodeKeepsRemoval(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := clusterWithStoppedNode4(t)

@@ -12,9 +12,10 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// The cluster reboots a partitioned node, which boots again before the fence agent has answered. An administrator then
-// asks for a reboot, either before that answer (fault) or after it (control). The command may succeed only if the
-// device has run again.
+// This test checks that a reboot request is not satisfied by a reboot that happened before the request. The
+// cluster fences the isolated node3, which boots again before the fence agent has returned. An administrator then
+// requests a reboot of node3 while that agent is still running, or in the control case after it has returned. The
+// command must not succeed unless the fence device has run again.
 func TestRebootRequestIsNotConfirmedByEarlierReboot(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := startedCluster(t, fenceDevice+service+preferNode3)
@@ -50,9 +51,11 @@ func TestRebootRequestIsNotConfirmedByEarlierReboot(t *testing.T) {
 	})
 }
 
-// A crashed node boots before the fence agent has answered. It enters the quorate ring, where it could take locks, and
-// is cut off before its controller starts. A client such as a lock manager then asks for its fencing, either before the
-// agent's answer (fault) or after it (control). The request may succeed only if the device has run again.
+// This test checks that a fencing request is not satisfied by the fencing of an earlier boot of the target. Node3
+// crashes, and boots again before the fence agent has returned. It joins the quorate ring, where it could take
+// locks, and is isolated before its controller starts. A client such as a lock manager then requests the fencing
+// of node3 while the agent is still running, or in the control case after it has returned. The request must not
+// succeed unless the fence device has run again.
 func TestRequestForLostRingMemberIsNotConfirmedByEarlierReboot(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := startedCluster(t, fenceDevice+service+preferNode3)

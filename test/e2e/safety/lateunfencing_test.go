@@ -9,9 +9,10 @@ import (
 	"time"
 )
 
-// The stack of node2 starts, but its CIB daemon is late. An administrator on node2 unfences node3 while node3 is a healthy
-// member. Node2 has no DC at that time. Node3 is then lost and cut off, and the CIB daemon starts. The
-// request must not undo the fencing. In the control, the same faults happen, but the command runs on node1.
+// This test checks that a delayed unfencing request does not undo a later fencing. Node2 starts without its CIB
+// daemon, so it does not know a DC. An administrator on node2 requests the unfencing of node3, which is a healthy
+// member at that time. Node3 is then lost and fenced, and the CIB daemon of node2 starts. Node3 must stay cut off
+// from its disks. In the control case, the command runs on node1.
 func TestUnfencingRequestOnUnjoinedNodeDoesNotUndoLaterFencing(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := portClusterWithLateCIBDaemon(t)

@@ -7,7 +7,8 @@ import (
 	"testing"
 )
 
-// A location constraint must still apply if it has a lifetime that has not ended.
+// This test checks that a location constraint with a <lifetime> element applies as long as the lifetime has not
+// ended.
 func TestLocationWithLifetimeKeepsItsScore(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := clusterWithService(t)
@@ -24,7 +25,8 @@ func TestLocationWithLifetimeKeepsItsScore(t *testing.T) {
 	})
 }
 
-// addRenamedReference adds a reference to an nvpair under another name. In the faulty case, the name is not valid in an ID.
+// addRenamedReference adds an nvpair that refers to another nvpair by id-ref but has a different name. If faulty
+// is set, that name contains a space, which is not valid in an XML ID.
 func (c *cluster) addRenamedReference(faulty bool) {
 	alias := "ab"
 	if faulty {
@@ -35,7 +37,8 @@ func (c *cluster) addRenamedReference(faulty bool) {
 	c.run(1, "cibadmin -M -o resources -x "+c.path("new.xml"))
 }
 
-// The scheduler upgrades its input, which must work with any name in a reference.
+// This test checks that recovery works if an nvpair with an id-ref has a name that is not valid in an XML ID. The
+// scheduler upgrades the schema of its input, and that upgrade must accept any such name.
 func TestRenamedReferenceDoesNotPreventRecovery(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := clusterWithService(t)

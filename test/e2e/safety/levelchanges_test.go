@@ -13,7 +13,8 @@ import (
 	"time"
 )
 
-// powerStrip returns the configuration of a device that supplies node3 from one outlet of a unit.
+// powerStrip returns the configuration of a fence device that switches node3 at the given outlet of the given
+// unit.
 func powerStrip(id, unit string, outlet int) string {
 	return fmt.Sprintf("primitive %s stonith:fence_outlets params unit=%s pcmk_host_map=node3:%d\n", id, unit, outlet)
 }
@@ -35,7 +36,8 @@ func (c *cluster) checkRecoveryFollowsPowerLoss(supplies ...string) {
 	c.t.Errorf("the service is active on %v, but %v were never off together:\n%s", c.activeNodes(), supplies, c.read("outlets.log"))
 }
 
-// A completed step must not count after its device was pointed at another outlet.
+// This test checks that a device in a fencing level runs again if its outlet or unit changes after it has run,
+// while the level is still in progress. The first run switched a different outlet, so it must not count.
 func TestLevelRepeatsStepOfChangedDevice(t *testing.T) {
 	for title, before := range map[string]string{
 		"unchanged":         powerStrip("first", "a", 3) + powerStrip("second", "b", 3),
@@ -53,7 +55,8 @@ func TestLevelRepeatsStepOfChangedDevice(t *testing.T) {
 	}
 }
 
-// A device that is added to a level must act, whichever of the level's devices is running at that time.
+// This test checks that a device that is added to a fencing level during a fencing is run too, whichever of the
+// level's other devices is running at that time.
 func TestDeviceAddedDuringLastPowerOffIsUsed(t *testing.T) {
 	for title, unit := range map[string]string{"first device": "a", "last device": "b"} {
 		t.Run(title, func(t *testing.T) {
@@ -69,7 +72,8 @@ func TestDeviceAddedDuringLastPowerOffIsUsed(t *testing.T) {
 	}
 }
 
-// Schemas before 4.0 allow any positive index, and the cluster uses such levels. An upgrade must not discard them.
+// This test checks that a schema upgrade keeps a fencing level with the index 10. Schemas before 4.0 allow any
+// positive index, and the cluster uses such levels.
 func TestSchemaUpgradeKeepsWorkingLevels(t *testing.T) {
 	for title, upgrades := range map[string]bool{"old schema": false, "upgraded": true} {
 		t.Run(title, func(t *testing.T) {
@@ -90,7 +94,9 @@ func TestSchemaUpgradeKeepsWorkingLevels(t *testing.T) {
 	}
 }
 
-// The standard agents ignore the case of their action, so a reboot has to be split however it is spelled.
+// This test checks that both power supplies are off at the same time however stonith-action is spelled. The
+// standard fence agents ignore the case of the action. The cluster must therefore split every spelling of "reboot"
+// into "off" and "on" steps.
 func TestEverySpellingOfFencingActionCutsBothSupplies(t *testing.T) {
 	for _, action := range []string{"reboot", "Reboot", "poweroff"} {
 		t.Run(action, func(t *testing.T) {

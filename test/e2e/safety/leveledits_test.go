@@ -26,7 +26,9 @@ func (c *cluster) checkFencingCutsBothSupplies() {
 	c.checkRecoveryFollowsPowerLoss("a3", "b3")
 }
 
-// One administrator adds a level for node1, while another adds node3's second supply. The commit may be refused.
+// This test checks that concurrent edits of the fencing levels do not lose a device. A "crm configure" session
+// adds a level for node1. Before the session commits, another administrator adds the second power strip to the
+// level of node3. Whether the commit succeeds or is refused, node3 must be fenced with both strips.
 func TestLevelEditInSessionKeepsOtherNodesDevices(t *testing.T) {
 	for title, levels := range map[string]string{
 		"control": "node2: a node3: a node1: a",
@@ -54,7 +56,8 @@ func TestLevelEditInSessionKeepsOtherNodesDevices(t *testing.T) {
 	}
 }
 
-// A configuration is prepared in a file that has no nodes yet. Its levels must be kept or refused.
+// This test checks that a fencing level without a target is not silently dropped when it is loaded into a CIB file
+// that has no nodes yet. The command must either keep the level or fail.
 func TestLevelEditWithoutNodesIsNotDropped(t *testing.T) {
 	for title, levels := range map[string]string{"control": "node3: a,b", "fault": "a,b"} {
 		t.Run(title, func(t *testing.T) {
@@ -73,7 +76,8 @@ func TestLevelEditWithoutNodesIsNotDropped(t *testing.T) {
 	}
 }
 
-// Two elements with the same index form one level, which a dump must preserve.
+// This test checks that two fencing-level elements with the same target and index still form one level after the
+// output of "crm configure show" has been loaded again.
 func TestLevelEditByDumpKeepsSharedIndex(t *testing.T) {
 	c := outletCluster(t, sharedStrips+"fencing_topology node3: a")
 	c.addFirstLevel("supply-b", "node3", "b")
@@ -164,7 +168,8 @@ func (c *cluster) addFirstLevel(id, target, device string) {
 	c.run(1, "cibadmin --create --scope fencing-topology --xml-file "+c.path("level.xml"))
 }
 
-// The outlet of a level's only device is corrected while its agent runs.
+// This test checks that a fencing is repeated if an administrator corrects the outlet of the target's only fence
+// device while the agent is running.
 func TestLevelEditOfOnlyDeviceRepeatsFencing(t *testing.T) {
 	for title, more := range map[string]string{"control": powerStrip("b", "b", 3) + "fencing_topology node3: a,b", "fault": ""} {
 		t.Run(title, func(t *testing.T) {

@@ -12,7 +12,8 @@ import (
 	"time"
 )
 
-// Only node3 has two power supplies, so its pattern has to come before the general one.
+// This test checks that a load that only changes the order of two fencing levels takes effect. Only node3 has two
+// power supplies, so the level whose pattern matches node3 has to come before the level that matches all nodes.
 func TestLevelChoiceFollowsNewOrder(t *testing.T) {
 	const general, special = " pattern:.* a", " pattern:node3 a,b"
 	for title, extra := range map[string]string{"control": "\nproperty stonith-timeout=61s", "order only": ""} {
@@ -28,7 +29,8 @@ func TestLevelChoiceFollowsNewOrder(t *testing.T) {
 	}
 }
 
-// A level that matches a node must not be ignored without a warning.
+// This test checks the case in which two fencing levels match the same node. Either the more specific level must
+// be used, or crm_verify must print a warning.
 func TestLevelChoiceWithOverlappingPatterns(t *testing.T) {
 	for title, target := range map[string]string{"control": "node3:", "second pattern": "pattern:node3"} {
 		t.Run(title, func(t *testing.T) {
@@ -42,7 +44,8 @@ func TestLevelChoiceWithOverlappingPatterns(t *testing.T) {
 	}
 }
 
-// A remote node with two power supplies needs a level, or a warning that it has none.
+// This test checks that a fencing level without a target also applies to a remote node, or else that crm_verify
+// prints a warning. The remote node has two power supplies, and both must be switched off.
 func TestLevelChoiceCoversRemoteNode(t *testing.T) {
 	for title, target := range map[string]string{"control": "pattern:.*", "no target": ""} {
 		t.Run(title, func(t *testing.T) {
@@ -63,7 +66,9 @@ func TestLevelChoiceCoversRemoteNode(t *testing.T) {
 	}
 }
 
-// A heuristic switches nothing, so its success alone must not count. Node3 has neither a level nor a power switch.
+// This test checks that the success of a heuristic device alone does not count as a fencing, because such a device
+// does not switch anything. Node3 has neither a fencing level nor a power switch, so its service must not be
+// recovered.
 func TestLevelChoiceNeedsMoreThanHeuristic(t *testing.T) {
 	for title, params := range map[string]string{"control": ` pcmk_host_list="node1 node2"`, "no host list": ""} {
 		t.Run(title, func(t *testing.T) {
@@ -86,7 +91,8 @@ fencing_topology node1: ping,a node2: ping,a`)
 	}
 }
 
-// The ID of a device must not make its result look like an administrator's confirmation.
+// This test checks that the result of a fence device whose ID is "manual" or "manual_ack" is not mistaken for a
+// manual confirmation by an administrator.
 func TestLevelChoiceAcceptsAnyDeviceID(t *testing.T) {
 	for _, id := range []string{"manual", "manual_ack"} {
 		t.Run(id, func(t *testing.T) {
@@ -101,7 +107,8 @@ func TestLevelChoiceAcceptsAnyDeviceID(t *testing.T) {
 	}
 }
 
-// Undoing a change to the level of node2 must not alter the level that node3 got later.
+// This test checks that undoing a change to the fencing level of node2 does not alter a level that was added for
+// node3 after that change.
 func TestLevelChoiceSurvivesUndoForAnotherNode(t *testing.T) {
 	const later = "fencing_topology node3: a,b node2: a,b"
 	for title, addLevel := range map[string]func(*cluster){

@@ -22,8 +22,8 @@ func (c *cluster) checkUndisturbed(d time.Duration) {
 	}
 }
 
-// The administrator starts a node, and the transfer of the CIB takes about 45 s. Nothing fails, so no node may be fenced.
-// The control has faster links.
+// This test checks that no node is fenced if the transfer of the CIB to a starting node takes about 45 s. The
+// control case has faster links.
 func TestLongCIBTransferToStartingNodeFencesNoNode(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := newCluster(t, 3, "token: 10000")
@@ -37,7 +37,8 @@ func TestLongCIBTransferToStartingNodeFencesNoNode(t *testing.T) {
 	})
 }
 
-// loadConfigWithoutNode3 runs the service on node1, and leaves node3 cleanly stopped.
+// loadConfigWithoutNode3 starts node3, loads a configuration that runs the service on node1, and then stops node3
+// cleanly.
 func (c *cluster) loadConfigWithoutNode3() {
 	c.start(3)
 	c.awaitOnline(1, 2, 3)
@@ -80,8 +81,9 @@ func TestNodeStartOnSlowLinksFencesNoNode(t *testing.T) {
 	}
 }
 
-// The CIB daemon of the node that runs the service crashes once and is restarted at once. The transfer of the CIB then takes
-// about 25 s. The service must keep running. The control has faster links.
+// This test checks that a slow transfer of the CIB to a restarted CIB daemon does not stop the service or fence a
+// node. The daemon crashes on the node that runs the service, and is restarted at once. The transfer then takes
+// about 25 s. The control case has faster links.
 func TestLongCIBTransferToRestartedDaemonFencesNoNode(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := newCluster(t, 3, "token: 10000")

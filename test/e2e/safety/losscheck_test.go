@@ -10,8 +10,9 @@ import (
 	"time"
 )
 
-// Node3 loses most of its incoming packets. It must not get a healthy node fenced, even if the messagingd of node2 was
-// restarted earlier, and so has begun to number its heartbeats from 1 again.
+// This test checks that a node that loses most of its incoming packets, node3, does not get a healthy node fenced.
+// This must hold even if the messagingd of node2 has recently restarted, and therefore numbers its heartbeats from
+// 1 again.
 func TestLossyNodeSparesItsPeersAfterAQuickRestart(t *testing.T) {
 	for _, kind := range []string{"control", "scenario"} {
 		t.Run(kind, func(t *testing.T) {

@@ -9,8 +9,9 @@ import (
 	"testing"
 )
 
-// withProbeGate makes an agent hold its next probe on node3 once the file hold-probe exists. The probe then creates the
-// file probe-held, and waits for the file release-probe.
+// withProbeGate returns a copy of the given agent script in which a probe on node3 can be paused. If the file
+// hold-probe exists, the next probe renames that file to probe-held, and waits until the file release-probe
+// exists.
 func (c *cluster) withProbeGate(agent string) string {
 	const gate = `cd @DIR@
 if [ "$1${OCF_RESKEY_CRM_meta_interval:-0}${QUORATE_ROOT##*/}" = monitor0node3 ] && mv hold-probe probe-held 2>/dev/null; then
@@ -20,8 +21,11 @@ fi
 	return strings.ReplaceAll(strings.Replace(agent, "cd @DIR@\n", gate, 1), "@DIR@", c.dir)
 }
 
-// In maintenance, an administrator stops the stack of a node, restarts a service there by hand with one more item, and
-// refreshes the resource as the guide requires. The next stop must undo the new parameters.
+// This test checks that a refresh tells the cluster that a service runs with new parameters, even around a restart
+// of the cluster stack. In maintenance mode, an administrator stops the stack on node3, adds item b to the
+// service's parameters, and restarts the service by hand. The administrator refreshes the resource, as the guide
+// requires, before, during or after the probe of the restarted node. The next stop must use the new parameters, so
+// that it deactivates item b.
 func TestNewParametersAreUndoneAfterRefreshAroundStackRestart(t *testing.T) {
 	for _, moment := range []string{"after the probe", "during the probe", "while the stack is stopped"} {
 		t.Run(moment, func(t *testing.T) {
@@ -61,9 +65,10 @@ func TestNewParametersAreUndoneAfterRefreshAroundStackRestart(t *testing.T) {
 	}
 }
 
-// A managed clone is refreshed between a change of its address and the restart that the change causes. If the controller
-// crashes during the probe, the instance must still restart. Otherwise it is promoted with the new address, and demoted
-// with the old one.
+// This test checks that a parameter change still restarts a clone instance if the controller crashes during a
+// probe. An administrator changes the address parameter of a managed clone, and refreshes the clone before the
+// resulting restart. Without the restart, the instance would later be promoted with the new address, but demoted
+// with the old address.
 func TestControllerCrashDuringProbeKeepsParameterChangePending(t *testing.T) {
 	for _, fault := range []string{"control", "crash"} {
 		t.Run(fault, func(t *testing.T) {
@@ -102,8 +107,9 @@ func TestControllerCrashDuringProbeKeepsParameterChangePending(t *testing.T) {
 	}
 }
 
-// One monitor has reported "degraded", which is not a failure. A later refresh between a change of the parameters and the
-// restart must not drop that restart.
+// This test checks that a parameter change still restarts a resource whose monitor once reported "degraded", which
+// is not a failure. An administrator refreshes the resource between the change and the restart. The stop must use
+// the parameters that the resource was started with.
 func TestRefreshAfterDegradedMonitorKeepsParametersOfStart(t *testing.T) {
 	for _, past := range []string{"healthy", "degraded"} {
 		t.Run(past, func(t *testing.T) {
@@ -140,8 +146,10 @@ if [ "$1" = monitor ] && [ -e degraded ]; then touch recovered; fi
 	}
 }
 
-// A remote or guest node can inherit its maintenance from its connection or host. An administrator restarts a service
-// there by hand with one more item, and refreshes the resource. The next stop must get the new parameters.
+// This test checks that a refresh tells the cluster that a service runs with new parameters if its node is in
+// maintenance only indirectly. A remote node is in maintenance if its connection resource is, and a guest node if
+// its host is. An administrator adds item b to the service's parameters, restarts the service by hand, and
+// refreshes it. The next stop must use the new parameters, so that it deactivates item b.
 func TestRefreshInInheritedMaintenanceDeclaresNewParameters(t *testing.T) {
 	for title, tc := range map[string]struct{ begin, end string }{
 		"remote node":       {"crm -w node maintenance node4", "crm node ready node4"},

@@ -14,8 +14,9 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// portAgent simulates a fabric switch or a shared disk. The file UNIT-NODE exists while the node has access. An "on"
-// waits while the file hold-UNIT-RUNNER exists, and then for the number of seconds in slow-UNIT-RUNNER.
+// portAgent simulates a fabric switch or a shared disk. The file UNIT-NODE exists while NODE has access. The
+// action "on" first waits while the file hold-UNIT-RUNNER exists, where RUNNER is the node that runs the agent. It
+// then sleeps for the number of seconds in the file slow-UNIT-RUNNER.
 const portAgent = `#!/bin/sh
 cd @DIR@
 eval "$(grep -E '^(action|nodename|unit)=')"
@@ -80,8 +81,10 @@ func (c *cluster) checkNode3StaysCutOff(unit string, period time.Duration) {
 	c.t.Log(c.read("ports.log"))
 }
 
-// An administrator unfences node3 while it is a member with quorum. The node is then disconnected. Its own partition
-// must not repeat the "on", because the majority does not know of that run and cuts the node off meanwhile.
+// This test checks that a node that has lost quorum does not repeat a manual unfencing of itself. An administrator
+// requests the unfencing of node3 while node3 is a quorate member, and node3 is disconnected while node2 runs the
+// agent. Node3 must not run the action "on" itself, because the majority would not know of that run and fences
+// node3 in the meantime.
 func TestManualUnfencingIsNotRepeatedAfterLossOfQuorum(t *testing.T) {
 	for title, client := range map[string]int{"control with the command on node1": 1, "command on node3": 3} {
 		t.Run(title, func(t *testing.T) {
@@ -97,8 +100,9 @@ func TestManualUnfencingIsNotRepeatedAfterLossOfQuorum(t *testing.T) {
 	}
 }
 
-// Node3 is disconnected while an administrator on node1 unfences it. Its own partition must not start the next device.
-// The agents run on their target, as fence_scsi does.
+// This test checks that a node that has lost quorum does not run the next device of a manual unfencing. The level
+// has two devices whose agents run on the target, as fence_scsi does. An administrator on node1 requests the
+// unfencing of node3, and node3 is disconnected while the first device is running.
 func TestManualUnfencingStartsNoFurtherDeviceAfterLossOfQuorum(t *testing.T) {
 	for title, unit := range map[string]string{"control that is lost during the last device": "b", "lost during the first device": "a"} {
 		t.Run(title, func(t *testing.T) {
@@ -126,7 +130,8 @@ func TestNodeWithoutQuorumDoesNotReconnectItsServiceOnRequest(t *testing.T) {
 	c.checkNode3StaysCutOff("fabric", time.Second)
 }
 
-// The attribute terminate must fence a node whose shutdown hangs in a stop.
+// This test checks that setting the node attribute "terminate" fences a node whose shutdown is waiting for a hung
+// stop.
 func TestTerminateFencesNodeThatIsShuttingDown(t *testing.T) {
 	for title, shutsDown := range map[string]bool{"control": false, "shutting down": true} {
 		t.Run(title, func(t *testing.T) {

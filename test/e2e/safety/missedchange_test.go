@@ -10,8 +10,8 @@ import (
 	"time"
 )
 
-// A change of the devices that is acknowledged during a fencing must be followed, even if the DC or the node that runs
-// the device receives no CIB updates. Node1 is the DC.
+// This test checks that a fencing in progress uses a configuration change that is acknowledged during the fencing.
+// This must hold even if the DC (node1) or the node that runs the fence device receives no CIB updates.
 func TestRunningFencingFollowsChangeThatItsNodeMissed(t *testing.T) {
 	t.Parallel()
 	const broken = "fencing_topology node3: b a\n"
@@ -55,7 +55,8 @@ func TestRunningFencingFollowsChangeThatItsNodeMissed(t *testing.T) {
 	}
 }
 
-// A client on a DC whose CIB daemon hangs has the same outdated CIB as the DC.
+// This test checks that a fencing request does not use an outdated outlet number if the client runs on a DC whose
+// CIB daemon hangs. Such a client sees the same outdated CIB as the DC.
 func TestClientOfHungDCDoesNotSwitchFormerOutlet(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := clusterWithSeparateCIBs(t, powerStrip("a", "a", 4)+"location strip a 100: node1")

@@ -10,8 +10,10 @@ import (
 	"time"
 )
 
-// The watchdog timeout is raised just after the CIB daemon of the only other member has stopped. That member later
-// gets quorum with a node that was shut down, and waits for the old timeout.
+// This test checks that node3 keeps its old watchdog timeout while node2 has not seen the new timeout. Node1 is
+// shut down. An administrator raises stonith-watchdog-timeout just after the CIB daemon of node2 has stopped.
+// Node3 is then isolated, and node2 regains quorum together with node1. These two nodes wait only for the old
+// timeout, so node3 must be reset within that time.
 func TestWatchdogKeepsItsTimeoutAfterPeerLosesCIBDaemon(t *testing.T) {
 	bin := fakeWatchdogPrograms(t)
 	withControl(t, func(t *testing.T, faulty bool) {
@@ -37,8 +39,9 @@ func TestWatchdogKeepsItsTimeoutAfterPeerLosesCIBDaemon(t *testing.T) {
 	})
 }
 
-// The tie-breaker of two nodes loses its CIB daemon, and watchdog fencing is then disabled on the other node. The
-// tie-breaker still relies on that node's watchdog after a split.
+// This test checks that node2 keeps its watchdog armed while node1 still relies on that watchdog. Node1 is the
+// tie-breaker of a two-node cluster. Its CIB daemon stops, and an administrator then disables watchdog fencing on
+// node2. After a split, node2 must be reset before node1 takes over the service.
 func TestWatchdogStaysArmedAfterTieBreakerLosesCIBDaemon(t *testing.T) {
 	bin := fakeWatchdogPrograms(t)
 	withControl(t, func(t *testing.T, faulty bool) {

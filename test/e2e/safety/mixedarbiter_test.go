@@ -14,7 +14,8 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// arbiterNode is the number under which the arbitration server has its files and its log.
+// arbiterNode is the node number that the tests use for the directory and the log of the arbitration server
+// (qnetd).
 const arbiterNode = 9
 
 // newClusterWithArbiter creates a cluster that uses ffsplit, and starts the arbitration server from the directory bin.
@@ -48,8 +49,9 @@ func (c *cluster) startInOrder(bins ...string) {
 	c.awaitOnline(nodes...)
 }
 
-// Two nodes and their arbitration server change their release one after another. The service depends on a ticket. It may
-// stop only on a node that is being stopped, and a write of the remaining node must survive.
+// This test checks a rolling upgrade and a rolling downgrade of two nodes and their arbitration server. The
+// service depends on a ticket, and must stop only on the node that is being replaced. A write that the other node
+// accepts during the replacement must survive.
 func TestRollingReplacementWithArbiter(t *testing.T) {
 	old, present := releasePrograms(t), os.Getenv("QUORATE_SAFETY")
 	for title, bins := range map[string][2]string{"upgrade": {old, present}, "downgrade": {present, old}} {
@@ -83,8 +85,9 @@ func TestRollingReplacementWithArbiter(t *testing.T) {
 	}
 }
 
-// Two nodes with different releases lose their link. The service runs on node2, which loses the vote. It may start on node1
-// only after the fencing. A write that node1 accepts meanwhile must survive the return of node2.
+// This test checks a network split between two nodes that run different releases. The service runs on node2, but
+// the arbitration server gives its vote to node1. The service must not start on node1 until node2 has been fenced.
+// A write that node1 accepts in the meantime must survive the return of node2.
 func TestSplitOfMixedReleasesWithArbiter(t *testing.T) {
 	old, present := releasePrograms(t), os.Getenv("QUORATE_SAFETY")
 	for title, bins := range map[string][2]string{"older winner": {old, present}, "newer winner": {present, old}} {
@@ -121,8 +124,9 @@ func TestSplitOfMixedReleasesWithArbiter(t *testing.T) {
 
 const linkOfTwo = "ip saddr 127.0.0.11 ip daddr 127.0.0.12 drop; ip saddr 127.0.0.12 ip daddr 127.0.0.11"
 
-// The machine of node2 is paused, and node1 gets the vote and acknowledges a write. The CIB daemon of node1 then crashes, and
-// node2 resumes before it is fenced. The write must survive.
+// This test checks that a write survives the return of a paused node that runs an older release. All processes of
+// node2 are paused. Node1 gets the vote of the arbitration server and acknowledges a write. The CIB daemon of
+// node1 then crashes, and node2 resumes before it is fenced.
 func TestWriteWithArbiterSurvivesPausedOlderNode(t *testing.T) {
 	old, present := releasePrograms(t), os.Getenv("QUORATE_SAFETY")
 	for title, bin := range map[string]string{"control with an older survivor": old, "newer survivor": present} {

@@ -21,7 +21,9 @@ func (c *cluster) startDaemonsFrom(bin string, node int, daemons string) {
 	c.startDaemons(node, daemons)
 }
 
-// A package upgrade restarts nothing. A daemon that dies afterward returns with the new release, beside the old ones.
+// This test checks that a node works if one of its daemons runs this build while the others run the latest
+// release. That happens if a daemon dies after a package upgrade, because the upgrade itself does not restart any
+// daemon.
 func TestOneDaemonReturnsUpgraded(t *testing.T) {
 	old := releasePrograms(t)
 	for daemon := range strings.SplitSeq(allDaemons, ",") {

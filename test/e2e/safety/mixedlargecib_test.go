@@ -27,7 +27,8 @@ func randomPairs(prefix string, kilobytes int) string {
 	return pairs.String()
 }
 
-// addLargeSets adds 1.2 MB to both the configuration and the status section. Every release needs several chunks for each.
+// addLargeSets adds 1.2 MB to the configuration and another 1.2 MB to the status section. Each of these sections
+// is then so large that every release transfers it in several chunks.
 func (c *cluster) addLargeSets(node int, id string) {
 	c.t.Helper()
 	c.write("large.xml", 0o644, fmt.Sprintf(`<node id="%d"><instance_attributes id="%s">%s</instance_attributes></node>`,
@@ -38,8 +39,9 @@ func (c *cluster) addLargeSets(node int, id string) {
 	c.run(node, "cibadmin --modify --scope status --xml-file "+c.path("large.xml"))
 }
 
-// A node of one release starts in a cluster of the other release, and receives a large CIB. That node later supplies a
-// changed CIB in the opposite direction, and finally reads its stored CIB with the other release.
+// This test checks that two releases can exchange a large CIB in both directions. The two nodes take turns to
+// stop, and each receives the CIB from a node of the other release when it starts again. Finally, node2 must be
+// able to read its stored CIB with the release that did not write it.
 func TestLargeCIBIsTransferredBetweenReleases(t *testing.T) {
 	old, present := releasePrograms(t), os.Getenv("QUORATE_SAFETY")
 	for title, bins := range map[string][2]string{"upgrade": {old, present}, "downgrade": {present, old}} {
@@ -82,8 +84,10 @@ func TestLargeCIBIsTransferredBetweenReleases(t *testing.T) {
 	}
 }
 
-// node3 starts with another release than the others, and receives a large CIB over a slow link. One CIB daemon crashes during
-// the transfer. The write that node3 has missed must survive, and the service must keep running.
+// This test checks that an interrupted transfer of a large CIB between two releases loses no data. Node3 starts
+// with a different release than node1 and node2, and receives the CIB over a slow link. The CIB daemon of the
+// sender or the receiver crashes during the transfer. A write that was made while node3 was stopped must survive,
+// and the service must keep running.
 func TestInterruptedCIBTransferBetweenReleasesLosesNothing(t *testing.T) {
 	old, present := releasePrograms(t), os.Getenv("QUORATE_SAFETY")
 	for title, bins := range map[string][2]string{"older sender": {old, present}, "newer sender": {present, old}} {

@@ -10,8 +10,10 @@ import (
 	"time"
 )
 
-// Node3 runs the older release. The expected votes drop to three while node4 is down. Node3 is then cut off, and node4
-// takes its place as a voter. Node3 must not count itself when the network finally splits into halves.
+// This test checks that last_man_standing does not create two quorate partitions if node3 runs an older release.
+// The expected votes drop to three while node4 is down. Node3 is then isolated, and node4 returns and replaces
+// node3 as a voter. Finally, the network splits into node1 with node2, and node3 with node4. Node3 must not count
+// its own vote, so that only the first pair has quorum.
 func TestOlderNodeGetsNoSecondQuorumWithLastManStanding(t *testing.T) {
 	older, current := releasePrograms(t), os.Getenv("QUORATE_SAFETY")
 	c := newCluster(t, 4)

@@ -10,8 +10,10 @@ import (
 	"time"
 )
 
-// Attribute updates are not counted while an older release is in the cluster. A count from before that time must not
-// bring back an old value, and a network outage after the upgrade must neither fence a node nor stop an instance.
+// This test checks that an attribute keeps the value that was set while node2 was temporarily downgraded. The
+// cluster counts the updates of each attribute to decide which value is newer, but stops counting while a node
+// runs an older release. A count from before the downgrade must not bring back the old value. A network outage
+// after the upgrade must neither fence a node nor stop an instance.
 func TestAttributeUpdateSurvivesDowngradeAndUpgradeOfPeer(t *testing.T) {
 	old := releasePrograms(t)
 	c := clusterWithAttributes(t, 3, "cibd")
@@ -41,7 +43,8 @@ func TestAttributeUpdateSurvivesDowngradeAndUpgradeOfPeer(t *testing.T) {
 	}
 }
 
-// After an outage of the whole network, the first majority also waits for a node that runs an older release.
+// This test checks that a node that runs an older release is not fenced if it is the last to return after an
+// outage of the whole network. The nodes that first regain quorum must wait for it.
 func TestOlderNodeThatReturnsLastIsNotFenced(t *testing.T) {
 	old := releasePrograms(t)
 	c := newCluster(t, 3)

@@ -39,14 +39,18 @@ func afterCIBOutageBegins(t *testing.T, test func(t *testing.T, c *cluster)) {
 	}
 }
 
-// A node that holds only unmanaged resources does not withdraw, so the status is the only sign of its outage.
+// This test checks that the status shows that the CIB daemon of a node is down. A node that runs only unmanaged
+// resources does not leave the cluster during such an outage, so the status is the only sign of the problem.
 func TestStatusShowsCIBOutageOfUpgradedNode(t *testing.T) {
 	afterCIBOutageBegins(t, func(_ *testing.T, c *cluster) {
 		c.awaitOutput(1, "crm_mon -1", "Unusable Daemons")
 	})
 }
 
-// The service is managed again during the outage, and then fails. Its node cannot record the failure.
+// This test checks that a failure is not overlooked while the CIB daemon of node2 is down. An administrator makes
+// the service managed again during the outage, and the service then fails. Node2 cannot record the failure. The
+// status must show a problem unless the service is already running again, and the service must eventually be
+// recovered.
 func TestFailureDuringCIBOutageOfUpgradedNodeIsRecoveredOrShown(t *testing.T) {
 	afterCIBOutageBegins(t, func(t *testing.T, c *cluster) {
 		c.pause(3 * time.Second)

@@ -25,9 +25,12 @@ monitor) [ -e "$file" ] || exit 7 ;;
 esac
 `
 
-// An upgraded DC stops eight services on a node whose executor may run only four at once. The DC is then lost, and a node of
-// the older release succeeds it. That DC must not fence the node because a stop has waited in the queue. Stops are queued only
-// on a machine with at most three processors. The test uses the default cluster-delay, so it takes three minutes.
+// This test checks that a DC of an older release does not fence a node because stops are waiting in that node's
+// queue. A DC of this build requests eight stops on node3, whose executor runs only four actions at once. That DC
+// then loses power, and a node of the older release becomes the DC.
+//
+// Stops are queued only on a machine with at most three processors. The test uses the default cluster-delay, so it
+// takes three minutes.
 func TestOlderDCWaitsForStopsQueuedByUpgradedDC(t *testing.T) {
 	const services, drainTime, timeout = 8, 85, 90 // The times are in seconds.
 	old, present := releasePrograms(t), os.Getenv("QUORATE_SAFETY")

@@ -5,8 +5,9 @@ package safety
 
 import "testing"
 
-// In these tests, the upgraded node1 connects node4 first and records its address, kind and container. Then node2
-// takes over the connection. If node2 runs the older release, it does not update those records.
+// In the tests in this file, node1 runs this build. It connects to node4 first, and records the address, kind and
+// container of node4. Node2 then takes over the connection. If node2 runs an older release, it does not update
+// those records.
 
 const (
 	prefersNode4      = " | primitive a AGENT | location l a 100: node4;"
@@ -48,7 +49,8 @@ func TestOlderHolderRefreshesReplacedContainer(t *testing.T) {
 		" | location c2 vm2 100: node2; runs a-node4; crm_resource --refresh -N node2; pause 4", "nono", "nnnn")
 }
 
-// The former container keeps running as an ordinary resource. Its failure says nothing about the guest in vm2.
+// This test checks that a failure of a guest node's former container, vm, does not affect the guest, which has
+// moved to the container vm2. The resource vm keeps running as an ordinary resource.
 func TestOlderHolderOutlastsFormerContainer(t *testing.T) {
 	inLayouts(t, "load primitive vm AGENT meta migration-threshold=1 | REMOTE meta container=vm | location c vm 100: node1"+
 		prefersNode4+"crm resource stop node4; load location c vm -inf: node1 | location c3 vm -inf: node3;"+
@@ -56,7 +58,8 @@ func TestOlderHolderOutlastsFormerContainer(t *testing.T) {
 		"runs a-node4; crash vm-node2 &; pause 4 &", "nono", "nnnn")
 }
 
-// The preview of this change moves the former container into the guest. The shell must not crash.
+// This test checks that the crm shell does not crash when it previews a change that would place a guest node's
+// former container on that same guest node.
 func TestPreviewMovesFormerContainerIntoGuest(t *testing.T) {
 	inLayouts(t, "load primitive vm AGENT | REMOTE meta container=vm | location c vm 100: node1"+prefersNode4+
 		"crm resource stop node4; load location c vm -inf: node1 | location c3 vm -inf: node3;"+explicitOnNode2+

@@ -13,8 +13,8 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// holdingAgent is active from the beginning of its start to the end of its stop. An action waits as long as the file
-// hold-ACTION-RESOURCE-NODE exists.
+// holdingAgent is the agent of a fake service that is active from the beginning of its start to the end of its
+// stop. An action waits as long as the file hold-ACTION-RESOURCE-NODE exists.
 const holdingAgent = `#!/bin/sh
 cd @DIR@
 id=$OCF_RESOURCE_INSTANCE-${QUORATE_ROOT##*/}
@@ -29,8 +29,10 @@ if [ $1 = stop ]; then rm -f "up-$id"; fi
 echo "end $1 $id" >>holding.log
 `
 
-// The executor dies while the second member of a group starts, and the group has to move. Until that member has
-// stopped, the first member must keep running, and neither may start elsewhere.
+// This test checks that a DC of an older release waits while an upgraded node stops a resource whose start was
+// interrupted. The executor of node2 dies while db, the second member of a group, is starting. An administrator
+// then puts node2 in standby. Until db has stopped, the first member must keep running, and the group must not
+// start elsewhere.
 func TestOlderDCWaitsForRollbackOfStart(t *testing.T) {
 	old, present := releasePrograms(t), os.Getenv("QUORATE_SAFETY")
 	for title, tc := range map[string]struct{ dc, others string }{

@@ -15,7 +15,7 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// witnessSwitch is a fence agent that logs to the file of witnessAgent.
+// witnessSwitch is a fence agent that logs its actions to witness.log, as witnessAgent does.
 const witnessSwitch = `#!/bin/sh
 cd @DIR@
 eval "$(grep -E '^(action|nodename)=')"
@@ -31,8 +31,9 @@ var stepAbbreviations = strings.NewReplacer(
 	"REMOTE", "primitive node4 ocf:pacemaker:remote params server=127.0.0.14 op monitor interval=5s timeout=5s op start timeout=5s",
 	" | ", "\n")
 
-// runMixedSteps runs steps that are separated by semicolons. The layout has the letter o (old) or n (new) for each of
-// three cluster nodes and the remote node. The first DC is node1.
+// runMixedSteps starts a cluster with mixed releases, and runs steps that are separated by semicolons. The layout
+// has one letter for each of node1 to node3 and the remote node node4: "o" for the latest release, or "n" for this
+// build. The first DC is node1.
 func runMixedSteps(t *testing.T, layout, steps string) {
 	bins := map[byte]string{'o': releasePrograms(t), 'n': os.Getenv("QUORATE_SAFETY")}
 	c, key, up := newCluster(t, 3, "token: 2000"), string(lab.NewKey()), map[int]bool{}

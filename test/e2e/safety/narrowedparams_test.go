@@ -9,8 +9,9 @@ import (
 	"time"
 )
 
-// listAgent manages each item of its parameter "items", as exportfs does with its clients. The file ITEM-NODE exists
-// while an item is active. Every action is truthful about the items that it is given.
+// listAgent manages each item in its comma-separated parameter "items", as the exportfs agent does with its
+// clients. The file ITEM-NODE exists while an item is active. An action starts, stops or checks only the items
+// that it is given.
 const listAgent = `#!/bin/sh
 cd @DIR@
 node=${QUORATE_ROOT##*/}
@@ -25,8 +26,9 @@ for item in $(echo "$OCF_RESKEY_items" | tr , ' '); do
 done
 `
 
-// A managed resource is probed between a change of its parameters and the restart that the change causes. The probe
-// finds it with the new parameters. The stop must still undo everything that the start has done.
+// This test checks that a resource is stopped with the parameters that it was started with. An administrator
+// changes the parameter items from "a,b" to "a". The managed resource is probed before the resulting restart, and
+// the probe succeeds with the new value. The stop must still deactivate both items.
 func TestStopAfterProbeGetsParametersOfStart(t *testing.T) {
 	for _, disturbance := range []string{"nothing", "refresh", "restart"} {
 		t.Run(disturbance, func(t *testing.T) {

@@ -16,9 +16,10 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// tracedAgent is the agent of fake services, containers and virtual machines. It keeps the files up.RESOURCE.MACHINE
-// and top.RESOURCE.MACHINE while a resource is active and promoted. A guest's machine is called CONTAINER@HOST.
-// The files slow.ACTION.RESOURCE and fail.ACTION.RESOURCE delay an action and make it fail once.
+// tracedAgent is the agent of fake services, containers and virtual machines. The file up.RESOURCE.MACHINE exists
+// while a resource is active, and top.RESOURCE.MACHINE exists while it is promoted. For a guest node, MACHINE is
+// CONTAINER@HOST. The file slow.ACTION.RESOURCE delays an action, and the file fail.ACTION.RESOURCE makes an
+// action fail once.
 const tracedAgent = `#!/bin/sh
 cd @DIR@
 r=${OCF_RESOURCE_INSTANCE%:*} m=${QUORATE_ROOT##*/} a=$1
@@ -60,7 +61,8 @@ esac
 note
 `
 
-// tracedSwitch is a fence agent that takes three seconds, and then has the test cut the target's power.
+// tracedSwitch is a fence agent that waits for three seconds, and then asks the test to cut the target's power by
+// creating the file cut.NODE.
 const tracedSwitch = `#!/bin/sh
 cd @DIR@
 in=$(cat)
@@ -94,7 +96,8 @@ func (c *cluster) cutPower(node int) {
 	}
 }
 
-// serveSwitch runs the fence agent's requests until done returns true or the time is up.
+// serveSwitch powers off each node that tracedSwitch has asked to fence, until done returns true or d has passed.
+// It reports whether done returned true.
 func (c *cluster) serveSwitch(d time.Duration, done func() bool) bool {
 	for end := time.Now().Add(d); time.Now().Before(end); c.pause(100 * time.Millisecond) {
 		for n := 1; n <= 4; n++ {
@@ -109,7 +112,8 @@ func (c *cluster) serveSwitch(d time.Duration, done func() bool) bool {
 	return false
 }
 
-// runNestedCases runs each script on its own cluster. A script is a configuration and steps, separated by "|".
+// runNestedCases runs each script on its own cluster. A script consists of a configuration followed by steps, all
+// separated by "|".
 func runNestedCases(t *testing.T, scripts map[string]string) {
 	t.Parallel()
 	for title, script := range scripts {

@@ -10,8 +10,8 @@ import (
 	"testing"
 )
 
-// oddAgent fails in the way that its parameter "unit" names. The unit "works" succeeds, but leaves a child that holds
-// its output open.
+// oddAgent is a fence agent that misbehaves in the way that its parameter "unit" selects. With unit=works, the
+// agent succeeds, but leaves a child process that keeps the agent's output open.
 const oddAgent = `#!/bin/sh
 cd @DIR@
 eval "$(grep -E '^(action|plug|unit)=')"
@@ -62,7 +62,8 @@ fencing_topology node3: truncated killed polite works`)
 	}
 }
 
-// The device is banned from node2 while node2 waits for the device's delay.
+// This test checks that node2 does not run a fence device if the device is banned from node2 during the fencing
+// delay.
 func TestNodeDoesNotRunDeviceFromWhichItWasBanned(t *testing.T) {
 	for _, when := range []string{"before", "during"} {
 		t.Run(when+" the delay", func(t *testing.T) {

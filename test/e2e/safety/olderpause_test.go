@@ -10,9 +10,10 @@ import (
 	"testing"
 )
 
-// Only messagingd runs on node2. While the machine of node3 is paused, node1 acknowledges a write with quorum and is
-// then upgraded in maintenance mode. When node3 returns, its outdated CIB wins the merge. That is a known limit (see
-// docs/design/cib.md), but the status must report the loss, and one command must undo it.
+// This test checks that a write that is lost in a merge with an older release is reported and can be restored.
+// Node2 runs only messagingd. While all processes of node3 are paused, node1 acknowledges a write with quorum, and
+// is then upgraded in maintenance mode. When node3 resumes, its outdated CIB wins the merge, which is a known
+// limit (see docs/design/cib.md). The status must report the loss, and "cib restore" must bring the write back.
 func TestWriteLostToPausedOlderNodeCanBeRestored(t *testing.T) {
 	old, present := releasePrograms(t), os.Getenv("QUORATE_SAFETY")
 	upperDaemons := strings.TrimPrefix(allDaemons, "messagingd,")

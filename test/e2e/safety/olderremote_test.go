@@ -5,7 +5,8 @@ package safety
 
 import "testing"
 
-// Release 70c3bf3 fails these tests. They show which nodes must be upgraded to pass them.
+// The tests in this file fail if all nodes run release 70c3bf3. Their layouts show which nodes must be upgraded
+// for them to pass.
 
 // A parameter that identifies a service changes in maintenance mode. A refresh must still find the running service.
 func TestUpgradedRemoteNodeFindsServiceAfterParameterChange(t *testing.T) {
@@ -19,7 +20,8 @@ func TestUpgradedRemoteNodeFindsServiceAfterParameterChange(t *testing.T) {
 	}
 }
 
-// A remote node shuts down cleanly and stays down until every node has failed to connect it. It must not be fenced.
+// This test checks that a remote node is not fenced after a clean shutdown, even if it stays down until the
+// connection has failed to start on every cluster node.
 func TestUpgradedDCDoesNotFenceRemoteNodeAfterShutdown(t *testing.T) {
 	inLayouts(t, "load REMOTE"+prefersNode4+"stop 4 &; pause 25 &; never FENCE", "nnnn", "nooo")
 }

@@ -12,7 +12,8 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// Each sequence of commands must leave fencing enabled, print a warning or be refused.
+// This test checks that mixing the option names stonith-enabled and fencing-enabled cannot silently disable
+// fencing. Each sequence of commands must leave fencing enabled, print a warning, or be refused.
 func TestOtherSpellingDoesNotDisableFencingSilently(t *testing.T) {
 	t.Parallel()
 	const initial = "crm_attribute -n stonith-enabled -v false" // as in "crm cluster init"
@@ -47,9 +48,10 @@ func TestOtherSpellingDoesNotDisableFencingSilently(t *testing.T) {
 	}
 }
 
-// The cluster has inherited its CIB from Pacemaker, and only the DC has written to it since. A replacement node starts
-// in isolation from a dump of that CIB, and an administrator erases its CIB there. The erased CIB must not win the
-// merge. In the control, an administrator has written to the cluster before the dump.
+// This test checks that an erased dump does not replace a CIB that the cluster has taken over from Pacemaker. Only
+// the DC has written to that CIB since the takeover. A replacement for node3 starts in isolation from a dump of
+// the CIB, and an administrator erases the CIB on node3. The erased CIB must not win the merge. In the control
+// case, an administrator writes to the cluster before the dump is taken.
 func TestErasedDumpDoesNotReplaceUneditedInheritedCIB(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := startedCluster(t, noFencing)
@@ -76,8 +78,9 @@ func TestErasedDumpDoesNotReplaceUneditedInheritedCIB(t *testing.T) {
 	})
 }
 
-// An attribute is missing on node3 for 4 s, and its dampening delay is 10 s. A deletion that changes nothing on node1
-// must not publish that.
+// This test checks that a redundant deletion does not shorten the dampening delay of an attribute, which is 10 s.
+// Node1 deletes its value although that value is already gone. Node3 later deletes its own value and sets it again
+// after 4 s. The deletion on node3 must not reach the CIB, because the instance on node3 would then stop.
 func TestRepeatedDeletionDoesNotShortenDampening(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := clusterWithAttributes(t, 0, "")

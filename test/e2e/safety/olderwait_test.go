@@ -12,8 +12,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// buildOlderFakeWatchdog is like buildFakeWatchdog, but builds the release $COMMIT. That release replaces its ring
-// file instead of writing to it, so it is also made to open the file. Otherwise stallFile would have no effect on it.
+// buildOlderFakeWatchdog is a build script like buildFakeWatchdog, but builds the release $COMMIT. That release
+// replaces its ring ID file instead of writing to it, so stallFile would have no effect. The script therefore
+// patches the release to open the file before replacing it.
 const buildOlderFakeWatchdog = `set -e
 mkdir $OUT/source && git -C ../../.. archive $COMMIT | tar -x -C $OUT/source && cd $OUT/source
 sed -i 's/Watchdog: dog.Feed/Watchdog: fakeFeed(env)/; s/^\t"os"/&; "time"/' cmd/internal/lrmd/guard.go
@@ -31,8 +32,8 @@ go build -o $OUT/ ./cmd/{quorate,messagingd,cibd,lrmd,pengined,transitiond,crmd}
 
 var olderFakeWatchdogPrograms = variantFromScript(buildOlderFakeWatchdog).programs
 
-// stallFile imitates a hung disk for one file, until the result is closed or 45 s have passed. A read lease blocks the
-// file's writers, and a write lease blocks its readers too.
+// stallFile simulates a hung disk for one file by taking a file lease, until the returned file is closed or 45 s
+// have passed. A read lease blocks the file's writers, and a write lease blocks its readers too.
 func (c *cluster) stallFile(file string, lease int) *os.File {
 	f, err := os.Open(c.path(file))
 	c.check(err)
@@ -42,9 +43,10 @@ func (c *cluster) stallFile(file string, lease int) *os.File {
 	return f
 }
 
-// The messaging daemon of node3 crashes while the disk is failing. Its restart takes 2 s, and it then cannot store its
-// ring number. A DC of the older release knows nothing of leases, so node3 must be reset within
-// stonith-watchdog-timeout after it has left the ring.
+// This test checks that a node of this build is reset in time for a DC of an older release. The messaging daemon
+// of node3 crashes while node3's disk is failing. The daemon takes 2 s to restart, and then cannot store its ring
+// number. The older DC does not know about watchdog leases, so node3 must be reset within stonith-watchdog-timeout
+// after it has left the ring.
 func TestWatchdogFiresBeforeOlderDCEndsItsWait(t *testing.T) {
 	present := fakeWatchdogPrograms(t)
 	old := olderFakeWatchdogPrograms(t)

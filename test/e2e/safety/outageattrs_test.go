@@ -10,7 +10,9 @@ import (
 	"time"
 )
 
-// The controller's copy of the CIB does not show what changed after its CIB daemon went down.
+// This test checks that a deleted attribute does not come back when a node rejoins after a network outage. The
+// attribute of node3 is deleted while the CIB daemon of node3 is down, so the copy of the CIB in node3's
+// controller still has the attribute.
 func TestJoinDoesNotRestoreDeletedAttribute(t *testing.T) {
 	t.Parallel()
 	for _, when := range []string{"before", "during"} {
@@ -43,7 +45,9 @@ func TestJoinDoesNotRestoreDeletedAttribute(t *testing.T) {
 	}
 }
 
-// The ping agent sets its attribute with a delay, and transient utilization has a set of its own.
+// This test checks that plain, dampened and utilization attributes all survive a network outage during which their
+// node's CIB daemon stops. The ping agent sets a dampened attribute, and transient utilization attributes are
+// stored in a separate set.
 func TestEveryKindOfAttributeSurvivesAnOutage(t *testing.T) {
 	t.Parallel()
 	for title, update := range map[string]string{
@@ -72,7 +76,8 @@ func TestEveryKindOfAttributeSurvivesAnOutage(t *testing.T) {
 	}
 }
 
-// The administrator ends a standby while the node's CIB daemon is down. A network outage must not bring it back.
+// This test checks that a node does not return to standby after a network outage. An administrator has taken the
+// node out of standby while its CIB daemon was down.
 func TestJoinDoesNotRestoreEndedStandby(t *testing.T) {
 	for title, splits := range map[string]bool{"control": false, "outage": true} {
 		t.Run(title, func(t *testing.T) {

@@ -10,7 +10,8 @@ import (
 	"time"
 )
 
-// A node deletes an attribute during a network outage. A daemon then crashes, and is back well before the merge.
+// This test checks that an attribute that node3 deletes during a network outage stays deleted after the merge. A
+// daemon of node3 crashes after the deletion, and restarts well before the merge.
 func TestAttributeDeletedDuringOutageStaysDeleted(t *testing.T) {
 	t.Parallel()
 	for _, daemon := range []string{"control", "cibd", "messagingd"} {

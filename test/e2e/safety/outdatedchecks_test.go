@@ -17,7 +17,9 @@ func installsAgent(c *cluster) {
 	editsAgent("file=", "file=new")(c)
 }
 
-// The service keeps running on node4 while the cluster nodes lose power. It is colocated with a clone.
+// This test checks that a cold start of the cluster nodes does not start a second copy of a service that is
+// colocated with a clone. The service keeps running on the remote node node4 while the cluster nodes are without
+// power.
 func TestColocationDoesNotHideRemoteService(t *testing.T) {
 	const clone = "primitive base ocf:test:db params prefix=base\nclone bases base\n"
 	const colocation = "colocation with inf: svc bases\n"
@@ -44,7 +46,8 @@ func TestColocationDoesNotHideRemoteService(t *testing.T) {
 	})
 }
 
-// A resource that is banned from node4 by name, and never probed there, does not have to wait for that node.
+// This test checks that a resource starts without waiting for the remote node node4 if a constraint with
+// resource-discovery=never bans the resource from node4 by name.
 func TestBannedResourceDoesNotAwaitRemoteNode(t *testing.T) {
 	steps := func(rule string) []remoteStep {
 		return []remoteStep{
@@ -58,7 +61,10 @@ func TestBannedResourceDoesNotAwaitRemoteNode(t *testing.T) {
 	runRemoteScenarios(t, map[string][]remoteStep{"control": steps(""), "rule": steps("location liked db rule 10: rack eq 1")})
 }
 
-// The port is set too early and removed again. It is set once more after the upgrade that introduces it.
+// This test checks that a canceled reload does not make the cluster skip the metadata check of a later change. An
+// administrator sets the parameter "port" before the agent declares it, and removes it again while the metadata is
+// being read. The agent is then upgraded to a version in which the port needs a restart, and the port is set
+// again. The service must end up running only once.
 func TestWithdrawnReloadDoesNotSkipLaterCheck(t *testing.T) {
 	steps := func(wait time.Duration) []remoteStep {
 		return []remoteStep{
@@ -70,7 +76,9 @@ func TestWithdrawnReloadDoesNotSkipLaterCheck(t *testing.T) {
 	runVersionScenarios(t, map[string][]remoteStep{"control": steps(4), "withdrawn": steps(0)})
 }
 
-// The only device of node3 is corrected while its agent switches the wrong outlet.
+// This test checks that the cluster ignores a successful fencing through the wrong outlet, even if the DC's
+// controller crashes. An administrator corrects the outlet of node3's only fence device while the agent is
+// running. The service must not be recovered until the correct outlet is off.
 func TestCorrectedOnlyDeviceIsNotBelieved(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := outletCluster(t, powerStrip("a", "a", 4)+"location runner a -inf: node1\nproperty stonith-action=off")
@@ -87,7 +95,8 @@ func TestCorrectedOnlyDeviceIsNotBelieved(t *testing.T) {
 	})
 }
 
-// A value that is still being dampened must not outlast a shutdown and reboot of its node.
+// This test checks that an attribute value whose dampening delay has not ended is discarded when its node shuts
+// down and reboots.
 func TestDampenedValueEndsWithItsNode(t *testing.T) {
 	for title, x := range map[string]struct {
 		delay  string

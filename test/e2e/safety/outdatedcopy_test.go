@@ -31,7 +31,8 @@ func clusterWithSeparateCIBsOf(t *testing.T, size int, config string) *cluster {
 	return c
 }
 
-// restartSlowly kills daemons of a node, and delays the synchronization by pausing the CIB daemon of a peer.
+// restartSlowly kills the given daemons of a node, which their supervisor then restarts. It delays the
+// synchronization of the CIB by pausing the CIB daemon of the peer for 2 s.
 func (c *cluster) restartSlowly(node, peer int, daemons ...string) {
 	c.signalProcesses(peer, "cibd", syscall.SIGSTOP)
 	for _, daemon := range daemons {
@@ -41,7 +42,8 @@ func (c *cluster) restartSlowly(node, peer int, daemons ...string) {
 	c.signalProcesses(peer, "cibd", syscall.SIGCONT)
 }
 
-// A restart of the DC's CIB daemon must not count a recovered failure again.
+// This test checks that a restart of the DC's CIB daemon does not raise the fail count again for a failure that
+// has already been recovered.
 func TestRestartOfCIBDaemonCountsNoOldFailure(t *testing.T) {
 	t.Parallel()
 	for title, fault := range map[string]func(*cluster){
@@ -64,7 +66,8 @@ func TestRestartOfCIBDaemonCountsNoOldFailure(t *testing.T) {
 	}
 }
 
-// A fencing that is requested after an acknowledged change must follow that change, even if the DC has not seen it.
+// This test checks that a fencing uses a configuration change that was acknowledged before the request, even if
+// the DC has not received that change.
 func TestDCWithOutdatedCIBDoesNotConfirmWrongFencing(t *testing.T) {
 	t.Parallel()
 	for title, tc := range map[string]struct{ before, after, want string }{
@@ -103,7 +106,9 @@ func TestDCWithOutdatedCIBDoesNotConfirmWrongFencing(t *testing.T) {
 	}
 }
 
-// A DC that has lost its CIB daemon must not continue a plan that an acknowledged change has overtaken.
+// This test checks that a DC whose CIB daemon is down does not continue a transition that an acknowledged change
+// has made obsolete. The service's ticket is revoked while the DC waits for a fencing, so the service must not
+// start afterward.
 func TestDCWithoutCIBDaemonStartsNothingAfterRevocation(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := clusterWithSeparateCIBs(t, fenceDevice+service+preferNode3+
@@ -127,7 +132,8 @@ func TestDCWithoutCIBDaemonStartsNothingAfterRevocation(t *testing.T) {
 	})
 }
 
-// A DC that knows that its CIB may be outdated must not confirm a requested fencing through a former outlet.
+// This test checks that a DC that knows that its CIB might be outdated does not accept a manual fencing through an
+// outdated outlet number. The outlet of node3 was corrected while the DC, node1, was stopped.
 func TestBlockedDCDoesNotSwitchFormerOutlet(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		const upperDaemons = "cibd,lrmd,pengined,transitiond,crmd"
@@ -151,8 +157,9 @@ func TestBlockedDCDoesNotSwitchFormerOutlet(t *testing.T) {
 	})
 }
 
-// A remote node that was cut off with a running service must not regain its disks, even if the next holder of its
-// connection has not seen the fencing in the CIB.
+// This test checks that a remote node that was cut off from its disks is not unfenced while its old copy of the
+// service is running. This must hold even if the node that takes over the connection has not yet seen the fencing
+// in its CIB.
 func TestHolderWithOutdatedCIBDoesNotReadmitFencedRemote(t *testing.T) {
 	t.Parallel()
 	for _, title := range []string{"control", "hung", "stopped", "control later", "hung later", "stopped later"} {
@@ -210,7 +217,9 @@ location first node4 100: node3`)
 	}
 }
 
-// A node whose CIB daemon has not synchronized must not conclude that the target's key is unchanged.
+// This test checks that a node does not revoke the wrong SCSI reservation key while its CIB daemon is still
+// synchronizing. An administrator has changed how fence_scsi derives the keys. Without a current CIB, the node
+// must not assume that the target's key is unchanged.
 func TestUnsynchronizedNodeDoesNotRevokeWrongKey(t *testing.T) {
 	t.Parallel()
 	for _, daemons := range []string{"", "cibd", "cibd crmd"} {
@@ -235,7 +244,8 @@ func TestUnsynchronizedNodeDoesNotRevokeWrongKey(t *testing.T) {
 	}
 }
 
-// A wait must not end before the DC has seen the change that preceded it.
+// This test checks that "crm -w" and "crm_resource --wait" do not return before the DC has seen the preceding
+// change, even if the DC's CIB daemon is down.
 func TestWaitOutlastsOutageOfDCsCIBDaemon(t *testing.T) {
 	t.Parallel()
 	for _, command := range []string{"crm -w resource stop svc", "crm -w node standby node3"} {
@@ -256,7 +266,8 @@ func TestWaitOutlastsOutageOfDCsCIBDaemon(t *testing.T) {
 	}
 }
 
-// A slow restart of the DC's CIB daemon must not get a node fenced that has shut down.
+// This test checks that a node that has shut down cleanly is not fenced after a slow restart of the DC's CIB
+// daemon.
 func TestSlowRestartOfDCsCIBDaemonSparesStoppedNode(t *testing.T) {
 	t.Parallel()
 	for _, maintenance := range []string{"false", "true"} {

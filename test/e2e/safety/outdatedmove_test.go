@@ -9,8 +9,10 @@ import (
 	"time"
 )
 
-// A service is banned from node2 while node3 is stopped. During the next start of the cluster, "move --once" is run on
-// node3 before the cibd of another node runs. The ban must remain. In the control, node3 has received the ban.
+// This test checks that a command on a node with an outdated CIB does not remove a ban. The service is banned from
+// node2 while node3 is stopped. During the next start of the cluster, an administrator runs "crm resource move
+// --once" on node3 before any other node has started its cibd. In the control case, node3 stops only after the
+// ban.
 func TestTemporaryMoveOnOutdatedNodeKeepsEarlierBan(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := startedCluster(t, fenceDevice+service+" meta resource-stickiness=100")

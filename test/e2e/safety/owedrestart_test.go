@@ -8,8 +8,9 @@ import (
 	"testing"
 )
 
-// A parameter changes in maintenance mode, and all stacks restart. The service must get the new value when the maintenance
-// ends, unless a refresh has declared that it already runs with that value.
+// This test checks that a parameter change in maintenance mode is still applied after the cluster stack has
+// restarted on all nodes. The service must be restarted or reloaded when the maintenance ends. The exception is a
+// refresh during the maintenance, which tells the cluster that the service already runs with the new value.
 func TestChangedParameterTakesEffectAfterStacksRestart(t *testing.T) {
 	const (
 		plain = "primitive db ocf:test:sized params size=1 op monitor interval=1s\nlocation home db 100: node3"

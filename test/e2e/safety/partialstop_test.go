@@ -9,7 +9,8 @@ import (
 	"time"
 )
 
-// twoPartScript is a Heartbeat script whose stop ends a proxy and then fails to end a database.
+// twoPartScript is a Heartbeat script for a proxy and a database. Its stop action stops the proxy, but fails to
+// stop the database.
 const twoPartScript = `#!/bin/sh
 cd @DIR@
 case $1 in

@@ -8,8 +8,9 @@ import "testing"
 // appAfterBundle is a service on node2 that needs the service in the bundle "box".
 const appAfterBundle = "primitive app ocf:test:traced params needs=up.svc\nlocation near app inf: node2\norder needs Mandatory: box app"
 
-// Only the primitive of a bundle is unmanaged, and its container is recreated. The new container is empty, because the
-// cluster does not start the primitive. The bundle's dependent must therefore not start.
+// This test checks that a resource that depends on a bundle does not start while the bundle's service is missing.
+// Only the primitive of the bundle is unmanaged, and the cluster recreates the container. The cluster does not
+// start the unmanaged primitive, so the new container is empty.
 func TestDependentDoesNotStartAfterContainerOfUnmanagedServiceIsRecreated(t *testing.T) {
 	const (
 		managed   = tracedService + serviceBundle + appAfterBundle

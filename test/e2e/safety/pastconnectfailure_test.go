@@ -11,8 +11,9 @@ func awaitsOutput(command, pattern string) string {
 		"quorate " + command + " >output; if grep '" + pattern + "' output; then exit 0; fi; sleep 0.2; done; exit 1"
 }
 
-// A remote node crashes and boots so slowly that one attempt to connect fails. It then runs its service again. When the
-// holder of its connection is lost later, another node must take over the connection without fencing the remote node.
+// This test checks that an old failed start of a connection does not get a healthy remote node fenced. Node4
+// crashes, and boots so slowly that one attempt to connect fails. It then runs its service again. When the cluster
+// node that runs the connection is lost later, another node must take over the connection without fencing node4.
 func TestHealthyRemoteNodeIsNotFencedForPastFailedStart(t *testing.T) {
 	const (
 		config = tracedRemote + tracedService + "location far svc 200: node4\n"
@@ -32,8 +33,9 @@ func TestHealthyRemoteNodeIsNotFencedForPastFailedStart(t *testing.T) {
 	})
 }
 
-// A guest has not answered since the status section was created. A service that may run on the cluster nodes must start
-// there even if the failures of the connection never ban the guest from all hosts.
+// This test checks that a service starts on a cluster node if a guest node has never been reachable since the
+// status section was created. This must hold even if the cluster retries the guest forever, because the
+// connection's failures expire or are not fatal.
 func TestServiceAvoidsGuestThatHasNeverAnswered(t *testing.T) {
 	const (
 		guest = "primitive vm ocf:test:traced params guest=127.0.0.15 " +

@@ -10,9 +10,10 @@ import (
 	"time"
 )
 
-// Node3 crashes, and the first of its two power strips is switched off. The node reboots on its second supply and
-// returns during the delay of the second strip. That strip must not switch off the new boot, even if the DC runs
-// that strip and is paused when the delay ends.
+// This test checks that a fencing level is not completed after its target has rebooted and rejoined. Node3
+// crashes, and the first of its two power strips is switched off. Node3 reboots on its second power supply, and
+// rejoins during the delay of the second strip. The second strip must not switch node3 off, even if the DC runs
+// that device and is paused when the delay ends.
 func TestPausedControllerDoesNotCompleteLevelAgainstRebootedNode(t *testing.T) {
 	withControl(t, func(t *testing.T, isPaused bool) {
 		c := outletCluster(t, `primitive a stonith:fence_outlets params unit=a pcmk_host_map=node3:3
@@ -37,8 +38,8 @@ fencing_topology node3: a,b`)
 	})
 }
 
-// An administrator withdraws a request to fence node3 during the delay. Node3 must be spared, even if the DC runs the
-// device and is paused when the delay ends.
+// This test checks that node3 is not fenced if an administrator deletes its "terminate" attribute during the
+// fencing delay. This must hold even if the DC runs the fence device and is paused when the delay ends.
 func TestPausedDCDoesNotFenceMemberWhoseCauseHasEnded(t *testing.T) {
 	withControl(t, func(t *testing.T, isPaused bool) {
 		c := outletCluster(t, `primitive bmc stonith:fence_outlets params unit=bmc pcmk_host_list=node3 pcmk_delay_base=7s

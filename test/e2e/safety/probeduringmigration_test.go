@@ -9,7 +9,8 @@ import (
 	"time"
 )
 
-// A probe of the target that runs before migrate_to has ended would miss the service.
+// This test checks that a refresh does not probe the target of a live migration while migrate_to is running. Such
+// a probe would report that the service is stopped, although the service is about to arrive.
 func TestRefreshedTargetIsNotProbedDuringMigration(t *testing.T) {
 	for title, meta := range map[string]string{
 		"primitive": "",

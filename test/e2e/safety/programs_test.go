@@ -45,7 +45,8 @@ func newProgramVariant(build func(dir string) error) *programVariant {
 	return v
 }
 
-// variantFromScript returns the variant that a script builds in $OUT. The script finds the latest release in $COMMIT.
+// variantFromScript returns a variant that is built by a shell script. The script must write the programs to the
+// directory $OUT. The variable $COMMIT holds the commit of the latest release.
 func variantFromScript(script string) *programVariant {
 	return newProgramVariant(func(dir string) error {
 		cmd := exec.Command("bash", "-c", script)

@@ -9,9 +9,9 @@ import (
 	"time"
 )
 
-// The agent reaches the service through its port in order to promote it. One commit changes that reloadable port and
-// allows the promotion. The service is healthy, so the reload must come first, and no node may be fenced. In the
-// control, the two changes are committed separately.
+// This test checks that a pending reload runs before a promotion. The agent uses the service's port to promote it.
+// One commit changes that reloadable port and also allows the promotion. A promotion before the reload would fail
+// and get a healthy node fenced. In the control case, the two changes are committed separately.
 func TestReloadPrecedesPromotion(t *testing.T) {
 	const operations = "op monitor interval=2s op monitor interval=3s role=Promoted op promote on-fail=fence"
 	withControl(t, func(t *testing.T, isOneCommit bool) {

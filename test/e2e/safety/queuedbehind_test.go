@@ -12,7 +12,8 @@ import (
 
 const awaitResume = "until [ -e resume ]; do sleep 0.2; done"
 
-// beginSlowAction runs a promotable clone, and makes node3 begin an action that runs the given hook.
+// beginSlowAction starts a cluster with a promotable clone, and makes node3 begin the given action. It returns
+// once the action has started to execute the shell code in hook.
 func beginSlowAction(t *testing.T, action, meta, hook string) *cluster {
 	c := newHookedCluster(t, hookedService+"op "+action+" timeout=90s\nclone db svc meta promotable=true "+meta)
 	c.write("hook-"+action+"-node3", 0o644, hook)
@@ -30,7 +31,9 @@ func beginSlowAction(t *testing.T, action, meta, hook string) *cluster {
 	return c
 }
 
-// Every run of the agent succeeds. Another command makes the DC plan again before the executor crashes.
+// This test checks that a slow stop, promotion or demotion is not reported as failed after a new scheduler run and
+// a crash of the executor. An unrelated command causes the scheduler run while the action is in progress. Every
+// run of the agent succeeds.
 func TestCloneActionSurvivesNewPlanAndExecutorCrash(t *testing.T) {
 	for _, action := range []string{"stop", "promote", "demote"} {
 		for _, meta := range []string{"notify=false", "notify=true"} {
@@ -50,7 +53,9 @@ func TestCloneActionSurvivesNewPlanAndExecutorCrash(t *testing.T) {
 	}
 }
 
-// The first stop removes the PID file and fails, so a second stop finds nothing to do.
+// This test checks that a second stop that was queued during the first stop does not hide the failure of the
+// first. The first stop removes the service's PID file before it fails, so the second stop would wrongly report
+// success.
 func TestQueuedStopDoesNotHideFailedStop(t *testing.T) {
 	for _, policy := range []string{"fence", "block"} {
 		for _, command := range []string{"crm_mon -1", "crm_standby -N node2 -v on", "crm resource stop svc"} {
@@ -77,7 +82,9 @@ func TestQueuedStopDoesNotHideFailedStop(t *testing.T) {
 	}
 }
 
-// A monitor with the new parameter cannot find the service, which still runs with the old one.
+// This test checks that a service does not run twice after one of its parameters has changed while it was
+// unmanaged. The service keeps running with the old value, so a monitor with the new value would report that the
+// service is not running.
 func TestChangeOfUnmanagedServiceKeepsOneCopy(t *testing.T) {
 	for _, meta := range []string{"failure-timeout=0", "failure-timeout=3s"} {
 		t.Run(meta, func(t *testing.T) {
@@ -95,7 +102,8 @@ func TestChangeOfUnmanagedServiceKeepsOneCopy(t *testing.T) {
 	}
 }
 
-// A notification waits behind a slow but successful monitor of the same instance.
+// This test checks that a healthy clone instance is not stopped because its notification has to wait for a slow
+// but successful monitor of the same instance.
 func TestWaitingNotificationDoesNotFailHealthyInstance(t *testing.T) {
 	for _, seconds := range []string{"3", "28"} {
 		t.Run(seconds, func(t *testing.T) {
@@ -112,7 +120,7 @@ func TestWaitingNotificationDoesNotFailHealthyInstance(t *testing.T) {
 	}
 }
 
-// The reload fails while the executor is shutting down.
+// This test checks that a service is restarted if its reload fails while the executor is shutting down.
 func TestFailedReloadIsRecoveredAfterExecutorRestart(t *testing.T) {
 	c := newHookedCluster(t, "")
 	c.write("ocf/test/hooked", 0o755, strings.Replace(c.read("ocf/test/hooked"), "<parameters/><actions/>",

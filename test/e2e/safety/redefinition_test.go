@@ -9,8 +9,9 @@ import (
 	"time"
 )
 
-// strictAgent notes each broken guarantee in violations.log. A service is identified by its resource, its agent and the
-// parameter "mark". An action first runs the file hook-ACTION-RESOURCE once, if there is one.
+// strictAgent is an agent that writes to violations.log if a resource is started or promoted twice. It identifies
+// a service by the resource's name, the agent's name and the parameter "mark". If the file hook-ACTION-RESOURCE
+// exists, the next run of that action executes the file first.
 const strictAgent = `#!/bin/sh
 cd @DIR@
 if [ "$1" = meta-data ]; then
@@ -51,8 +52,9 @@ const (
 	maintenanceOff = "crm resource maintenance svc off"
 )
 
-// playStrict runs a script on a new cluster, and fails if an agent has seen a violation. A step is a command line,
-// "idle", "pause", "hook ACTION-RESOURCE SHELL-CODE", "await FILE", or "absent TEXT", which checks the status.
+// playStrict runs steps on a new cluster, and fails the test if strictAgent has seen a violation or a node was
+// fenced. A step is a command line or one of "idle", "pause", "hook ACTION-RESOURCE SHELL-CODE", "await FILE" and
+// "absent TEXT". The step "absent" checks that the status does not contain TEXT.
 func playStrict(t *testing.T, config string, steps ...string) {
 	t.Helper()
 	c := newHookedCluster(t, "")
@@ -88,8 +90,10 @@ func playStrict(t *testing.T, config string, steps ...string) {
 	}
 }
 
-// The administrator changes the agent during maintenance, and sends the service away. Like those of the Dummy agent,
-// the migration actions stop the service on the source and start it on the target.
+// This test checks that a service does not run twice if its agent has changed and it has to leave its node. During
+// maintenance, an administrator changes the agent, and bans the service or puts its node in standby. As in the
+// Dummy agent, the migration actions stop the service on the source and start it on the target. A migration with
+// the new agent would therefore leave the old service running.
 func TestChangedAgentIsNotMigratedFromStandbyNode(t *testing.T) {
 	for title, evict := range map[string]string{"control": "crm resource ban svc node3", "standby": "crm node standby node3"} {
 		t.Run(title, func(t *testing.T) {
@@ -101,7 +105,9 @@ func TestChangedAgentIsNotMigratedFromStandbyNode(t *testing.T) {
 	}
 }
 
-// The service has been sent to node2 when its agent changes. It is then sent to node1.
+// This test checks that a service does not run twice if its agent changes during a live migration. An
+// administrator moves the service to node2, changes the agent while migrate_to is running, and then moves the
+// service to node1.
 func TestAgentChangeDuringMigrationKeepsOneCopy(t *testing.T) {
 	for title, wait := range map[string]string{"control": "idle", "during the migration": "await ran-migrate_to-svc"} {
 		t.Run(title, func(t *testing.T) {
@@ -111,8 +117,9 @@ func TestAgentChangeDuringMigrationKeepsOneCopy(t *testing.T) {
 	}
 }
 
-// During maintenance, the administrator restarts the service on its own node with a new parameter. The service is due
-// to move when the maintenance ends.
+// This test checks that a service does not run twice after it was restarted by hand with a new parameter. During
+// maintenance, an administrator restarts the service on node1 and bans it from node1. The service moves when the
+// maintenance ends.
 func TestServiceReconfiguredDuringMaintenanceKeepsOneCopy(t *testing.T) {
 	for title, change := range map[string]string{"control": "mark -v a", "new parameter": "mark -v b"} {
 		t.Run(title, func(t *testing.T) {
@@ -123,13 +130,16 @@ func TestServiceReconfiguredDuringMaintenanceKeepsOneCopy(t *testing.T) {
 	}
 }
 
-// During maintenance, the administrator moves the service from node3 to node1 by hand, and does not refresh it.
+// This test checks that a service does not run twice after an administrator has moved it by hand from node3 to
+// node1. The administrator does so during maintenance, and does not refresh the resource.
 func TestServiceMovedByHandDuringMaintenanceKeepsOneCopy(t *testing.T) {
 	playStrict(t, strictService+preferNode3, maintenanceOn, "idle",
 		"hook start-svc rm up-$id-node3", "crm_resource -r svc --force-start --force", maintenanceOff, "idle", "pause", "idle")
 }
 
-// The service is briefly unwell while the administrator works on it.
+// This test checks that putting a resource in maintenance cancels its monitor even on a node in standby. The
+// monitor has on-fail=fence and would fail during the maintenance, as it might while an administrator works on the
+// service.
 func TestMaintenanceCancelsMonitorOnStandbyNode(t *testing.T) {
 	for title, state := range map[string]string{"control": "online", "standby": "standby"} {
 		t.Run(title, func(t *testing.T) {
@@ -139,7 +149,9 @@ func TestMaintenanceCancelsMonitorOnStandbyNode(t *testing.T) {
 	}
 }
 
-// The administrator moves the service from node3 to node1 by hand, as the guide to guests describes.
+// This test checks that putting a resource in maintenance also cancels its monitor for the Stopped role. An
+// administrator moves the service from node3 to node1 by hand, as the guide to guest nodes describes. A remaining
+// monitor on node1 would fail and get that node fenced.
 func TestMaintenanceCancelsMonitorOfStoppedRole(t *testing.T) {
 	for title, role := range map[string]string{"control": "Started", "stopped role": "Stopped"} {
 		t.Run(title, func(t *testing.T) {
@@ -149,7 +161,9 @@ func TestMaintenanceCancelsMonitorOfStoppedRole(t *testing.T) {
 	}
 }
 
-// The first run of a monitor fails, and no stop follows that would cancel the monitor.
+// This test checks that the cluster becomes idle if the first run of a monitor fails with on-fail=block or
+// on-fail=ignore. No stop follows that would cancel the monitor, and the status must not keep showing it as
+// pending.
 func TestClusterSettlesAfterFirstMonitorFailsWithoutRecovery(t *testing.T) {
 	for _, policy := range []string{"block", "ignore"} {
 		t.Run(policy, func(t *testing.T) {

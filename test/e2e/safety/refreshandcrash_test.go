@@ -9,8 +9,9 @@ import (
 	"time"
 )
 
-// A parameter is narrowed and the resource is refreshed. The executor then crashes, and keeps its journal. The stop must
-// still undo everything that the start has done.
+// This test checks that a resource is stopped with the parameters that it was started with. An administrator
+// changes the parameter items from "a,b" to "a", and refreshes the resource before the resulting restart. The
+// executor then crashes, but its journal survives. The stop must still deactivate both items.
 func TestStopGetsParametersOfStartAfterRefreshAndExecutorCrash(t *testing.T) {
 	for _, faults := range []string{"refresh", "crash", "refresh and crash"} {
 		t.Run(faults, func(t *testing.T) {
@@ -46,7 +47,8 @@ func TestStopGetsParametersOfStartAfterRefreshAndExecutorCrash(t *testing.T) {
 	}
 }
 
-// The refresh comes while the demotion is still running, so it must not erase the demotion's later failure.
+// This test checks that a refresh during a demotion does not hide the later failure of that demotion, even if the
+// executor has crashed in the meantime. The demotion has on-fail=fence, so node3 must be fenced.
 func TestRefreshDoesNotHideLaterFailureOfInheritedDemotion(t *testing.T) {
 	for _, faults := range []string{"refresh", "crash", "crash and refresh"} {
 		t.Run(faults, func(t *testing.T) {

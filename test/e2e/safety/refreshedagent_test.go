@@ -8,8 +8,9 @@ import (
 	"testing"
 )
 
-// The old agent runs the items a and b, and the new one only the item a. The resource is probed between the change of
-// its agent and the restart that the change causes. The stop must still undo everything that the start has done.
+// This test checks that a resource is stopped with the agent that started it. The old agent manages items a and b,
+// and the new agent manages only item a. The resource is probed after the change of its agent, but before the
+// resulting restart. The stop must still deactivate both items.
 func TestStopAfterProbeUsesAgentOfStart(t *testing.T) {
 	for _, disturbance := range []string{"control", "refresh", "restart"} {
 		t.Run(disturbance, func(t *testing.T) {

@@ -9,7 +9,8 @@ import (
 	"time"
 )
 
-// prerequisiteCheckingAgent records each start on a node where the hooked service does not run.
+// prerequisiteCheckingAgent is the agent of a resource that depends on the service of hookedAgent. If it is
+// started on a node where that service is not running, it appends the node's name to the file early-starts.
 const prerequisiteCheckingAgent = `#!/bin/sh
 cd @DIR@
 node=${QUORATE_ROOT##*/}
@@ -21,8 +22,9 @@ monitor) [ -e app-$node ] || exit 7 ;;
 esac
 `
 
-// An administrator refreshes a clone on the target of its live migration. Nothing fails, so the migrated instance must keep
-// running, and its dependent must not start without it. The control omits the refresh.
+// This test checks that a refresh on the target node does not disturb the live migration of a clone instance. The
+// migrated instance must keep running, and a dependent resource must not start on the target before the instance
+// has arrived. The control case omits the refresh.
 func TestRefreshDuringCloneMigrationKeepsInstanceAndOrder(t *testing.T) {
 	withControl(t, func(t *testing.T, refreshes bool) {
 		c := newHookedCluster(t, hookedService+"meta allow-migrate=true\nclone many svc meta clone-max=1\nlocation home many 100: node1")

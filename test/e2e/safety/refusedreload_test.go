@@ -10,7 +10,8 @@ import (
 	"time"
 )
 
-// The meta-data action fails once while a parameter changes. The service may restart, but it has not failed.
+// This test checks that a resource does not count as failed if the agent's meta-data action fails once during a
+// parameter change. The cluster is allowed to restart the service, but must neither block it nor fence its node.
 func TestUncheckedReloadIsNoResourceFailure(t *testing.T) {
 	for _, title := range []string{"control", "fence", "block"} {
 		t.Run(title, func(t *testing.T) {
@@ -35,7 +36,9 @@ func TestUncheckedReloadIsNoResourceFailure(t *testing.T) {
 	}
 }
 
-// An OCF agent is a link to a volume that hangs before the first probe. The control uses a wrapper.
+// This test checks that a probe times out if the OCF agent is a symbolic link to a file on a hung volume. The
+// volume hangs before the first probe. In the control case, the agent is a wrapper script that calls the file on
+// the volume.
 func TestProbeTimesOutIfVolumeOfAgentHangs(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := newHookedCluster(t, "")
@@ -53,7 +56,9 @@ func TestProbeTimesOutIfVolumeOfAgentHangs(t *testing.T) {
 	})
 }
 
-// The refused reload changes a parameter that identifies the service. A later move must stop the original copy.
+// This test checks that a service does not run twice after its reload was refused because the agent's meta-data
+// action failed. The changed parameter identifies the service. When the service later moves, the copy that was
+// started with the old value must have been stopped.
 func TestUncheckedReloadKeepsOneCopy(t *testing.T) {
 	busy := func(c *cluster) { c.write("busy", 0o644, "") }
 	breaksMetadata := func(c *cluster) {

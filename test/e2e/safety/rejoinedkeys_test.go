@@ -8,8 +8,10 @@ import (
 	"testing"
 )
 
-// A node that has moved in the nodelist is lost, and the administrator confirms its fencing as the status advises.
-// Its former key stays on the disk, so the record of that key is still needed after the node has returned.
+// This test checks that the cluster still revokes a node's former SCSI reservation key after a manual confirmation
+// of its fencing. The key of node3 depends on its position in the nodelist, which changes when node2 is removed.
+// Node3 is then lost, and an administrator confirms the fencing as the status advises. The former key stays on the
+// disk, so the cluster still needs its record of that key when node3 returns and fails again.
 func TestMovedNodeRunsAloneAfterConfirmedFencing(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := positionalCluster(t, 2)

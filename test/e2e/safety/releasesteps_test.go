@@ -15,8 +15,9 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// pathWitness is like witnessAgent, but the parameter "path" identifies its service. Its meta-data action fails while
-// the file "no-metadata" exists. The files slow-ACTION-ID and fail-ACTION-ID delay or fail one action.
+// pathWitness is like witnessAgent, but the parameter "path" identifies its service. Its meta-data action fails
+// while the file "no-metadata" exists. The file slow-ACTION-ID delays one run of an action, and the file
+// fail-ACTION-ID makes one run fail.
 var pathWitness = strings.NewReplacer(
 	"file=state-$id-$node", `file=state-$id-$node${OCF_RESKEY_path#/a}`,
 	`"$1 $id $node"`, `"$1 $id $node${OCF_RESKEY_path#/a}"`,
@@ -25,8 +26,9 @@ var pathWitness = strings.NewReplacer(
 
 var passingHeuristic = strings.NewReplacer("@DIR@", "/", "on | off | reboot)", "on | off | reboot) exit 0;").Replace(witnessSwitch)
 
-// runReleaseSteps runs steps that are separated by semicolons. The layout has the letter o (old) or n (new) for each of
-// three cluster nodes and the remote node. The first DC is node1.
+// runReleaseSteps is like runMixedSteps, but installs more agents and supports the additional steps "kill",
+// "touch", "on" and "count". The layout has one letter for each of node1 to node3 and the remote node node4: "o"
+// for the latest release, or "n" for this build. The first DC is node1.
 func runReleaseSteps(t *testing.T, layout, steps string) {
 	bins := map[byte]string{'o': releasePrograms(t), 'n': os.Getenv("QUORATE_SAFETY")}
 	c, key, up := newCluster(t, 3, "token: 2000"), string(lab.NewKey()), map[int]bool{}

@@ -29,8 +29,9 @@ reload-agent)
 esac
 `
 
-// After a failed or interrupted reload, a demotion with the old port finds nothing, although the instance is still
-// promoted. Its disk must not be stopped until it has really been demoted.
+// This test checks that the disk that a promoted instance needs is not stopped until the instance has really been
+// demoted. A reload moves the service to a new port, and then fails or is interrupted. A demotion with the old
+// port reports "not running", although the instance is still promoted.
 func TestDemotionAfterFailedReloadKeepsOrder(t *testing.T) {
 	for fault, hook := range map[string]string{"the reload fails": "exit 1", "the executor crashes": "sleep 5"} {
 		t.Run(fault, func(t *testing.T) {

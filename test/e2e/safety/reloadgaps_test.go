@@ -26,7 +26,8 @@ func wantsActionCount(line string, want int) remoteStep {
 	}
 }
 
-// An upgrade adds a parameter that identifies the service. Setting it must restart the service.
+// This test checks that a service is restarted instead of reloaded if an administrator sets a parameter that an
+// upgrade of the agent has added. That parameter identifies the service.
 func TestNewParameterIsNeverReloaded(t *testing.T) {
 	slow := editsAgent("\nmeta-data)", "\nmeta-data) sleep 6;")
 	restarts := func(c *cluster) { c.signalProcesses(3, "crmd", syscall.SIGKILL) }
@@ -100,7 +101,8 @@ func TestReloadableChangeIsApplied(t *testing.T) {
 	})
 }
 
-// The service keeps running on node4, where it is never probed, while the cluster nodes lose power.
+// This test checks that a cold start of the cluster nodes does not start a second copy of a service that is never
+// probed on its remote node. The service keeps running on node4 while the cluster nodes are without power.
 func TestColdStartAwaitsReportOfRemoteNode(t *testing.T) {
 	const sticky = "rsc_defaults resource-stickiness=500\n"
 	never, always := configures(sticky+"location far svc resource-discovery=never 1: node4"), configures(sticky+"location far svc 1: node4")

@@ -9,7 +9,8 @@ import (
 	"time"
 )
 
-// clusterWithReloadableList runs the resource "shares" on node3 with the given items. The ending is appended to its agent.
+// clusterWithReloadableList returns a cluster that runs the resource "shares" on node3 with the given items. The
+// agent is a reloadable variant of listAgent, with the shell code in ending appended.
 func clusterWithReloadableList(t *testing.T, items, ending string) *cluster {
 	c := newHookedCluster(t, "")
 	c.write("ocf/test/list", 0o755, strings.NewReplacer("@DIR@", c.dir, "start)", "start | reload-agent)", "<parameters/><actions/>",
@@ -22,8 +23,10 @@ func clusterWithReloadableList(t *testing.T, items, ending string) *cluster {
 	return c
 }
 
-// A wrong parameter makes a reload fail. The stop succeeds, and the second stop fails because of the same parameter.
-// The node must not be fenced for that, even if its executor crashes during the second stop.
+// This test checks that the failure of an additional stop after a failed reload does not get the node fenced. An
+// invalid parameter makes the reload fail. The executor stops the resource successfully with the old parameters,
+// and then runs a second stop with the new parameters, which fails. That failure must be harmless even if the
+// executor crashes during the second stop.
 func TestFailedSecondStopIsHarmlessAfterExecutorCrash(t *testing.T) {
 	t.Parallel()
 	for _, fault := range []string{"control", "crash"} {

@@ -33,7 +33,9 @@ monitor)
 esac
 `
 
-// One commit changes a reloadable parameter and the promoted node. Nothing fails, so nothing may be stopped or fenced.
+// This test checks that a pending reload runs before the monitor of an instance's new role. One commit changes a
+// reloadable port and also moves the promoted role to another node. A monitor before the reload would fail and get
+// a healthy node fenced.
 func TestReloadPrecedesMonitorOfNewRole(t *testing.T) {
 	const (
 		primitive = "primitive svc ocf:test:port params port=@ op monitor interval=2s on-fail=fence " +
@@ -69,7 +71,8 @@ func TestReloadPrecedesMonitorOfNewRole(t *testing.T) {
 	}
 }
 
-// A reloadable parameter is changed while the service is unmanaged. The service stays healthy throughout.
+// This test checks that changing a reloadable parameter of an unmanaged service does not get its node fenced. The
+// service stays healthy throughout.
 func TestReloadableChangeOfUnmanagedServiceIsNoFailure(t *testing.T) {
 	for title, meta := range map[string]string{"control": "maintenance", "unmanaged": "is-managed"} {
 		t.Run(title, func(t *testing.T) {
@@ -94,7 +97,8 @@ func TestReloadableChangeOfUnmanagedServiceIsNoFailure(t *testing.T) {
 	}
 }
 
-// The monitor does not look at the changed parameter, so only the reload can apply it.
+// This test checks that an instance is reloaded if one commit both demotes it and changes a reloadable parameter.
+// The monitor does not check that parameter, so no failure would apply the change in place of the reload.
 func TestDemotedInstanceIsReloaded(t *testing.T) {
 	const primitive = "primitive svc ocf:test:port op monitor interval=2s op monitor interval=3s role=Promoted\n"
 	withPort := func(port string) string { return strings.Replace(primitive, " op", " params port="+port+" op", 1) }

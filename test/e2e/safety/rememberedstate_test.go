@@ -13,7 +13,8 @@ import (
 
 const portParameter = `<parameter name="port"><content type="string"/></parameter>`
 
-// installVersion installs the versioned agent. Its meta-data action fails once if the file "busy" exists.
+// installVersion installs versionedAgent with the given XML for an additional parameter. If the file "busy"
+// exists, the next meta-data action on node3 fails.
 func (c *cluster) installVersion(parameter string) {
 	c.write("ocf/test/db", 0o755, strings.NewReplacer("@DIR@", c.dir, "@NEW@", parameter,
 		"file=active", "file=${OCF_RESKEY_prefix:-active}",
@@ -58,7 +59,8 @@ func TestAgentUpgradeKeepsOneCopy(t *testing.T) {
 	})
 }
 
-// After the last change, the service crashes and must be recovered.
+// This test checks that a service is still monitored after various parameter changes and reloads. At the end of
+// each case, the service crashes and must be recovered.
 func TestReloadKeepsMonitoring(t *testing.T) {
 	crashes := func(c *cluster) {
 		for _, node := range c.activeNodes() {
@@ -100,7 +102,8 @@ func TestAddressIsUsedAfterFencing(t *testing.T) {
 	})
 }
 
-// An unconfirmed commit deletes one element of a level. Its rollback must keep another element that was added since.
+// This test checks that a rollback keeps a fencing-level element that was added after the unconfirmed commit. The
+// commit deletes another element of the same fencing level.
 func TestLevelElementSurvivesRollback(t *testing.T) {
 	t.Parallel()
 	for title, target := range map[string]string{"control": "node2", "shared index": "node3"} {
@@ -117,7 +120,8 @@ func TestLevelElementSurvivesRollback(t *testing.T) {
 	}
 }
 
-// One commit sets the new parameter for all resources of an upgraded agent. None of them may be reloaded.
+// This test checks that all resources of an upgraded agent are restarted if one commit sets a parameter that the
+// upgrade has added. The cluster must not reload any of them instead.
 func TestBulkChangeRestartsEveryService(t *testing.T) {
 	defines := func(count int, params string) remoteStep {
 		return func(c *cluster) {
@@ -147,7 +151,9 @@ func TestBulkChangeRestartsEveryService(t *testing.T) {
 	runVersionScenarios(t, scenarios)
 }
 
-// The administrator replaces every occurrence of the old address in a dump of the configuration.
+// This test checks that the cluster remembers the former address of a remote node, so that the node's service does
+// not start twice. An administrator replaces every occurrence of that address in a dump of the configuration, and
+// loads the dump.
 func TestDumpEditKeepsFormerAddress(t *testing.T) {
 	replaces := func(c *cluster) {
 		c.restoreBackup([]string{"127.0.0.14", "127.0.0.15"})
@@ -170,7 +176,8 @@ func TestTemplateKeepsRemoteNode(t *testing.T) {
 	})
 }
 
-// The members of a group get a parameter that their agent does not declare. An unrelated service then crashes.
+// This test checks that many refused reloads do not delay the recovery of an unrelated service. All 60 members of
+// a group get a parameter that their agent does not declare, and the unrelated service then crashes.
 func TestRefusedReloadsDoNotDelayRecovery(t *testing.T) {
 	defines := func(params string) remoteStep {
 		text, group := "", "group all"

@@ -126,8 +126,9 @@ func TestConnectionOptionsKeepOneCopy(t *testing.T) {
 	}
 }
 
-// A remote node's name is given to a container in maintenance mode, and all stacks restart. The service on the old
-// machine must not start elsewhere before that machine is fenced.
+// This test checks that the service of a remote node does not start elsewhere before that machine is fenced, even
+// if its name has been given to a guest node. In maintenance mode, an administrator deletes the connection to
+// node4 and defines a container with remote-node=node4. The cluster stack then restarts on all cluster nodes.
 func TestRemoteNodeIsFencedBeforeItsNameIsReassigned(t *testing.T) {
 	c := clusterWithService(t)
 	c.moveServiceToRemoteNode()
@@ -147,7 +148,9 @@ func TestRemoteNodeIsFencedBeforeItsNameIsReassigned(t *testing.T) {
 
 const explicitConnection = "primitive node4 ocf:pacemaker:remote params server=127.0.0.14 "
 
-// A running remote node gets a stopped container. Its service must not run twice, whatever happens next.
+// This test checks that the service of a running remote node does not run twice after its connection resource has
+// been given a "container" meta-attribute that names a stopped resource. Each case adds a different event after
+// that change.
 func TestPostponedContainerKeepsOneCopy(t *testing.T) {
 	t.Parallel()
 	const change = explicitConnection + "meta container=vm\nprimitive vm ocf:test:service params mark=vm meta target-role=Stopped"
@@ -203,7 +206,8 @@ func clusterWithExplicitGuest(t *testing.T) *cluster {
 	return c
 }
 
-// The container of a guest is renamed or replaced. The service must stop before its machine, and then run again.
+// This test checks that the service of a guest node runs again after the guest's container has been renamed or
+// replaced. The service must never run twice, and a dependent resource must never run without the service.
 func TestReplacedContainerOfExplicitConnection(t *testing.T) {
 	t.Parallel()
 	for title, edits := range map[string][]string{
@@ -231,7 +235,9 @@ func TestReplacedContainerOfExplicitConnection(t *testing.T) {
 	}
 }
 
-// A replaced machine shuts down slowly, and its remote daemon ends before its service.
+// This test checks that the service of a guest node does not start elsewhere until the guest's replaced container
+// has stopped. The old virtual machine shuts down slowly, and its remote daemon exits while the service is still
+// running.
 func TestReplacedContainerStopsBeforeItsServiceMoves(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := clusterWithExplicitGuest(t)

@@ -11,7 +11,9 @@ const (
 	stepsSlowReturn = "|never VIOLATION|sh echo 3 >slow.start.link" + stepsColdStart + "|sleep 10"
 )
 
-// The service stays on node4 during a cold start.
+// This test checks that a cold start of the cluster nodes does not start a second copy of a service that keeps
+// running on the remote node node4. The connection to node4 has to wait for a slow prerequisite. Each case uses
+// different constraints.
 func TestServiceAwaitsRemoteNodeAfterColdStart(t *testing.T) {
 	steps := func(config string) string {
 		return tracedRemote + tracedService + "location far svc 200: node4" + stepsReadyNodes + stepsRemoteLink +
@@ -34,7 +36,9 @@ func TestServiceAwaitsRemoteNodeAfterColdStart(t *testing.T) {
 	})
 }
 
-// The service stays on node4 during a cold start. It is not banned there, and has no mandatory order.
+// This test checks that an optional or serializing order constraint does not cause a second copy of a service
+// after a cold start of the cluster nodes. The service keeps running on the remote node node4. It is not banned
+// from node4, and is not part of a mandatory order constraint.
 func TestOptionalOrderKeepsOneCopyOnRemoteNode(t *testing.T) {
 	steps := func(config string) string {
 		return tracedRemote + tracedService + "location far svc 200: node4" + stepsRemoteLink +
@@ -55,7 +59,9 @@ func TestOptionalOrderKeepsOneCopyOnRemoteNode(t *testing.T) {
 	})
 }
 
-// The promoted instance stays on node4 during a cold start. No rules are involved.
+// This test checks that an optional order constraint does not cause a second promotion after a cold start of the
+// cluster nodes. The promoted instance keeps running on the remote node node4. None of the constraints uses a
+// rule.
 func TestOptionalOrderKeepsOnePromotionOnRemoteNode(t *testing.T) {
 	steps := func(constraints string) string {
 		return tracedRemote + tracedDatabase + "clone dbs db meta promotable=true\nlocation lead dbs role=Promoted 200: node4" +

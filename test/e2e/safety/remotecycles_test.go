@@ -5,10 +5,11 @@ package safety
 
 import "testing"
 
-// stepsPowerCycle cuts the power of all machines, and then waits for the service.
+// stepsPowerCycle powers all machines off and on again, and then waits until the service runs.
 const stepsPowerCycle = "|idle|file up.svc.*|off 1|off 2|off 3|off 4|remote|start 1|start 2|start 3|online|file up.svc.*"
 
-// The cluster has a remote node with one prerequisite, an unrelated guest, and an unrelated service.
+// This test checks that a service starts after all machines have lost power. The cluster also has a guest node,
+// and a remote node whose connection has a prerequisite. The service does not depend on either node.
 func TestColdStartWithRemoteNodeAndGuest(t *testing.T) {
 	const setup = tracedRemote + tracedGuest + tracedService + "location home svc 200: node1" + stepsRemoteLink
 	runNestedCases(t, map[string]string{
@@ -21,7 +22,8 @@ func TestColdStartWithRemoteNodeAndGuest(t *testing.T) {
 	})
 }
 
-// The connection needs the first member of a group, and has an optional order after the whole group.
+// This test checks that a service starts after all machines have lost power. The connection to a remote node has a
+// mandatory order after the first member of a group, and an optional order after the whole group.
 func TestColdStartWithOptionalOrderAfterGroup(t *testing.T) {
 	const setup = tracedRemote + tracedService + "location home svc 200: node1" + stepsRemoteLink +
 		"|load primitive extra ocf:test:traced\ngroup net link extra|idle|load order route Mandatory: link node4\nlocation here link -inf: node4\n"

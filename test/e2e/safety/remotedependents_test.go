@@ -69,7 +69,8 @@ func (c *cluster) moveServiceToGuestNode() {
 	c.awaitService(4)
 }
 
-// checkOrderOf checks for a while that the given action of the dependent resource never lacks the service.
+// checkOrderOf checks for 15 s that the given action of the dependent resource never runs while the service is
+// stopped.
 func (c *cluster) checkOrderOf(action string) {
 	c.t.Helper()
 	lab.For(c.t, 15*time.Second, "the order holds", func() error {
@@ -80,8 +81,9 @@ func (c *cluster) checkOrderOf(action string) {
 	})
 }
 
-// A remote node loses power while its connection is unmanaged. Once the cluster has noticed that, it must not start a
-// resource that is ordered after the node's service. In the control, the connection is in maintenance instead.
+// This test checks that a resource that is ordered after a remote node's service does not start once the cluster
+// has noticed the loss of that node. The remote node loses power while its connection resource is unmanaged. In
+// the control case, the connection is in maintenance instead.
 func TestDependentDoesNotStartAfterUnmanagedRemoteNodeIsLost(t *testing.T) {
 	eachCase(t, map[string]bool{"control": false, "unmanaged": true}, func(c *cluster, unmanaged bool) {
 		c.moveServiceToRemoteNode()
@@ -102,8 +104,9 @@ func TestDependentDoesNotStartAfterUnmanagedRemoteNodeIsLost(t *testing.T) {
 	})
 }
 
-// The cluster moves a virtual machine, which ends an unmanaged service inside it. A new plan is made while the machine
-// boots. That plan must not start a resource that is ordered after the service.
+// This test checks that a resource does not start after the unmanaged service that it depends on has died with its
+// guest node. The cluster moves the guest's virtual machine by restarting it. An unrelated change causes another
+// scheduler run while the machine is booting.
 func TestDependentDoesNotStartWhileGuestOfUnmanagedServiceBoots(t *testing.T) {
 	eachCase(t, map[string]bool{"control": false, "unmanaged": true}, func(c *cluster, unmanaged bool) {
 		c.moveGuestWithDependent(unmanaged)

@@ -56,7 +56,9 @@ func TestRemoteNodeKeepsOneCopyThroughOverlappingEvents(t *testing.T) {
 	})
 }
 
-// The service keeps running on node4 while the cluster nodes lose power. Nobody changes the configuration meanwhile.
+// This test checks that location rules with resource-discovery do not cause a second copy of a service after a
+// cold start of the cluster nodes. The service keeps running on the remote node node4, and the configuration does
+// not change during the outage.
 func TestRemoteDiscoveryRulesKeepOneCopy(t *testing.T) {
 	withRule := func(lifetime, rule string) []remoteStep {
 		ready := func(node string) remoteStep {

@@ -5,12 +5,13 @@ package safety
 
 import "testing"
 
-// followsBase colocates the service with a resource that only its stickiness keeps on node4.
+// followsBase colocates the service with the resource "base", which stays on node4 only because of its stickiness.
 const followsBase = "primitive base ocf:test:traced\nlocation b base 1: node4|idle|load colocation with inf: svc base\n" +
 	"rsc_defaults resource-stickiness=500\nlocation far svc 0: node4\nlocation b base 10: node1\n"
 
-// The service stays on node4 during a cold start. It has only an optional order before the group of the connection's
-// prerequisite.
+// This test checks that a cold start of the cluster nodes does not start a second copy of a service that keeps
+// running on the remote node node4. The connection to node4 has a prerequisite that is a member of a group. The
+// service has only an optional order constraint, which puts it before that group.
 func TestOptionalOrderBeforeGroupKeepsOneCopy(t *testing.T) {
 	steps := func(config string) string {
 		return tracedRemote + tracedService + "location far svc 200: node4" + stepsRemoteLink +
@@ -25,8 +26,9 @@ func TestOptionalOrderBeforeGroupKeepsOneCopy(t *testing.T) {
 	})
 }
 
-// The service stays on node4 during a cold start, and is ordered only before node5. The prerequisite of node4 is banned
-// from both remote nodes.
+// This test checks that a cold start of the cluster nodes does not start a second copy of a service that keeps
+// running on the remote node node4. The service is ordered only before the connection to another remote node,
+// node5. The connection to node4 has a prerequisite that is banned from both remote nodes.
 func TestOrderBeforeSecondRemoteNodeKeepsOneCopy(t *testing.T) {
 	steps := func(config string) string {
 		return tracedRemote + tracedService + "location far svc 200: node4" + stepsRemoteLink +
@@ -69,7 +71,8 @@ func TestOptionalOrderLetsGuestMove(t *testing.T) {
 	})
 }
 
-// The connection is colocated with a dependent of the service. Both must start after a cold start, even without probes.
+// This test checks that a cold start does not get stuck if the connection to a remote node is colocated with app,
+// which is ordered after the service. The service and app must both start, even if startup probes are disabled.
 func TestConnectionBesideDependentStarts(t *testing.T) {
 	steps := func(probes string) string {
 		return tracedRemote + tracedService + "location home svc 200: node1" +

@@ -50,7 +50,8 @@ func TestTerminateFencesRemoteNode(t *testing.T) {
 	})
 }
 
-// A stop fails on a remote node, and the fencing is delayed. Nobody cleans up, so the node must still be fenced.
+// This test checks that a failed stop gets a remote node fenced, even if its connection moves or restarts before
+// the fencing succeeds. The fencing is slow or fails at first, and nobody cleans up the failure.
 func TestFailedStopOnRemoteNodeOutlastsItsConnection(t *testing.T) {
 	failsStop := editsService(`stop) rm -f "$file"`, `stop) rm -f "$file"; [ "$file" != active-node4 ] || exit 1`)
 	leaves := configures("location far svc -inf: node4")

@@ -5,8 +5,10 @@ package safety
 
 import "testing"
 
-// An idle remote node and the holder of its connection lose power together. A service that has no history on the remote
-// node must start on a cluster node, even if the failures of the connection never ban it from all nodes.
+// This test checks that a new service starts on a cluster node while the cluster keeps trying to connect to a dead
+// remote node. The idle remote node and the cluster node that runs its connection lose power together. The service
+// has no history on the remote node. It must start even if the retries never end, because the connection's
+// failures expire or are not fatal.
 func TestServiceStartsWhileDeadRemoteNodeIsRetried(t *testing.T) {
 	const (
 		config = tracedRemote + tracedService + "location home svc 200: node3\n"
@@ -21,8 +23,9 @@ func TestServiceStartsWhileDeadRemoteNodeIsRetried(t *testing.T) {
 	})
 }
 
-// A guest crashes, and its daemon is unreachable after each later boot. Its service may run on the cluster nodes, and
-// must start there even if the failures of the connection never ban the guest from all hosts.
+// This test checks that a service moves to a cluster node if its guest node stays unreachable. The guest crashes,
+// and its remote daemon does not answer after any later boot. The service must move even if the cluster retries
+// the guest forever, because the connection's failures expire or are not fatal.
 func TestServiceLeavesGuestThatNoLongerBoots(t *testing.T) {
 	const (
 		config = "primitive vm ocf:test:traced params guest=127.0.0.15 " +
@@ -38,8 +41,9 @@ func TestServiceLeavesGuestThatNoLongerBoots(t *testing.T) {
 	})
 }
 
-// A guest that no longer boots must not attract a service that has no preference for it. The service's host is lost
-// while the cluster keeps restarting the guest.
+// This test checks that a failover does not wait for a guest node that never becomes reachable. The service has no
+// preference for the guest. The cluster node that runs the service is lost while the cluster keeps restarting the
+// guest, and the service must be recovered.
 func TestFailoverAvoidsGuestThatNoLongerBoots(t *testing.T) {
 	const (
 		config = "primitive vm ocf:test:traced params guest=127.0.0.15 " +
@@ -56,8 +60,9 @@ func TestFailoverAvoidsGuestThatNoLongerBoots(t *testing.T) {
 	})
 }
 
-// A remote node and the holder of its connection lose power while an operation runs on the remote node. No controller
-// can report the result of that operation, so the recovery must not wait for its timeout.
+// This test checks that recovery does not wait for the timeout of an operation whose result no controller can
+// report. The operation is running on a remote node when that node loses power, together with the cluster node
+// that runs its connection.
 func TestRecoveryDoesNotAwaitOperationOnDeadRemoteNode(t *testing.T) {
 	const (
 		config = tracedRemote + "primitive svc ocf:test:traced op monitor interval=2s op start interval=0 timeout=300s\n" +

@@ -13,7 +13,8 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// A remoteStep is one step of a scenario whose service begins on node4, connected through node2.
+// A remoteStep is one step of a scenario. At the beginning of a scenario in runRemoteScenarios, the service runs
+// on the remote node node4, and node2 runs the connection to node4.
 type remoteStep func(*cluster)
 
 func configures(text string) remoteStep {
@@ -74,7 +75,8 @@ var (
 	killsRemote       = signalsRemote(syscall.SIGKILL)
 )
 
-// runRemoteScenarios checks that the service never starts beside another copy unless node4 has been fenced.
+// runRemoteScenarios runs each scenario on its own cluster. It fails the test if a second copy of the service
+// starts before node4 has been fenced.
 func runRemoteScenarios(t *testing.T, scenarios map[string][]remoteStep) {
 	t.Parallel()
 	for title, steps := range scenarios {
@@ -180,7 +182,9 @@ func TestRemoteMonitoringResumesAfterOutage(t *testing.T) {
 	})
 }
 
-// The machine has a new address in the configuration when the cluster loses its record of the old address.
+// This test checks that the service of a remote node does not run twice after the node's address has changed in
+// the configuration. The cluster then loses the operation history, which contained the old address, while the
+// service still runs on the old machine.
 func TestFormerRemoteAddressOutlastsHistory(t *testing.T) {
 	slowProbe := func(c *cluster) { c.write("slow-monitor", 0o644, "6") }
 	fastProbe := func(c *cluster) { c.check(os.Remove(c.path("slow-monitor"))) }
@@ -215,7 +219,8 @@ func TestColdStartAfterRemoteChangeKeepsOneCopy(t *testing.T) {
 	})
 }
 
-// A resource is deleted while its node is connected. It must stop when the maintenance ends.
+// This test checks that a resource that is deleted in maintenance mode is stopped on its remote node when the
+// maintenance ends. The remote node is connected at the time of the deletion.
 func TestDeletedResourceStopsOnRemoteNode(t *testing.T) {
 	deletes := runsTool("crm -F configure delete svc")
 	isStopped := func(c *cluster) {

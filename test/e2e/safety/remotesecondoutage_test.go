@@ -13,7 +13,8 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// awaitHolderLog waits until the log of node2, which holds the connection, has one more copy of a text.
+// awaitHolderLog waits until node2, which runs the connection to the remote node, logs the given text one more
+// time.
 func (c *cluster) awaitHolderLog(text string) {
 	c.t.Helper()
 	before := strings.Count(c.read("node2.log"), text)
@@ -25,8 +26,9 @@ func (c *cluster) awaitHolderLog(text string) {
 	})
 }
 
-// The remote daemon is away for a few seconds between two monitors of its connection. The cluster must fence the node or
-// connect it again. In the faulty case, the same monitor has failed and recovered earlier, while it was unmanaged.
+// This test checks that the cluster notices a short outage of a remote daemon between two monitors of its
+// connection. The cluster must fence the remote node or connect to it again. In the case "fault", the same monitor
+// has already failed and recovered once while the connection was unmanaged.
 func TestSecondOutageOfRemoteNodeIsNoticed(t *testing.T) {
 	const result = "Result of monitor operation for node4 on node2: "
 	monitored := configures(service + " op monitor interval=1s\n" + explicitConnection + "op monitor interval=30s timeout=10s")
@@ -59,7 +61,8 @@ func TestSecondOutageOfRemoteNodeIsNoticed(t *testing.T) {
 	})
 }
 
-// A remote node reboots while another cluster node takes its connection. It must lose its transient attributes.
+// This test checks that a remote node loses its transient attributes if it reboots while its connection is moving
+// to another cluster node.
 func TestRemoteNodeLosesAttributesIfItRebootsWhileItsConnectionMoves(t *testing.T) {
 	steps := func(options string) []remoteStep {
 		return []remoteStep{

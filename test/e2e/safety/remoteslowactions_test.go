@@ -9,7 +9,8 @@ import (
 	"testing"
 )
 
-// A slow operation runs on a healthy remote node while something happens to its connection. The node must not be fenced.
+// This test checks that a healthy remote node is not fenced if its connection is moved, restarted or interrupted
+// while a slow operation is running on the node.
 func TestSlowRemoteOperationSurvivesConnectionEvents(t *testing.T) {
 	kills := func(node int, daemon string) remoteStep {
 		return func(c *cluster) { c.signalProcesses(node, daemon, syscall.SIGKILL) }

@@ -11,7 +11,8 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// No transient attribute in the CIB may outlast the fencing of a remote node.
+// This test checks that the fencing of a remote node deletes all of its transient attributes, including dampened
+// attributes.
 func TestFencingClearsAttributesOfRemoteNode(t *testing.T) {
 	t.Parallel()
 	for title, update := range map[string]string{"control": "-U 7", "dampened": "-B 7 -d 30s"} {

@@ -17,8 +17,8 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// runWalkCases is like [runNestedCases], but knows the steps of [cluster.runWalkStep]. The agents also record the
-// stop of a container in which a service still runs.
+// runWalkCases is like [runNestedCases], but also supports the steps of [cluster.runWalkStep]. In addition, the
+// agents log "RESET" if a container is stopped while a service is still running in it.
 func runWalkCases(t *testing.T, scripts map[string]string) {
 	t.Parallel()
 	for title, script := range scripts {
@@ -85,7 +85,8 @@ func (c *cluster) runWalkStep(step string) {
 	}
 }
 
-// The service svc runs between base and app, and the resource lead needs the promoted instance of db.
+// Configurations for random walks. The service svc is ordered after base and before app. The resource "lead" needs
+// the promoted instance of db.
 const (
 	walkChain = "primitive base ocf:test:traced params serves=up.svc\nlocation basehome base rule -inf: #kind ne cluster\n" +
 		"primitive svc ocf:test:traced params needs=up.base serves=up.app op monitor interval=2s\n" +
@@ -97,7 +98,9 @@ const (
 	walkDelays = "|sh for f in start.svc stop.svc stop.app start.base demote.db promote.db stop.lead migrate_to.vm; do echo 0.7 >slow.$f; done"
 )
 
-// Random administrator commands overlap. None of them justifies a fencing. QUORATE_WALK selects another seed.
+// This test runs random administrator commands without waiting for their effects to finish. None of the commands
+// is a reason to fence a node, so the cluster must not fence any node. The environment variable QUORATE_WALK sets
+// the random seed.
 func TestRandomAdministrationOfRemoteNodes(t *testing.T) {
 	seed, err := strconv.ParseUint(cmp.Or(os.Getenv("QUORATE_WALK"), "1"), 10, 64)
 	if err != nil {

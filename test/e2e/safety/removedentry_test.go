@@ -10,9 +10,10 @@ import (
 	"time"
 )
 
-// node4 has left the cluster, and its entry is removed while the cibd of node3 hangs. All nodes then lose power. node3
-// starts first, and an administrator changes two options there before the others start. The acknowledged removal must
-// survive. The control removes the entry with cibadmin instead of crm_node.
+// This test checks that the acknowledged removal of a node survives a power loss. Node4 has left the cluster, and
+// crm_node removes its entry while the cibd of node3 hangs. All nodes then lose power. Node3 starts first, and an
+// administrator changes two options there before the other nodes start. In the control case, cibadmin removes the
+// entry instead of crm_node.
 func TestRemovalOfNodeSurvivesBlackout(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := newCluster(t, 4)

@@ -13,7 +13,8 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// The CIB has fencing-enabled=true. The administrator sets stonith-enabled=false for a while, and then removes that.
+// This test checks that fencing works again after a temporary override has been deleted. The CIB has
+// fencing-enabled=true. An administrator sets stonith-enabled=false, and later deletes that setting.
 func TestFencingReturnsWhenOverrideIsRemoved(t *testing.T) {
 	t.Parallel()
 	for title, lines := range map[string][]string{
@@ -42,8 +43,10 @@ func TestFencingReturnsWhenOverrideIsRemoved(t *testing.T) {
 	}
 }
 
-// A replaced node gets an old dump, and is erased without quorum. The cluster took over its CIB before that dump was
-// made. In the control, the cluster created its CIB from nothing.
+// This test checks that the erased CIB of a replaced node does not replace a CIB that the cluster took over from
+// an edited cib.xml. Node3 starts in isolation from an old dump, which was made after the takeover. An
+// administrator erases the CIB on node3, and node3 then joins. In the control case, the cluster has created its
+// CIB from scratch.
 func TestErasedOldDumpDoesNotReplaceInheritedCIB(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := startedCluster(t, noFencing)
@@ -69,7 +72,8 @@ func TestErasedOldDumpDoesNotReplaceInheritedCIB(t *testing.T) {
 	})
 }
 
-// While the meta-data action keeps failing, a change must restart each service once.
+// This test checks that a parameter change restarts each affected service exactly once if the agent's meta-data
+// action keeps failing.
 func TestUncheckedReloadRestartsOnce(t *testing.T) {
 	breaks := func(c *cluster) {
 		c.write("ocf/test/db", 0o755, strings.Replace(c.read("ocf/test/db"), "\nmeta-data)", "\nmeta-data) exit 1;", 1))
@@ -100,7 +104,9 @@ func TestUncheckedReloadRestartsOnce(t *testing.T) {
 	})
 }
 
-// One command gives both names of an option. The newer name comes last and takes precedence, so its value must apply.
+// This test checks a command that sets both stonith-enabled and fencing-enabled, which are two names of one
+// option. The newer name, fencing-enabled, comes last in the command and takes precedence, so its value must
+// apply.
 func TestPropertyCommandDoesNotSwapValues(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := clusterWithService(t)

@@ -26,9 +26,11 @@ func TestRemovedReplicaInMaintenanceCountsAsPromoted(t *testing.T) {
 	})
 }
 
-// The promoted replica is removed in maintenance mode. Its dependent must stop first when the maintenance ends.
+// This test checks that a resource that depends on a promoted replica stops before that replica does. The replica
+// is removed from its bundle in maintenance mode, so it is stopped when the maintenance ends.
 func TestRemovedReplicaStopsAfterItsDependent(t *testing.T) {
-	// The agent is changed so that it also notices the stop of a promoted instance under the dependent.
+	// Patch the agent to report a violation if a promoted instance is stopped while the dependent resource is
+	// still running.
 	const watch = `|sh sed -i '/^stop)$/a if has top.$r.$m && has up.lead.*; then note VIOLATION: lead still runs; fi' ocf/test/traced`
 	const removed = ledBySecondReplica + watch + beginMaintenance + removeReplica
 	runWalkCases(t, map[string]string{
@@ -37,7 +39,8 @@ func TestRemovedReplicaStopsAfterItsDependent(t *testing.T) {
 	})
 }
 
-// The address of a removed replica must be stopped, even if a refresh comes first.
+// This test checks that the IP address of a replica is stopped after the replica has been removed from its bundle,
+// even if a refresh happens before the stop.
 func TestAddressOfRemovedReplicaIsStopped(t *testing.T) {
 	const (
 		removed = tracedDatabase + secondReplicaLeads + awaitSecondReplica + beginMaintenance + removeReplica
@@ -46,7 +49,8 @@ func TestAddressOfRemovedReplicaIsStopped(t *testing.T) {
 	runWalkCases(t, map[string]string{"control": removed + stopped, "refresh": removed + refreshAll + stopped})
 }
 
-// A bundle stops being promotable. The dependent of its promoted role must stop before the demotion.
+// This test checks that setting promoted-max=0 on a bundle stops the resource that depends on the promoted role
+// before the replica is demoted.
 func TestBundleIsDemotedAfterItsDependentIfPromotedMaxBecomesZero(t *testing.T) {
 	runWalkCases(t, map[string]string{
 		"control": ledBySecondReplica + "|crm resource demote box|event demote db|idle",
@@ -54,14 +58,17 @@ func TestBundleIsDemotedAfterItsDependentIfPromotedMaxBecomesZero(t *testing.T) 
 	})
 }
 
-// A guest node that runs a promoted instance is deleted while its host is in maintenance, so the instance stays promoted.
+// This test checks that no other instance is promoted after a guest node with a promoted instance has been deleted
+// from the configuration. The guest's host is in maintenance, so the instance in the guest stays promoted.
 func TestInstanceInDeletedGuestCountsAsPromoted(t *testing.T) {
 	const deleted = tracedGuest + tracedDatabase + "clone dbs db meta promotable=true\nlocation top dbs role=Promoted 100: g" +
 		"|file top.db.vm@node3|idle|crm node maintenance node3|idle|crm resource meta vm delete remote-node|idle"
 	runWalkCases(t, map[string]string{"control": deleted + "|sleep 4", "refresh": deleted + "|crm resource refresh dbs|idle|sleep 4"})
 }
 
-// These cases reach the same states as the tests above by other steps.
+// This test checks that a bundle does not get a second promoted replica while the host of its promoted replica is
+// in maintenance. The cases refresh all resources, rename the bundle, or remove the replica and then restart or
+// power off the host.
 func TestRemovedReplicaIsTrackedAfterOtherSteps(t *testing.T) {
 	const held = tracedDatabase + secondReplicaLeads + awaitSecondReplica + "|crm node maintenance node1|idle"
 	runWalkCases(t, map[string]string{
@@ -72,7 +79,8 @@ func TestRemovedReplicaIsTrackedAfterOtherSteps(t *testing.T) {
 	})
 }
 
-// A clone stops being promotable. The dependent of its promoted role must stop before the demotion.
+// This test checks that setting promotable=false on a clone stops the resource that depends on the promoted role
+// before the instance is demoted.
 func TestCloneIsDemotedAfterItsDependentIfPromotionIsTurnedOff(t *testing.T) {
 	const (
 		change = "|file up.lead.*|sh echo 3 >slow.stop.lead|crm resource meta dbs set promotable false|event demote db|idle"

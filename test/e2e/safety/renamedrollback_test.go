@@ -9,7 +9,8 @@ import (
 	"time"
 )
 
-// An unconfirmed commit renames c, and a later commit renames it again. Every version orders it before d.
+// This test checks that resource c stays ordered before resource d, as it is in every committed version. An
+// unconfirmed commit renames c, and a later commit renames it again. The cluster must refuse the rollback.
 func TestRollbackOfRenameKeepsOrder(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := editableChain(t, "order o Mandatory: c d")
@@ -27,7 +28,9 @@ func TestRollbackOfRenameKeepsOrder(t *testing.T) {
 	})
 }
 
-// An unconfirmed commit bans a resource from every node by mistake, and a later commit renames that resource.
+// This test checks that a rollback restores a location rule even if the resource has been renamed since. An
+// unconfirmed commit bans the resource from every node by mistake, and a later commit renames the resource. The
+// resource must start after the rollback.
 func TestRollbackRestoresRuleOfRenamedResource(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := editableChain(t, "location l c rule -inf: #uname eq node9")
@@ -40,7 +43,8 @@ func TestRollbackRestoresRuleOfRenamedResource(t *testing.T) {
 	})
 }
 
-// An unconfirmed commit renames a fence device, and a later commit renames it again. Nobody edits the levels.
+// This test checks that a fence device stays in its fencing level after the deadline of an unconfirmed commit.
+// That commit renames the device, and a later commit renames it again. Nobody edits the levels.
 func TestRollbackOfRenameKeepsFencingLevel(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := outletCluster(t, sharedStrips+"fencing_topology node3: a,b")
@@ -56,7 +60,8 @@ func TestRollbackOfRenameKeepsFencingLevel(t *testing.T) {
 	})
 }
 
-// An unconfirmed commit changes the score of a rule, and a later commit appends a ban to the same constraint.
+// This test checks that a rollback keeps a rule that a later commit has appended to the same constraint. The
+// unconfirmed commit changes the score of the first rule, and the appended rule is a ban.
 func TestRollbackKeepsAppendedRule(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		const changed, ban = "location l c rule 60: #uname eq node1", " rule -inf: #uname eq node3"
@@ -70,7 +75,9 @@ func TestRollbackKeepsAppendedRule(t *testing.T) {
 	})
 }
 
-// An unconfirmed commit renames a resource. Later commits rename it again, and give it its first parameter.
+// This test checks that a rollback does not create a second copy of a resource. An unconfirmed commit renames a
+// resource that has no parameters. Later commits rename the resource again and add a parameter. The cluster must
+// refuse the rollback.
 func TestRollbackDoesNotDuplicateEditedResource(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := startedCluster(t, fenceDevice+"property stop-all-resources=true")

@@ -8,9 +8,10 @@ import (
 	"testing"
 )
 
-// A guest is down, and its service has moved to a cluster node. In maintenance mode, an administrator boots the guest,
-// moves the service back by hand and refreshes all resources. When the maintenance ends, the cluster must probe the guest
-// before it starts the service anywhere. In the controls, no start of the guest has failed.
+// This test checks that the cluster probes a repaired guest node before it starts the guest's service anywhere.
+// The guest has failed to start, and its service has moved to a cluster node. In maintenance mode, an
+// administrator boots the guest, moves the service back by hand, and refreshes all resources. The maintenance then
+// ends. In the control cases, the guest is down for a reason other than a failed start.
 func TestRepairedGuestIsProbedBeforeServiceStartsElsewhere(t *testing.T) {
 	const (
 		config = tracedGuest + "location only vm rule -inf: #uname ne node2\n" + tracedService + "location far svc 200: g\n"
@@ -27,9 +28,10 @@ func TestRepairedGuestIsProbedBeforeServiceStartsElsewhere(t *testing.T) {
 	})
 }
 
-// A guest crashes during a storage outage, and neither the guest nor its service can start anywhere. After the outage, an
-// administrator turns on maintenance mode, starts both by hand where they last ran, and refreshes all resources. The
-// service must not start a second time when the maintenance ends. In the control, the guest's start is never attempted.
+// This test checks that a service that was started by hand in a repaired guest node does not start a second time.
+// The guest crashes during a storage outage, and neither the guest nor the service can start anywhere. After the
+// outage, an administrator turns on maintenance mode, starts both by hand where they last ran, and refreshes all
+// resources. The maintenance then ends. In the control case, the cluster never tries to start the guest.
 func TestServiceInRepairedGuestDoesNotStartTwice(t *testing.T) {
 	const (
 		config = tracedGuest + "location only vm rule -inf: #uname ne node2\n" + tracedService + "location far svc 200: g\n"
@@ -45,8 +47,10 @@ func TestServiceInRepairedGuestDoesNotStartTwice(t *testing.T) {
 	})
 }
 
-// The cluster has started a guest whose daemon does not answer. In maintenance mode, an administrator repairs the daemon,
-// moves the service back by hand and refreshes only the service and the connection.
+// This test checks that the cluster probes a guest node after its remote daemon has been repaired, and does not
+// start the service elsewhere. The cluster has started the guest, but the daemon does not answer. In maintenance
+// mode, an administrator repairs the daemon, moves the service back by hand, and refreshes only the service and
+// the connection.
 func TestGuestIsProbedAfterRepairOfItsDaemon(t *testing.T) {
 	runWalkCases(t, map[string]string{
 		"repair": "primitive vm ocf:test:traced params guest=127.0.0.15 " +
@@ -62,9 +66,10 @@ func TestGuestIsProbedAfterRepairOfItsDaemon(t *testing.T) {
 	})
 }
 
-// One replica of a bundle fails to start. In maintenance mode, an administrator starts its container, switches the promoted
-// role over to it by hand and refreshes all resources. No second instance may be promoted when the maintenance ends. In the
-// control, the replica is down because of a ban.
+// This test checks that a bundle does not get two promoted instances after a replica has been repaired by hand.
+// The replica's container fails to start. In maintenance mode, an administrator starts the container, moves the
+// promoted role to that replica, and refreshes all resources. The maintenance then ends. In the control case, the
+// replica is down because of a ban.
 func TestInstanceInRepairedReplicaIsProbedBeforePromotion(t *testing.T) {
 	const (
 		config = tracedDatabase + "bundle box podman image=i replicas=2 promoted-max=1 network ip-range-start=127.0.0.21 primitive db\n" +

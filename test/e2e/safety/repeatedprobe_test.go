@@ -11,8 +11,10 @@ import (
 	"time"
 )
 
-// The service and its configuration file are removed from node3 during maintenance, so the agent reports an invalid
-// parameter there. The administrator cleans up the failed probe, and the service starts on node1.
+// This test checks that a cleaned-up probe failure does not disturb the service when failure-timeout passes. The
+// service and its configuration file are removed from node3 during maintenance, so the probe there reports an
+// invalid parameter. An administrator cleans up the failure, and the service starts on node1. The service must
+// keep running, and the cluster must not fence any node.
 func TestCleanedUpProbeStaysBelievedAfterExpiry(t *testing.T) {
 	t.Parallel()
 	for _, title := range []string{"0 2", "15s 5", "15s 2"} {
@@ -41,7 +43,9 @@ func TestCleanedUpProbeStaysBelievedAfterExpiry(t *testing.T) {
 	}
 }
 
-// A probe finds the instance on node3 promoted but unhealthy. The node is in maintenance, and its stack then stops.
+// This test checks that an instance still counts as promoted after the failure of its probe has expired. The probe
+// finds the instance on node3 promoted but unhealthy. Node3 is in maintenance, and its cluster stack then stops.
+// Node1 must not be promoted.
 func TestExpiredProbeFailureKeepsPromotedRole(t *testing.T) {
 	t.Parallel()
 	for _, expiry := range []string{"0", "15s"} {
@@ -70,7 +74,9 @@ func TestExpiredProbeFailureKeepsPromotedRole(t *testing.T) {
 	}
 }
 
-// Probes are turned off, and a daemon dies while an expired probe is being repeated.
+// This test checks that a service does not run twice if a repeated probe is interrupted. The first probe has
+// failed, and the probe is repeated because that failure has expired. The controller or the executor dies during
+// the repetition. Startup probes are disabled.
 func TestInterruptedRepeatOfProbeKeepsOneCopy(t *testing.T) {
 	t.Parallel()
 	for _, daemon := range []string{"control", "crmd", "lrmd"} {

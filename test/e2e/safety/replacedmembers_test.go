@@ -10,7 +10,8 @@ import (
 	"time"
 )
 
-// Two administrators edit one group. The second commit must be refused if either has replaced a member.
+// This test checks that the second of two concurrent commits to one group is refused if either commit has replaced
+// a member of the group.
 func TestConcurrentGroupEditsKeepOrder(t *testing.T) {
 	t.Parallel()
 	for title, s := range map[string]struct{ before, edit, other string }{
@@ -48,7 +49,8 @@ func TestConcurrentGroupEditsKeepOrder(t *testing.T) {
 	}
 }
 
-// An unconfirmed commit deletes an order, and a later one renames a resource. The rollback must say what it leaves out.
+// This test checks that a rollback logs a resource reference that it cannot restore. An unconfirmed commit deletes
+// an order constraint, and a later commit renames one of the constraint's resources.
 func TestRollbackLogsResourceThatItCannotOrder(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := editableChain(t, "order o Mandatory: a c d")
@@ -63,7 +65,8 @@ func TestRollbackLogsResourceThatItCannotOrder(t *testing.T) {
 	})
 }
 
-// A rollback only waits for quorum, so the status must not call it impossible. The control is that it later succeeds.
+// This test checks the status while a rollback is waiting for quorum. The status must say that the rollback is
+// postponed, not that it is impossible. The test then restores quorum to show that the rollback succeeds.
 func TestStatusDoesNotCallPostponedRollbackImpossible(t *testing.T) {
 	c := startedCluster(t, fenceDevice)
 	c.stop(3)

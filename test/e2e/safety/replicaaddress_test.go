@@ -5,7 +5,8 @@ package safety
 
 import "testing"
 
-// The address of a replica must outlast the replica's service, even if the address is no longer configured.
+// This test checks that the IP address of a bundle's replica stops only after the replica's service has stopped,
+// even if the address has been removed from the configuration.
 func TestReplicaAddressStopsAfterItsService(t *testing.T) {
 	const (
 		bundle = tracedDatabase + "bundle box podman image=i replicas=2 promoted-max=1 network ip-range-start=127.0.0.21 primitive db"
@@ -20,8 +21,8 @@ func TestReplicaAddressStopsAfterItsService(t *testing.T) {
 	})
 }
 
-// As on a real host, a replica cannot be reached once its address has stopped. A replica that is removed must still
-// stop its service, and must not be fenced.
+// This test checks that a replica that is removed from its bundle stops its service normally instead of being
+// fenced. As on a real host, the replica becomes unreachable once its IP address has stopped.
 func TestRemovedReplicaStaysReachableUntilItsServiceStops(t *testing.T) {
 	const (
 		bundle = tracedDatabase + "bundle box podman image=i replicas=2 promoted-max=1 network ip-range-start=127.0.0.21 primitive db\n" +

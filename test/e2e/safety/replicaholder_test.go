@@ -11,8 +11,9 @@ const promotedOnRemote = tracedRemote + tracedDatabase +
 	"location far box 500: node4\nlocation near box 400: node2\nlocation lead box role=Promoted 100: node4\n" +
 	"|file top.db.*@node4|idle"
 
-// The node that holds a replica's connection dies while the replica's container cannot be stopped. The replica keeps
-// running, so no other replica may be promoted.
+// This test checks that no other replica is promoted while the promoted replica keeps running on a remote node.
+// The cluster node that runs the replica's connection dies, and the cluster is not allowed to stop the replica's
+// container.
 func TestReplicaOnRemoteNodeIsNotFencedWithoutItsContainer(t *testing.T) {
 	const loss = "|off 3|event fenced node3|sleep 8|never fencing node4"
 	runWalkCases(t, map[string]string{
@@ -23,7 +24,9 @@ func TestReplicaOnRemoteNodeIsNotFencedWithoutItsContainer(t *testing.T) {
 	})
 }
 
-// A remote node that hosts a promoted replica, or the holder of its connection, has to be fenced.
+// This test checks that a bundle has at most one promoted replica during a fencing, and has one afterward. The
+// fenced node is either the remote node that hosts the promoted replica, or the cluster node that runs the
+// connection to that remote node.
 func TestReplicaOnRemoteNodeIsPromotedOnceThroughFencing(t *testing.T) {
 	const other = "|load primitive other ocf:test:traced\nlocation pin other 100: "
 	const failedStop = "|idle|sh touch fail.stop.other|crm resource stop other"
@@ -35,8 +38,9 @@ func TestReplicaOnRemoteNodeIsPromotedOnceThroughFencing(t *testing.T) {
 	})
 }
 
-// The container of a replica is unmanaged, and the holder of the replica's connection dies. The container keeps
-// running, so the replica must not count as fenced, whichever replica the scheduler wants to promote.
+// This test checks that a replica does not count as fenced while its unmanaged container keeps running. The
+// cluster node that runs the replica's connection dies. The result must not depend on which replica the scheduler
+// prefers to promote.
 func TestReplicaInMaintenanceIsNotFencedWithItsHolder(t *testing.T) {
 	const (
 		maintenance = "|crm node maintenance node4|idle"

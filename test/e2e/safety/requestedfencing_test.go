@@ -10,7 +10,8 @@ import (
 	"time"
 )
 
-// The device reports success without switching the machine off. The client must not be told of a success.
+// This test checks that a fencing request fails if the target is still running although the fence device has
+// reported success.
 func TestClientIsNotToldOfSuccessWhileMachineRuns(t *testing.T) {
 	c := startedCluster(t, fenceDevice+service+preferNode3)
 	c.awaitService(3)
@@ -24,8 +25,8 @@ func TestClientIsNotToldOfSuccessWhileMachineRuns(t *testing.T) {
 	}
 }
 
-// A fabric switch cuts off a node that stays in the ring and cannot stop its service. A request to unfence that node must
-// not reconnect the old copy.
+// This test checks that a manual unfencing does not give the disks back to a node that still runs an old copy of
+// the service. A fabric switch has fenced node3, but node3 stays in the ring and cannot stop the service.
 func TestOldCopyOnRingMemberStaysCutOffOnRequest(t *testing.T) {
 	for title, lose := range map[string]func(*cluster){
 		"controller hangs": func(c *cluster) {
@@ -68,8 +69,9 @@ func TestOldCopyOnRingMemberStaysCutOffOnRequest(t *testing.T) {
 	}
 }
 
-// The device unfences only on the target, so a request cannot succeed while the target is absent. Requests arrive
-// throughout the return of a node whose old copy is unmanaged. None of them may reconnect that copy.
+// This test checks that a manual unfencing does not give the disks back to a returning node that still runs an
+// unmanaged old copy of the service. The device's action "on" runs only on the target, so a request cannot succeed
+// while the target is absent. The test therefore repeats the request throughout the time in which node3 rejoins.
 func TestOldCopyOnReturningNodeStaysCutOffOnRequest(t *testing.T) {
 	for title, tc := range map[string]struct{ lose, recover func(*cluster) }{
 		"stack killed": {killStackOfNode3, func(c *cluster) { c.start(3) }},

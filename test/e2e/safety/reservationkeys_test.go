@@ -13,7 +13,8 @@ import (
 	"time"
 )
 
-// persistProgram simulates sg_persist. As on a real disk, each node has one key, and several nodes can have the same.
+// persistProgram simulates sg_persist. As on a real disk, each node has one reservation key, and several nodes can
+// have the same key.
 const persistProgram = `#!/bin/sh
 mkdir -p @DIR@/disks/shared && cd @DIR@/disks/shared || exit 1
 while [ $# -gt 0 ]; do
@@ -61,8 +62,9 @@ func (c *cluster) keyOwners() (owners string) {
 	return owners
 }
 
-// By default, fence_scsi derives a node's key from its position in the nodelist, which changes if an earlier node is removed.
-// The manual therefore prescribes key_value=hash.
+// This test checks that fence_scsi revokes the right reservation key after a node has been removed from the
+// nodelist. By default, the agent derives a node's key from the node's position in the list, which changes if an
+// earlier node is removed. The manual therefore prescribes key_value=hash.
 func TestReservationIsRevokedAfterNodeRemoval(t *testing.T) {
 	for title, params := range map[string]string{"removed": "key_value=hash", "replaced": "key_value=hash", "converted": ""} {
 		t.Run(title, func(t *testing.T) {
@@ -117,7 +119,8 @@ func TestReservationIsRevokedAfterNodeRemoval(t *testing.T) {
 	}
 }
 
-// An agent that was truncated, for example by a crash during its installation, must not count as a successful fencing.
+// This test checks that running an empty fence agent does not count as a successful fencing. A crash during the
+// installation of an agent can leave such a file.
 func TestEmptyFenceAgentDoesNotSucceed(t *testing.T) {
 	c := outletCluster(t, powerStrip("a", "a", 3))
 	for n := 1; n <= 2; n++ {
@@ -153,7 +156,8 @@ show_docs(o, {"shortdesc": "", "longdesc": "", "vendorurl": ""})
 sys.exit(fence_action(None, o, lambda conn, o: switch(o["--action"], o["--plug"]), get, None, cycle))
 `
 
-// Both outlets in a node's map entry must be off together, unless the setting that prevents it draws a warning.
+// This test checks that two outlets in one pcmk_host_map entry are off at the same time during a fencing. If a
+// device parameter makes that impossible, crm_verify must warn about the parameter.
 func TestMappedOutletsAreOffTogether(t *testing.T) {
 	for _, param := range []string{"plug=dynamic", "port=dynamic", "method=cycle"} {
 		t.Run(param, func(t *testing.T) {

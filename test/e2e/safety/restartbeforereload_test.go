@@ -11,8 +11,9 @@ import (
 	"time"
 )
 
-// clusterWithQuorumDisk starts two nodes with a quorum disk, and runs the service on node2. If grows is set, it then adds a
-// third node to the files, but does not reload. Finally, it stops node1. An empty bin selects the usual programs.
+// clusterWithQuorumDisk starts two nodes with a quorum disk, and runs the service on node2. If grows is set, it
+// then adds a third node to each corosync.conf, but does not reload the files. Finally, it stops node1. The nodes
+// run the programs in the directory bin, or the programs under test if bin is empty.
 func clusterWithQuorumDisk(t *testing.T, bin, fencing string, grows bool) *cluster {
 	c := newCluster(t, 3, "token: 3000")
 	c.bin = cmp.Or(bin, c.bin)
@@ -40,8 +41,8 @@ func clusterWithQuorumDisk(t *testing.T, bin, fencing string, grows bool) *clust
 	return c
 }
 
-// Node1 restarts with a longer nodelist before the reload. Node2 is healthy and can reach the quorum disk throughout, so its
-// service must keep running.
+// This test checks that node2 keeps its service if node1 restarts with a longer nodelist that node2 has not
+// reloaded yet. Node2 is healthy and can reach the quorum disk throughout.
 func TestRestartWithLongerNodelistKeepsQuorumOfPeer(t *testing.T) {
 	withControl(t, func(t *testing.T, grows bool) {
 		c := clusterWithQuorumDisk(t, "", fenceDevice, grows)
@@ -54,8 +55,8 @@ func TestRestartWithLongerNodelistKeepsQuorumOfPeer(t *testing.T) {
 	})
 }
 
-// Node1 restarts with a longer nodelist before the reload, and the service on node2 takes long to stop. No watchdog may
-// reset a node.
+// This test checks that no watchdog resets a node if node1 restarts with a longer nodelist that node2 has not
+// reloaded yet. The service on node2 is slow to stop.
 func TestRestartWithLongerNodelistResetsNoNode(t *testing.T) {
 	bin := fakeWatchdogPrograms(t)
 	withControl(t, func(t *testing.T, grows bool) {
@@ -73,8 +74,8 @@ func TestRestartWithLongerNodelistResetsNoNode(t *testing.T) {
 	})
 }
 
-// The service prefers node1, which restarts with a longer nodelist before the reload. Both nodes are healthy, so the service
-// must run on one of them.
+// This test checks that the service runs on exactly one node after node1 has restarted with a longer nodelist that
+// node2 has not reloaded yet. The service prefers node1, and both nodes are healthy.
 func TestServiceRunsAfterPreferredNodeRestartsWithLongerNodelist(t *testing.T) {
 	bin := fakeWatchdogPrograms(t)
 	withControl(t, func(t *testing.T, grows bool) {

@@ -48,9 +48,10 @@ func TestInterleavedDependentWaitsForServiceInRetriedBundle(t *testing.T) {
 	})
 }
 
-// A bundle has two replicas, and an interleaved clone or a second bundle needs the replica on its own host. One container
-// has to run on node1, either after a failed start on node3 or because of a ban (control). The dependent on node1 must wait
-// for the service in that container.
+// This test checks that an interleaved dependent waits for the service of the replica on its own host. A bundle
+// has two replicas, and the dependent is an interleaved clone or a second bundle. One container moves to node1
+// after a failed start on node3, or in the control cases because of a ban. The dependent on node1 must not start
+// before the service in that container.
 func TestInterleavedDependentWaitsForItsOwnRetriedReplica(t *testing.T) {
 	const (
 		first = "primitive svc ocf:test:traced params many=1 op monitor interval=2s\n" +
@@ -74,7 +75,8 @@ func TestInterleavedDependentWaitsForItsOwnRetriedReplica(t *testing.T) {
 	})
 }
 
-// A resource needs both replicas of a bundle. One container fails to start once, and then starts on another host.
+// This test checks that a resource that needs both replicas of a bundle (clone-min=2) waits for the services of
+// both. One container fails to start once, and then starts on another host.
 func TestDependentWaitsForMinimumOfRetriedReplicas(t *testing.T) {
 	const (
 		config = "primitive svc ocf:test:traced params many=1 op monitor interval=2s\n" +
