@@ -179,9 +179,9 @@ func (c sbdCluster) sameListings() {
 	}
 }
 
-// This test checks that Quorate's SBD implementation interoperates with Debian's sbd, on a disk
-// that Quorate has formatted. It tries each SBD fence agent against two nodes. On one node,
-// Debian's sbd watches the disk. On the other, lrmd does.
+// This test checks that Quorate's SBD implementation interoperates with Debian's sbd, on a disk that Quorate has
+// formatted. Debian's sbd watches the disk on node1, and lrmd watches it on node2. The test tries each SBD fence
+// agent against both nodes.
 func TestDebianSBDInteroperatesWithQuorateSBD(t *testing.T) {
 	c := newDebianSBDCluster(t)
 	c.onAll("echo SBD_DEVICE=" + sbdDisk + " >>/etc/default/sbd")
@@ -214,8 +214,9 @@ func needSBDPackages(t *testing.T) {
 	}
 }
 
-// The test freezes a file system to simulate a disk that has lost all its paths. In both
-// situations, a write blocks and cannot be interrupted.
+// This test checks that fence_quorate_sbd succeeds if one of three disks hangs. It puts that disk on a frozen file
+// system to simulate a disk that has lost all its paths. As on such a disk, a write to a frozen file system blocks
+// and cannot be interrupted.
 func TestSBDFencesDespiteOneHungDisk(t *testing.T) {
 	requireWatchdogTests(t)
 	c := newSBDCluster(t, 1)

@@ -91,7 +91,8 @@ rsc_ticket ledger-here main: ledgers:Promoted loss-policy=demote`)
 	lab.Until(t, settleTimeout, "no node has the address", c.notHeld(addressThing))
 }
 
-// cutOffSite disconnects the site that runs the service, and returns the site that takes over.
+// cutOffSite disconnects the site "lost", which runs the service, from the network. It returns the site that takes
+// the service over.
 func (c *cluster) cutOffSite(lost *lab.Node, policy string) (next *lab.Node) {
 	c.t.Helper()
 	c.doManualStep("cut the network of " + lost.Name)

@@ -25,8 +25,8 @@ func TestPeersWaitForMessagingDaemonOnlyIfItWillRestart(t *testing.T) {
 	c.awaitIdle()
 
 	c.overrideMessaging(active, "RestartSec=4s")
-	// Kill the daemon twice. The second time covers a daemon that inherited its socket from the
-	// previous process.
+	// Kill the daemon twice, so that the test also covers a daemon that inherited its socket from the previous
+	// process.
 	for range 2 {
 		c.killDaemon(active, active, daemonName{"messagingd", true})
 	}
@@ -37,7 +37,8 @@ func TestPeersWaitForMessagingDaemonOnlyIfItWillRestart(t *testing.T) {
 	c.overrideMessaging(active, "Restart=no")
 	active.Signal("messagingd", syscall.SIGKILL)
 	c.awaitMove(active, settleTimeout)
-	// The peer that notices the closed port first forms the new ring, so the other one may never notice it.
+	// Search the logs of both peers. The first peer to notice the closed port forms the new ring, so the second
+	// peer might never notice the port.
 	var logs []string
 	for _, n := range c.members() {
 		if n != active {

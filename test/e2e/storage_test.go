@@ -31,9 +31,9 @@ func (c *cluster) awaitStored(n *lab.Node, id string) {
 	})
 }
 
-// The test deletes the CIB directory on the active node twice. The first time, it
-// recreates the directory as the manual describes. The second time, it does not. In both
-// cases the service must keep running and the CIB must be written to disk again.
+// This test checks that the service keeps running and the CIB is written to disk again after the CIB directory is
+// deleted. It deletes the directory on the active node twice. After the first deletion, the test recreates the
+// directory as the manual describes. After the second, it leaves the directory missing.
 func TestDeletedCIBDirectoryIsRestoredWithoutDowntime(t *testing.T) {
 	c := startedCluster(t, 3)
 	active := c.startWeb(noFencing)

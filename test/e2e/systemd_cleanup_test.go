@@ -8,8 +8,9 @@ import (
 	"testing"
 )
 
-// systemd marks this unit as failed because it has to kill a leftover process, although the stop command succeeds.
-// The unit must move both when its node goes into standby and when its stack stops.
+// This test checks that a oneshot unit can move if its stop command succeeds but leaves a process behind. systemd
+// has to kill that process, and therefore marks the unit as failed. The test moves the unit once by putting its
+// node into standby, and once by stopping the node's stack.
 func TestOneshotUnitMovesIfOnlyItsCleanupFails(t *testing.T) {
 	const (
 		name = "leftover"

@@ -12,8 +12,9 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// checkDaemonsAreRestarted configures one resource for each agent on node1, kills each daemon, and waits for its second
-// start. Each daemon writes its PID to /run/NAME.pid and appends a line to /run/NAME.starts.
+// checkDaemonsAreRestarted configures one resource on node1 for each of the given agents. It kills the daemon of
+// each resource, and waits until the daemon has been started a second time. Each daemon must write its PID to
+// /run/NAME.pid and append a line to /run/NAME.starts when it starts.
 func (c *cluster) checkDaemonsAreRestarted(t *testing.T, signal string, agents ...string) {
 	t.Helper()
 	node, text := c.Node(1), ""
@@ -41,8 +42,9 @@ func (c *cluster) checkDaemonsAreRestarted(t *testing.T, signal string, agents .
 	}
 }
 
-// The cluster must restart a dead daemon behind an umbrella unit, whichever class the resource has. The init scripts
-// pass every action on to systemd.
+// This test checks that the cluster restarts a dead daemon that runs as a part of an umbrella unit (see
+// umbrellaService). It covers the resource classes systemd, service and lsb. The init scripts pass every action on
+// to systemd.
 func TestDeathOfOnlyPartIsNoticedByScriptClasses(t *testing.T) {
 	files := map[string]string{}
 	for _, name := range []string{"dbunit", "dbservice", "dblsb"} {
@@ -54,7 +56,9 @@ func TestDeathOfOnlyPartIsNoticedByScriptClasses(t *testing.T) {
 	clusterWithUnits(t, files).checkDaemonsAreRestarted(t, "KILL", "systemd:dbunit", "service:dbservice", "lsb:dblsb")
 }
 
-// Debian's PostgreSQL has an umbrella unit and an init script. The service class prefers the script.
+// This test checks that the cluster restarts Debian's PostgreSQL after the server is killed. The package has both
+// an umbrella unit (see umbrellaService) and an init script. The resource class "service", which the test uses,
+// prefers the script.
 func TestDeathOfDebianPostgreSQLIsRecovered(t *testing.T) {
 	c := clusterWithUnits(t, nil)
 	node := c.Node(1)
@@ -69,8 +73,8 @@ func TestDeathOfDebianPostgreSQLIsRecovered(t *testing.T) {
 	lab.Until(t, formTimeout, "the server accepts connections again", func() error { return node.Exec(t.Context(), "pg_isready").Err() })
 }
 
-// The cluster must restart the dead daemon of a unit with RemainAfterExit=yes. If systemd does not know the daemon, the
-// executor must warn of that.
+// This test checks that the cluster restarts the dead daemon of a unit with RemainAfterExit=yes. If systemd does
+// not know the daemon's PID, the executor must instead warn that the death of the daemon could go unnoticed.
 func TestDeathOfDaemonOfRemainingUnitIsNoticed(t *testing.T) {
 	unit := func(name, settings string) string {
 		return fmt.Sprintf("[Service]\nType=forking\nRemainAfterExit=yes\n%s\n"+

@@ -9,8 +9,9 @@ import (
 	"time"
 )
 
-// The script's stop ends its daemon, but fails before it releases the address. The cluster must notice the failure even
-// if systemd ran that stop. An unrelated unit keeps the machine up for a while.
+// This test checks that a node is fenced if the stop action of an init script fails, even if systemd ran that
+// action. The action ends the script's daemon, but fails before it releases the floating IP address. An unrelated
+// unit that is slow to stop delays the poweroff.
 func TestFailedStopOfInitScriptIsNoticed(t *testing.T) {
 	files := map[string]string{
 		"slow.service": "[Unit]\nBefore=quorate-messagingd.service\n" + idleService + "ExecStop=/bin/sleep 10\n",

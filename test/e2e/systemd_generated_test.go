@@ -14,8 +14,9 @@ import (
 // debianScript returns an init script that passes its actions on to systemd, as Debian's scripts do.
 func debianScript(body string) string { return "#!/bin/sh\n. /lib/lsb/init-functions\n" + body }
 
-// The unit that systemd generates from an init script stays active when the daemon dies. The cluster must restart such a
-// service, but must leave alone those whose scripts have a useless status action or none.
+// This test checks that the cluster restarts the dead daemon of an init script, although the unit that systemd
+// generates from the script stays active. The cluster must not restart a service whose script has no status
+// action, or whose status action always reports "stopped".
 func TestDeathOfADaemonBehindAGeneratedUnitIsRecovered(t *testing.T) {
 	daemon := debianScript(`name=${0##*/}
 case $1 in
@@ -52,8 +53,10 @@ esac
 	t.Log(c.run(node, "crm_mon", "-1"))
 }
 
-// An init script launches its daemon, but its start does not succeed on node1. The daemon must be gone before the resource
-// starts on node2. A cleanup in maintenance mode makes the cluster rely on a probe.
+// This test checks that a daemon does not stay behind after a failed start. An init script launches its daemon on
+// node1, and its start action then times out or fails. The daemon must be gone before the resource starts on
+// node2. In the "cleanup" cases, the failure is cleaned up in maintenance mode, so only a probe can tell the
+// cluster about the daemon.
 func TestDaemonOfInitScriptRunsOnceIfItsStartFails(t *testing.T) {
 	script := debianScript(`case $1 in
 start) setsid sleep 4242 </dev/null >/dev/null 2>&1 & echo $! >/run/db.pid

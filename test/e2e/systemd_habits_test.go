@@ -12,7 +12,8 @@ import (
 	"time"
 )
 
-// umbrellaService does nothing itself. Its parts do the work.
+// umbrellaService is the [Service] section of an umbrella unit, which is a unit that does nothing itself. The work
+// is done by its parts: units that it starts and that are tied to it, for example with PartOf=.
 const umbrellaService = "[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=/bin/true\n"
 
 // expectEvents checks the words that the units have appended to the shared event file.
@@ -25,8 +26,9 @@ func (c *cluster) expectEvents(want string) {
 	}
 }
 
-// The script adds an address and announces it in the background for two seconds. That helper is not a daemon, so the
-// failure of the stop command must still count.
+// This test checks that the failed stop of an init script still counts if the script once ran a short background
+// process. The start action adds the floating IP address and runs a helper for two seconds, as if to announce the
+// address. The helper must not be mistaken for a daemon whose exit shows that the service has stopped.
 func TestScriptWithBackgroundHelperRunsOnceIfItsStopFails(t *testing.T) {
 	for name, helper := range map[string]string{"foreground": "sleep 2", "background": "sleep 2 &"} {
 		t.Run(name, func(t *testing.T) {
@@ -36,8 +38,9 @@ func TestScriptWithBackgroundHelperRunsOnceIfItsStopFails(t *testing.T) {
 	}
 }
 
-// systemd does not stop the parts of a service whose daemon crashes. A probe must not report that service as stopped,
-// because the cluster would then never stop the parts.
+// This test checks that the parts of a crashed service (the units that are tied to it with PartOf=) are stopped
+// before the resource moves. systemd does not stop them when the service's daemon crashes. A probe must not report
+// the service as stopped, because the cluster would then never stop the parts.
 func TestPartOfCrashedUnitRunsOnceAfterProbe(t *testing.T) {
 	for name, command := range map[string]string{
 		"no probe":         "true",
@@ -61,7 +64,9 @@ func TestPartOfCrashedUnitRunsOnceAfterProbe(t *testing.T) {
 	}
 }
 
-// The application is ordered after the suite, so it must not start before the suite's database has started.
+// This test checks that the start of an umbrella unit completes only when its parts have started. The resource
+// app.service is ordered after suite.service, so it must not start before db.service, which is a part of
+// suite.service.
 func TestStartWaitsForPartsOfUnit(t *testing.T) {
 	for _, order := range []string{"Before", "After"} {
 		t.Run(order, func(t *testing.T) {
@@ -77,11 +82,13 @@ func TestStartWaitsForPartsOfUnit(t *testing.T) {
 	}
 }
 
-// The death of a resource's only daemon must be recovered, or shown in the status.
+// This test checks that the status shows a failure when the only daemon of a resource is killed. The daemon runs
+// either in the resource's own unit or in a part of that unit.
 func TestDeathOfOnlyDaemonIsNoticed(t *testing.T) {
 	files := map[string]string{
 		"plain.service": idleService,
-		// Debian's postgresql.service and postgresql@.service have these relations.
+		// These two units depend on each other in the same way as Debian's postgresql.service and
+		// postgresql@.service.
 		"suite.service": "[Unit]\nWants=db.service\n" + umbrellaService,
 		"db.service":    "[Unit]\nPartOf=suite.service\nBefore=suite.service\n" + idleService,
 	}
@@ -100,7 +107,9 @@ func TestDeathOfOnlyDaemonIsNoticed(t *testing.T) {
 	}
 }
 
-// systemd stops these workers together with the resource's unit, so the stop has to wait for them.
+// This test checks that the stop of a resource waits for a worker unit that the resource starts through a systemd
+// target. systemd stops the worker together with the resource's unit, but the worker needs 6 s to release the
+// floating IP address.
 func TestStopWaitsForWorkersOfTarget(t *testing.T) {
 	worker := addressUnit("oneshot", "/bin/sh -c 'sleep 6; "+deleteAddressCommand+"'")
 	for _, tc := range []struct{ name, target, worker string }{
@@ -118,7 +127,9 @@ func TestStopWaitsForWorkersOfTarget(t *testing.T) {
 	}
 }
 
-// orderedStopUnits record their stops. The application's stop is slow, so the database stops first unless it waits.
+// orderedStopUnits holds units for tests of the stop order. The units app.service and db.service record their
+// stops in the shared event file. The stop of app.service is slow, so db.service finishes stopping first unless it
+// is made to wait.
 var orderedStopUnits = map[string]string{
 	"app.service":   idleService + "ExecStop=/bin/sh -c 'sleep 3; echo app >>/run/lab/events'\n",
 	"db.service":    idleService + "ExecStop=/bin/sh -c 'echo db >>/run/lab/events'\n",
@@ -126,11 +137,13 @@ var orderedStopUnits = map[string]string{
 	"late.service":  "[Unit]\nAfter=multi-user.target\n" + idleService,
 }
 
-// lateUnitRuns lists a control and several runs with the late unit, because systemd would break an ordering cycle at
-// an arbitrary job.
+// lateUnitRuns lists the unit to use in each run of a test. The control run uses early.service. The other runs use
+// late.service, which is ordered after multi-user.target and could create an ordering cycle. They are repeated
+// because systemd breaks such a cycle by dropping an arbitrary job.
 var lateUnitRuns = []string{"early", "late", "late", "late", "late"}
 
-// A resource whose unit starts after the cluster must not keep a mount unit from stopping at poweroff.
+// This test checks that a mount resource stops without fencing at poweroff, even if the unit of another resource
+// is ordered after multi-user.target, and therefore after the cluster.
 func TestLateUnitCausesNoFencingOfMountAtPoweroff(t *testing.T) {
 	for _, unit := range lateUnitRuns {
 		t.Run(unit, func(t *testing.T) {
@@ -144,7 +157,8 @@ func TestLateUnitCausesNoFencingOfMountAtPoweroff(t *testing.T) {
 	}
 }
 
-// A resource whose unit starts after the cluster must not change the order in which other resources stop.
+// This test checks that resources stop in the configured order at poweroff, even if the unit of an unrelated
+// resource is ordered after multi-user.target, and therefore after the cluster.
 func TestLateUnitKeepsOtherUnitsInOrderAtPoweroff(t *testing.T) {
 	for _, unit := range lateUnitRuns {
 		t.Run(unit, func(t *testing.T) {
@@ -159,8 +173,9 @@ func TestLateUnitKeepsOtherUnitsInOrderAtPoweroff(t *testing.T) {
 	}
 }
 
-// A daemon fails once while the stack starts, and systemd restarts it. The node then joins and runs resources, so a
-// later poweroff must stop them in order.
+// This test checks that resources stop in the configured order at poweroff, even if a cluster daemon failed once
+// while the stack was starting. systemd restarts that daemon, and the node then joins the cluster and runs
+// resources as usual.
 func TestPoweroffKeepsOrderAfterDaemonFailedAtStart(t *testing.T) {
 	const failOnce = "mkdir -p /run/systemd/system/quorate-pengined.service.d; " +
 		"printf '[Service]\\nExecStartPre=+/bin/sh -c \"! mkdir /run/failed-once\"\\n' " +
@@ -178,7 +193,9 @@ func TestPoweroffKeepsOrderAfterDaemonFailedAtStart(t *testing.T) {
 	}
 }
 
-// The stack is stopped while the start of a unit waits 4 s for a prerequisite. The start must not wait for the cluster.
+// This test checks that stopping the stack does not block a resource start that is in progress. The stack is
+// stopped while the resource's unit waits 4 s for a prerequisite. The start must not time out because systemd
+// makes it wait for the stack to stop.
 func TestStackStopDoesNotBlockQueuedStart(t *testing.T) {
 	for name, pause := range map[string]string{"after the start": "6", "during the start": "0"} {
 		t.Run(name, func(t *testing.T) {
@@ -216,8 +233,10 @@ func TestReexecDoesNotFailServiceClass(t *testing.T) {
 	}
 }
 
-// The daemon crashes a second after each start. "systemctl edit" saves Restart=always in override.conf, which systemd
-// reads after the cluster's drop-in. A unit that a probe has found has no drop-in at all.
+// This test checks that the cluster reports a failure if a daemon with Restart=always crashes a second after each
+// start. The drop-in file that the cluster adds to the unit is not enough for that in two cases. First, "systemctl
+// edit" saves Restart=always in override.conf, which systemd reads after the cluster's file. Second, a unit that
+// was already running when the cluster probed it has no such file.
 func TestCrashLoopIsNoticed(t *testing.T) {
 	const (
 		daemon  = "[Service]\nExecStart=/bin/sh -c 'sleep 1; while [ ! -e /run/broken ]; do sleep 0.1; done; exit 1'\n"

@@ -12,8 +12,9 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// The daemon behind an umbrella unit needs nine seconds to release its address, and systemd does not wait that long. The
-// stop must not succeed while the daemon runs.
+// This test checks that the stop of an umbrella unit does not succeed while the daemon in one of its parts is
+// still running. The daemon needs nine seconds to release the floating IP address, and systemd reports the stop as
+// done before then.
 func TestStopWaitsForSurvivingDaemonOfUmbrella(t *testing.T) {
 	const (
 		scope  = "systemd-run --scope --quiet"
@@ -27,7 +28,8 @@ func TestStopWaitsForSurvivingDaemonOfUmbrella(t *testing.T) {
 		{"another scope", "PartOf", scope, noWait},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
-			// The start of the resource does not wait for a unit with BindsTo=, so the command waits for that unit's job.
+			// The start of the resource does not wait for a unit that is tied to it with BindsTo=. The command
+			// below therefore runs "systemctl start vipd" to wait until that unit has started.
 			fenced := moveAddressUnit(t, map[string]string{
 				"/usr/local/bin/vipd": "#!/bin/sh\ntrap \"trap '' TERM; sleep 9; " + deleteAddressCommand + "; exit 0\" TERM\n" +
 					addAddressCommand + "\necho $$ >/run/vipd.pid\nwhile :; do sleep 0.2; done\n",
@@ -42,7 +44,8 @@ func TestStopWaitsForSurvivingDaemonOfUmbrella(t *testing.T) {
 	}
 }
 
-// The only daemon of a target is killed. A monitor must report the failure.
+// This test checks that a monitor reports a failure when the only daemon of a systemd target is killed. In each
+// test case, the daemon is tied to the target only indirectly.
 func TestDeathOfIndirectWorkerIsNoticed(t *testing.T) {
 	const daemon = "[Service]\nExecStart=/bin/sh -c 'echo $$$$ >/run/db.pid; exec sleep infinity'\n"
 	nested := func(tie string) map[string]string {
@@ -85,8 +88,9 @@ func TestDeathOfIndirectWorkerIsNoticed(t *testing.T) {
 	}
 }
 
-// A oneshot service does its work in its start command, and also starts a short job that requires the service. The job
-// ends successfully, which must not count as a failure of the resource.
+// This test checks that a oneshot service does not count as failed when a short-lived unit that it has started
+// exits successfully. The service does its own work in its start command. The short-lived unit merely depends on
+// the service through Requires=.
 func TestFinishedJobDoesNotFailOneshotService(t *testing.T) {
 	for _, tc := range []struct{ name, tie string }{{"control", ""}, {"Requires", "Requires=app.service\n"}} {
 		t.Run(tc.name, func(t *testing.T) {

@@ -8,8 +8,10 @@ import (
 	"testing"
 )
 
-// An init script launches its daemon, and then its start fails on node1. The daemon must be gone before the resource starts
-// on node2. "su -" puts a daemon into a session scope. The nodes have no logind, so systemd-run creates that scope here.
+// This test checks that a daemon does not stay behind after a failed start, even if it runs outside its unit's
+// cgroup. An init script launches its daemon on node1, and its start action then fails. The daemon must be gone
+// before the resource starts on node2. On a real machine, "su -" moves a daemon into a session scope. The test
+// nodes have no logind, so the script creates a scope with systemd-run instead.
 func TestDaemonInAnotherScopeRunsOnceIfItsStartFails(t *testing.T) {
 	for _, tc := range []struct{ name, class, launcher string }{
 		{"systemd", "systemd", "systemd-run --scope --quiet"},
@@ -36,7 +38,8 @@ esac
 	}
 }
 
-// The daemon of a unit with RemainAfterExit=yes and PIDFile= exits. The cluster must restart it, whatever the unit's type.
+// This test checks that the cluster restarts a daemon that has exited if its unit has RemainAfterExit=yes and
+// PIDFile=. That must work even though the unit has Type=simple rather than Type=forking.
 func TestExitOfSimpleDaemonWithPIDFileIsNoticed(t *testing.T) {
 	c := clusterWithUnits(t, map[string]string{
 		"/usr/local/bin/plain": "#!/bin/sh\necho >>/run/plain.starts; echo $$ >/run/plain.pid; trap 'exit 0' TERM\n" +
@@ -46,8 +49,10 @@ func TestExitOfSimpleDaemonWithPIDFileIsNoticed(t *testing.T) {
 	c.checkDaemonsAreRestarted(t, "TERM", "systemd:plain")
 }
 
-// The start of an init script without a status action fails on node1, and leaves a helper that its stop does not end.
-// A later cleanup must not restart the healthy service on node2.
+// This test checks that a cleanup does not restart a healthy service because of a leftover process on another
+// node. The init script has no status action. Its start fails on node1 and leaves a helper process behind, which
+// the script's stop action does not end. The service then starts on node2, and must keep running there when the
+// failure is cleaned up.
 func TestCleanupAfterUndoneStartLeavesServiceAlone(t *testing.T) {
 	c := clusterWithUnits(t, map[string]string{"/etc/init.d/db": debianScript(`case $1 in
 start) echo >>/run/db.starts; setsid sleep 4343 </dev/null >/dev/null 2>&1 &

@@ -11,9 +11,9 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// Stopping a systemd resource must wait for the units that are tied to it with PartOf=, which systemd stops only
-// after it has reported the stop job as done. Debian's postgresql.service and ceph.target depend on this, because
-// their actual servers are such units.
+// This test checks that the stop of a systemd resource waits for the units that are tied to it with PartOf=.
+// systemd stops those units only after it has reported the resource's stop job as done. The wait matters for
+// Debian's postgresql.service and ceph.target, whose actual servers run in such units.
 func TestSystemdStopWaitsForPartOfUnits(t *testing.T) {
 	t.Parallel()
 	const server = "[Service]\nExecStart=/bin/sleep infinity\nExecStop=/bin/sleep 6\n"

@@ -9,8 +9,9 @@ import (
 	"testing"
 )
 
-// The database's unit requires corosync, as the unit of a lock manager does. However the stack is stopped, the database
-// must keep running until the application has stopped.
+// This test checks that a database keeps running until the application that depends on it has stopped, even if the
+// database's unit has Requires=corosync.service, as the unit of a lock manager does. That must hold whichever unit
+// is used to stop the stack.
 func TestUnitThatRequiresCorosyncStopsInOrder(t *testing.T) {
 	for _, unit := range []string{"pacemaker", "corosync", "quorate.target"} {
 		t.Run(unit, func(t *testing.T) {
@@ -24,7 +25,8 @@ func TestUnitThatRequiresCorosyncStopsInOrder(t *testing.T) {
 	}
 }
 
-// The only daemon of an umbrella unit ends and stays down. The cluster must recover it, or show the failure.
+// This test checks that the status shows a failure when the only daemon of an umbrella unit exits and is not
+// restarted at once.
 func TestLossOfOnlyPartIsNoticed(t *testing.T) {
 	const (
 		part   = "[Unit]\nPartOf=suite.service\nBefore=suite.service\n"
@@ -51,7 +53,8 @@ func TestLossOfOnlyPartIsNoticed(t *testing.T) {
 	}
 }
 
-// The daemon of the suite is healthy. An optional helper that fails or takes long must not fail the start.
+// This test checks that the start of an umbrella unit succeeds if its daemon is healthy, even though an optional
+// helper unit fails or runs for a long time.
 func TestOptionalPartDoesNotFailStart(t *testing.T) {
 	for _, tc := range []struct{ name, tie, helper string }{
 		{"control", "PartOf", "/bin/false"},
@@ -74,7 +77,9 @@ func TestOptionalPartDoesNotFailStart(t *testing.T) {
 	}
 }
 
-// Hold units are restarted together with the stack. That must neither block the restart nor lose the order of a later poweroff.
+// This test checks that resources still stop in the configured order at poweroff after the stack has been
+// restarted. That order is enforced by hold units (see agents/systemd), which systemd restarts together with the
+// stack. The hold units must not block the restart either.
 func TestUnitsKeepTheirOrderAfterStackRestarts(t *testing.T) {
 	for _, maintenance := range []string{"off", "on"} {
 		t.Run("maintenance "+maintenance, func(t *testing.T) {
@@ -95,7 +100,8 @@ func TestUnitsKeepTheirOrderAfterStackRestarts(t *testing.T) {
 	}
 }
 
-// A restart of the report service would start the stopped database again, outside the cluster's control.
+// This test checks that the executor logs a warning when it stops a unit that another running unit lists in
+// Wants=. A restart of report.service would start the stopped db.service again, outside the cluster's control.
 func TestStopWarnsOfServiceThatWantsTheUnit(t *testing.T) {
 	c := clusterWithUnits(t, map[string]string{
 		"db.service":     idleService,

@@ -23,8 +23,9 @@ func (c *cluster) awaitFailCount(n *lab.Node) {
 	})
 }
 
-// The only daemon of a target is killed. The daemon has a prerequisite that a service outside the cluster also needs, so the
-// prerequisite does not stop with the target. The prerequisite must not hide the failure.
+// This test checks that the cluster reports a failure when the only daemon of a systemd target is killed, even
+// though a prerequisite of the daemon is still active. A service outside the cluster also needs that prerequisite,
+// so the prerequisite does not stop with the target.
 func TestSharedPrerequisiteDoesNotHideDeathOfOnlyPart(t *testing.T) {
 	const unneeded = "[Unit]\nStopWhenUnneeded=yes\n"
 	for _, tc := range []struct{ name, unit, text string }{
@@ -51,7 +52,8 @@ func TestSharedPrerequisiteDoesNotHideDeathOfOnlyPart(t *testing.T) {
 	}
 }
 
-// The only daemon of a target cannot start on node1, because a unit that it requires fails. The start must fail.
+// This test checks that the start of a systemd target fails if its only daemon cannot start. On node1, a unit that
+// the daemon requires fails.
 func TestTargetFailsIfItsOnlyWorkerCannotStart(t *testing.T) {
 	for _, tc := range []struct{ name, tie string }{{"control", "PartOf"}, {"BindsTo", "BindsTo"}} {
 		t.Run(tc.name, func(t *testing.T) {
@@ -68,12 +70,13 @@ func TestTargetFailsIfItsOnlyWorkerCannotStart(t *testing.T) {
 	}
 }
 
-// slowAddressDaemon holds the address, and releases it nine seconds after SIGTERM.
+// slowAddressDaemon is a shell script that adds the floating IP address, and removes the address nine seconds
+// after it receives SIGTERM.
 var slowAddressDaemon = "#!/bin/sh\ntrap \"trap '' TERM; sleep 9; " + deleteAddressCommand + "; exit 0\" TERM\n" +
 	addAddressCommand + "\necho $$ >/run/vipd.pid\nwhile :; do sleep 0.2; done\n"
 
-// The daemon of an umbrella unit outlasts systemd's stop timeout, and systemd must not kill it. The stop of the resource must
-// not succeed while the daemon runs.
+// This test checks that the stop of an umbrella unit does not succeed while its daemon is still running. The
+// daemon takes longer to exit than systemd's stop timeout, and SendSIGKILL=no keeps systemd from killing it.
 func TestStopWaitsForSurvivorOfUnneededUnit(t *testing.T) {
 	for _, tc := range []struct{ name, tie string }{{"control", "BindsTo=vip.service"}, {"StopWhenUnneeded", "StopWhenUnneeded=yes"}} {
 		t.Run(tc.name, func(t *testing.T) {
@@ -86,8 +89,9 @@ func TestStopWaitsForSurvivorOfUnneededUnit(t *testing.T) {
 	}
 }
 
-// A supervisor in another scope restarts its daemon after a crash, as mysqld_safe does under "su -". Monitors accept the new
-// process in the PID file, so the stop must wait for that process too.
+// This test checks that a stop waits for a daemon that has replaced the unit's original main process. A supervisor
+// in a separate systemd scope restarts the daemon after a crash, as mysqld_safe does under "su -". Monitors accept
+// the new process that the PID file names, so the stop must wait for that process too.
 func TestStopWaitsForReplacedMainProcess(t *testing.T) {
 	const crash = "old=$(cat /run/vipd.pid); kill -9 $old; while [ \"$(cat /run/vipd.pid)\" = $old ]; do sleep 0.1; done"
 	for _, tc := range []struct{ name, command string }{{"control", "true"}, {"replaced", crash}} {
@@ -103,7 +107,8 @@ func TestStopWaitsForReplacedMainProcess(t *testing.T) {
 	}
 }
 
-// Units with the dependencies of Debian's NFS server, and Debian's own nginx, must move without a failure at poweroff.
+// This test checks that a group moves without fencing when its node is powered off. The group consists of a mount,
+// a unit with the same dependencies as Debian's NFS server, and Debian's real nginx unit.
 func TestUnitsLikeNFSMoveAtPoweroff(t *testing.T) {
 	const daemon = "[Service]\nType=forking\nExecStart=/bin/sh -c 'sleep infinity &'\n"
 	c := clusterWithUnits(t, map[string]string{
@@ -122,8 +127,9 @@ func TestUnitsLikeNFSMoveAtPoweroff(t *testing.T) {
 	}
 }
 
-// The only daemon of a target starts a metrics exporter, which requires the daemon. The exporter must not hide the death of
-// the daemon.
+// This test checks that the cluster reports a failure when the only daemon of a systemd target is killed. The
+// daemon's unit starts a metrics exporter, which has Requires= on the daemon. The exporter must not make the
+// target appear healthy.
 func TestExporterDoesNotHideDeathOfOnlyPart(t *testing.T) {
 	c := clusterWithUnits(t, map[string]string{
 		"app.target":       "[Unit]\nWants=db.service\n",
@@ -138,8 +144,9 @@ func TestExporterDoesNotHideDeathOfOnlyPart(t *testing.T) {
 	c.awaitFailCount(node)
 }
 
-// A oneshot service does its work in its start command, and also starts a long job that requires the service. The job must not
-// make the start time out.
+// This test checks that the start of a oneshot service does not wait for a long-running unit that the service
+// starts. The service does its own work in its start command. The long-running unit merely depends on the service
+// through Requires=, and must not make the start time out.
 func TestLongJobDoesNotFailStartOfOneshotService(t *testing.T) {
 	c := clusterWithUnits(t, map[string]string{
 		"app.service":  "[Unit]\nWants=warm.service\n[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=/bin/touch /run/app\n",

@@ -16,7 +16,8 @@ import (
 
 const idleService = "[Service]\nExecStart=/bin/sleep infinity\n"
 
-// quickUnitTests are the cases that "make test" runs. UNIT_SAFETY_TESTS in the Makefile selects all of them.
+// quickUnitTests lists the systemd test cases that "make test" runs. The other cases run only in the safety suite,
+// which selects them with NODE_SAFETY_TESTS in the Makefile.
 var quickUnitTests = []string{
 	"TestShutdownWithHealthyUnitsCausesNoFencing/socket_at_poweroff",
 	"TestMachineShutdownKeepsTheOrderOfUnits/service_class",
@@ -99,7 +100,8 @@ func TestShutdownWithHealthyUnitsCausesNoFencing(t *testing.T) {
 	}
 }
 
-// The database must outlive the application that is ordered after it, even though systemd is stopping all units.
+// This test checks that a database keeps running until the application that depends on it has stopped, even while
+// systemd is stopping all units for a shutdown.
 func TestMachineShutdownKeepsTheOrderOfUnits(t *testing.T) {
 	const server = idleService + "ExecStop=/bin/sh -c 'echo db >>/run/lab/events'\n"
 	files := map[string]string{

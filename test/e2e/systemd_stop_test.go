@@ -102,7 +102,8 @@ func TestFailedUnitStopOutlastsExecutorRestart(t *testing.T) {
 	}
 }
 
-// systemd skips ExecStop= if it stops a unit during a reload, so the stop has to wait for the reload.
+// This test checks that stopping a unit while it is reloading does not cause fencing. systemd would skip ExecStop=
+// in that state, so the executor has to wait until the reload has ended.
 func TestStopOfReloadingUnitCausesNoFencing(t *testing.T) {
 	unit := addressUnit("oneshot", deleteAddressCommand) + "ExecReload=/bin/sleep 5\n"
 	for name, command := range map[string]string{

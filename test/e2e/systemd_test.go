@@ -11,8 +11,9 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// An upgrade makes systemd re-execute itself, which closes all client connections. That must not make healthy units
-// fail. The test includes a mount unit, whose name contains an escaped path.
+// This test checks that healthy units do not fail when systemd re-executes itself, as it does after a package
+// upgrade. The re-execution closes all client connections. The test includes a mount unit, whose name contains an
+// escaped path.
 func TestSystemdUnitsSurviveDaemonReexec(t *testing.T) {
 	const services, mount = 12, `srv-my\x2ddata.mount`
 	c := newCluster(t, 1)

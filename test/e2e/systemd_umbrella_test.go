@@ -8,8 +8,8 @@ import (
 	"testing"
 )
 
-// The only part of an umbrella unit cannot start, so the cluster must report a failure. systemd does not mark a unit as
-// failed if its dependency or assertion fails.
+// This test checks that the cluster reports a failure if the only part of an umbrella unit cannot start. That must
+// hold even if the cause is a failed dependency or assertion, for which systemd does not mark the part as failed.
 func TestUmbrellaUnitFailsIfItsOnlyPartCannotStart(t *testing.T) {
 	for name, obstacle := range map[string]string{
 		"failed command":    "[Service]\nExecStartPre=/bin/false\n",
@@ -34,7 +34,9 @@ func TestUmbrellaUnitFailsIfItsOnlyPartCannotStart(t *testing.T) {
 	}
 }
 
-// A service that an umbrella unit merely needs does none of its work, so it must not hide the death of the only part.
+// This test checks that the cluster reports a failure when the only part of an umbrella unit is killed, even
+// though a prerequisite (logger.service) is still running. The prerequisite does not do the umbrella unit's work,
+// so it must not make the resource appear healthy.
 func TestDeathOfOnlyPartIsNoticedBesidePrerequisite(t *testing.T) {
 	for name, relation := range map[string]string{
 		"control":      "After=logger.service",

@@ -38,18 +38,19 @@ func TestUmbrellaUnitFailsIfItsMountCannotStart(t *testing.T) {
 	}
 }
 
-// Nothing that the umbrella unit needs has failed, so its start must succeed.
+// This test checks that the start of an umbrella unit succeeds if none of the units that it needs has failed.
 func TestHealthyUmbrellaUnitStarts(t *testing.T) {
 	const part = "[Unit]\nPartOf=suite.service\n"
 	for name, files := range map[string]map[string]string{
-		// The preparation runs only when the timer starts the job.
+		// The unit snapshot.service stays inactive, because it runs only when the timer starts backup.service.
 		"job with a preparation": {
 			"suite.service":    "[Unit]\nWants=backup.timer\n" + umbrellaService,
 			"backup.timer":     part + "[Timer]\nOnActiveSec=1h\n",
 			"backup.service":   part + "Requires=snapshot.service\nAfter=snapshot.service\n[Service]\nType=oneshot\nExecStart=/bin/true\n",
 			"snapshot.service": part + "[Service]\nType=oneshot\nExecStart=/bin/true\n",
 		},
-		// The daemon stops with the umbrella unit, because it is bound to a part.
+		// The daemon in web.service stops together with the umbrella unit, because it is bound to web.socket,
+		// which is a part of the umbrella unit.
 		"daemon bound to a part": {
 			"suite.service":  "[Unit]\nWants=web.service helper.service\n" + umbrellaService,
 			"web.socket":     part + "[Socket]\nListenStream=/run/web.sock\n",

@@ -12,8 +12,9 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// The main process of a forking service runs in another control group, as it does under "su -" or a container engine.
-// It releases its address when it exits. The stop must not succeed while that process runs.
+// This test checks that a stop does not succeed while the main process of a forking service is still running
+// outside the unit's cgroup. That happens under "su -" or a container engine. The process holds the floating IP
+// address until it exits.
 func TestStopWaitsForMainProcessInAnotherScope(t *testing.T) {
 	const scope = "systemd-run --scope --quiet"
 	for _, tc := range []struct{ name, launcher, settings string }{
@@ -36,8 +37,9 @@ func TestStopWaitsForMainProcessInAnotherScope(t *testing.T) {
 	}
 }
 
-// The daemon of a resource crashes in maintenance mode, and systemd leaves its worker running. A stop of the resource would
-// end that worker, so the probe must not report the resource as stopped.
+// This test checks that a worker unit is stopped before its resource moves, even if the resource's own daemon has
+// crashed. The crash happens in maintenance mode, and systemd leaves the worker running. Only a stop of the
+// resource would end the worker, so a probe must not report the resource as stopped.
 func TestWorkerOfCrashedUnitRunsOnceAfterProbe(t *testing.T) {
 	for _, tc := range []struct{ name, class, tie string }{
 		{"control", "systemd", "PartOf"},

@@ -12,7 +12,7 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// On Debian, this init script passes every action to the unit with the script's name.
+// redirectingScript is an init script that, on Debian, passes every action to the systemd unit of the same name.
 const redirectingScript = "#!/bin/sh\n. /lib/lsb/init-functions\nexit 1\n"
 
 // leaveWithoutFencing runs a command that moves a resource off node1, and checks that no node is fenced.
@@ -25,7 +25,9 @@ func (c *cluster) leaveWithoutFencing(command, resource string) {
 	}
 }
 
-// The backend needs 9 s of its 15 s stop timeout. The proxy's unit is ordered after it and keeps running.
+// This test checks that the stop of one unit does not time out because it waits for another unit that the cluster
+// keeps running. The backend needs 9 s of its 15 s stop timeout. The proxy's unit has After=backend.service, and
+// is still running when the cluster stops the backend. No node may be fenced.
 func TestHeldUnitDoesNotUseUpAnotherStopTimeout(t *testing.T) {
 	files := map[string]string{
 		"/etc/init.d/proxy":   redirectingScript,
@@ -50,8 +52,9 @@ func TestHeldUnitDoesNotUseUpAnotherStopTimeout(t *testing.T) {
 	})
 }
 
-// This script does its own work, but was started through its generated unit. A repeated stop succeeds, as LSB
-// requires. Two stops at once do not.
+// This test checks that systemd and the cluster do not run the stop action of an init script at the same time. The
+// script does not redirect its actions to systemd, but was started through the unit that systemd generates for it.
+// A repeated stop succeeds, as the LSB requires, but one of two concurrent stops would fail.
 func TestInitScriptIsNotStoppedTwiceAtOnce(t *testing.T) {
 	const script = `#!/bin/sh
 case $1 in
@@ -70,7 +73,8 @@ esac
 	}
 }
 
-// Enabling the cluster orders it before multi-user.target, and so before a unit that starts after that target.
+// This test checks that a unit with After=multi-user.target stops without fencing at poweroff. Once the cluster's
+// units are enabled, they are ordered before multi-user.target, and therefore before the resource's unit.
 func TestLateUnitStopsAtPoweroff(t *testing.T) {
 	const enable = "systemctl enable quorate.target pacemaker"
 	for _, tc := range []struct{ name, agent, before, after string }{
@@ -91,7 +95,9 @@ func TestLateUnitStopsAtPoweroff(t *testing.T) {
 	}
 }
 
-// A unit that undoes partial starts releases its address in ExecStopPost=.
+// This test checks that a resource does not become active on two nodes if its ExecStopPost= command fails. The
+// unit releases the floating IP address in that command, as is usual for a unit that has to clean up after a
+// partial start.
 func TestUnitRunsOnceIfItsFinalTeardownFails(t *testing.T) {
 	unit := addressUnit("oneshot", "/bin/true") + "ExecStopPost=/bin/sh -c 'sleep 1; test ! -e /run/busy && " + deleteAddressCommand + "'\n"
 	for name, command := range map[string]string{"succeeds": "true", "fails": "touch /run/busy"} {
@@ -99,7 +105,8 @@ func TestUnitRunsOnceIfItsFinalTeardownFails(t *testing.T) {
 	}
 }
 
-// The exporter is not a resource, and merely uses the service.
+// This test checks that a node is not fenced if a unit that merely uses a resource is slow to stop. That unit,
+// exporter.service, is not a cluster resource, and its stop takes longer than the resource's stop timeout.
 func TestSlowClientUnitCausesNoFencing(t *testing.T) {
 	for _, tie := range []string{"Wants", "Requires"} {
 		t.Run(tie, func(t *testing.T) {
@@ -111,7 +118,9 @@ func TestSlowClientUnitCausesNoFencing(t *testing.T) {
 	}
 }
 
-// The stop of an init script must not succeed when its wait for a part has timed out.
+// This test checks that the stop of an init script resource does not succeed while a part of its unit is still
+// stopping at poweroff. In the slow cases, the part needs longer than the stop timeout to release the floating IP
+// address. The address must never be active on two nodes.
 func TestPartOfInitScriptRunsOnceAtPoweroff(t *testing.T) {
 	for _, tc := range []struct {
 		name         string
@@ -140,7 +149,8 @@ func TestPartOfInitScriptRunsOnceAtPoweroff(t *testing.T) {
 	}
 }
 
-// The stop commands of these services fail only because their daemons are already gone.
+// This test checks that a node is not fenced if a stop command fails only because the service's daemon has already
+// exited.
 func TestDeadDaemonCausesNoFencing(t *testing.T) {
 	const stop = "ExecStop=/bin/kill $MAINPID\n"
 	remaining := idleService + "RemainAfterExit=yes\n" + stop

@@ -5,7 +5,8 @@ package e2e
 
 import "testing"
 
-// The daemon's stop command releases its address. The reload takes 6 s of the 15 s stop timeout.
+// This test checks that a unit's stop command runs even if the cluster stops the unit during a reload. Only that
+// command releases the floating IP address. The reload takes 6 s, and the stop timeout is 15 s.
 func TestDaemonRunsItsStopCommandAfterShortReload(t *testing.T) {
 	unit := idleService + "ExecStartPre=" + addAddressCommand + "\nExecStop=" + deleteAddressCommand + "\nExecReload=/bin/sleep 6\n"
 	for name, command := range map[string]string{"idle": "true", "reloading": "systemctl reload --no-block vip"} {
@@ -13,7 +14,9 @@ func TestDaemonRunsItsStopCommandAfterShortReload(t *testing.T) {
 	}
 }
 
-// A bound unit does the resource's work however the resource starts it.
+// This test checks that the stop of a resource waits for a worker unit that is tied to the resource with BindsTo=.
+// That must hold whether the resource starts the worker directly, through a systemd target or with a systemctl
+// command.
 func TestStopWaitsForIndirectlyStartedWorker(t *testing.T) {
 	const service = "[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart="
 	for name, unit := range map[string]string{
@@ -31,7 +34,9 @@ func TestStopWaitsForIndirectlyStartedWorker(t *testing.T) {
 	}
 }
 
-// The script was started through its generated unit. Each stop takes 9 s of the 15 s stop timeout.
+// This test checks that an init script with a slow stop action does not cause fencing when its node leaves the
+// cluster. The script was started through the unit that systemd generates for it. Each run of the stop action
+// takes 9 s, so two consecutive runs would exceed the stop timeout of 15 s.
 func TestInitScriptWithFixedPauseStopsInTime(t *testing.T) {
 	const script = `#!/bin/sh
 case $1 in

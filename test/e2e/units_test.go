@@ -124,7 +124,8 @@ func TestMachineShutdownMovesResourcesAway(t *testing.T) {
 		if len(s.Unclean()) > 0 {
 			t.Errorf("unclean nodes: %v", s.Unclean())
 		}
-		// The services can move before the node has left the cluster. Killing it earlier would be a cause for fencing.
+		// The services can move before the node has left the cluster. Wait until the node has halted, because
+		// killing it any earlier would give the cluster a reason to fence it.
 		if !active.Halted() {
 			return fmt.Errorf("%s is still shutting down", active.Name)
 		}
@@ -138,9 +139,9 @@ func TestMachineShutdownMovesResourcesAway(t *testing.T) {
 	}
 }
 
-// The test kills the DC's scheduler while the DC is shutting down. systemd does not restart the
-// scheduler at that point, so the DC cannot schedule its own shutdown. It must hand the DC role to
-// another node.
+// This test checks that a DC can finish shutting down after its scheduler is killed. systemd does not restart the
+// scheduler during a shutdown, so the DC cannot schedule its own shutdown and must hand the DC role to another
+// node.
 func TestShutdownCompletesAfterSchedulerCrash(t *testing.T) {
 	t.Parallel()
 	c := startedCluster(t, 3)

@@ -42,9 +42,9 @@ func TestWatchdogFencesHungNode(t *testing.T) {
 	c.logMeasurement("messaging hangs: time until the group runs elsewhere", time.Since(hung))
 }
 
-// The network drops all packets that one node sends. For several token timeouts, that node still
-// believes that it has quorum. The other nodes must not start the web group while it is still
-// running on that node.
+// This test checks watchdog fencing after a one-way network failure. The network drops all packets that the active
+// node sends, and that node still believes for several token timeouts that it has quorum. The other nodes must not
+// start the web group while the group is still running on that node.
 func TestWatchdogFencesNodeAfterOneWayLinkFailure(t *testing.T) {
 	requireWatchdogTests(t)
 	c := newCluster(t, 3)

@@ -74,9 +74,9 @@ func (c *cluster) checkUndisturbed(do func()) {
 	c.awaitProgress(formLimit, c.nodes...)
 }
 
-// A machine impersonates a node, and the cluster must keep working. In one case the impostor uses
-// the node's ID. In the other it uses the node's address and a copy of the node's disk.
-// See fault N12 in docs/design/messaging-faults.md.
+// This test checks that the cluster keeps working while another machine impersonates one of its nodes. In one
+// case, the impostor uses that node's ID. In the second case, it uses that node's address and a copy of that
+// node's disk. See fault N12 in docs/design/messaging-faults.md.
 func TestClusterSurvivesImpostorNode(t *testing.T) {
 	skipUnlessRequested(t)
 	t.Run("same id, another address", func(t *testing.T) {
@@ -106,9 +106,9 @@ func TestClusterSurvivesImpostorNode(t *testing.T) {
 			began := time.Now()
 			x.start()
 			<-time.After(5 * time.Second)
-			// The other nodes cannot tell the original node from its copy, because both have the
-			// same identity and key. The other nodes must keep working anyway. The original node
-			// must recover once the copy stops.
+			// The other nodes cannot distinguish the original node from its copy, because both have the same
+			// identity and key. The other nodes must keep working anyway, and the original node must recover once
+			// the copy stops.
 			c.checkQuorateSince(began, c.others(n)...)
 			x.powerOff()
 			t.Log("the ring merged after ", c.awaitRing(20*time.Second, c.nodes...))

@@ -96,12 +96,12 @@ func (c *cluster) checkStableRings(nodes []*node, hears func(a, b int) bool, res
 	return nil
 }
 
-// stablePeriod is how long a ring must last to count as stable. It must exceed 3 s, because a node
-// outside the ring waits that long before it displaces a member that it cannot reach.
+// stablePeriod is how long a ring must last to count as stable. It must exceed 3 s, because a node outside the
+// ring that cannot reach one of the members waits that long before it takes the place of that member.
 const stablePeriod = 3*time.Second + 2*tokenTimeout
 
-// checkOneWayCuts blocks the traffic from node a to node b for each pair {a, b} in the set. It then
-// checks that the rings become stable, and that at least the given number of nodes have quorum.
+// checkOneWayCuts blocks the traffic from node a to node b for each pair {a, b} in the set "deaf". It then checks
+// that the rings become stable, and that at least the given number of nodes have quorum.
 func (c *cluster) checkOneWayCuts(deaf map[[2]int]bool, quorate int) {
 	c.t.Helper()
 	for d := range deaf {
@@ -189,9 +189,9 @@ func TestRingsStabilizeWithPartialConnectivity(t *testing.T) {
 	})
 }
 
-// A node's link goes down and up periodically. The ring may change at most twice per
-// period, and all nodes must merge once the link is stable.
-// See fault N5 in docs/design/messaging-faults.md.
+// This test makes a node's link go down and up periodically. It checks that the ring changes at most twice per
+// period, and that all nodes merge into one ring once the link is stable. See fault N5 in
+// docs/design/messaging-faults.md.
 func TestFlappingLinkCausesFewRingChanges(t *testing.T) {
 	skipUnlessRequested(t)
 	for _, f := range []struct{ down, up float64 }{{0.5, 0.5}, {1, 1}, {1.2, 0.3}, {2, 2}, {2, 0.5}} {

@@ -28,8 +28,8 @@ import (
 	"github.com/quorate/quorate/test/faults/judge"
 )
 
-// A node consists of a network namespace with one device per link, a root directory,
-// and the processes that run in them.
+// A node is a simulated machine. It has a network namespace with one device per link, a root directory, and the
+// processes that run there.
 type node struct {
 	id    int
 	name  string
@@ -45,8 +45,8 @@ type node struct {
 	dead chan struct{} // closed when cmd has exited
 }
 
-// address returns the address of node i on a link. Both networks are reserved for
-// documentation.
+// address returns the IP address of node i on a link. The addresses of both links come from ranges that are
+// reserved for documentation.
 func address(i, link int) netip.Addr {
 	if link == 0 {
 		return netip.AddrFrom4([4]byte{198, 51, 100, 10 + byte(i)})
@@ -170,8 +170,8 @@ func (n *node) start() {
 		n.c.t.Fatal(err)
 	}
 	defer log.Close()
-	// The shell joins the cgroups before it runs the daemon, so that every process of
-	// the node is in them.
+	// Start the daemon through a shell that first moves itself into the node's cgroups, so that every process of
+	// the node belongs to those cgroups.
 	script := `for g; do [ "$g" = -- ] && break; echo $$ >"$g"; done; while [ "$1" != -- ]; do shift; done; shift; exec "$@"`
 	args := append([]string{"-c", script, "start"}, n.createCgroups()...)
 	n.cmd = exec.Command("/bin/sh", append(append(args, "--"), argv...)...)
@@ -207,9 +207,10 @@ const (
 	memory  = "memory"
 )
 
-// cgroupPath returns the path of the node's cgroup for one cgroup controller. The CPU and freezer
-// cgroups are nested inside those of the test process, which simulates the network. If the test
-// process is throttled or frozen, the nodes are too, so they do not see a network outage.
+// cgroupPath returns the path of the node's cgroup for one cgroup controller. The node's CPU and freezer cgroups
+// are nested inside the cgroups of the test process. That process simulates the network, so throttling or freezing
+// it alone would look like a network outage to the nodes. With nested cgroups, the nodes are throttled or frozen
+// along with it.
 func (n *node) cgroupPath(kind string) string {
 	within := ""
 	if kind != memory {

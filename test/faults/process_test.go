@@ -83,10 +83,9 @@ func (c *cluster) checkAfterPause(n *node, began time.Time, share float64) {
 	c.runFinalChecks(c.nodes...)
 }
 
-// The daemon is stopped with SIGSTOP and later continued. A pause shorter than the token
-// timeout has no effect. After a longer pause, the node has been removed from the ring and
-// must rejoin without acting on stale state.
-// See fault P2 in docs/design/messaging-faults.md.
+// This test suspends a daemon with SIGSTOP and later resumes it with SIGCONT. A pause shorter than the token
+// timeout must have no effect. During a longer pause, the other nodes remove the node from the ring, and the node
+// must then rejoin without acting on stale state. See fault P2 in docs/design/messaging-faults.md.
 func TestSuspendedDaemonResumesSafely(t *testing.T) {
 	skipUnlessRequested(t)
 	for _, i := range []int{1, 2} {

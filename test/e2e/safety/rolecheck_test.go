@@ -10,8 +10,9 @@ import (
 	"time"
 )
 
-// newConfiguredClone runs two instances of a clone on node2 and node3, and then begins maintenance. Before each action,
-// the agent runs the given check of its configuration file.
+// newConfiguredClone returns a cluster in maintenance mode in which node2 and node3 each run one instance of a
+// clone. The clone's agent runs the shell command "check" before each action. Tests use that command to make an
+// action depend on the file named by the resource parameter "config".
 func newConfiguredClone(t *testing.T, meta, check string) *cluster {
 	c := newHookedCluster(t, "")
 	c.write("old.conf", 0o644, "")
@@ -28,7 +29,8 @@ func newConfiguredClone(t *testing.T, meta, check string) *cluster {
 	return c
 }
 
-// moveConfiguration renames the file, updates the parameter, refreshes the clone and cleans up any failure.
+// moveConfiguration renames the clone's configuration file from old.conf to new.conf, and updates the resource
+// parameter "config" to match. It then refreshes the clone and cleans up any failure.
 func (c *cluster) moveConfiguration() {
 	c.check(os.Rename(c.path("old.conf"), c.path("new.conf")))
 	c.run(1, "crm_resource -r svc -p config -v new.conf")
@@ -39,7 +41,10 @@ func (c *cluster) moveConfiguration() {
 	}
 }
 
-// The probe with the configured parameters finds the instance each time. The plain clone is the control.
+// This test checks that a running clone instance is not reported as stopped, which would let the cluster exceed
+// clone-max. The clone's configuration file is renamed in maintenance mode. A probe with the new file name finds
+// the instance. For a promotable clone, the executor then checks the role with a second probe that uses the old
+// file name, and that probe returns "not installed". The control case is a clone that is not promotable.
 func TestRoleCheckDoesNotHideRunningInstance(t *testing.T) {
 	for _, meta := range []string{"promotable=false", "promotable=true"} {
 		t.Run(meta, func(t *testing.T) {
@@ -56,6 +61,8 @@ func TestRoleCheckDoesNotHideRunningInstance(t *testing.T) {
 	}
 }
 
+// This test checks that a healthy clone instance is neither stopped nor fenced after the clone's configuration
+// file is renamed. The second probe, which checks the role with the old file name, fails with a generic error.
 func TestRoleCheckDoesNotFenceHealthyReplica(t *testing.T) {
 	for _, meta := range []string{"promotable=false", "promotable=true"} {
 		t.Run(meta, func(t *testing.T) {
@@ -70,7 +77,10 @@ func TestRoleCheckDoesNotFenceHealthyReplica(t *testing.T) {
 	}
 }
 
-// The probe has five seconds. It finds the instance with the new parameter, and nothing with the old one.
+// This test checks that a running clone instance is not reported as stopped if its probe is slow. The clone's
+// configuration file is renamed in maintenance mode. A probe with the new file name finds the instance, but the
+// second probe, which checks the role with the old file name, returns "not running". Each run of the agent takes 1
+// s or 3 s, and the probe's timeout is 5 s.
 func TestRepeatedRoleCheckDoesNotHideRunningInstance(t *testing.T) {
 	for _, seconds := range []string{"1", "3"} {
 		t.Run(seconds, func(t *testing.T) {
@@ -91,7 +101,9 @@ func TestRepeatedRoleCheckDoesNotHideRunningInstance(t *testing.T) {
 	}
 }
 
-// Only the earlier configuration is invalid, so the instance on node2 has no reason to stop.
+// This test checks that the clone instance on node2 keeps running after the clone's configuration file is renamed.
+// A second probe, which checks the role with the old file name, returns the fatal error "not configured". The
+// current parameters are valid, so that error is not a reason to stop the clone.
 func TestRoleCheckOfReplicaDoesNotStopWholeClone(t *testing.T) {
 	for _, meta := range []string{"promotable=false", "promotable=true"} {
 		t.Run(meta, func(t *testing.T) {
@@ -106,7 +118,9 @@ func TestRoleCheckOfReplicaDoesNotStopWholeClone(t *testing.T) {
 	}
 }
 
-// The resource gets a copy of its agent under a new name. The control keeps the old file.
+// This test checks that a running clone instance is not reported as stopped if the agent that started it has been
+// removed. In maintenance mode, the resource is changed to use a copy of its agent under a new name, and the old
+// agent is deleted. The control case keeps the old agent.
 func TestRoleCheckWithRemovedAgentDoesNotHideRunningInstance(t *testing.T) {
 	for _, old := range []string{"kept", "removed"} {
 		t.Run(old, func(t *testing.T) {
@@ -131,7 +145,9 @@ func TestRoleCheckWithRemovedAgentDoesNotHideRunningInstance(t *testing.T) {
 	}
 }
 
-// The instance was promoted with the old parameter, so a probe with the new one finds it unpromoted or fails.
+// This test checks that node3 is not promoted while node2 is still promoted. Node2 was promoted with the old value
+// of a parameter, which is then changed in maintenance mode. A probe with the new value reports the instance on
+// node2 as unpromoted, failed or stopped, depending on the test case.
 func TestFailedProbeWithNewParameterKeepsPromotedRole(t *testing.T) {
 	for _, code := range []string{"0", "1", "7"} {
 		t.Run(code, func(t *testing.T) {
@@ -150,7 +166,10 @@ func TestFailedProbeWithNewParameterKeepsPromotedRole(t *testing.T) {
 	}
 }
 
-// Only the old parameter would show the promoted role, and the check with it fails. Exit code 1 is the control.
+// This test checks that node3 is not promoted while node2 is still promoted, even if no probe can determine the
+// role of node2. After a parameter change, a probe with the new value reports node2 as unpromoted. Only a probe
+// with the old value could show the promoted role, but that probe fails with the exit code of the test case. Exit
+// code 1 is the control case.
 func TestUncheckedRoleDoesNotAllowSecondPromotion(t *testing.T) {
 	for _, code := range []string{"1", "2", "5"} {
 		t.Run(code, func(t *testing.T) {

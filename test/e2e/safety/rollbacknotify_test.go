@@ -12,8 +12,10 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// The executor crashes during the start of a clone instance, and again during the stop that rolls the start back. The
-// stop's agent outlasts the executor and succeeds, so the node must not be fenced.
+// This test checks that a node is not fenced if its executor crashes during a rollback. The executor of node3
+// crashes while a clone instance is starting, and the interrupted start is rolled back with a stop. The executor
+// crashes again during that stop. The agent keeps running and completes the stop successfully, so there is no
+// reason to fence node3.
 func TestRollbackOfCloneInstanceSurvivesExecutorCrash(t *testing.T) {
 	for _, notify := range []string{"notify=false", "notify=true"} {
 		t.Run(notify, func(t *testing.T) {

@@ -9,7 +9,9 @@ import (
 	"time"
 )
 
-// rollBackAround makes an unconfirmed commit and a later one, and returns the configuration after the rollback.
+// rollBackAround loads config, commits the change "unconfirmed" with a confirmation timeout, and then commits the
+// change "later" normally. It waits until the unconfirmed commit has been rolled back, and returns the resulting
+// configuration.
 func rollBackAround(t *testing.T, config, unconfirmed, later string) string {
 	t.Helper()
 	c := startedCluster(t, fenceDevice+service+" meta target-role=Stopped\n"+config)
@@ -21,6 +23,8 @@ func rollBackAround(t *testing.T, config, unconfirmed, later string) string {
 	return c.run(1, "crm configure show")
 }
 
+// This test checks that a location constraint refers to a resource's new name after a rollback. An unconfirmed
+// commit changes the constraint, and a later commit renames the resource.
 func TestRestoredBanFollowsRenamedResource(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		const ban = "location l svc rule -inf: #uname eq node3"
@@ -35,7 +39,9 @@ func TestRestoredBanFollowsRenamedResource(t *testing.T) {
 	})
 }
 
-// An unconfirmed commit adds a preference to a constraint, and a later commit appends a ban.
+// This test checks that a rollback keeps a ban that a later commit added. An unconfirmed commit adds a rule to a
+// location constraint, and a later commit appends a rule that bans node3. The ban must remain after the first
+// commit is rolled back.
 func TestAppendedBanOutlastsRollbackOfOtherRule(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		const one = "location l svc rule 50: #uname eq node1"
@@ -47,7 +53,8 @@ func TestAppendedBanOutlastsRollbackOfOtherRule(t *testing.T) {
 	})
 }
 
-// An unconfirmed commit adds a rule that bans every node. A later commit appends a rule and renames the resource.
+// This test checks that a ban is rolled back even if its resource has been renamed. An unconfirmed commit adds a
+// rule that bans the resource from every node. A later commit appends another rule and renames the resource.
 func TestUnconfirmedBanOfRenamedResourceIsRolledBack(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		const one = "location l svc rule 50: #uname eq node1"

@@ -15,8 +15,8 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// sbdPair starts two nodes that fence each other with fence_quorate_sbd and three disks. Each node reaches the third
-// disk through its own link. A sleeping process stands in for the sbd daemon, so no watchdog is armed.
+// sbdPair starts two nodes that use fence_quorate_sbd with three disks. Each node reaches the third disk through
+// its own symbolic link. A sleeping process stands in for the sbd daemon, so no watchdog is armed.
 func sbdPair(t *testing.T, params string) *cluster {
 	c := newCluster(t, 2)
 	for _, disk := range []string{"a", "b", "c"} {
@@ -43,7 +43,8 @@ func sbdPair(t *testing.T, params string) *cluster {
 	return c
 }
 
-// hangThirdDisk points a node's third disk at a file with a lease, which blocks every attempt to open it.
+// hangThirdDisk makes the third SBD disk hang for one node. It replaces the node's symbolic link with a file and
+// takes a lease (F_SETLEASE) on the file, which blocks every attempt to open the file.
 func (c *cluster) hangThirdDisk(node int) {
 	c.check(os.Remove(c.path(name(node), "c")))
 	f, err := os.Create(c.path(name(node), "c"))
@@ -53,7 +54,9 @@ func (c *cluster) hangThirdDisk(node int) {
 	c.check(err)
 }
 
-// With the delay that sbd.md recommends, the two nodes must not fence each other, even if one of three disks hangs.
+// This test checks that the fencing delay that sbd.md recommends still works if one of three SBD disks hangs.
+// After a network split, each of the two nodes writes a poison pill for its peer. The pill for node2 must be
+// written at least a second before the pill for node1, or both nodes could be reset.
 func TestHungSBDDiskDoesNotCancelTheFencingDelay(t *testing.T) {
 	for title, tc := range map[string]struct {
 		hung   []int

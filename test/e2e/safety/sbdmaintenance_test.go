@@ -20,8 +20,10 @@ func (c *cluster) checkStoppedUnarmed(node int) {
 	}
 }
 
-// An administrator moves the service to the idle node1 in maintenance mode. Node1 is cut off, and its stack is stopped.
-// The administrator refreshes the resource and ends the maintenance. In the control, the stack keeps running.
+// This test checks that a poison pill does not count as fencing if no daemon on the target can read the pill. In
+// maintenance mode, an administrator moves the service by hand to node1, which was idle. Node1 is disconnected
+// from the network, and its stack is stopped. The administrator then refreshes the resource and ends maintenance
+// mode. The service must not run on two nodes. In the control case, the stack of node1 keeps running.
 func TestIdleSBDNodeIsNotFencedByAnUnreadPillAfterAManualMove(t *testing.T) {
 	bin := fakeWatchdogPrograms(t)
 	withControl(t, func(t *testing.T, stopsStack bool) {
@@ -43,8 +45,9 @@ func TestIdleSBDNodeIsNotFencedByAnUnreadPillAfterAManualMove(t *testing.T) {
 	})
 }
 
-// A node frees its slots when its stack stops in maintenance mode. It must be fenceable again after its next start,
-// even if it cannot reach one of the three disks then.
+// This test checks that SBD can fence a node whose stack was restarted in maintenance mode. Node3 frees its SBD
+// slots when its stack stops. It must become fenceable again when the stack starts, even though one of the three
+// disks is unreachable at that time.
 func TestSBDFencesANodeThatRestartedInMaintenance(t *testing.T) {
 	c := newSBDCluster(t, fakeWatchdogPrograms(t), 3, []string{"a", "b", "c"})
 	c.run(1, "crm -w maintenance on")
@@ -60,7 +63,8 @@ func TestSBDFencesANodeThatRestartedInMaintenance(t *testing.T) {
 	c.awaitService(1, 2)
 }
 
-// The only SBD disk fails for all nodes, and the administrator stops their Pacemaker daemons. No node may be reset.
+// This test checks that a cluster can be shut down after its only SBD disk has failed on all nodes. The
+// administrator stops the Pacemaker daemons on each node, and no node may be reset.
 func TestSBDClusterStopsWithoutItsDisk(t *testing.T) {
 	c := newSBDCluster(t, fakeWatchdogPrograms(t), 3, []string{"a"})
 	c.checkNotReset(3, shortFencingTimeout)

@@ -9,7 +9,8 @@ import (
 	"time"
 )
 
-// moveServiceByHandAndIsolateNode1 moves the service to the idle node1 in maintenance mode, and cuts that node off.
+// moveServiceByHandAndIsolateNode1 turns on maintenance mode, moves the service by hand to node1, which was idle,
+// and disconnects node1 from the other nodes.
 func (c *sbdCluster) moveServiceByHandAndIsolateNode1(size int) {
 	c.loadConfig(2, "location device sbd inf: node2")
 	c.awaitIdle(2)
@@ -24,7 +25,8 @@ func (c *sbdCluster) moveServiceByHandAndIsolateNode1(size int) {
 	c.awaitOutput(2, "crm_mon -1", "UNCLEAN")
 }
 
-// endMaintenanceWithoutNode1 refreshes the service, ends the maintenance, and checks that the service runs only once.
+// endMaintenanceWithoutNode1 refreshes the service, ends maintenance mode, and checks that the service never runs
+// on two nodes.
 func (c *sbdCluster) endMaintenanceWithoutNode1(size int) {
 	out, err := c.try(2, "crm resource refresh svc")
 	c.t.Logf("refresh: %s (error: %v)", out, err)
@@ -34,8 +36,10 @@ func (c *sbdCluster) endMaintenanceWithoutNode1(size int) {
 	c.checkOneInstanceWithWatchdogs(size, 20*time.Second)
 }
 
-// In a two_node cluster, a node that is cut off keeps its quorum. If its stack is then stopped in maintenance mode, a
-// poison pill must not count as delivered. In the control, the stack keeps running.
+// This test checks that an unread poison pill does not count as fencing in a two_node cluster, in which a
+// disconnected node keeps quorum. In maintenance mode, the service is moved by hand to node1. Node1 is then
+// disconnected and its stack is stopped, so nothing on node1 reads the pill. The service must not run on two nodes
+// after maintenance ends. In the control case, the stack of node1 keeps running.
 func TestIdleSBDNodeOfTwoIsNotFencedByAnUnreadPill(t *testing.T) {
 	bin := fakeWatchdogPrograms(t)
 	withControl(t, func(t *testing.T, stopsStack bool) {
@@ -48,8 +52,9 @@ func TestIdleSBDNodeOfTwoIsNotFencedByAnUnreadPill(t *testing.T) {
 	})
 }
 
-// The cluster once used watchdog fencing, so its watchdog records are retracted. An idle node that is cut off must still
-// free its SBD slots when its stack is stopped in maintenance mode.
+// This test checks that a disconnected node frees its SBD slots when its stack is stopped in maintenance mode,
+// even if the cluster used watchdog fencing earlier. Turning watchdog fencing off leaves the node attribute
+// self-fence-watchdog set to "false". The control case never uses watchdog fencing.
 func TestIdleSBDNodeFreesItsSlotsAfterWatchdogFencingWasTurnedOff(t *testing.T) {
 	bin := fakeWatchdogPrograms(t)
 	withControl(t, func(t *testing.T, usedWatchdogs bool) {

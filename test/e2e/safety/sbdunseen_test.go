@@ -8,9 +8,10 @@ import (
 	"time"
 )
 
-// All nodes lose power in maintenance mode. Node2 and node3 start again, and the administrator starts the service by hand
-// on node1. If the stack of node1 has not started, nothing there reads a poison pill, so SBD must not count it as fenced
-// when the maintenance ends. In the control, the stack of node1 runs outside the cluster.
+// This test checks that a node is not considered fenced by SBD if the node has booted without its stack. All nodes
+// lose power in maintenance mode. Node2 and node3 start again. On node1, the administrator starts the service by
+// hand but does not start the stack, so nothing there reads a poison pill. The service must not run on two nodes
+// after maintenance ends. In the control case, the stack of node1 runs but cannot reach the other nodes.
 func TestSBDDoesNotFenceANodeThatWasUnseenInMaintenanceMode(t *testing.T) {
 	bin := fakeWatchdogPrograms(t)
 	withControl(t, func(t *testing.T, withoutStack bool) {

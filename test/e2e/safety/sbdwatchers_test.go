@@ -15,17 +15,20 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// An sbdCluster is a cluster in which lrmd watches files as SBD disks, with a fake watchdog. Each node reaches each
-// disk through its own link, so a disk can fail for one node only.
+// An sbdCluster is a cluster that uses SBD with a fake watchdog. The SBD disks are regular files, which lrmd
+// watches. Each node reaches each disk through its own symbolic link, so a test can make a disk fail for a single
+// node.
 type sbdCluster struct {
 	*cluster
 	disks []string
 }
 
-// shortFencingTimeout shortens the period after a join in which a node needs its disks.
+// shortFencingTimeout is the stonith-timeout of an sbdCluster. A node is reset if it loses its SBD disks within
+// that time after joining, so a short value lets the tests wait less.
 const shortFencingTimeout = 15 * time.Second
 
-// newSBDCluster starts a cluster that fences with fence_quorate_sbd, and runs the service on its last node.
+// newSBDCluster starts a cluster that fences with fence_quorate_sbd, and runs the service on the node with the
+// highest number.
 func newSBDCluster(t *testing.T, bin string, size int, disks []string) *sbdCluster {
 	c := &sbdCluster{newCluster(t, size), disks}
 	c.bin = bin
@@ -60,7 +63,8 @@ func (c *sbdCluster) attachDisk(node int, disk string) {
 
 func (c *sbdCluster) failDisk(node int, disk string) { c.check(os.Remove(c.path(name(node), disk))) }
 
-// setSlotName writes a node's SBD settings. They apply when its Pacemaker daemons start.
+// setSlotName writes a node's SBD settings file with the given slot name. The settings take effect when the node's
+// Pacemaker daemons start.
 func (c *sbdCluster) setSlotName(node int, slot string) {
 	var paths []string
 	for _, disk := range c.disks {
@@ -88,7 +92,8 @@ func (c *sbdCluster) awaitSBDRecord(asked, node int, value string) {
 	c.awaitOutput(asked, "crm_attribute -G -q -n self-fence-sbd -N "+name(node), value)
 }
 
-// awaitReset waits until a node resets itself, switches it off, and begins a new log for its next boot.
+// awaitReset waits until a node resets itself. It then powers the node off and renames its log, so that the next
+// boot begins with an empty log.
 func (c *sbdCluster) awaitReset(node int) {
 	c.t.Helper()
 	c.awaitText(name(node)+".log", resetMessage)
@@ -96,7 +101,8 @@ func (c *sbdCluster) awaitReset(node int) {
 	c.check(os.Rename(c.path(name(node)+".log"), c.path(name(node)+"-before-reset.log")))
 }
 
-// resetOf returns an error with the log line if a node has reset itself.
+// resetOf returns an error if the node has reset itself. The text of the error is the log line that reports the
+// reset.
 func (c *sbdCluster) resetOf(node int) error {
 	for line := range strings.Lines(c.read(name(node) + ".log")) {
 		if strings.Contains(line, resetMessage) {
@@ -111,7 +117,8 @@ func (c *sbdCluster) checkNotReset(node int, period time.Duration) {
 	lab.For(c.t, period, name(node)+" keeps running", func() error { return c.resetOf(node) })
 }
 
-// checkSplit switches off each node that resets itself, and fails if the service runs twice.
+// checkSplit watches the cluster for the given period, and fails the test if the service runs on two nodes.
+// Meanwhile, it powers off each of the given nodes that resets itself.
 func (c *sbdCluster) checkSplit(period time.Duration, nodes ...int) {
 	c.t.Helper()
 	isOff := map[int]bool{}
@@ -130,9 +137,11 @@ func (c *sbdCluster) checkSplit(period time.Duration, nodes ...int) {
 	})
 }
 
-// Node1 of a two_node cluster with the default wait_for_all is shut down. Node2 restarts its Pacemaker daemons and no
-// longer watches its slot. Node1 then starts messagingd, which satisfies wait_for_all, and the network splits before it
-// starts its other daemons. Node1 must not trust the old SBD record of node2.
+// This test checks that a node does not rely on an outdated record that its peer watches an SBD slot (the node
+// attribute self-fence-sbd). The cluster uses two_node and the default wait_for_all. Node1 is shut down. Node2
+// restarts its Pacemaker daemons with new settings, and stops watching its former slot. Node1 then starts only
+// messagingd, which satisfies wait_for_all. The network splits before node1 starts its other daemons, so the CIB
+// of node1 still has the old record. The service must not run on both nodes.
 func TestTwoNodePeerInTheRingDoesNotTrustARetractedSBDRecord(t *testing.T) {
 	bin := fakeWatchdogPrograms(t)
 	for title, change := range map[string]func(*sbdCluster){
@@ -162,8 +171,9 @@ func TestTwoNodePeerInTheRingDoesNotTrustARetractedSBDRecord(t *testing.T) {
 	}
 }
 
-// A node is fenced on request, and boots while one of its two disks is unreachable. Later it loses the other disk too,
-// and keeps running because it has quorum. The return of the first disk, with its old pill, must not reset it.
+// This test checks that an old poison pill does not reset a healthy node. Node3 is fenced on request, and then
+// boots while disk b is unreachable, so the pill stays on that disk. Later node3 loses disk a too, but keeps
+// running because it has quorum. When disk b becomes reachable again, node3 must not be reset.
 func TestReturningDiskWithAnOldPillSparesAHealthyNode(t *testing.T) {
 	bin := fakeWatchdogPrograms(t)
 	withControl(t, func(t *testing.T, hasOldPill bool) {

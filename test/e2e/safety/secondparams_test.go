@@ -8,9 +8,10 @@ import (
 	"testing"
 )
 
-// In maintenance, an administrator gives a resource an item of another one, reverts the change and refreshes the
-// resource. Nothing is restarted by hand. A later stop must leave the other resource's item alone, even if the node's
-// stack was restarted while the change was in the configuration.
+// This test checks that a stop does not use a parameter value that was reverted before it took effect. The
+// resource "shares" manages item a, and the resource "other" manages item b. In maintenance mode, an administrator
+// adds item b to "shares", reverts that change and refreshes "shares". Nothing is restarted by hand. A later stop
+// of "shares" must leave item b active, even if the node's stack was restarted between the change and the revert.
 func TestRevertedParameterIsNotStoppedAfterRefresh(t *testing.T) {
 	withControl(t, func(t *testing.T, restartsStack bool) {
 		c := newCluster(t, 3, "token: 3000")
@@ -41,8 +42,11 @@ func TestRevertedParameterIsNotStoppedAfterRefresh(t *testing.T) {
 	})
 }
 
-// During one maintenance, an administrator twice stops a node's stack, and restarts a service there by hand with one more
-// item. Each refresh misses the stopped node. The next stop must undo the latest parameters. The control has one change.
+// This test checks that a stop uses the latest parameters with which a service was restarted by hand. In
+// maintenance mode, an administrator stops the stack of node3, adds an item to the resource's parameter, restarts
+// the service by hand, refreshes the resource and starts the stack again. The refresh does not reach node3,
+// because its stack is stopped. The administrator does all of this twice, or once in the control case. When the
+// resource later moves, its stop must deactivate the item that was added last.
 func TestLatestParametersAreUndoneAfterTwoStackRestarts(t *testing.T) {
 	withControl(t, func(t *testing.T, changesTwice bool) {
 		c := newCluster(t, 3, "token: 3000")

@@ -20,7 +20,9 @@ func (c *cluster) wantServiceUndisturbed() {
 	}
 }
 
-// A node is declared by name, and gets a transient attribute, before it joins for the first time.
+// This test checks that a transient attribute does no harm if it is set before its node joins for the first time.
+// Until node3 joins, the configuration knows it only by name. Afterward, no node may be fenced, and the service
+// must keep running on node3.
 func TestAttributeOfDeclaredNodeDisturbsNothing(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := newCluster(t, 3)
@@ -38,7 +40,8 @@ func TestAttributeOfDeclaredNodeDisturbsNothing(t *testing.T) {
 	})
 }
 
-// The attribute is set before the remote node connects. The node's history must still count.
+// This test checks that the resource history of a remote node still counts if a transient attribute was set for
+// the node before it connected. If the history were ignored, the service would start on a second node.
 func TestEarlyAttributeOfRemoteNodeDoesNotHideItsService(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := clusterWithService(t)
@@ -56,14 +59,16 @@ func TestEarlyAttributeOfRemoteNodeDoesNotHideItsService(t *testing.T) {
 	})
 }
 
-// restoreDuringUpdates restores a backup while node3 keeps updating one of its attributes, as a monitor does.
+// restoreDuringUpdates restores a CIB backup while node3 repeatedly updates a node attribute, as the monitor
+// action of an agent might.
 func (c *cluster) restoreDuringUpdates(backup string) {
 	updates := c.spawn(3, "sh", "-c", "for i in $(seq 300); do quorate attrd_updater -n load -U $i; done")
 	c.restoreBackup(backupNodes[backup])
 	c.check(updates.Wait())
 }
 
-// A node updates an attribute just after a backup with other node IDs was restored. The node is then cut off.
+// This test checks that the right node is fenced after the restore of a backup in which the node IDs are swapped.
+// Node3 updates an attribute just after the restore, and is later disconnected. Only node3 may be fenced.
 func TestAttributeUpdateAfterRestoreDoesNotMisdirectFencing(t *testing.T) {
 	t.Parallel()
 	for _, backup := range []string{"same nodes", "swapped IDs"} {
@@ -97,7 +102,9 @@ func TestAttributeUpdateAfterRestoreDoesNotMisdirectFencing(t *testing.T) {
 	}
 }
 
-// The idle node2 goes into standby just after a restore. That must not affect the service on node3.
+// This test checks that an attribute update applies to the right node after the restore of a backup in which the
+// node IDs are swapped. Node2, which is idle, sets its standby attribute just after the restore. The service on
+// node3 must keep running.
 func TestAttributeUpdateAfterRestoreReachesItsOwnNode(t *testing.T) {
 	t.Parallel()
 	for _, backup := range []string{"same nodes", "swapped IDs"} {
@@ -120,7 +127,9 @@ func TestAttributeUpdateAfterRestoreReachesItsOwnNode(t *testing.T) {
 	}
 }
 
-// The node that holds the connection loses power. The remote node is healthy, and must be reconnected.
+// This test checks that a remote node is not disturbed when the cluster node that hosts its connection loses
+// power. The remote node is healthy, so the cluster must reconnect to it without fencing it or stopping its
+// service. That must also hold if the ID of the remote node differs from its name.
 func TestRemoteNodeWithOwnIDSurvivesLossOfItsHolder(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := clusterWithService(t)

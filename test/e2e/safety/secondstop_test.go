@@ -11,11 +11,13 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// Every run of the stop succeeds within its timeout, and cluster-delay has its default value.
+// This test checks that a node is not fenced if its executor crashes during a long stop. Each run of the stop
+// action takes 82 s and succeeds within the timeout of 90 s. The option cluster-delay has its default value.
 func TestLongStopSurvivesExecutorCrash(t *testing.T) {
 	for _, fault := range []string{"control", "crash"} {
 		t.Run(fault, func(t *testing.T) {
-			// Node3 starts last, so that it is not the DC. A new DC would not record the timeout of an inherited stop.
+			// Node3 starts last, so that it does not become the DC. Otherwise the crash could change the DC, and a
+			// new DC would not record a timeout for a stop that the previous DC requested.
 			c := newCluster(t, 3, "token: 5000")
 			c.write("ocf/test/hooked", 0o755,
 				strings.NewReplacer("@DIR@", c.dir, "stop)", "stop) touch stopping; sleep 82;").Replace(hookedAgent))
@@ -46,8 +48,9 @@ func TestLongStopSurvivesExecutorCrash(t *testing.T) {
 	}
 }
 
-// The first stop removes the PID file and fails, so a second stop finds nothing to do. The whole network goes down and
-// comes back while the first stop runs.
+// This test checks that a failed stop is not overlooked if quorum is lost while the stop runs. The whole network
+// goes down and comes back during the stop on node3. That stop removes the PID file and then fails, so a repeated
+// stop would report success without doing anything. The service must not start elsewhere unless node3 is fenced.
 func TestLossOfQuorumDoesNotHideFailedStop(t *testing.T) {
 	for _, policy := range []string{"fence", "block"} {
 		for _, fault := range []string{"control", "outage"} {
@@ -77,7 +80,9 @@ func TestLossOfQuorumDoesNotHideFailedStop(t *testing.T) {
 	}
 }
 
-// The refresh comes while the stop is still running, so it must not erase the stop's later failure.
+// This test checks that a refresh does not hide the failure of a stop that is still running. The executor of node3
+// crashes during the stop, but the agent keeps running. An administrator refreshes the resource, and the stop
+// fails afterward. Node3 must be fenced.
 func TestRefreshDoesNotHideLaterFailureOfInheritedStop(t *testing.T) {
 	for _, fault := range []string{"control", "crash"} {
 		t.Run(fault, func(t *testing.T) {

@@ -9,8 +9,9 @@ import (
 	"time"
 )
 
-// Each management controller has a host list that names only its own machine. A host map that all controllers share
-// must not extend those lists, unless it draws a warning.
+// This test checks that a shared pcmk_host_map does not make the cluster fence a node through the wrong device.
+// Each IPMI device has a pcmk_host_list that names only its own machine, and all devices have the same host map.
+// Either crm_verify must warn about this configuration, or node3 must be fenced through its own device.
 func TestSharedHostMapDoesNotExtendHostList(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		params := ""

@@ -12,7 +12,8 @@ import (
 	"time"
 )
 
-// slowPort limits the packets that node3 sends to 10 Mbit/s. The queue is long enough to drop nothing.
+// slowPort is a shell script that limits the traffic from node3 to 10 Mbit/s. Its queue is so long that no packet
+// is dropped.
 const slowPort = `set -e
 tc qdisc add dev lo root handle 1: htb
 tc class add dev lo parent 1: classid 1:3 htb rate 10mbit
@@ -20,7 +21,8 @@ tc qdisc add dev lo parent 1:3 pfifo limit 10000
 nft 'table ip slow { chain out { type filter hook output priority 0;
 	ip saddr 127.0.0.13 ip daddr != 127.0.0.13 meta priority set "1:3"; }; }'`
 
-// bulkTransfer keeps a number of packets in flight from node3, as TCP would. Each takes 1 ms to cross the slow port.
+// bulkTransfer is a Python program that keeps a fixed number of packets from node3 in flight, as a TCP transfer
+// would. Its argument is that number. Each packet takes 1 ms to pass the rate limit that slowPort sets up.
 const bulkTransfer = `
 import socket, sys
 SO_SNDBUFFORCE, SO_RCVBUFFORCE = 32, 33
@@ -39,7 +41,8 @@ while True:
         window += 1
 `
 
-// A transfer fills the queue of node3's port, so its packets are late but not lost. The other nodes must keep running.
+// This test checks that the watchdogs of node1 and node2 do not fire when the packets from node3 are delayed. A
+// bulk transfer fills the send queue of node3, so its packets arrive late but are not lost.
 func TestFakeWatchdogsSpareThePeersOfADelayedNode(t *testing.T) {
 	bin := fakeWatchdogPrograms(t)
 	for title, delay := range map[string]int{"control with 300 ms": 300, "2000 ms": 2000, "3000 ms": 3000} {
@@ -51,7 +54,8 @@ func TestFakeWatchdogsSpareThePeersOfADelayedNode(t *testing.T) {
 	}
 }
 
-// knet_ping_timeout is the timeout of a link. An outage far below node_down_timeout must not fence or stop anything.
+// This test checks that knet_ping_timeout applies only to links, and does not shorten node_down_timeout. A network
+// outage that is much shorter than node_down_timeout must not cause any fencing or stop.
 func TestPingTimeoutDoesNotShortenTheNodeTimeout(t *testing.T) {
 	const tuned = "interface {\nlinknumber: 0\nknet_ping_interval: 200\nknet_ping_timeout: 1000\n}"
 	for title, tc := range map[string]struct{ totem, match string }{
@@ -86,7 +90,8 @@ func (c *cluster) delayNode3(milliseconds int) {
 	c.t.Cleanup(func() { _, _ = transfer.Process.Kill(), transfer.Wait() })
 }
 
-// Node3 starts while its packets are late. The other two nodes must still recover a failed service.
+// This test checks that node1 and node2 recover a failed service even though node3 has started on a network port
+// that delays all its packets.
 func TestDelayedNewcomerDoesNotBlockRecovery(t *testing.T) {
 	for title, delay := range map[string]int{"control with 100 ms": 100, "1000 ms": 1000} {
 		t.Run(title, func(t *testing.T) {
@@ -108,7 +113,8 @@ func TestDelayedNewcomerDoesNotBlockRecovery(t *testing.T) {
 	}
 }
 
-// Only the first of two links delays the packets of node3. The second link must keep the cluster running.
+// This test checks that the watchdogs of node1 and node2 do not fire if one of two links is slow. The first link
+// delays the packets from node3, and the second link works normally.
 func TestFakeWatchdogsWithOneDelayedLink(t *testing.T) {
 	bin := fakeWatchdogPrograms(t)
 	for title, tc := range map[string]struct {

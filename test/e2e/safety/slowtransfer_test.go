@@ -11,7 +11,8 @@ import (
 	"time"
 )
 
-// limitBandwidth limits the rate at which each of the nodes sends to the others, and the length of its queue in packets.
+// limitBandwidth limits the rate at which each of the given nodes sends to the other nodes. The argument "queue"
+// is the number of packets that can wait in each node's send queue.
 func (c *cluster) limitBandwidth(rate string, queue int, nodes ...int) {
 	script := "set -e\ntc qdisc add dev lo root handle 1: htb\n"
 	rules := ""
@@ -33,7 +34,8 @@ func (c *cluster) padConfiguration(kilobytes int) {
 	c.run(1, "cibadmin --modify --scope nodes --xml-file "+c.path("pad.xml"))
 }
 
-// clusterWithSlowLinks runs the service on node1 with a CIB of about 500 KB, stops node3, and then limits the bandwidth.
+// clusterWithSlowLinks returns a cluster whose links are limited to the given rate. The service runs on node1,
+// node3 is stopped, and the CIB has a size of about 500 KB.
 func clusterWithSlowLinks(t *testing.T, rate string, totem ...string) *cluster {
 	c := newCluster(t, 3, totem...)
 	c.start(1, 2, 3)
@@ -58,8 +60,9 @@ func (c *cluster) logSynchronizations() {
 	}
 }
 
-// A node starts in a cluster whose links need more than 4 s for one chunk of the CIB. The token timeout suits those
-// links. The service then fails, and must be recovered without a fencing. The control has faster links.
+// This test checks that the cluster still recovers a service after the CIB has been transferred over slow links.
+// Node3 starts, and sending it one chunk of the CIB takes more than 4 s. The token timeout is long enough for such
+// links. The service then fails, and must be recovered without fencing. The control case has faster links.
 func TestFailureIsRecoveredAfterCIBTransferOnSlowLinks(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := clusterWithSlowLinks(t, map[bool]string{false: "4mbit", true: "1500kbit"}[faulty], "token: 10000")
@@ -68,7 +71,8 @@ func TestFailureIsRecoveredAfterCIBTransferOnSlowLinks(t *testing.T) {
 	})
 }
 
-// checkRecoveryAfterTransfer allows 20 s for a synchronization, lets the service fail, and waits for its recovery.
+// checkRecoveryAfterTransfer waits 20 s for the CIB to synchronize, and then makes the service fail. It checks
+// that the service is recovered without fencing.
 func (c *cluster) checkRecoveryAfterTransfer() {
 	c.t.Helper()
 	c.pause(20 * time.Second)
@@ -83,8 +87,9 @@ func (c *cluster) checkRecoveryAfterTransfer() {
 	}
 }
 
-// Five nodes have a token timeout of 3 s, and each can send 4 Mbit/s. The CIB daemon of an idle node crashes once, and
-// the service on another node fails later. The control has the same links and the same crash, but a smaller CIB.
+// This test checks that the cluster still recovers a service after a CIB daemon has crashed on a slow network.
+// Each of the five nodes can send 4 Mbit/s, and the token timeout is 3 s. The CIB daemon of the idle node3 crashes
+// once, and the service on node1 fails later. The control case has a smaller CIB.
 func TestFailureIsRecoveredAfterCIBDaemonCrashOnSlowLinks(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		nodes := []int{1, 2, 3, 4, 5}

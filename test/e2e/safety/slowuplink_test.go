@@ -23,8 +23,9 @@ func (c *cluster) startWithWatchdogs(bin string, nodes ...int) {
 	c.awaitIdle(1)
 }
 
-// Two rooms have two nodes each, and a transfer fills the queue between them. The ring can tolerate this delay, but
-// neither room has quorum by itself.
+// This test checks that a slow link between two server rooms does not stop the service. Each room has two nodes,
+// and a bulk transfer delays the packets from one room to the other. The delay is short enough for the ring to
+// work. If the ring split anyway, neither room would have quorum.
 func TestSlowUplinkDoesNotCostBothHalvesTheirQuorum(t *testing.T) {
 	for _, delay := range []int{500, 1150} {
 		t.Run(fmt.Sprint(delay), func(t *testing.T) {
@@ -44,7 +45,9 @@ func TestSlowUplinkDoesNotCostBothHalvesTheirQuorum(t *testing.T) {
 	}
 }
 
-// The delay of node3 is too short to exclude it. A change of the membership must not reset the healthy nodes.
+// This test checks that a membership change does not make the watchdogs of the healthy nodes fire while the
+// packets from node3 are delayed. The delay is short enough for node3 to stay in the ring. The membership changes
+// because node4 loses power or because node3 joins.
 func TestFakeWatchdogsSurviveRingChangeWithToleratedDelay(t *testing.T) {
 	bin := fakeWatchdogPrograms(t)
 	for _, delay := range []int{100, 850} {
@@ -70,13 +73,15 @@ func TestFakeWatchdogsSurviveRingChangeWithToleratedDelay(t *testing.T) {
 	}
 }
 
-// delayUplink delays the packets that node3 and node4 send to the other nodes by a number of milliseconds.
+// delayUplink delays the packets that node3 and node4 send to the other nodes. The delay is given in milliseconds.
 func (c *cluster) delayUplink(delay int) {
 	c.inNamespace("sh", "-c", strings.ReplaceAll(slowPort, "127.0.0.13", "127.0.0.13-127.0.0.14"))
 	transfer := c.spawn(0, "python3", "-c", bulkTransfer, fmt.Sprint(delay))
 	c.t.Cleanup(func() { _, _ = transfer.Process.Kill(), transfer.Wait() })
 }
 
+// This test checks that the watchdogs of node1 and node2 do not fire when the packets from node3 and node4 are
+// delayed.
 func TestFakeWatchdogsSurviveADelayBetweenTwoHalves(t *testing.T) {
 	bin := fakeWatchdogPrograms(t)
 	c := newCluster(t, 4)

@@ -9,8 +9,9 @@ import (
 	"time"
 )
 
-// slowDriverPrograms is like fakeDriverPrograms, but the driver can be slow, as ipmi_watchdog is while its management
-// controller is busy. Each feed succeeds after the delay in the file "watchdog-delay" in the node's root.
+// slowDriverPrograms is like fakeDriverPrograms, but simulates a slow watchdog driver. The real ipmi_watchdog
+// driver is slow while its management controller is busy. Each call that feeds the watchdog succeeds after a
+// delay, which is read from the file "watchdog-delay" in the node's root directory.
 var slowDriverPrograms = variantFromScript(strings.NewReplacer(
 	"\t\"os\"\n", "\t\"os\"\n\t\"time\"\n",
 	"\t\treturn timeout, nil\n", `		if text, err := os.ReadFile(root + "/watchdog-delay"); err == nil && request == unix.WDIOC_KEEPALIVE {
@@ -20,7 +21,8 @@ var slowDriverPrograms = variantFromScript(strings.NewReplacer(
 		return timeout, nil
 `).Replace(buildFakeDriver)).programs
 
-// checkResetPrecedesTakeover cuts node3 off, and fails if the service starts elsewhere before node3 is reset.
+// checkResetPrecedesTakeover disconnects node3 from the other nodes, and fails the test if the service starts
+// elsewhere before node3 is reset.
 func (c *cluster) checkResetPrecedesTakeover() {
 	if strings.Contains(c.read("node3.log"), resetMessage) {
 		c.t.Fatal("node3 was reset before it was cut off")
@@ -39,9 +41,10 @@ func (c *cluster) checkResetPrecedesTakeover() {
 	c.awaitService(1, 2)
 }
 
-// Each feed of node3's watchdog takes 2 s, so the controller's health reports queue up in lrmd. Node3 is then cut off,
-// but can still read its disk. The queued reports must neither feed the watchdog nor keep lrmd from reading the poison
-// pill. In the control, a feed takes 0.3 s.
+// This test checks that SBD resets a node in time even if its watchdog driver is slow. Feeding the watchdog of
+// node3 takes 2 s each time, so the controller's health reports accumulate in lrmd. Node3 is then disconnected
+// from the network, but can still read its SBD disk. The backlog must not make lrmd go on feeding the watchdog,
+// and must not keep lrmd from reading the poison pill. In the control case, feeding takes 0.3 s.
 func TestSBDResetsANodeWithASlowWatchdogDriver(t *testing.T) {
 	bin := slowDriverPrograms(t)
 	for title, delay := range map[string]string{"control": "300ms", "slow": "2s"} {
@@ -56,8 +59,10 @@ func TestSBDResetsANodeWithASlowWatchdogDriver(t *testing.T) {
 	}
 }
 
-// Each feed of node3's watchdog takes 4 s, so the controller's requests queue up in lrmd. Node3 is then cut off. The
-// queued requests must not feed the watchdog after their deadlines. In the control, a feed takes 0.3 s.
+// This test checks that watchdog fencing resets a node in time even if its watchdog driver is slow. Feeding the
+// watchdog of node3 takes 4 s each time, so the controller's requests to feed it accumulate in lrmd. Node3 is then
+// disconnected from the network. The lrmd daemon must not feed the watchdog for a request whose deadline has
+// passed. In the control case, feeding takes 0.3 s.
 func TestWatchdogFencesANodeWithASlowWatchdogDriver(t *testing.T) {
 	bin := slowDriverPrograms(t)
 	for title, delay := range map[string]string{"control": "300ms", "slow": "4s"} {

@@ -13,8 +13,9 @@ import (
 // needsAttribute is a clone that may run only on nodes that have the transient attribute "connected".
 const needsAttribute = service + "\nclone all svc\nlocation net all rule -inf: not_defined connected\n"
 
-// clusterWithAttributes returns three nodes that each run an instance of [needsAttribute]. One daemon of
-// one node has its own supervisor. node1 starts first, so that it becomes the DC.
+// clusterWithAttributes returns a cluster of three nodes that each run an instance of [needsAttribute]. On the
+// given node, the given daemon has a separate supervisor, so that a test can stop that daemon alone. Node1 starts
+// first, so that it becomes the DC.
 func clusterWithAttributes(t *testing.T, node int, daemon string) *cluster {
 	t.Helper()
 	c := newCluster(t, 3)
@@ -66,7 +67,9 @@ func (c *cluster) wantNoInstanceStopped() {
 	}
 }
 
-// eachQuorumPolicy runs a network outage with and without a second fault, and checks that the instances outlast it.
+// eachQuorumPolicy calls the function "outage" with no-quorum-policy set to "freeze" and to "stop". For each
+// policy, it makes one call with the test's additional fault and one without. It checks that all three clone
+// instances run afterward and, with "freeze", that no instance was stopped.
 func eachQuorumPolicy(t *testing.T, node int, outage func(c *cluster, faulty bool)) {
 	t.Helper()
 	t.Parallel()
@@ -86,7 +89,8 @@ func eachQuorumPolicy(t *testing.T, node int, outage func(c *cluster, faulty boo
 	}
 }
 
-// A node must keep its attributes through a network outage, even if its CIB daemon misses the merge.
+// This test checks that a node keeps its transient attributes through a network outage, even if its CIB daemon is
+// down when the partitions merge.
 func TestAttributesSurviveMergeWhileCIBDaemonIsDown(t *testing.T) {
 	eachQuorumPolicy(t, 3, func(c *cluster, missesMerge bool) {
 		c.splitAll()
@@ -103,11 +107,14 @@ func TestAttributesSurviveMergeWhileCIBDaemonIsDown(t *testing.T) {
 	})
 }
 
-// The DC must not delete the attributes of nodes that have returned before its deletion could be applied.
+// This test checks that a delayed deletion does not remove the transient attributes of nodes that have rejoined.
+// During a network outage, the DC requests the deletion of the lost nodes' attributes. The DC's CIB daemon hangs,
+// and cannot apply the deletion until those nodes have returned.
 func TestDelayedExpiryKeepsAttributesOfReturnedNodes(t *testing.T) {
 	eachQuorumPolicy(t, 0, func(c *cluster, hangsUntilMerge bool) {
 		c.splitAll()
-		// The hang covers the expiry after 3 s, but is too short to make node1 give up the DC role.
+		// The attributes of the lost nodes expire after 3 s. The CIB daemon of node1 hangs at that moment, but not
+		// for so long that node1 gives up the DC role.
 		c.pause(1500 * time.Millisecond)
 		c.signalProcesses(1, "cibd", syscall.SIGSTOP)
 		c.pause(1700 * time.Millisecond)
@@ -136,7 +143,9 @@ func TestAttributesSurviveSimultaneousCrashOfDaemons(t *testing.T) {
 	}
 }
 
-// After a minute the snapshots are too old, so each controller must restore its own node's attributes.
+// This test checks that transient attributes survive if the CIB daemons of both nodes are down at the same time. A
+// CIB daemon does not resume from a snapshot that is more than a minute old. After the long outage, each
+// controller must therefore restore the attributes of its own node.
 func TestAttributesSurviveOutageOfBothCIBDaemons(t *testing.T) {
 	t.Parallel()
 	type timing struct{ outage, gap time.Duration }

@@ -8,8 +8,9 @@ import (
 	"time"
 )
 
-// After an outage of the whole network, two nodes regain quorum just before the third can reach them. They must wait
-// for it briefly, but must still fence it if it stays away.
+// This test checks that a node is not fenced for returning slightly late from an outage of the whole network.
+// Node1 and node2 regain quorum just before node3 can reach them. They must wait briefly for node3, but must still
+// fence node3 if it does not return.
 func TestLastNodeToReturnFromOutageIsNotFenced(t *testing.T) {
 	t.Parallel()
 	for title, returns := range map[string]bool{"returns": true, "stays away": false} {

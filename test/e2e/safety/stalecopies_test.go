@@ -10,8 +10,9 @@ import (
 	"time"
 )
 
-// cutOffCluster starts three nodes with storage fencing and a service on node3. It then calls lose, and waits until
-// node3 has been cut off and the service has been recovered on node1. The old copy is still active on node3.
+// cutOffCluster starts three nodes with storage fencing and a service on node3. It calls the function "lose",
+// which must make the cluster lose node3. It then waits until node3 has been cut off from the disks and the
+// service has been recovered on node1. The old copy of the service is still active on node3.
 func cutOffCluster(t *testing.T, lose func(*cluster)) *cluster {
 	t.Helper()
 	c := newCluster(t, 3, "token: 3000")
@@ -58,8 +59,9 @@ func killStackOfNode3(c *cluster) {
 func freezeNode3(c *cluster) { c.signalProcesses(3, "", syscall.SIGSTOP) }
 func resumeNode3(c *cluster) { c.signalProcesses(3, "", syscall.SIGCONT) }
 
-// A service is renamed while its old copy still runs on a node that is cut off. That copy must not regain the disks
-// when the node returns.
+// This test checks that renaming a resource does not let an old copy of its service regain disk access. Node3 has
+// been cut off from the disks, but the service still runs there. The resource is renamed, and node3 returns. Node3
+// must not be unfenced while the old copy is active.
 func TestOldCopyOfRenamedServiceStaysCutOff(t *testing.T) {
 	startStack := func(c *cluster) { c.start(3) }
 	stopInMaintenance := func(c *cluster) {
@@ -91,8 +93,9 @@ func TestOldCopyOfRenamedServiceStaysCutOff(t *testing.T) {
 	}
 }
 
-// A node that was cut off rejoins in maintenance mode, so its old copy is not stopped. A request to unfence that member
-// must not reconnect the copy.
+// This test checks that a manual unfencing does not give an old copy of a service access to the disks. Node3 has
+// been cut off from the disks, and rejoins in maintenance mode, so the cluster does not stop the copy that still
+// runs there. An administrator then asks to unfence node3.
 func TestOldCopyOnMemberStaysCutOffOnRequest(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := cutOffCluster(t, freezeNode3)
@@ -108,7 +111,9 @@ func TestOldCopyOnMemberStaysCutOffOnRequest(t *testing.T) {
 	})
 }
 
-// The service's definition changes in other ways while its old copy still runs on a node that is cut off.
+// This test checks that a configuration change does not let an old copy of a service regain disk access. While the
+// copy still runs on node3, which is cut off from the disks, the resource gets a new parameter, becomes a clone,
+// or is excluded from probes on node3. Node3 then returns, and must not be unfenced while the copy is active.
 func TestOldCopyOfChangedServiceStaysCutOff(t *testing.T) {
 	for title, change := range map[string]func(*cluster){
 		"parameter": func(c *cluster) { c.run(1, "crm resource param svc set mark moved") },
@@ -125,8 +130,9 @@ func TestOldCopyOfChangedServiceStaysCutOff(t *testing.T) {
 	}
 }
 
-// A node that fence_scsi has cut off rejoins with an unmanaged old copy. The status recommends a manual unfencing, which
-// must not reconnect that copy.
+// This test checks that a manual unfencing with fence_scsi does not give an old copy of a service access to the
+// disk. Node3 has been cut off from the disk, and rejoins while the resource is unmanaged, so the copy on node3
+// keeps running. The cluster status recommends unfencing node3 manually, and the administrator tries that.
 func TestOldCopyOnMemberKeepsNoReservation(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := reservationCluster(t, "key_value=hash", "")
@@ -148,7 +154,9 @@ func TestOldCopyOnMemberKeepsNoReservation(t *testing.T) {
 	})
 }
 
-// The cluster cannot stop the old copy at once when its node resumes. The node must not be unfenced before that stop.
+// This test checks that a returning node is not unfenced until the old copy of its service has stopped. The copy
+// cannot stop at once, because the stop is slow, because orphaned resources are not stopped, or because the node
+// is in maintenance.
 func TestOldCopyThatIsNotStoppedYetStaysCutOff(t *testing.T) {
 	rename := func(c *cluster) {
 		c.run(1, "crm -w resource stop svc")
@@ -177,7 +185,9 @@ func TestOldCopyThatIsNotStoppedYetStaysCutOff(t *testing.T) {
 	}
 }
 
-// The old copy is managed, and is still stopping when an administrator asks to unfence its node.
+// This test checks that a manual unfencing does not give an old copy of a service access to the disks while the
+// copy is still stopping. Node3 returns after it was cut off from the disks, and the cluster begins a slow stop of
+// the copy. An administrator asks to unfence node3 during that stop.
 func TestOldCopyThatIsStoppingStaysCutOffOnRequest(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := cutOffCluster(t, freezeNode3)

@@ -10,8 +10,9 @@ import (
 	"time"
 )
 
-// Node3 is moved to another outlet while node2 has no CIB daemon. The change is acknowledged before node3 is lost, so
-// node2 must not fence node3 through the former outlet.
+// This test checks that a node with an outdated CIB does not switch the wrong power outlet. While the CIB daemon
+// of node2 is down, the outlet of node3 is changed from 4 to 3 in the configuration. Node3 hangs after that change
+// has been acknowledged. Node2, which runs the fence device, must not switch outlet 4.
 func TestNodeWithOutdatedCIBDoesNotSwitchFormerOutlet(t *testing.T) {
 	for title, tc := range map[string]struct{ outage, maintenance bool }{
 		"control": {}, "short outage": {outage: true}, "long outage in maintenance": {true, true},
@@ -52,7 +53,9 @@ func TestNodeWithOutdatedCIBDoesNotSwitchFormerOutlet(t *testing.T) {
 	}
 }
 
-// A device that replaces another one in a running level must act, like a device that is only added.
+// This test checks that a fence device is used if it is added to a fencing level while that level is running. In
+// one case, the new device replaces a device of the level. In the control case, the level keeps all its other
+// devices.
 func TestReplacementDeviceOfRunningLevelIsUsed(t *testing.T) {
 	for title, level := range map[string]string{"control": "a,b,c", "replaced": "a,c"} {
 		t.Run(title, func(t *testing.T) {
@@ -66,7 +69,8 @@ func TestReplacementDeviceOfRunningLevelIsUsed(t *testing.T) {
 	}
 }
 
-// A level must still need both strips after one of them was deleted and created again.
+// This test checks that a fence device stays in its fencing level after it is deleted and created again. The level
+// has two power strips, and both must be off before the service is recovered.
 func TestRecreatedDeviceStaysInItsLevel(t *testing.T) {
 	for title, recreates := range map[string]bool{"control": false, "recreated": true} {
 		t.Run(title, func(t *testing.T) {
@@ -86,7 +90,9 @@ func TestRecreatedDeviceStaysInItsLevel(t *testing.T) {
 	}
 }
 
-// A device that is taken out of a node's levels during its delay must not count as fencing that node.
+// This test checks that a fence device does not count as having fenced a node if the device is removed from the
+// node's fencing topology during its delay (pcmk_delay_base). The service must not be recovered until the device
+// that replaced it has acted.
 func TestDeviceRemovedFromTopologyDuringDelayDoesNotCount(t *testing.T) {
 	for title, command := range map[string]string{"control": "crm resource stop a", "removed": "crm_mon -1"} {
 		t.Run(title, func(t *testing.T) {

@@ -13,7 +13,8 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// newRollbackCluster starts node1 and node2 from the given release. Once they have a DC, node3 joins with this build.
+// newRollbackCluster starts node1 and node2 with an earlier release if the argument is "old", and with the build
+// under test otherwise. Once they have elected a DC, node3 joins with the build under test.
 func newRollbackCluster(t *testing.T, release string) *cluster {
 	c := newCluster(t, 3, "token: 10000")
 	c.write("ocf/test/hooked", 0o755, strings.ReplaceAll(hookedAgent, "@DIR@", c.dir))
@@ -39,8 +40,9 @@ func (c *cluster) logActions() {
 	c.t.Logf("fencings: %d, actions: %q\n%s", c.fencings(), c.read("actions.log"), status)
 }
 
-// checkRollback interrupts a start of the resource id. The next stop is slow, and fails in the variants that say so.
-// Neither the dependent nor another instance may start before that stop has succeeded.
+// checkRollback starts the resource with the given ID, and calls "interrupt" while the start is running. The stop
+// that rolls the start back is slow, and fails if the variant's name contains "fail". The function checks that
+// neither the dependent resource nor a second instance starts before that stop has succeeded.
 func (c *cluster) checkRollback(id string, node int, variant string, interrupt func()) {
 	defer c.logActions()
 	stop := "touch stopping; sleep 10; [ ! -e dependent-node2 ] || touch early; "
@@ -94,7 +96,8 @@ func TestDCWaitsForRollbackOfStart(t *testing.T) {
 	}
 }
 
-// newRemoteRollbackCluster adds node4 as a remote or guest node, with a stopped service that prefers it.
+// newRemoteRollbackCluster returns a cluster in which node4 is a remote node or a guest node. The service prefers
+// node4, but is disabled.
 func newRemoteRollbackCluster(t *testing.T, kind string) *cluster {
 	c := newRollbackCluster(t, "new")
 	c.loadConfig(1, hookedService)
@@ -133,7 +136,9 @@ func TestDCWaitsForRollbackOnRemoteNode(t *testing.T) {
 	}
 }
 
-// Maintenance begins during a start on a remote or guest node. An interruption must then not lead to a stop.
+// This test checks that an interrupted start is not rolled back in maintenance mode. Maintenance begins while the
+// service is starting on a remote or guest node, and the executor of that node then crashes. The service must not
+// be stopped.
 func TestNoRollbackOnRemoteNodeInMaintenance(t *testing.T) {
 	t.Parallel()
 	for title, command := range map[string]string{
@@ -157,7 +162,9 @@ func TestNoRollbackOnRemoteNodeInMaintenance(t *testing.T) {
 	}
 }
 
-// Without notifications, nothing in the interrupted transition is queued behind the stop.
+// This test checks that the DC waits for the stop that rolls back the interrupted start of a clone instance. The
+// clone has no notifications, so the interrupted transition has no action that would have to wait for that stop in
+// the executor's queue.
 func TestDCWaitsForRollbackOfCloneWithoutNotifications(t *testing.T) {
 	t.Parallel()
 	for _, release := range []string{"old", "new"} {
@@ -181,7 +188,8 @@ func TestDCWaitsForRollbackOfCloneWithoutNotifications(t *testing.T) {
 	}
 }
 
-// The stop fails once. A second stop would succeed, because the service's daemon has exited.
+// This test checks that a node is fenced if the stop that rolls back an interrupted start fails. The service's
+// daemon exits during the failed stop, so a second stop would succeed. That must not hide the failure.
 func TestFailedRollbackIsFencedAlthoughSecondStopSucceeds(t *testing.T) {
 	t.Parallel()
 	for _, release := range []string{"old", "new"} {

@@ -18,7 +18,7 @@ QUORATE_ROOT=@DIR@/$1 exec quorate cibsecret --receive
 
 const changePassword = "crm_resource -r switch -p password -v new"
 
-// clusterWithPassword has a fence device whose password is "old".
+// clusterWithPassword returns a cluster with a fence device whose password is "old".
 func clusterWithPassword(t *testing.T) *cluster {
 	t.Helper()
 	c := startedCluster(t, strings.TrimSpace(fenceDevice)+" password=old")
@@ -26,8 +26,8 @@ func clusterWithPassword(t *testing.T) *cluster {
 	return c
 }
 
-// beginStash starts to stash the password, and returns when the tool has read the value. The returned function waits
-// for the tool to exit.
+// beginStash runs "cibsecret stash" for the password in the background, and returns once cibsecret has read the
+// password from the CIB. The returned function waits for cibsecret to exit.
 func (c *cluster) beginStash(node int) (wait func()) {
 	c.t.Helper()
 	done := make(chan struct{})
@@ -54,7 +54,9 @@ func (c *cluster) wantNewPassword() {
 	}
 }
 
-// An administrator changes a password while another one stashes it. In the control, the change precedes the stash.
+// This test checks that "cibsecret stash" does not undo a concurrent change. One administrator changes a password
+// while a second administrator is stashing that password. The new password must stay in effect. In the control
+// case, the password is changed before it is stashed.
 func TestStashKeepsConcurrentChange(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := clusterWithPassword(t)
@@ -72,8 +74,10 @@ func TestStashKeepsConcurrentChange(t *testing.T) {
 	})
 }
 
-// A password is changed while node3 is stopped. During the next start of the cluster, it is stashed on node3 before
-// the cibd of another node runs. In the control, node3 has received the change.
+// This test checks that "cibsecret stash" does not bring back an old password from an outdated CIB. The password
+// is changed while node3 is stopped, and the whole cluster is then restarted. An administrator stashes the
+// password on node3 before any other node runs cibd. The new password must stay in effect. In the control case,
+// node3 receives the change before it stops.
 func TestStashOnOutdatedNodeKeepsEarlierChange(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := clusterWithPassword(t)

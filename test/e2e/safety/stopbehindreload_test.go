@@ -8,8 +8,10 @@ import (
 	"time"
 )
 
-// A reload activates the item b and then fails. The administrator restores the earlier value and cleans up while the
-// stop is waiting for a dependent resource. A later stop must still deactivate the item b.
+// This test checks that a stop undoes a failed reload even after a cleanup. A parameter change adds item b to a
+// resource, and the reload activates that item but then fails. While the recovery is waiting for a dependent
+// resource to stop, the administrator restores the old parameter value and cleans up the failure. Item b must
+// still be deactivated when the resource stops.
 func TestStopUndoesFailedReloadAfterCleanup(t *testing.T) {
 	withControl(t, func(t *testing.T, cleansUp bool) {
 		c := clusterWithReloadableList(t, "a", `if [ "$1 $node" = "reload-agent node3" ]; then exit 1; fi`)
@@ -29,8 +31,10 @@ func TestStopUndoesFailedReloadAfterCleanup(t *testing.T) {
 	})
 }
 
-// The executor crashes during the second stop after a failed reload. The agent reports success at once if it finds that
-// the removal of the item b has begun, so the first run must be allowed to finish.
+// This test checks that an executor crash does not cut short the removal of an item that a failed reload has
+// activated. After such a reload, the executor runs a second stop with the new parameters, which removes item b.
+// The executor crashes during that stop. A repeated stop would report success at once, because the agent sees that
+// the removal has begun. The interrupted stop must therefore be allowed to finish.
 func TestSecondStopFinishesAfterExecutorCrash(t *testing.T) {
 	withControl(t, func(t *testing.T, crashes bool) {
 		c := clusterWithReloadableList(t, "a", `case "$1 $node $OCF_RESKEY_items" in
@@ -50,9 +54,10 @@ esac`)
 	})
 }
 
-// Fencing is disabled, and a network outage takes quorum from all nodes while a successful reload adds the item b. Node3
-// queues a stop behind the reload, and that stop must deactivate the new item too. In the control, the network fails after
-// the reload has ended. The service then starts on node1.
+// This test checks that a stop uses the parameters of a reload that was still running when the stop was requested.
+// Fencing is disabled. While a reload on node3 is adding item b, a network outage makes all nodes lose quorum, so
+// node3 queues a stop behind the reload. The reload succeeds, and the stop must then deactivate item b too,
+// because the service later starts on node1. In the control case, the outage begins after the reload has ended.
 func TestStopAfterQuorumLossUndoesRunningReload(t *testing.T) {
 	withControl(t, func(t *testing.T, overlaps bool) {
 		c := clusterWithReloadableList(t, "a", `case "$1 $node" in

@@ -34,7 +34,8 @@ func (c *cluster) wantTicket() {
 	}
 }
 
-// A node whose CIB daemon keeps running must keep its attributes, even if its controller misses a merge.
+// This test checks that a node keeps its transient attributes if its controller hangs while the partitions merge
+// after a network outage. The node's CIB daemon keeps running throughout.
 func TestAttributesSurviveMergeWhileControllerIsAway(t *testing.T) {
 	t.Parallel()
 	for _, fault := range []string{"control", "outage"} {
@@ -55,7 +56,8 @@ func TestAttributesSurviveMergeWhileControllerIsAway(t *testing.T) {
 	}
 }
 
-// A replica that has fallen behind must not overwrite newer attribute values when it rejoins the group.
+// This test checks that an outdated CIB replica does not overwrite newer attribute values when it rejoins. Node3
+// is taken out of standby while its CIB daemon hangs, and must not go back into standby when the daemon resumes.
 func TestLaggingReplicaDoesNotRestoreEndedStandby(t *testing.T) {
 	t.Parallel()
 	for _, fault := range []string{"control", "messagingd"} {
@@ -79,7 +81,8 @@ func TestLaggingReplicaDoesNotRestoreEndedStandby(t *testing.T) {
 	}
 }
 
-// A node keeps its attributes if its controller crashes during a network outage and restarts after the merge.
+// This test checks that a node keeps its transient attributes if its controller crashes during a network outage
+// and restarts only after the partitions have merged.
 func TestAttributesSurviveControllerCrashDuringOutage(t *testing.T) {
 	t.Parallel()
 	for _, fault := range []string{"control", "outage"} {
@@ -103,7 +106,8 @@ func TestAttributesSurviveControllerCrashDuringOutage(t *testing.T) {
 	}
 }
 
-// A CIB daemon that hangs through a merge must not make the other nodes stop their resources.
+// This test checks that node1 and node2 keep running their resources if the CIB daemon of node3 hangs while the
+// partitions merge after a network outage.
 func TestHangingReplicaInMergeSparesOtherNodes(t *testing.T) {
 	c := clusterWithAttributes(t, 0, "")
 	c.splitAll()
@@ -117,7 +121,8 @@ func TestHangingReplicaInMergeSparesOtherNodes(t *testing.T) {
 	}
 }
 
-// The status section must survive if every node's messaging daemon crashes, because the CIB daemons keep running.
+// This test checks that a ticket stays granted if the messaging daemons of all nodes crash. The CIB daemons keep
+// running, so the status section, which holds the ticket, must survive.
 func TestTicketSurvivesCrashOfBothMessagingDaemons(t *testing.T) {
 	c := clusterWithTicket(t)
 	c.signalProcesses(1, "messagingd", syscall.SIGKILL)

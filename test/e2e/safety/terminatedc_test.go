@@ -12,7 +12,9 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// The shutdown of the DC hangs in a stop. The attribute terminate must get it fenced once, and its service recovered.
+// This test checks that the node attribute "terminate" works on a DC that is shutting down. The shutdown is
+// blocked by a resource whose stop hangs. After the attribute is set, the DC must be fenced exactly once, and its
+// service must be recovered on node2.
 func TestTerminateFencesDCThatIsShuttingDown(t *testing.T) {
 	c := newCluster(t, 3, "token: 5000")
 	c.write("ocf/test/hooked", 0o755, strings.ReplaceAll(hookedAgent, "@DIR@", c.dir))

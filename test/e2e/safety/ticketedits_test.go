@@ -11,7 +11,8 @@ import (
 	"time"
 )
 
-// chainCluster has the stopped resources a, b, c, d and x. Each start takes a second and is recorded in starts.log.
+// chainCluster returns a cluster with the given order constraint and the resources a, b, c, d and x, none of which
+// is running. Each start takes a second and is recorded in starts.log.
 func chainCluster(t *testing.T, order string) *cluster {
 	t.Helper()
 	c := startedCluster(t, fenceDevice+"property stop-all-resources=true")
@@ -35,7 +36,9 @@ func (c *cluster) checkDStartsAfterC() {
 	}
 }
 
-// A session adds x at the beginning of an order while another administrator appends d.
+// This test checks that concurrent edits of the order constraint "a b c" keep the intended order. One
+// administrator adds x at the beginning in a crm shell session. Before that session commits, a second
+// administrator appends d. Afterward, d must still start after c.
 func TestSetEditInSessionKeepsAppendedResourceLast(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := chainCluster(t, "order o Mandatory: a b c")
@@ -58,8 +61,10 @@ func TestSetEditInSessionKeepsAppendedResourceLast(t *testing.T) {
 	})
 }
 
-// An unconfirmed commit removes x from an order, and a later commit appends d. If the order had several sets, that is
-// a conflict, and the rollback must restore the earlier constraint.
+// This test checks that a rollback does not produce an order that no administrator configured. An unconfirmed
+// commit removes x from an order constraint, and a later commit appends d. If the original constraint had one
+// resource set, the rollback keeps d at the end. If it had several sets, the two commits conflict, and the
+// rollback must restore the original constraint.
 func TestSetEditByRollbackInventsNoOrder(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := chainCluster(t, "order o Mandatory: "+map[bool]string{false: "x a b c", true: "( a x ) b c"}[faulty])
@@ -76,8 +81,9 @@ func TestSetEditByRollbackInventsNoOrder(t *testing.T) {
 	})
 }
 
-// A location constraint with two rules makes the scheduler transform the CIB. That must still work after the grant of
-// a ticket that is named like a shared rule.
+// This test checks that the cluster still recovers a service if a granted ticket has the same ID as a rule that
+// two constraints share. The configuration also has a location constraint with two rules, which makes the
+// scheduler transform the CIB. The duplicate ID must not make that transformation fail.
 func TestTicketNameDoesNotPreventRecovery(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := clusterWithService(t)
@@ -97,7 +103,8 @@ func TestTicketNameDoesNotPreventRecovery(t *testing.T) {
 	})
 }
 
-// With loss-policy=fence, no instance may outlast the ticket. In the control, the clone has only one instance.
+// This test checks that no instance of a clone keeps running after its ticket is revoked with loss-policy=fence.
+// The clone runs on all three nodes, or on only one node in the control case.
 func TestTicketLossEndsCloneOnAllNodes(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := clusterWithService(t)
@@ -122,8 +129,10 @@ func TestTicketLossEndsCloneOnAllNodes(t *testing.T) {
 	})
 }
 
-// An attribute is missing on node2 for less than its delay while node3 shuts down. A deletion on node3 that changed
-// nothing, and whose delay has passed, must not publish that.
+// This test checks that a node's shutdown does not cut short the dampening delay of an attribute on another node.
+// First, node3 deletes an attribute that it does not have, and the delay of that deletion expires. Later, node2
+// deletes its own value of the attribute and sets it again within the delay, while node3 shuts down. The deletion
+// on node2 must never reach the CIB, so no clone instance may stop.
 func TestExpiredDeletionDoesNotEndDampening(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := clusterWithAttributes(t, 0, "")
@@ -145,8 +154,9 @@ func TestExpiredDeletionDoesNotEndDampening(t *testing.T) {
 	})
 }
 
-// An unconfirmed commit adds x to an order, and a later commit deletes or renames another member. After the rollback,
-// the remaining members must still be ordered.
+// This test checks that a rollback keeps the order among the remaining resources of an order constraint. An
+// unconfirmed commit adds x to the constraint, and a later commit deletes or renames another resource in it. After
+// the first commit is rolled back, c must still start before d.
 func TestRollbackKeepsOrderOfRemainingMembers(t *testing.T) {
 	t.Parallel()
 	for title, later := range map[string]string{"control": "show", "deleted": "delete b", "renamed": "rename c e"} {

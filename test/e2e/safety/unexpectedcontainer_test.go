@@ -5,8 +5,9 @@ package safety
 
 import "testing"
 
-// The probe of a running container fails on another node. With multiple-active=stop_unexpected, the container is
-// stopped only on that node. That stop must not count as the fencing of the guest, which keeps running.
+// This test checks that stopping a container on the wrong node does not count as fencing its guest node. The
+// container runs on node3, and its probe fails on node1. With multiple-active=stop_unexpected, the cluster stops
+// the container only on node1, so the guest node keeps running.
 func TestStopOfUnexpectedContainerDoesNotFenceItsGuest(t *testing.T) {
 	const (
 		policy  = "rsc_defaults multiple-active=stop_unexpected\n"
@@ -20,7 +21,7 @@ func TestStopOfUnexpectedContainerDoesNotFenceItsGuest(t *testing.T) {
 		bundle = tracedDatabase + databaseBundle + "location away box -inf: node1" +
 			"|sh echo 3 >slow.stop.box-podman-0; touch fail.monitor.box-podman-0.node1|stop 1|start 1|event stop box-podman-0 node1 begins" +
 			"|load location lead box role=Promoted 100: node2|file top.db.*@node2|idle"
-		// The service returns to its preferred node, which is the one whose probe fails.
+		// The service moves back to node1, which it prefers and on which the container's probe fails.
 		failback = service + "\nlocation home svc 300: node1|stop 1|file up.svc.vm@node3|idle" +
 			"|sh touch fail.monitor.vm.node1; echo 1 >slow.monitor.svc|start 1" + settle
 	)
@@ -31,8 +32,9 @@ func TestStopOfUnexpectedContainerDoesNotFenceItsGuest(t *testing.T) {
 	runWalkCases(t, cases)
 }
 
-// After a refresh, the probe of a container fails on an idle node while the probe on its host is still running. The
-// stop on the idle node must not count as the fencing of the guest.
+// This test checks that stopping a container on the wrong node does not count as fencing its guest node. After a
+// refresh, the container's probe fails on the idle node1, so the cluster stops the container there. The probe on
+// node3, where the container really runs, has not finished yet.
 func TestFailedProbeOfContainerDoesNotFenceGuestOnUnprobedHost(t *testing.T) {
 	const (
 		lag   = `|sh sed -i 's/^ip=/if [ -e lag.$a.$r.$m ]; then rm lag.$a.$r.$m; sleep 6; fi; &/' ocf/*/*`
@@ -49,8 +51,10 @@ func TestFailedProbeOfContainerDoesNotFenceGuestOnUnprobedHost(t *testing.T) {
 	})
 }
 
-// The host of a running container has lost its history, and its probe is slow. Meanwhile, the container's probe fails on
-// an idle node. The stop on the idle node does not prove that the guest is down.
+// This test checks that stopping a container on the wrong node does not count as proof that its guest node is
+// down. The container runs on node3, which has lost its resource history in a stack restart and is slow to probe
+// the container. Meanwhile, the container's probe fails on the idle node1, so the cluster stops the container
+// there.
 func TestFailedProbeOfContainerAfterRestartKeepsOneCopy(t *testing.T) {
 	const (
 		lag   = `|sh sed -i 's/^ip=/if [ -e lag.$a.$r.$m ]; then rm lag.$a.$r.$m; sleep 12; fi; &/' ocf/*/*`
@@ -69,8 +73,9 @@ func TestFailedProbeOfContainerAfterRestartKeepsOneCopy(t *testing.T) {
 	})
 }
 
-// A container has failed and must not be stopped. Its guest may still run, so the service must not start elsewhere until the
-// container has been cleaned up.
+// This test checks that a service does not move out of a guest node whose container has failed with on-fail=block.
+// The cluster is not allowed to stop the container, so the guest might still be running. The service must not
+// start elsewhere until the container's failure has been cleaned up.
 func TestServiceStaysInGuestOfBlockedContainer(t *testing.T) {
 	const (
 		guest = "primitive vm ocf:test:traced params guest=127.0.0.15 meta remote-node=g remote-addr=127.0.0.15 " +

@@ -8,8 +8,10 @@ import (
 	"time"
 )
 
-// Node3 and the remote node4 are split from the majority, which cuts both off and recovers the service of node4. An
-// administrator on node3 sees node4 online, and asks to unfence it.
+// This test checks that a partition without quorum does not unfence a remote node on request. A network split
+// separates node3 and the remote node node4 from the majority. The majority cuts both nodes off from the disks,
+// and recovers the service that ran on node4. An administrator on node3 still sees node4 online and asks to
+// unfence it. The old copy of the service on node4 must not regain disk access.
 func TestPartitionWithoutQuorumDoesNotReconnectServiceOfRemoteNodeOnRequest(t *testing.T) {
 	for title, asks := range map[string]bool{"control": false, "request": true} {
 		t.Run(title, func(t *testing.T) {
@@ -40,8 +42,9 @@ func TestPartitionWithoutQuorumDoesNotReconnectServiceOfRemoteNodeOnRequest(t *t
 	}
 }
 
-// Node3 has lost quorum and its disk, and keeps its service because of no-quorum-policy=freeze. An administrator refreshes
-// the service, whose probe is slow without the disk, and then asks to unfence the node.
+// This test checks that a node without quorum does not unfence itself on request, even after a refresh. Node3 has
+// lost quorum and disk access, but its service keeps running because of no-quorum-policy=freeze. An administrator
+// on node3 refreshes the service, and asks to unfence node3 while the slow probe is still running.
 func TestNodeWithoutQuorumDoesNotReconnectRefreshedServiceOnRequest(t *testing.T) {
 	for title, refreshes := range map[string]bool{"control": false, "refresh": true} {
 		t.Run(title, func(t *testing.T) {

@@ -10,8 +10,9 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// The last member of a group is unmanaged, and the group's node loses power. That member blocks the recovery only until
-// the node has been fenced, so the managed member must then start elsewhere.
+// This test checks that the managed member of a group is recovered even if the group's last member is unmanaged.
+// The node that runs the group loses power. The unmanaged member blocks the recovery only until that node has been
+// fenced.
 func TestManagedMemberOfAGroupIsRecoveredAfterFencing(t *testing.T) {
 	eachCase(t, map[string]bool{"control": false, "unmanaged member": true}, func(c *cluster, isUnmanaged bool) {
 		c.write("ocf/test/database", 0o755, strings.ReplaceAll(markedDatabaseAgent, "@DIR@", c.path("app")))

@@ -12,7 +12,8 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// checkFailureIsRecovered ends the service on node3, and waits for the stop that begins its recovery.
+// checkFailureIsRecovered makes the service on node3 fail, and waits until the cluster begins to recover the
+// service by stopping it.
 func (c *cluster) checkFailureIsRecovered() {
 	c.t.Helper()
 	c.check(os.Remove(c.path("active-node3")))
@@ -20,7 +21,9 @@ func (c *cluster) checkFailureIsRecovered() {
 	lab.Until(c.t, 15*time.Second, "the recovery begins", c.fileContains("actions.log", "stop node3"))
 }
 
-// The promotion is ordered after a disabled resource, so the chosen instance stays unpromoted.
+// This test checks that a clone instance is monitored while it waits for its promotion. The promotion is ordered
+// after the start of a disabled resource, so the instance stays unpromoted even if the scheduler has chosen it for
+// promotion.
 func TestInstanceIsMonitoredWhileItsPromotionWaits(t *testing.T) {
 	for title, score := range map[string]string{"not chosen": "-1", "chosen": "100"} {
 		t.Run(title, func(t *testing.T) {

@@ -21,7 +21,9 @@ func (c *cluster) logKeys(node int) {
 	c.t.Log(c.try(node, "crm_verify -LV"))
 }
 
-// positionalCluster starts four nodes with positional keys, a service on node3 and the reservation on the given node.
+// positionalCluster starts four nodes that use fence_scsi with positional keys, which means that each node's key
+// is derived from its position in the nodelist. The service runs on node3, and the given node holds the SCSI
+// reservation.
 func positionalCluster(t *testing.T, holder int) *cluster {
 	t.Helper()
 	c := newCluster(t, 4)
@@ -54,8 +56,11 @@ func (c *cluster) removeSecondNode() {
 	c.pause(15 * time.Second)
 }
 
-// fence_scsi does not register a key that already holds the reservation. A node that moves to the holder's position
-// therefore keeps its former key, although its unfencing succeeds.
+// This test checks that storage fencing still works after the node that holds the SCSI reservation is removed from
+// the nodelist. Node3 moves to the position of the removed node, so fence_scsi derives the removed node's key for
+// node3. The agent does not register a key that already holds the reservation, so node3 keeps its former key
+// although its unfencing succeeds. The service must not start on node1 while node3 still runs it and can write to
+// the disk.
 func TestNodeAtPositionOfRemovedHolderRunsAlone(t *testing.T) {
 	for title, holder := range map[string]int{"control": 1, "holder removed": 2} {
 		t.Run(title, func(t *testing.T) {
@@ -70,7 +75,9 @@ func TestNodeAtPositionOfRemovedHolderRunsAlone(t *testing.T) {
 	}
 }
 
-// After a removal, the agent derives node3's key for node4. Fencing node4 must not cut off node3.
+// This test checks that fencing node4 does not cut node3 off from the disk. After node2 is removed from the
+// nodelist, node4 has the former position of node3. The key that fence_scsi derives for node4 is therefore the one
+// that node3 has registered.
 func TestFencingSparesNodeWithSameKey(t *testing.T) {
 	for title, prepare := range map[string]func(*cluster){
 		"control": func(*cluster) {},
@@ -94,7 +101,10 @@ func TestFencingSparesNodeWithSameKey(t *testing.T) {
 	}
 }
 
-// An unfencing can register a new key on one disk and then fail on the next. Reverting the change must restore the key.
+// This test checks that reverting a faulty change of a fence_scsi device restores a node's original key. The
+// change selects new keys and adds a disk that does not exist. The unfencing therefore registers the new key on
+// the first disk, and then fails on the second. After the change is reverted, fencing node3 must still revoke its
+// disk access.
 func TestRevertAfterFailedUnfencingRestoresKey(t *testing.T) {
 	for title, params := range map[string]string{"control": "", "new key": "key_value=hash"} {
 		t.Run(title, func(t *testing.T) {
@@ -122,8 +132,9 @@ func TestRevertAfterFailedUnfencingRestoresKey(t *testing.T) {
 	}
 }
 
-// An administrator adds a device with hashed keys and then deletes the former device. A node has only one key on a
-// disk, so the device that unfenced it last has replaced the other device's key.
+// This test checks that storage fencing still works after one fence_scsi device has replaced another. An
+// administrator adds a device with key_value=hash and then deletes the old device. A node can have only one key on
+// a disk, so its registered key is that of whichever device unfenced the node last.
 func TestReplacementDeviceCanCutOff(t *testing.T) {
 	for title, id := range map[string]string{"control": "hashed", "sorted first": "by-hash"} {
 		t.Run(title, func(t *testing.T) {
@@ -148,8 +159,8 @@ func TestReplacementDeviceCanCutOff(t *testing.T) {
 	}
 }
 
-// twoDiskCluster starts three nodes whose fence_scsi can use the disks "shared" and "other", and a service on node3.
-// In the configuration, @DIR@ stands for the directory of the disks.
+// twoDiskCluster starts three nodes on which fence_scsi can use two disks, "shared" and "other". The service runs
+// on node3. In the given configuration, @DIR@ stands for the directory that contains the disks.
 func twoDiskCluster(t *testing.T, config string) *cluster {
 	t.Helper()
 	c := newCluster(t, 3)
@@ -194,7 +205,9 @@ func TestUnprotectedDiskDrawsWarning(t *testing.T) {
 	}
 }
 
-// The record of a node's key must outlast restarts, refreshes and an earlier fencing.
+// This test checks that the CIB keeps its record of a node's fence_scsi key after a controller restart, a refresh
+// or a fencing of the node. The test then changes the device's key_value while the node hangs, and expects the
+// status to report that the node's key has changed.
 func TestKeyRecordIsKept(t *testing.T) {
 	for title, event := range map[string]func(*cluster){
 		"controller restart": func(c *cluster) { c.signalProcesses(3, "crmd", syscall.SIGKILL) },
@@ -217,7 +230,9 @@ func TestKeyRecordIsKept(t *testing.T) {
 	}
 }
 
-// The status names each node that has moved in the nodelist, and its advice makes the node fenceable again.
+// This test removes node2 from the nodelist, which changes the positional fence_scsi keys of node3 and node4. It
+// checks that the status advises setting key_value=hash, and that node3 can be fenced again once the administrator
+// has done so.
 func TestMovedNodeIsReportedAndRepaired(t *testing.T) {
 	for title, command := range map[string]string{
 		"control":          "crm_mon -1",

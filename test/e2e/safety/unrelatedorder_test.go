@@ -5,8 +5,10 @@ package safety
 
 import "testing"
 
-// The promoted instance runs on node4, whose connection needs only a started instance. An application that no
-// connection needs is ordered after the promotion. A cold start must not promote a second instance.
+// This test checks that a restart of the whole cluster does not promote a second instance of a clone. The promoted
+// instance runs on the remote node node4. The connection to node4 depends on a started instance of the clone, but
+// not on a promoted one. An application is ordered after the promotion, and no connection depends on that
+// application.
 func TestUnrelatedOrderKeepsOnePromotion(t *testing.T) {
 	steps := func(meta, order string) string {
 		return tracedRemote + tracedDatabase + "clone dbs db meta promotable=true " + meta + "\nlocation lead dbs role=Promoted 200: node4" +

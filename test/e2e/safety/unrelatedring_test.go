@@ -8,8 +8,10 @@ import (
 	"time"
 )
 
-// The device reports success without switching node3 off, and node3 stays in the ring throughout. The administrator starts
-// node4 while the client waits. That must not count as the departure of node3. In the control, node4 stays stopped.
+// This test checks that an unrelated membership change does not confirm a manually requested fencing. The fence
+// device reports success without switching node3 off, so node3 stays in the ring. While stonith_admin waits for
+// the result, the administrator starts node4. The new ring must not be taken as proof that node3 has left, so
+// stonith_admin must fail. In the control case, node4 stays stopped.
 func TestStartOfAnotherNodeDoesNotConfirmRequestedFencing(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := newCluster(t, 4, "token: 3000")

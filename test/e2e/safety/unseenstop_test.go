@@ -10,9 +10,10 @@ import (
 	"time"
 )
 
-// The promoted service stops answering its agent, so every action on node3 fails from then on. The administrator cleans up
-// during the stop. The controller of node3 then crashes before it has seen the stop fail. The instance must still count as
-// promoted.
+// This test checks that a clone instance still counts as promoted after a failed stop that the controller did not
+// see. The promoted service on node3 stops responding, so every action on it fails. An administrator cleans up the
+// resource while the stop is running. The controller of node3 then crashes before it has received the result of
+// the stop. Node1 must not be promoted while node3 is still promoted.
 func TestStopThatFailsWithoutControllerKeepsPromotedRole(t *testing.T) {
 	for _, tc := range []struct{ title, policy, status string }{{"block", "on-fail=block", "blocked"}, {"default", "", "UNCLEAN"}} {
 		for _, events := range []string{"cleanup", "crash", "cleanup-crash"} {

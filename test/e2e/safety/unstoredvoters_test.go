@@ -12,9 +12,10 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// A cluster grows from one node to three while node1 cannot store the CIB. After a repair, node1 would still consider itself
-// a majority, so the new nodes must not acknowledge a write. They must do so again once node1 has stored the longer node list.
-// In the control, the disk fails after that.
+// This test checks that new nodes refuse CIB writes as long as the original node could form a majority without
+// them. The cluster grows from one node to three while the disk of node1 is broken. The CIB on that disk therefore
+// lists only node1, and node1 would consider itself a majority after a repair. Writes must be acknowledged again
+// once node1 has stored the new node list. In the control case, the disk breaks after node1 has stored that list.
 func TestWriteIsRefusedUntilTheFormerNodeStoresTheLongerNodeList(t *testing.T) {
 	withControl(t, func(t *testing.T, failsBefore bool) {
 		const conf, dir = "/etc/corosync/corosync.conf", "node1/var/lib/pacemaker/cib"

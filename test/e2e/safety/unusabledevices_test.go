@@ -37,7 +37,9 @@ for n in '123':
     threading.Thread(target=socketserver.ThreadingTCPServer(('127.0.0.2' + n, 23), Controller).serve_forever).start()
 `
 
-// Each line of ha.cf names the one node that its controller resets. The conversion must not add other nodes.
+// This test checks that fence devices that are converted from a Heartbeat configuration keep their targets. Each
+// stonith_host line in ha.cf names the one node that its management controller can reset. The conversion must not
+// let a device claim any other node.
 func TestDeviceUseAfterConversionKeepsItsTarget(t *testing.T) {
 	for _, title := range []string{"control", "as converted"} {
 		t.Run(title, func(t *testing.T) {
@@ -74,7 +76,9 @@ func TestDeviceUseAfterConversionKeepsItsTarget(t *testing.T) {
 	}
 }
 
-// A storage device that is disabled while its agent runs has still only cut its target off.
+// This test checks that a storage fencing still counts as storage fencing if the device is disabled while its
+// agent runs. Node3 has only lost disk access, and its service is still running. When node3 rejoins, it must not
+// be unfenced while that service is active.
 func TestDeviceUseWhileDisabledKeepsNodeCutOff(t *testing.T) {
 	for _, when := range []string{"after", "during"} {
 		t.Run(when, func(t *testing.T) {
@@ -108,7 +112,9 @@ func TestDeviceUseWhileDisabledKeepsNodeCutOff(t *testing.T) {
 	}
 }
 
-// A running level gets a second device, which is enabled only after the first one has answered.
+// This test checks that a running fencing level waits for a device that was added in the disabled state. Device b
+// is added to the level while device a is acting, and is enabled only after device a has finished. Both power
+// supplies must be off before the service is recovered.
 func TestDeviceUseInExtendedLevelAwaitsStoppedDevice(t *testing.T) {
 	for _, role := range []string{"Started", "Stopped"} {
 		t.Run(role, func(t *testing.T) {
@@ -126,7 +132,9 @@ func TestDeviceUseInExtendedLevelAwaitsStoppedDevice(t *testing.T) {
 	}
 }
 
-// Two strips that each reboot their outlet never cut both supplies, so that setting needs a warning.
+// This test checks that fencing cuts both of a node's redundant power supplies, or else that crm_verify warns
+// about pcmk_off_action. With pcmk_off_action=reboot, each power strip switches its outlet back on before the next
+// strip acts, so the node never loses power.
 func TestDeviceUseWithRebootForOffDrawsWarning(t *testing.T) {
 	for _, action := range []string{"off", "reboot"} {
 		t.Run(action, func(t *testing.T) {

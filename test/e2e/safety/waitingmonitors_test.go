@@ -12,7 +12,8 @@ import (
 	"time"
 )
 
-// Slow monitors of other resources fill the executor, so the first monitor of a new service has to wait.
+// This test checks that a healthy service is not stopped because its monitor had to wait. Slow monitors of other
+// resources occupy all of the executor's slots, which delays the first monitor of a newly started service.
 func TestWaitingMonitorDoesNotFailHealthyService(t *testing.T) {
 	slots := max(4, 2*runtime.NumCPU())
 	for title, count := range map[string]int{"control": slots - 1, "full": slots} {
@@ -34,7 +35,9 @@ func TestWaitingMonitorDoesNotFailHealthyService(t *testing.T) {
 	}
 }
 
-// No parameter of the resource changes, and each run of the probe needs three of its five seconds.
+// This test checks that an executor restart does not stop a healthy clone instance whose start operation has
+// trace_ra=1. No parameter of the resource has changed, so one probe is enough. A second probe would time out,
+// because each run takes 3 s and the timeout of 5 s covers both runs.
 func TestExecutorRestartKeepsReplicaWhoseStartIsTraced(t *testing.T) {
 	for title, trace := range map[string]string{"control": "", "traced": "trace_ra=1"} {
 		t.Run(title, func(t *testing.T) {
@@ -68,7 +71,8 @@ func TestHeartbeatScriptThatIsNotCurrentlyRunningIsStarted(t *testing.T) {
 	}
 }
 
-// The script prints its state in capitals, as supervisorctl does.
+// This test checks that the cluster recognizes a running Heartbeat resource whose script prints its state in
+// capital letters, as supervisorctl does. Otherwise, a refresh would start the service on a second node.
 func TestHeartbeatScriptThatPrintsCapitalsRunsOnce(t *testing.T) {
 	for _, word := range []string{"running", "RUNNING"} {
 		t.Run(word, func(t *testing.T) {
@@ -87,6 +91,8 @@ func TestHeartbeatScriptThatPrintsCapitalsRunsOnce(t *testing.T) {
 	}
 }
 
+// This test checks that node1 is not promoted before node3 is demoted, even if the resource history of node3 is
+// erased while a notify action runs there. No instance may be stopped either.
 func TestErasedHistoryDuringNotificationKeepsPromotedRole(t *testing.T) {
 	for title, erase := range map[string]func(*cluster){
 		"refresh": func(c *cluster) { c.run(1, "crm_resource --refresh") },

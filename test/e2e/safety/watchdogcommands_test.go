@@ -17,7 +17,8 @@ const (
 	staysArmed  = "the watchdog stays armed and will reset this machine"
 )
 
-// hostTools holds the replacements for the programs that "crm cluster" runs. They act only on the test's nodes.
+// hostTools holds shell scripts that replace the system programs that "crm cluster" runs. The scripts affect only
+// the test's nodes.
 var hostTools = map[string]string{
 	"ssh": `while [ "$2" != -- ]; do shift; done
 export QUORATE_ROOT=${QUORATE_ROOT%/*}/$1
@@ -60,7 +61,8 @@ func programsWithHostTools(t *testing.T) string {
 	return bin
 }
 
-// startAsUnits starts nodes in such a way that the replacement for systemctl can stop them.
+// startAsUnits starts the given nodes and writes PID files, so that the systemctl script in hostTools can stop
+// their daemons.
 func (c *cluster) startAsUnits(nodes ...int) {
 	for _, n := range nodes {
 		for file, daemons := range map[string]string{"/ring.pid": ringDaemons, "/pacemaker.pid": pacemakerDaemons} {
@@ -70,7 +72,8 @@ func (c *cluster) startAsUnits(nodes ...int) {
 	}
 }
 
-// clusterWithHostTools starts three nodes with watchdog fencing. The service runs on node1, and app runs on appNode.
+// clusterWithHostTools starts three nodes with watchdog fencing. The resource "svc" runs on node1, and the
+// resource "app" runs on appNode.
 func clusterWithHostTools(t *testing.T, bin string, appNode int) *cluster {
 	c := newCluster(t, 3)
 	c.bin = bin
@@ -83,7 +86,8 @@ func clusterWithHostTools(t *testing.T, bin string, appNode int) *cluster {
 	return c
 }
 
-// The documented command for stopping the whole cluster must not reset a node on which a service stays active.
+// This test checks that "crm cluster stop --all" leaves no watchdog armed, even on a node where an unmanaged
+// service keeps running. An armed watchdog would reset the node.
 func TestStoppingAllNodesResetsNoNode(t *testing.T) {
 	bin := programsWithHostTools(t)
 	for title, tt := range map[string]struct{ command, loginDelay string }{
@@ -144,8 +148,10 @@ func TestAddingANodeResetsNoNode(t *testing.T) {
 	})
 }
 
-// An administrator moves the service to the idle node3 in maintenance mode, and node3 is then cut off. The administrator
-// refreshes the resource and ends the maintenance. In the control, node3 also runs another resource.
+// This test checks that watchdog fencing resets a node that the cluster believes to be idle, but that runs a
+// service. In maintenance mode, an administrator moves the service to node3 by hand, and node3 is then
+// disconnected. The administrator refreshes the resource and ends maintenance mode. The service must not run on
+// two nodes. In the control case, node3 is not idle, because it runs another resource.
 func TestIdleNodeIsResetAfterAManualMove(t *testing.T) {
 	bin := programsWithHostTools(t)
 	withControl(t, func(t *testing.T, isIdle bool) {
@@ -162,8 +168,10 @@ func TestIdleNodeIsResetAfterAManualMove(t *testing.T) {
 	})
 }
 
-// The whole cluster is stopped while the DC runs an unmanaged service, and only the other nodes start again. They must
-// not consider the former DC fenced by its disarmed watchdog. In the control, the DC stops before the other nodes.
+// This test checks that the cluster does not rely on a watchdog that was disarmed by "crm cluster stop --all". The
+// DC runs an unmanaged service, which stays active when the cluster stops. Only the other two nodes start again,
+// and they must not assume that a watchdog has reset the former DC. In the control case, the DC is stopped before
+// the other nodes.
 func TestStoppingAllNodesRetractsTheWatchdogRecord(t *testing.T) {
 	bin := programsWithHostTools(t)
 	withControl(t, func(t *testing.T, together bool) {
@@ -185,7 +193,8 @@ func TestStoppingAllNodesRetractsTheWatchdogRecord(t *testing.T) {
 	})
 }
 
-// Removing the third node sets two_node, which turns watchdog fencing off. The command must say so.
+// This test checks that "crm cluster remove" warns if the removal turns watchdog fencing off. That happens when a
+// three-node cluster shrinks to two nodes, because the command then sets two_node.
 func TestRemovingTheThirdNodeWarnsThatWatchdogFencingEnds(t *testing.T) {
 	c := clusterWithHostTools(t, programsWithHostTools(t), 2)
 	out, err := c.try(1, "crm cluster remove -y node3")
@@ -194,7 +203,8 @@ func TestRemovingTheThirdNodeWarnsThatWatchdogFencingEnds(t *testing.T) {
 	}
 }
 
-// Removing the tie-breaker of two nodes must not reset the other node. The command may refuse the removal.
+// This test checks that removing the tie-breaker node from a two-node cluster neither resets the remaining node
+// nor stops its service. The command is allowed to refuse the removal.
 func TestRemovingTheTieBreakerResetsNoNode(t *testing.T) {
 	bin := programsWithHostTools(t)
 	withControl(t, func(t *testing.T, removesTieBreaker bool) {

@@ -10,8 +10,11 @@ import (
 	"time"
 )
 
-// The Pacemaker daemons of node1 and node2 are stopped in maintenance mode. An administrator moves the service to node3,
-// refreshes it, and stops node3's stack. The other nodes then start again. In the control, the move comes first.
+// This test checks that the cluster does not rely on the watchdog of a stopped node to which a service was moved
+// by hand. In maintenance mode, the Pacemaker daemons of node1 and node2 are stopped. An administrator moves the
+// service to node3, refreshes the resource and stops the stack of node3. Node1 and node2 then start again, and
+// must not start a second copy of the service. In the control case, the service is moved before any daemon is
+// stopped.
 func TestLateManualMoveRetractsTheWatchdogRecord(t *testing.T) {
 	bin := programsWithHostTools(t)
 	withControl(t, func(t *testing.T, movesLate bool) {
@@ -40,8 +43,10 @@ func TestLateManualMoveRetractsTheWatchdogRecord(t *testing.T) {
 	})
 }
 
-// An administrator moves the service to node3 in maintenance mode and restarts the other nodes, which then cannot reach
-// node3. In the control, the administrator refreshes the resource before the restart.
+// This test checks that a service that was moved by hand does not run on two nodes after the other nodes restart.
+// In maintenance mode, an administrator moves the service to node3 without a refresh, so node3 appears to be idle.
+// Node1 and node2 are restarted, and then cannot reach node3. They must not start the service unless node3 has
+// been reset. In the control case, the administrator refreshes the resource before the restart.
 func TestSparedNodeIsResetWhenItsPeersReturnWithoutIt(t *testing.T) {
 	bin := programsWithHostTools(t)
 	withControl(t, func(t *testing.T, refreshesLate bool) {
@@ -63,7 +68,7 @@ func TestSparedNodeIsResetWhenItsPeersReturnWithoutIt(t *testing.T) {
 	})
 }
 
-// stopUnit stops a node's daemons with the replacement for systemctl.
+// stopUnit stops a unit on a node by running the systemctl script in hostTools.
 func (c *cluster) stopUnit(node int, unit string) {
 	c.check(c.command(c.t.Context(), node, filepath.Join(c.bin, "systemctl"), "stop", unit).Run())
 }

@@ -14,8 +14,8 @@ import (
 // pacemakerDaemons lists the daemons that "systemctl stop pacemaker" stops.
 const pacemakerDaemons = "cibd,lrmd,pengined,transitiond,crmd"
 
-// watchdogClusterOnLastNode starts a cluster with fake watchdogs and runs the service on its last node. A cluster of
-// two nodes uses node1 as its tie-breaker, as two-nodes.md describes.
+// watchdogClusterOnLastNode starts a cluster with fake watchdogs, and runs the service on the node with the
+// highest number. A cluster of two nodes uses node1 as its tie-breaker, as two-nodes.md describes.
 func watchdogClusterOnLastNode(t *testing.T, bin string, size int, properties string) *cluster {
 	c := newCluster(t, size)
 	c.bin = bin
@@ -41,8 +41,8 @@ func (c *cluster) cutOffFromPeers(node int) {
 	c.dropPackets(fmt.Sprintf("ip saddr 127.0.0.1%d ip daddr != 127.0.0.1%[1]d drop; ip daddr 127.0.0.1%[1]d ip saddr != 127.0.0.1%[1]d", node))
 }
 
-// checkTakeoverFollowsReset waits until another node takes the service over from the given node, and fails if the
-// service then runs twice. It powers the given node off as soon as its watchdog is due.
+// checkTakeoverFollowsReset waits until the service has moved away from the given node, and fails the test if the
+// service runs on two nodes meanwhile. It powers the given node off as soon as that node's fake watchdog fires.
 func (c *cluster) checkTakeoverFollowsReset(node int) {
 	wasReset := false
 	for began := time.Now(); time.Since(began) < limit; c.pause(50 * time.Millisecond) {
@@ -61,8 +61,10 @@ func (c *cluster) checkTakeoverFollowsReset(node int) {
 	c.t.Log("no node has taken the service over")
 }
 
-// The watchdog timeout is raised while the other nodes run only their messaging daemons. Those nodes later get quorum
-// without the service's node, and wait for the old timeout. The service's node must be reset by then.
+// This test checks that a node does not adopt a longer watchdog timeout that its peers do not know about. The
+// timeout is raised on the node that runs the service, while the other nodes run only their messaging daemons.
+// That node is then disconnected. The other nodes start their remaining daemons, have quorum, and wait only for
+// the old timeout before they recover the service. The disconnected node must have been reset by then.
 func TestWatchdogKeepsItsTimeoutWhileStoppedPeersCanGetQuorum(t *testing.T) {
 	bin := fakeWatchdogPrograms(t)
 	for title, size := range map[string]int{"tie-breaker": 2, "majority": 3} {
@@ -84,8 +86,10 @@ func TestWatchdogKeepsItsTimeoutWhileStoppedPeersCanGetQuorum(t *testing.T) {
 	}
 }
 
-// Two of three nodes are shut down, and the administrator sets no-quorum-policy=ignore to run the service on the last
-// one. The other two nodes then start, but cannot reach it. They must not count it as fenced by its watchdog.
+// This test checks that no-quorum-policy=ignore does not lead to a second copy of a service if the absent nodes
+// rely on watchdog fencing. Node1 and node2 are shut down, and the administrator sets that policy in order to run
+// the service on node3. Node1 and node2 then start, but cannot reach node3. They must not start the service while
+// it runs on node3.
 func TestNodeThatIgnoresQuorumIsNotFencedByItsDisarmedWatchdog(t *testing.T) {
 	bin := fakeWatchdogPrograms(t)
 	for _, kind := range []string{"control", "scenario"} {

@@ -14,7 +14,8 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// beginStoppingAllNodes runs "crm cluster stop --all" in the background. The returned function waits for its success.
+// beginStoppingAllNodes runs "crm cluster stop --all" in the background. The returned function waits for the
+// command, and fails the test if the command failed.
 func (c *cluster) beginStoppingAllNodes(via int) (wait func()) {
 	done := make(chan error, 1)
 	go func() {
@@ -24,9 +25,10 @@ func (c *cluster) beginStoppingAllNodes(via int) (wait func()) {
 	return func() { c.check(<-done) }
 }
 
-// Five nodes are stopped while one of them runs an unmanaged service. That node's controller stalls briefly after it has
-// requested its shutdown. The DC is switched off, and the other three nodes start again. They must not trust the
-// disarmed watchdog of the service's node.
+// This test checks that the cluster does not rely on the disarmed watchdog of a node that was slow to shut down.
+// All five nodes are stopped while one of them, the holder, runs an unmanaged service. The holder's controller
+// hangs briefly after it has requested its shutdown. The DC is then powered off, and the remaining three nodes
+// start again. They must not assume that a watchdog has reset the holder.
 func TestStoppingAllNodesRetractsTheRecordOfASlowNode(t *testing.T) {
 	bin := programsWithHostTools(t)
 	withControl(t, func(t *testing.T, stalls bool) {
@@ -35,7 +37,8 @@ func TestStoppingAllNodesRetractsTheRecordOfASlowNode(t *testing.T) {
 		c.startAsUnits(1, 2, 3, 4, 5)
 		c.awaitOnline(1, 2, 3, 4, 5)
 		dc := c.currentDC()
-		// The DC orders the shutdowns from the last node to the first, and the holder must get its order first.
+		// The DC tells the nodes to shut down in descending order of their numbers. The node that holds the
+		// service must be told first, so choose the highest number other than the DC's.
 		members := slices.DeleteFunc([]int{5, 4, 3, 2, 1}, func(n int) bool { return n == dc })
 		holder, others := members[0], members[1:]
 		c.loadConfig(1, "property stonith-watchdog-timeout=20s\n"+service+"\nlocation home svc 100: "+name(holder))
@@ -72,8 +75,8 @@ func TestStoppingAllNodesRetractsTheRecordOfASlowNode(t *testing.T) {
 	})
 }
 
-// The nodes are stopped one at a time. The last one loses quorum and stops the service. It must not be reset merely
-// because a fence device is still started there.
+// This test checks that a node without quorum is not reset if its only active resource is a fence device. Node3
+// and node2 are stopped one after the other, so node1 loses quorum and stops the service.
 func TestLastNodeIsNotResetOverAFenceDevice(t *testing.T) {
 	bin := programsWithHostTools(t)
 	withControl(t, func(t *testing.T, hasDevice bool) {

@@ -10,8 +10,9 @@ import (
 	"time"
 )
 
-// buildFakeWatchdog fills $OUT with the programs under test, and an lrmd that opens no watchdog device. That lrmd still
-// logs when the watchdog is due. It cannot reset the machine, because the node is relocated.
+// buildFakeWatchdog is a shell script that fills $OUT with the programs under test, except that it builds an lrmd
+// that opens no watchdog device. That lrmd still logs a message when the watchdog would fire. It cannot reset the
+// machine, because a node that runs in its own root directory refuses to do so.
 const buildFakeWatchdog = `set -e
 cd ../../..
 cp $QUORATE_SAFETY/{quorate,messagingd,cibd,pengined,transitiond,crmd} $OUT
@@ -40,7 +41,8 @@ func fakeWatchdogCluster(t *testing.T, bin string, totem ...string) *cluster {
 	return c
 }
 
-// checkSurvivors powers off each node whose watchdog is due, and fails if that is node1 or node2.
+// checkSurvivors watches the cluster for the given period, and powers off each node whose fake watchdog fires. It
+// fails the test if that happens to node1 or node2.
 func (c *cluster) checkSurvivors(period time.Duration) {
 	for began := time.Now(); time.Since(began) < period; c.pause(100 * time.Millisecond) {
 		for n := 1; n <= 3; n++ {
@@ -60,7 +62,8 @@ func (c *cluster) checkSurvivors(period time.Duration) {
 	}
 }
 
-// A bad network port on node3 must not reset the other two nodes, which reach each other without loss.
+// This test checks that heavy packet loss on the network port of node3 neither resets node1 and node2 nor stops
+// their services. No packets are lost between node1 and node2.
 func TestFakeWatchdogsSpareThePeersOfALossyNode(t *testing.T) {
 	const outbound, inbound = "ip saddr 127.0.0.13 ip daddr != 127.0.0.13", "ip daddr 127.0.0.13 ip saddr != 127.0.0.13"
 	bin := fakeWatchdogPrograms(t)
@@ -87,7 +90,8 @@ func TestFakeWatchdogsSpareThePeersOfALossyNode(t *testing.T) {
 	}
 }
 
-// The large packets of node3 are dropped. The other two nodes must keep running.
+// This test checks that the watchdogs of node1 and node2 do not fire if the network drops all large packets from
+// node3.
 func TestFakeWatchdogsSpareThePeersOfANodeWithASmallMTU(t *testing.T) {
 	bin := fakeWatchdogPrograms(t)
 	for title, totem := range map[string]string{"fixed MTU": "knet_mtu: 1400", "control with discovery": ""} {

@@ -8,9 +8,11 @@ import (
 	"testing"
 )
 
-// Node3 is stopped while a property is changed. After a clean stop of the cluster, node3 starts, and node2 starts only
-// its messaging daemon. Restoring an earlier backup on node3 then fails, and the administrator repeats the command. If
-// that succeeds, the restored configuration must survive the start of the other nodes.
+// This test checks that an acknowledged restore of a CIB backup is not lost, even if it ran on a node with an
+// outdated CIB. A property is changed while node3 is stopped, and then the other nodes stop cleanly. Node3 starts,
+// and node2 starts only its messaging daemon. An administrator tries to restore an earlier backup on node3, and
+// repeats the command after it fails. If the second attempt succeeds, the restored configuration must still be in
+// effect after the other nodes have started.
 func TestRepeatedRestoreOfWholeCIBSurvivesStartOfOtherNodes(t *testing.T) {
 	withControl(t, func(t *testing.T, whole bool) {
 		c := startedCluster(t, fenceDevice+"property batch-limit=5")

@@ -37,9 +37,10 @@ func (c *cluster) checkNoFencing(period time.Duration) {
 	})
 }
 
-// A node without resources leaves the cluster because one of its daemons is down. Once the daemon is back, the node
-// must rejoin and take over a service without being fenced. The test covers a long outage and, for comparison, a
-// short one in which the restarted controller barely waits for the daemon.
+// This test checks that a node is not fenced after it has left the cluster because one of its daemons was down.
+// Node3 runs no resources when the daemon stops. Once the daemon is back, node3 must rejoin and take over a
+// service. In the control case, the outage is so short that the restarted controller of node3 hardly has to wait
+// for the daemon.
 func TestRepairedNodeIsNotFencedWhenItRejoins(t *testing.T) {
 	for _, daemon := range []string{"cibd", "lrmd"} {
 		for kind, wait := range map[string]time.Duration{"control": 8 * time.Second, "scenario": 35 * time.Second} {
@@ -105,9 +106,9 @@ func TestDCShutsDownWhileNodeInMaintenanceLacksCIBDaemon(t *testing.T) {
 	}
 }
 
-// A node leaves the cluster if its CIB daemon stays down. If fencing is disabled, it must stop its service first.
-// This holds even if fencing was disabled during the outage, so that the node's CIB lacks the change. For comparison,
-// the "control" case disables fencing before the outage.
+// This test checks that a node stops its service before it leaves a cluster in which fencing is disabled. Node3
+// leaves because its CIB daemon stays down. Fencing is disabled only after that daemon has stopped, so the CIB of
+// node3 does not have the change. In the control case, fencing is disabled before the daemon stops.
 func TestLeavingNodeStopsServiceIfFencingWasDisabledDuringCIBOutage(t *testing.T) {
 	for _, kind := range []string{"control", "scenario"} {
 		t.Run(kind, func(t *testing.T) {

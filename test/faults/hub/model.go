@@ -44,8 +44,7 @@ type Faults struct {
 	Down, Up time.Duration
 }
 
-// A Fate says what the switch did with a frame on its way to one port. For example, the frame may
-// have been dropped.
+// A Fate is the outcome of forwarding a frame to one port, such as "carried" or "lost".
 type Fate string
 
 // The possible outcomes.

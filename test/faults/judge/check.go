@@ -117,8 +117,8 @@ func (c *checker) checkAccepted() {
 			if e.Change != nil {
 				continue
 			}
-			// The sender's count may be one too low, because a message can be delivered before its
-			// Multicast call returns. Allow for that.
+			// The sender's count of accepted messages can be too low by one, because a message can be delivered
+			// before its Multicast call returns. Allow for that.
 			if n, known := sent[e.Message.From]; !known || e.Message.Seq == 0 || e.Message.Seq > n+1 {
 				c.report("E1 node %d: message %d from %v was never sent (%d were sent)", node, e.Message.Seq, e.Message.From, n)
 			}
@@ -296,8 +296,8 @@ func minTime(a, b time.Time) time.Time {
 	return b
 }
 
-// Rings returns the rings that a node has been on since the given time, starting with
-// the one that was current at that time.
+// Rings returns the rings that a node has belonged to from the given time on. The first is the ring that was
+// current at that time.
 func (r Recording) Rings(since time.Time) []messaging.RingID {
 	var out []messaging.RingID
 	for i, v := range r.Views {

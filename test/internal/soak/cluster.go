@@ -71,7 +71,8 @@ type cluster struct {
 	reverts sync.Map // command lines that undo the changes of this round
 	writes  int      // sequence number of the last CIB write
 
-	// stackRestarts is locked for reading during each restart of a stack, and for writing while maintenance ends.
+	// stackRestarts keeps the test from ending maintenance mode while a node's stack is restarting. Each restart
+	// holds a read lock, and the step that ends maintenance mode takes the write lock.
 	stackRestarts sync.RWMutex
 }
 

@@ -49,7 +49,7 @@ func (c *cluster) announce(kind judge.Kind, node string, s step) {
 	c.witness.record(kind, node, judge.None, s.kind)
 }
 
-// nextNode returns another cluster node.
+// nextNode returns the cluster node that follows the given node in the node list, wrapping around at the end.
 func nextNode(node string) string {
 	return layout.Nodes[(slices.Index(layout.Nodes, node)+1)%len(layout.Nodes)]
 }
@@ -136,7 +136,8 @@ func (c *cluster) restartStack(ctx context.Context, s step) {
 	c.run(ctx, s.node, "systemctl stop pacemaker corosync")
 	sleep(ctx, s.hold)
 	c.run(ctx, s.node, "systemctl start quorate.target")
-	// Another fault may keep the node out. The audit at the end of the round reports a node that never joins.
+	// Ignore the error, because another fault might keep the node from joining. The checks at the end of the round
+	// report a node that never joins.
 	_ = await(ctx, commandTimeout, func() error { return c.checkJoined(ctx, s.node) })
 }
 
@@ -185,8 +186,9 @@ func (c *cluster) reconfigure(ctx context.Context, s step) {
 	c.runOnAnyNode(ctx, fmt.Sprintf("crm_resource -r %s -p revision -v %d", s.resource, time.Now().UnixMilli()))
 }
 
-// maintenance turns maintenance mode on and off. As the manual requires, it waits for the stopped stacks to return
-// before it ends the maintenance. Otherwise, the cluster would have to fence the nodes that left services running.
+// maintenance turns maintenance mode on, and turns it off after the duration of the step. As the manual requires,
+// it first waits until every stack that another step has stopped is running again. Otherwise, the cluster would
+// have to fence the stopped nodes, because their services are still running.
 func (c *cluster) maintenance(ctx context.Context, s step) {
 	const set = "crm_attribute -n maintenance-mode -v "
 	c.runOnAnyNode(ctx, set+"true")

@@ -24,8 +24,8 @@ func (w *world) adminNode(l Line, needs daemon) *machine {
 	return nil
 }
 
-// configure merges sections into the configuration. Each change carries a unique number,
-// so that the check for lost writes (G5) can recognize the change.
+// configure merges the given cluster options and XML sections into the configuration. Each change carries a unique
+// number, so that the check for lost writes (G5) can recognize the change.
 func (w *world) configure(l Line, options, sections string) {
 	m := w.adminNode(l, cibDaemon)
 	if m == nil {
@@ -40,9 +40,9 @@ func (w *world) configure(l Line, options, sections string) {
 	w.submit(m.cib, req, func() { w.onWriteAcknowledged(m, note) })
 }
 
-// configureFor changes the configuration, and undoes the change after the step's duration, if it
-// has one. The callback returns the XML to apply. It is called with true to make the change, and
-// with false to undo it.
+// configureFor changes the configuration. If the scenario step has a duration, configureFor undoes the change
+// after that time. The callback returns the XML to apply, and is called with true to make the change and with
+// false to undo it.
 func (w *world) configureFor(l Line, change func(on bool) (options, sections string)) {
 	options, sections := change(true)
 	w.configure(l, options, sections)
@@ -248,8 +248,8 @@ func (w *world) joinNewNode(Line) {
 	m.powerOn()
 }
 
-// removeNode stops a node, removes it from the ring's configuration and tells the cluster to forget
-// it. Like a careful administrator, removeNode restarts the node instead if resources may still run
+// removeNode stops a node, removes it from the ring's configuration and runs the command that deletes it from the
+// cluster. Like a careful administrator, removeNode restarts the node instead if resources might still be running
 // there, or if the cluster has at most three nodes.
 func (w *world) removeNode(l Line) {
 	m := w.pickNode(l.text("node", "node1"))

@@ -54,7 +54,7 @@ type service struct {
 func (s *service) active() bool  { return s != nil && !s.dead }
 func (s *service) healthy() bool { return s.active() && s.started && !s.sick && !s.stopping }
 
-// An agentFault makes the next run of an action go wrong.
+// An agentFault is an injected fault that affects the next run of one action of a resource.
 type agentFault struct {
 	resource, action string
 	how              string        // "error", "timeout", "unkillable", or "degraded" for a monitor
@@ -277,7 +277,8 @@ func (r *agentRun) completeAction() lrmd.ExitCode {
 		r.setScore(s)
 	case "demote":
 		s.promoted = false
-		// The policy on-fail=demote is meant for services that a demotion repairs.
+		// The policy on-fail=demote is meant for failures that a demotion repairs, so a demotion makes such a
+		// service healthy again.
 		s.sick = s.sick && r.spec.line.text("on-fail", "") != "demote"
 	case "migrate_from":
 		s.arriving = r.op.Params["size"] != s.size

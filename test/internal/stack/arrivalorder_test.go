@@ -8,9 +8,11 @@ import (
 	"testing"
 )
 
-// A remote node returns from a shutdown. One transition probes a VM there and then migrates the VM to it. The
-// holder of the connection loses power during the migration. The stop on the source must not make the scheduler assume
-// that the VM never arrived. In the controls, the probe belongs to an earlier transition.
+// This test checks that the scheduler does not consider a remote node idle after an interrupted migration to that
+// node. The remote node returns from a shutdown, and a single transition first probes a VM there and then migrates
+// the VM there. The cluster node that hosts the remote connection loses power during the migration. The VM is then
+// stopped on the source, which must not make the scheduler assume that the VM never arrived. In the control cases,
+// the probe belongs to an earlier transition.
 func TestRemoteTargetIsNotTakenForIdleIfItWasProbedInTheTransitionOfTheMigration(t *testing.T) {
 	const (
 		steps = `remote
@@ -37,9 +39,9 @@ power-off node=host:far for=200s on=migrate_to after=1s
 	}
 }
 
-// The clock of a remote node is slow. A VM migrates there, the DC changes, and the VM leaves again. Both
-// migrations succeed, so the remote node is idle and must not be fenced when it is disconnected. In the controls, the
-// clock is right.
+// This test checks that an idle remote node is not fenced because of an old migration if the node's clock is
+// behind. A VM migrates to the remote node, the DC changes, and the VM migrates away again. Both migrations
+// succeed, so the remote node runs nothing when it is disconnected. In the control cases, the clock is correct.
 func TestIdleRemoteNodeWithSlowClockIsNotFencedForFinishedMigration(t *testing.T) {
 	const (
 		clock = "step-clock node=far by=-2m\n"
@@ -66,9 +68,10 @@ move resource=web to=node4
 	}
 }
 
-// The clock of a remote node is fast. A resource is probed there, the DC changes, and the resource then migrates to that
-// node. The holder of the connection loses power before it has listed the migration. The old probe must not count as
-// newer than the migration. In the controls, the clock is right.
+// This test checks that the scheduler does not consider a remote migration target idle if that node's clock is
+// ahead. A resource is probed on the remote node, the DC changes, and the resource then migrates to the remote
+// node. The cluster node that hosts the remote connection loses power before it has recorded the migration in the
+// CIB. The earlier probe must not count as newer than the migration. In the control cases, the clock is correct.
 func TestRemoteTargetWithFastClockIsNotTakenForIdle(t *testing.T) {
 	const (
 		clock = "step-clock node=far by=2m\n"

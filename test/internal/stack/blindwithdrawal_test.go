@@ -8,9 +8,9 @@ import (
 	"testing"
 )
 
-// In maintenance mode, a node whose CIB daemon is down must not be reset or stop its resource. The resource must be
-// recovered once maintenance ends. The test examines the trace, because the general checkers allow any fencing or
-// stop on such a node.
+// This test checks that a node whose CIB daemon is down is not reset, and does not stop its resource, while the
+// cluster is in maintenance mode. The resource must be recovered once maintenance ends. The test examines the
+// trace itself, because the general checkers allow any fencing or stop on such a node.
 func TestNodeWithoutCIBDaemonKeepsResourcesUntilMaintenanceEnds(t *testing.T) {
 	for _, fencing := range []string{"device", "watchdog", "none"} {
 		for _, node := range []string{"node1", "node2"} {

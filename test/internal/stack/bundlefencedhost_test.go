@@ -38,7 +38,8 @@ func wrapInBundle(root *etree.Element) {
 	}
 }
 
-// playEdited runs a scenario after applying an edit to its first CIB. It returns the trace and the failure, if any.
+// playEdited applies an edit to a scenario's initial CIB, and then runs the scenario. It returns the trace and the
+// failure, if any.
 func playEdited(t *testing.T, text string, edit func(*etree.Element)) (string, *Failure) {
 	t.Helper()
 	s, err := Parse(text)
@@ -57,8 +58,9 @@ func playEdited(t *testing.T, text string, edit func(*etree.Element)) (string, *
 	return trace.String(), w.failure
 }
 
-// The resources "app" and "front" are ordered after the service "db", which ends when its host is fenced. Both have to
-// stop before db starts again. A slow stop of front lets the DC plan again before app has stopped.
+// This test checks that the dependents of a bundle restart after the bundle's host is fenced. The resources "app"
+// and "front" are ordered after "db", which runs in the bundle, so both must stop before "db" starts again. The
+// stop of "front" is slow, which gives the DC time to compute a new transition before "app" has stopped.
 func TestDependentsOfBundleRestartAfterItsHostIsFenced(t *testing.T) {
 	const resources = `
 resource name=box-podman-0 guest=box-0 prefer=node3

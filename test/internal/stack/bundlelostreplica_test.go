@@ -45,9 +45,10 @@ func addCloneOrders(root *etree.Element) {
 	}
 }
 
-// The interleaved clones "app", "middle" and "front" form a chain after "db". One instance of db crashes.
-// The administrator cleans up the failure while front is still stopping, and later makes an unrelated change. The instance
-// of app on that host has to stop before db starts there again.
+// This test checks that a cleanup does not cancel the restart of an interleaved clone that depends on a bundle.
+// The clones "app", "middle" and "front" are ordered in a chain after "db", and one instance of "db" crashes. The
+// administrator cleans up the failure while "front" is still stopping, and later makes an unrelated change. On the
+// affected host, "app" must stop before "db" starts again.
 func TestInterleavedDependentRestartsAfterCleanupOfOneReplica(t *testing.T) {
 	const (
 		containers = "resource name=box-podman-0 guest=box-0 prefer=node3\nresource name=box-podman-1 guest=box-1\n"

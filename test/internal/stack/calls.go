@@ -77,8 +77,8 @@ func (w *writer) next() {
 	}
 }
 
-// batch takes the writes of operation history from the head of the queue and merges them into the
-// given write. It returns the tokens of all merged writes.
+// batch merges queued writes of operation history into the given write, and removes them from the head of the
+// queue. It returns the tokens of all merged writes.
 func (w *writer) batch(all *step.Write) []step.Token {
 	tokens := []step.Token{all.Token}
 	hasResult := map[string]bool{all.History: !all.Pending}
@@ -124,8 +124,8 @@ type jobKey struct {
 	resource string
 }
 
-// A job is a request to an executor. It returns the event that tells the controller the
-// result. If the executor stays unreachable, the job is called with a nil executor.
+// A job is a function that makes one request to an executor. It returns the event that reports the result to the
+// controller. If the executor stays unreachable, the job is called with a nil executor.
 type job func(*executor) (step.Event, error)
 
 func (c *controller) execute(a step.Execute) {

@@ -46,12 +46,12 @@ func (st *fencingStatus) exposeLie() {
 	}
 }
 
-// waiveDeceivedCopies allows a duplicate resource instance that a fence device caused by falsely reporting success.
-// The exemption covers the instances that still run on falsely fenced machines, unless the node "holder" is in
-// contact with those machines.
+// waiveDeceivedCopies exempts copies of a resource instance from the check for duplicates if they still run on
+// machines that a device has falsely reported as fenced. A copy is not exempt if the node "holder" is in contact
+// with the machine that runs the copy.
 //
-// Call it when that node sends a start or promotion to its remote node. The request cannot be recalled, even if the
-// cluster discovers the false report before the request arrives.
+// Call waiveDeceivedCopies when "holder" sends a start or a promotion to a remote node whose connection it hosts.
+// The request cannot be canceled, even if the cluster discovers the false report before the request arrives.
 func (w *world) waiveDeceivedCopies(holder *machine, instance string) {
 	for _, o := range w.machines {
 		if s := o.services[instance]; s.active() && !s.leaked && isDeceived(o) && !inSameGroup(holder, o) {

@@ -84,9 +84,8 @@ func (w *world) checkInstanceLimit(m *machine, instance string, limit int, role 
 	}
 }
 
-// isDeceived reports whether the cluster may wrongly believe that a machine was fenced, because a
-// device reported a false success. In fact the machine still runs resources, and still starts
-// resources on its remote nodes.
+// isDeceived reports whether the cluster is allowed to believe that a machine was fenced because a device falsely
+// reported success. Such a machine in fact still runs resources, and still starts resources on its remote nodes.
 func isDeceived(m *machine) bool { return m != nil && m.fencingStatus.deception != undeceived }
 
 // isAssumedStopped reports whether the cluster may assume that a machine runs no resources. That is
@@ -95,7 +94,8 @@ func (w *world) isAssumedStopped(m *machine) bool {
 	return w.cfg.fencing == "none" && m.fencingStatus.cause != ""
 }
 
-// inSameGroup reports whether the controllers that manage two machines are in one group.
+// inSameGroup reports whether the controllers that manage the two machines are members of the same process group,
+// and can therefore communicate.
 func inSameGroup(a, b *machine) bool {
 	a, b = a.managingNode(), b.managingNode()
 	return a != nil && b != nil && a.inGroup() && b.inGroup() && a.bus.ring == b.bus.ring

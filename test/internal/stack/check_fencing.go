@@ -15,11 +15,12 @@ import (
 // This file tracks the real state of each machine, and checks that no machine is fenced
 // without a cause (part of guarantee G3).
 
-// causeExpiry is how long a past fault can justify fencing. The time counts from when the machine
-// became a healthy member again.
+// causeExpiry is how long a past fault can justify fencing a machine. The period begins when the machine becomes a
+// healthy member again.
 const causeExpiry = 15 * time.Second
 
-// maxJoinTime is how long a node may need to join and write its history after rings have merged.
+// maxJoinTime is the longest time that a node needs to join the cluster and write its resource history after rings
+// have merged.
 const maxJoinTime = time.Second
 
 // orderlyShutdown is the value of fencingStatus.downBy for a machine that left the cluster cleanly.
@@ -53,10 +54,10 @@ type fencingStatus struct {
 	// quorum. Until then, the cluster cannot have recorded that the machine has a watchdog.
 	armedWithQuorum bool
 	armed           bool // the watchdog is running
-	// leftUnarmed is set in two cases: the watchdog could not be armed because the executor was down,
-	// or the controller disarmed the watchdog and exited while services may still be running. The flag
-	// is cleared when the machine feeds its watchdog as a healthy member. Only then can the partition
-	// with quorum learn that the watchdog is armed again.
+	// leftUnarmed is set in two cases. Either the watchdog could not be armed because the executor was down, or
+	// the controller disarmed the watchdog and exited while services might still have been running. The flag is
+	// cleared when the machine feeds its watchdog as a healthy member. Only then can the partition with quorum
+	// learn that the watchdog is armed again.
 	leftUnarmed bool
 
 	requested requestedFencing // the latest manually requested fence agent run since the machine booted
@@ -75,8 +76,8 @@ type fencingStatus struct {
 	probedAt      map[string]time.Duration   // when each resource was last probed in this boot
 	peerChangedAt map[*machine]time.Duration // when each peer last entered or left this machine's ring
 
-	// The next three fields describe a machine that is known to be safely down: which controllers know
-	// it, the reason, and when they learned it.
+	// The next three fields apply to a machine that is known to be safely down. They hold the controllers that
+	// know this, the reason why the machine is down, and the time at which the controllers learned of it.
 	knownDownBy []*controller
 	downBy      string
 	downSince   time.Duration
@@ -91,9 +92,9 @@ type fencingStatus struct {
 type requestedFencing struct {
 	op     string // the ID of the fencing operation
 	runner *machine
-	// outlivesAnswer is set if a node told the administrator that the fencing failed, but the agent
-	// was run by a node in another partition. That partition never hears of the failure, so it may
-	// still act on the request.
+	// outlivesAnswer is set if the administrator was told that the fencing failed, although a node in another
+	// partition ran the fence agent. That partition does not know that the request was answered, so it might still
+	// continue the fencing.
 	outlivesAnswer bool
 }
 
@@ -119,9 +120,9 @@ func (w *world) onPowerLoss(m *machine, why string) {
 	for _, s := range m.services {
 		s.spec.endedWithoutStop = true
 	}
-	// Remember the lost services only if a fence device has to act before their recovery. With
-	// watchdog fencing, the cluster only waits for a timeout. A guest is fenced by recovering
-	// its container.
+	// Remember the lost services only if they cannot be recovered until a fence device has acted. That is not the
+	// case with watchdog fencing, where the cluster only waits for a timeout, or for a guest node, which is fenced
+	// by recovering its container.
 	if w.cfg.fencing == "device" && (m.remote == nil || m.remote.container == "") && !m.fencingStatus.falselyFenced && m.hasDisks() {
 		m.fencingStatus.lostServices = m.services
 	}
@@ -191,7 +192,7 @@ func controllersOf(b *bus) []*controller {
 	return list
 }
 
-// onCleanLeave records that a controller has left its group on purpose.
+// onCleanLeave records that a controller has left the controllers' process group in an orderly way.
 func (w *world) onCleanLeave(b *bus) {
 	m := b.m
 	w.noteFencingCause(m, "its controller has left")
@@ -276,7 +277,7 @@ func (w *world) onRemoteConnected(m *machine) {
 	m.fencingStatus.claims++
 }
 
-// onFenced records that a fence device has acted on a machine, or pretends to have done so.
+// onFenced records that a fence device has fenced a machine, or has falsely reported doing so.
 func (w *world) onFenced(target *machine) {
 	target.fencingStatus.lostServices = nil
 	target.fencingStatus.resets++
@@ -290,9 +291,8 @@ func (w *world) onFencingProved(by *controller, target *machine) {
 	}
 }
 
-// recordKnownDown records that the controllers in a ring know that a machine is down. The record is
-// made one second later, and only if the ring is still intact, because the news needs time to reach
-// them.
+// recordKnownDown records that the controllers in a ring know that a machine is down. The controllers need time to
+// receive that information, so the record is made one second later, and only if the ring is still intact.
 func (w *world) recordKnownDown(m *machine, via *bus, why string) {
 	present, boots, plans := controllersOf(via), m.boots, m.bus
 	claims, since := m.fencingStatus.claims, w.now
@@ -472,8 +472,8 @@ func (w *world) onFencingRequested(via, target *machine) func(error) {
 		shared = target.bus.ring
 	}
 	return func(err error) {
-		// Even a failed request justifies a later reset, because it may have had side effects. For
-		// example, the target may have stopped feeding its watchdog.
+		// Even a failed request justifies a later reset, because the request might have had side effects. For
+		// example, the target might have stopped feeding its watchdog.
 		w.noteFencingCause(target, "the administrator asked for it")
 		st.requests--
 		if r := &st.requested; err != nil && r.runner != nil && !sameRing(via, r.runner) {

@@ -11,16 +11,16 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// A knowledge value tracks whether a controller can still be sure that a machine is down. While the
-// controller lacks quorum, the machine could boot, join another partition and start resources
-// unnoticed. After such a period, the controller has to rely on the CIB. If it then receives a CIB
-// that does not show the machine as down, it can no longer be sure.
+// A knowledge value tracks whether a controller can still be sure that a machine is down. While the controller
+// lacks quorum, the machine could boot, join another partition and start resources unnoticed. After such a period,
+// the controller has to rely on the CIB. If the controller then receives a CIB that does not show the machine as
+// down, the machine's state is uncertain.
 type knowledge struct {
 	inquorate   bool
 	inquorateAt time.Duration // when the controller last lacked quorum, if it has quorum now
-	// For each machine, unsureUntil is the end of the latest period in which the machine may have booted without
-	// the controller noticing. The controller can be sure that the machine is down only if the machine went down
-	// after that period.
+	// For each machine, unsureUntil is the end of the latest period in which the machine could have booted
+	// unnoticed by the controller. The controller can be sure that the machine is down only if the machine went
+	// down after that period.
 	unsureUntil map[*machine]time.Duration
 }
 

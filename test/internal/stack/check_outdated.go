@@ -13,10 +13,10 @@ import (
 	"github.com/quorate/quorate/crmd"
 )
 
-// waitsForCurrentCIB reports whether the DC is allowed to delay recovery because its CIB may be outdated. Three
-// conditions must hold: the cluster needs a majority for quorum, the ring lacks a majority of CIB daemons, and every
-// healthy node shows the wait in its status. A daemon whose disk is new or was replaced is treated as absent, because it
-// may have forgotten the writes that its node acknowledged.
+// waitsForCurrentCIB reports whether the DC is allowed to delay recovery because its CIB might be outdated. Three
+// conditions must hold: quorum requires a majority of the nodes, no majority of the CIB daemons is in the ring,
+// and the status on every healthy node shows that recovery is blocked. A CIB daemon whose disk is new or was
+// replaced counts as absent, because it might have lost writes that its node acknowledged.
 func (w *world) waitsForCurrentCIB(able []*machine) bool {
 	ring := able[0].bus.ring
 	configured, replicas := 0, 0
@@ -41,9 +41,9 @@ func showsOutdatedCIB(root *etree.Element) bool {
 	return dc != "" && len(attrs.Find(root, attrs.Place{Scope: attrs.ScopeStatus, NodeID: dc, Name: crmd.AttrOutdatedCIB})) > 0
 }
 
-// missingStop looks for a disabled resource that is still running while the DC waits for an up-to-date CIB. That wait
-// must not delay stops, unless a node has to be fenced first. It returns a description of the problem and the
-// resource's name, or empty strings if there is no problem.
+// missingStop looks for a disabled resource that is still running while the DC waits for an up-to-date CIB. That
+// wait must not delay stops, unless a node has to be fenced first. The function returns a description of the
+// problem and the resource's name, or empty strings if there is no problem.
 func (w *world) missingStop(able []*machine) (kind, what string) {
 	awaitsFencing := func(m *machine) bool { return m.fencingStatus.lost || m.fencingStatus.lastingCause != "" }
 	if slices.ContainsFunc(w.machines, awaitsFencing) || slices.ContainsFunc(w.cfg.resources, w.isLeftFailed) {

@@ -69,8 +69,8 @@ func (rc *recovery) failed(m *machine, r *resource, op lrmd.Op) {
 const guestMonitorTimeout = 30 * time.Second
 
 // noteEndOf is called when the connection to a guest node ends. If the guest was silent for the whole monitor
-// timeout, it records a failure of the guest's container resource. The checker would otherwise miss this failure,
-// because the controller detects it directly and no executor reports it.
+// timeout, noteEndOf records a failure of the guest's container resource. The checker would otherwise miss this
+// failure, because the controller detects the failure directly and no executor reports it.
 func (rc *recovery) noteEndOf(s *session) {
 	if s != nil && s.to.remote.container != "" && s.heard > 0 && s.c.w.now >= s.heard+guestMonitorTimeout {
 		rc.failed(s.c.m, s.c.w.cfg.resource(s.to.remote.container), lrmd.Op{Interval: guestMonitorTimeout})
@@ -86,8 +86,9 @@ func (w *world) noteNewWork() {
 	w.recovery.waited = 0
 }
 
-// beforeStep decides whether a scenario step can justify stopping a healthy service. A harmless
-// step, such as a refresh, never justifies a stop if all resources were running as configured.
+// beforeStep decides whether a scenario step gives the cluster a valid reason to stop a healthy service. A
+// harmless step, such as a refresh, is never such a reason if all resources were running as configured before the
+// step.
 func (w *world) beforeStep(l Line) {
 	harmless := slices.Contains([]string{"write", "refresh", "cleanup", "clear-history", "step-clock"}, l.Verb)
 	if l.Verb == "kill" && !l.has("for") {
@@ -130,17 +131,17 @@ func (w *world) awaitsRemoteResult() bool {
 	return slices.ContainsFunc(slices.Collect(maps.Values(w.recovery.unanswered)), func(until time.Duration) bool { return w.now < until })
 }
 
-// isConnecting reports whether a node is trying to connect to a remote node. The moves that an earlier step requires may be
-// waiting for that attempt.
+// isConnecting reports whether a node is trying to connect to a remote node. Resource moves that an earlier
+// scenario step has caused might still be waiting for the outcome of that attempt.
 func (w *world) isConnecting() bool {
 	return slices.ContainsFunc(w.nodes, func(m *machine) bool {
 		return slices.ContainsFunc(m.agents, func(r *agentRun) bool { return r.op.Agent.IsConnection() && r.op.Interval == 0 })
 	})
 }
 
-// hasAgentSince reports whether any agent that is still running began at or before the given time.
-// Such an agent may be a hung monitor. The cluster then looks idle, but stops from an earlier step may
-// be queued behind the monitor.
+// hasAgentSince reports whether an agent that began at or before the given time is still running. Such an agent
+// might be a hung monitor. The cluster then looks idle, although stops that an earlier scenario step has caused
+// might be queued behind the monitor.
 func (w *world) hasAgentSince(at time.Duration) bool {
 	return slices.ContainsFunc(w.machines, func(m *machine) bool {
 		return slices.ContainsFunc(m.agents, func(r *agentRun) bool { return r.began <= at })
@@ -159,8 +160,8 @@ func (w *world) mayReturnFromCrashLoop(m *machine) bool {
 	return w.cfg.fencing == "none" && loop.until > 0 && w.now < loop.until+loop.lives+loop.down+probationTime
 }
 
-// checkRecovery reports whether the cluster still has a recovery to perform and is able to
-// perform it.
+// checkRecovery reports whether the cluster has an outstanding recovery that it is able to perform. It records a
+// violation of guarantee G4 if that recovery is overdue.
 func (w *world) checkRecovery() bool {
 	rc := &w.recovery
 	rc.stopping = slices.DeleteFunc(rc.stopping, func(m *machine) bool { return !m.stopping })
@@ -266,8 +267,9 @@ func (w *world) hasLostTicket(m *machine, root *etree.Element) bool {
 // showsMissingWatchdogRecord reports whether watchdog fencing of a node failed for a valid reason: the CIB does not
 // say that the node has a watchdog, and the fencing history gives that as the cause.
 //
-// The CIB may lack this information if the node never armed its watchdog while it had quorum, or if a disk was
-// replaced. The node must not count as fenced then, because it may be running services without a watchdog.
+// The CIB can lack this information if the node never armed its watchdog while it had quorum, or if a disk was
+// replaced. The node must not count as fenced in that case, because it might be running services without a
+// watchdog.
 func (w *world) showsMissingWatchdogRecord(m *machine, able []*machine) bool {
 	hasRecord := func(o *machine) bool {
 		node := document.ChildWith(document.Section(o.disk.stored, "nodes"), "node", "uname", m.name)
@@ -359,7 +361,8 @@ func (w *world) missingRecoveryOf(r *resource, root *etree.Element, able []*mach
 	if rc.setting(r.name+"-is-managed") == "false" {
 		return ""
 	}
-	// The cluster does not manage a resource that may be active on a node in maintenance, wherever else it runs.
+	// If a resource might be active on a node in maintenance, the cluster does not manage that resource on any
+	// node.
 	if slices.ContainsFunc(w.machines, func(m *machine) bool { return w.isInMaintenance(m) && m.mayRun(r) }) {
 		return ""
 	}
@@ -404,9 +407,10 @@ func (m *machine) monitors(s *service) bool {
 	return slices.ContainsFunc(m.executor.core.Snapshot().Recurring, func(op lrmd.Op) bool { return op.Resource == s.name })
 }
 
-// runsInCompetingHalf detects a special case of split brain in a two-node cluster without fencing. It reports whether
-// the other partition runs the resource and is also connected to a remote node. Both partitions have quorum, so they
-// keep taking the remote node from each other, and each stops the resources that the other started there.
+// runsInCompetingHalf detects a special case of split brain in a two-node cluster without fencing. It reports
+// whether the node that is not in "able" runs the resource and is also connected to a remote node. Both cluster
+// nodes have quorum, so they keep taking the remote node's connection from each other, and each stops the
+// resources that its peer started on the remote node.
 func (w *world) runsInCompetingHalf(r *resource, able []*machine) bool {
 	return w.cfg.fencing == "none" && w.isSplit() && slices.ContainsFunc(w.remotes, func(far *machine) bool {
 		holder := far.managingNode()
@@ -430,7 +434,7 @@ func (w *world) isRunning(r *resource, able []*machine, on *machine) bool {
 	return false
 }
 
-// isEligible reports whether the resource may run on a node. Past failures count forever, because the
+// isEligible reports whether the resource is allowed to run on a node. Past failures count forever, because the
 // checker does not track cleanups or failure timeouts.
 func (w *world) isEligible(m *machine, r *resource) bool {
 	rc := &w.recovery

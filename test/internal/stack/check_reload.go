@@ -5,8 +5,9 @@ package stack
 
 import "slices"
 
-// checkReload fails if a recurring monitor or a promotion gets a value of the reloadable parameter that the service has
-// never been given. Such an operation can fail although the service is healthy. Call it when an agent begins.
+// checkReload reports a violation if a recurring monitor or a promotion runs with a new value of the reloadable
+// parameter "tune" before a start, migration or reload has applied that value to the service. Such an operation
+// can fail although the service is healthy. Call checkReload when an agent begins.
 func (r *agentRun) checkReload() {
 	s, value := r.m.services[r.op.Resource], r.op.Params["tune"]
 	if !s.active() {

@@ -22,9 +22,9 @@ type storageStatus struct {
 	cutOffAt   time.Duration // when a device last cut the machine off, or 0
 	unfencedAt time.Duration // when a device last unfenced the machine, or 0
 	stoppedAt  time.Duration // when a healthy service was last stopped here, or 0
-	// disturbedAt is the time of the latest event that can justify restarting the machine's services. These events
-	// are a run of a storage fence agent against the machine, a start of its cluster daemons or of the whole
-	// cluster, and a loss of quorum that forces the services to stop.
+	// disturbedAt is the time of the latest event that can justify restarting the machine's services. There are
+	// three kinds of such events: a storage fence agent runs against the machine, the machine's cluster daemons or
+	// the whole cluster start, or a loss of quorum forces the services to stop.
 	disturbedAt time.Duration
 	// The stopped map holds the healthy services that were stopped on this machine and have not run anywhere since.
 	// Each value is the time at which the service had started.
@@ -65,8 +65,8 @@ func (w *world) onUnfenced(m *machine, hadDisks bool) {
 	}
 }
 
-// noteTakeover is called when machine m starts or promotes an instance. If the instance still runs on machines that
-// are fenced from storage, it marks their copies as recovered elsewhere.
+// noteTakeover is called when machine m starts or promotes an instance. If copies of the instance still run on
+// machines that are fenced from storage, noteTakeover marks those copies as recovered elsewhere.
 func (w *world) noteTakeover(m *machine, instance string, promotes bool) {
 	for _, o := range w.machines {
 		if s := o.services[instance]; o != m && s.active() && !o.hasDisks() && m.hasDisks() {
@@ -78,9 +78,9 @@ func (w *world) noteTakeover(m *machine, instance string, promotes bool) {
 
 // checkDisks checks that a machine can access the shared disks when a service is started, promoted or migrated there.
 //
-// The check is skipped if the machine is not a healthy member or is being fenced, because the cluster cannot prevent
-// the action then. Even a node that knows it was fenced may run a start that was requested earlier. It stops the
-// service afterward.
+// The check is skipped if the machine is not a healthy member or is being fenced, because the cluster cannot
+// prevent the action in those cases. Even a node that knows that it was fenced can still run a start that was
+// requested earlier. The node stops the service afterward.
 func (w *world) checkDisks(m *machine, instance string) {
 	if m.hasDisks() || !m.isHealthy() || m.managingNode().controller.said.isFenced ||
 		w.isSplit() || w.now < m.storage.cutOffAt+cutOffNewsTime {
@@ -121,8 +121,8 @@ func (w *world) checkRestart(m *machine, r *resource, instance string) {
 	}
 }
 
-// noteStackStart records that a machine needs unfencing because its daemons start. If no cluster node is running, the
-// record of the remote nodes' unfencing has been lost too.
+// noteStackStart records that a machine needs unfencing because its daemons are starting. If no cluster node is
+// running, the remote nodes need unfencing too, because the cluster has lost its record that they were unfenced.
 func (m *machine) noteStackStart() {
 	m.storage.disturbedAt = m.w.now
 	if m.remote == nil && !slices.ContainsFunc(m.w.nodes, func(o *machine) bool { return o.enabled }) {
@@ -151,8 +151,8 @@ func (w *world) noteMinority(r *ring) {
 // waitsForUnfencing reports whether recovery is blocked because a member cannot be unfenced. The member is not probed
 // until it is unfenced, so resources cannot start on other nodes either.
 //
-// The fencing history must show a valid reason. One is that a storage device is broken or has reached its retry
-// limit. The other is that the peer in a two-node cluster is absent and may be using the disks.
+// The fencing history must also show one of two valid reasons. Either a storage device is broken or has reached
+// its retry limit, or the peer in a two-node cluster is absent and might be using the disks.
 func (w *world) waitsForUnfencing(able []*machine) bool {
 	broken := slices.ContainsFunc(w.cfg.devices, func(d *device) bool { return d.circuit.isStorage() && d.isBroken(w.now) })
 	alone := w.cfg.hasStorage() && w.cfg.twoNode() && len(able) == 1

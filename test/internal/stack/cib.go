@@ -29,8 +29,9 @@ type cibDisk struct {
 	// The replaced field is set when the disk is replaced, and cleared once the node has rejoined and the cluster has
 	// settled.
 	replaced bool
-	// The isNew field is like replaced for a machine that is off while the cluster first forms. The other nodes cannot
-	// distinguish its empty disk from a replaced one.
+	// The isNew field has the same effect as the field "replaced". It is set for a machine that is powered off
+	// when the cluster first forms, because the other nodes cannot distinguish that machine's empty disk from a
+	// replaced disk.
 	isNew bool
 
 	stored    *etree.Element // nil on an empty disk

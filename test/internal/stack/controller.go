@@ -82,7 +82,7 @@ func startController(p *process) *controller {
 
 func (c *controller) time() step.Time { return step.Time{Mono: c.w.now, Wall: c.m.wall()} }
 
-// connect calls the given function as soon as a daemon of this node answers.
+// connect waits until the given daemon is running on the controller's node, and then calls the function "then".
 func (c *controller) connect(d daemon, attempt int, then func()) {
 	if !c.m.procs[d].running() {
 		c.retry(attempt, func() { c.connect(d, attempt+1, then) })
@@ -287,7 +287,7 @@ func (c *controller) asSentByRelease(m *wire.Message) *wire.Message {
 	return &old
 }
 
-// delegateAction runs the actions that need another daemon or a device.
+// delegateAction executes those actions of the controller that involve another daemon or a fence device.
 func (c *controller) delegateAction(a step.Action) {
 	switch a := a.(type) {
 	case step.Compute:
@@ -361,7 +361,8 @@ func (c *controller) feed(a step.Feed) {
 	}
 }
 
-// disarm stops the watchdog of a leaving node. As in crmd/engine, it does not wait for the queued CIB writes.
+// disarm stops the watchdog of a node that is leaving the cluster. As in crmd/engine, the controller does not wait
+// for its queued CIB writes before it disarms the watchdog.
 func (c *controller) disarm() {
 	if c.m.procs[executorDaemon].running() {
 		c.m.lease = step.Lease{}
@@ -387,8 +388,8 @@ func (c *controller) leave(a step.LeaveGroup, deadline time.Duration) {
 	})
 }
 
-// end terminates the controller process. If the controller failed, the service manager restarts it,
-// unless the failure was that the node has been fenced.
+// end terminates the controller process. If the controller exits with an error, the simulated service manager
+// restarts it, unless the error is that the node has been fenced.
 func (c *controller) end(err error) {
 	c.w.logf(c.m, "crmd exits: %v", err)
 	c.exit()

@@ -8,8 +8,9 @@ import (
 	"testing"
 )
 
-// A live migration delivers a service to a remote node, which is cut off from its disks before migrate_from runs. The
-// remote executor therefore knows nothing of the service. The node must not be unfenced while that copy runs.
+// This test checks that a remote node is not unfenced while it runs a service that arrived through an unfinished
+// live migration. The node is cut off from its disks after the service has arrived, but before migrate_from runs.
+// The executor on the remote node therefore does not know about the service.
 func TestRemoteMigrationTargetIsNotUnfencedUnderTheOldCopy(t *testing.T) {
 	const scenario = `
 		cluster nodes=3 fence-time=3s

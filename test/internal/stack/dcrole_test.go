@@ -65,9 +65,10 @@ shutdown node=node3
 	}
 }
 
-// Node3 began to shut down without a DC, so it stops its resources by itself. It then becomes the DC.
-// It must still recover a resource that fails on another node, as soon as the next monitor (at most 10
-// s later) detects the failure.
+// This test checks that a DC recovers failed resources on other nodes while it is shutting down. Node3 begins its
+// shutdown when there is no DC, so it stops its resources by itself, and it then becomes the DC. A resource on
+// node2 fails. Node3 must recover that resource as soon as the next monitor detects the failure, which takes at
+// most 10 s.
 func TestDCRecoversFailedResourcesDuringItsOwnShutdown(t *testing.T) {
 	for _, c := range []struct{ name, pause string }{
 		{"control with a shutdown that a DC leads", "1s"},
@@ -90,10 +91,10 @@ crash-service resource=web after=5s`)
 	}
 }
 
-// The resource "db" is promoted on node2, which is slow to rejoin. The DC must not request a second
-// promotion on node3, because node3 has an older release that does not check safety certificates. In
-// the simulation, node3 does check them and would refuse. The test therefore looks for the DC's
-// request rather than for the promotion.
+// This test checks that the DC does not request a second promotion on a node that would not refuse it. The
+// resource "db" is promoted on node2, which is slow to rejoin. Node3 runs an older release, which does not check
+// safety certificates. The simulated node3 does check them and would refuse the promotion, so the test looks for
+// the DC's request rather than for the promotion itself.
 func TestDCDoesNotRequestSecondPromotionOnOlderNode(t *testing.T) {
 	for _, c := range []struct{ name, pause string }{
 		{"control with a join in time", "4s"},

@@ -32,8 +32,9 @@ func playObserved(t *testing.T, text string, prepare, observe func(*world)) (str
 	return trace.String(), w.failure
 }
 
-// A monitor with on-fail=fence fails once, and the fence device has a delay. A later result that arrives during the delay
-// must not cancel the fencing. In the control, the next monitor succeeds.
+// This test checks that a later monitor result does not cancel a pending fencing. A monitor with on-fail=fence
+// fails once, and the fence device has a delay. During the delay, the same monitor reports "degraded" or a
+// different monitor fails. In the control case, all later monitors succeed.
 func TestLaterMonitorResultDoesNotCancelFencing(t *testing.T) {
 	const text = `cluster nodes=3
 device kind=switch delay=15s
@@ -58,9 +59,11 @@ fail-action resource=web action=monitor how=error after=5s`
 	}
 }
 
-// A monitor reports "degraded" once, and succeeds from then on. A minute later, an administrator refreshes the service while
-// a dependent resource is stopping, which delays the probe. The administrator then changes a parameter that identifies the
-// service. The service must still be stopped with its old parameters, or a later move starts a second copy.
+// This test checks that an old "degraded" result does not make the cluster stop a service with the wrong
+// parameters. A monitor reports "degraded" once, and succeeds from then on. A minute later, an administrator
+// refreshes the service while a dependent resource is stopping, which delays the probe. The administrator then
+// changes a parameter that identifies the service. The service must be stopped with its old parameters. Otherwise
+// it would keep running, and a later move would start a second copy.
 func TestPastDegradedResultDoesNotHideParameterChange(t *testing.T) {
 	const (
 		degraded = "\nfail-action resource=web action=monitor how=degraded"
@@ -72,7 +75,8 @@ disable resource=app for=30s after=70s` + refresh + `
 set resource=web after=3s
 move resource=web to=node3 after=90s`
 	)
-	// The simulated agent normally accepts the new parameters after a refresh. A real agent does not.
+	// After a refresh, the simulated agent normally stops the service even if it gets the new parameters. A real
+	// agent does not, so turn that tolerance off.
 	requireOldParams := func(w *world) {
 		if s := w.machine("node2").services["web"]; s != nil {
 			s.forgotten = false
@@ -91,8 +95,9 @@ move resource=web to=node3 after=90s`
 	}
 }
 
-// A refresh has the target of a running migration probed, and the probe finds the instance degraded. That must count as
-// the arrival of the migrating instance, and not as a surplus one.
+// This test checks that a degraded probe result can show that a clone instance has migrated. A refresh during the
+// migration triggers a probe on the target node, and the probe reports "degraded". The cluster must conclude that
+// the migrating instance has arrived, and not that an extra instance is running.
 func TestDegradedProbeShowsThatCloneInstanceHasMigrated(t *testing.T) {
 	v := variant{
 		text: `cluster nodes=3
@@ -107,8 +112,10 @@ refresh resource=vm node=node3 after=10ms`,
 	keepsGuarantees(t, v.without(" degraded=yes"), v, nil)
 }
 
-// The host of a guest restarts its stack in maintenance mode, and a probe finds the container degraded. A later refresh
-// must keep the container's history, as it does after a successful probe, or the guest would count as lost.
+// This test checks that a refresh does not restart a guest node whose container was reported as degraded. The
+// guest's host restarts its stack in maintenance mode, and the container's probe then reports "degraded". A later
+// refresh must keep the container's history, as it does after a successful probe. Otherwise, the cluster would
+// consider the guest lost.
 func TestRefreshKeepsGuestWhoseContainerWasFoundDegraded(t *testing.T) {
 	v := variant{text: `cluster nodes=3
 resource name=box guest=inner prefer=node2 degraded=yes

@@ -8,9 +8,10 @@ import (
 	"testing"
 )
 
-// An administrator refreshes a resource that is migrating to a remote node, and shuts that node down. The migrate_to times
-// out, but delivers the resource later. The resource must not start elsewhere while it runs on the remote node. Each
-// control omits the refresh.
+// This test checks that a resource does not start elsewhere while a late migration has left it running on a remote
+// node. An administrator refreshes the resource while it is migrating to the remote node, and then shuts that node
+// down. The migrate_to action times out, but its agent keeps running and completes the migration later. The
+// control cases omit the refresh.
 func TestRemoteTargetShutsDownAfterRefreshDuringMigration(t *testing.T) {
 	const refresh = "\nrefresh resource=vm after=1s"
 	for name, lasts := range map[string]string{"the source stops the resource": "10s", "the source is fenced": "20s"} {
@@ -27,9 +28,10 @@ shutdown node=far for=3m after=1s`}
 	}
 }
 
-// A live migration succeeds, but the stop on its source hangs and times out. Meanwhile an administrator shuts the target
-// down and refreshes the resource. The target has stopped the resource, so only the source may be fenced. Each control
-// omits the refresh.
+// This test checks that the target of a live migration is not fenced after it has shut down cleanly. The migration
+// succeeds, but the stop on the source node hangs and times out. Meanwhile, an administrator shuts the target down
+// and refreshes the resource. The target has stopped the resource, so only the source may be fenced. The control
+// cases omit the refresh.
 func TestTargetIsNotFencedAfterRefreshAndFailedStopOnSource(t *testing.T) {
 	const cluster = `cluster nodes=5 fence-time=2s
 resource name=vm kind=vm prefer=node2 migrate_to=5s stop=5s

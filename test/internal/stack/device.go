@@ -30,8 +30,8 @@ type device struct {
 	circuit *circuit
 	fault   string // "fails", "hangs", "slow", "late", "lies" or "denies"
 	until   time.Duration
-	// outlets holds the position of each outlet that the device has switched, with true for on. A
-	// device of the kind "switch" presses a machine's power button, and has no outlets.
+	// outlets maps each machine whose outlet the device has switched to the state of that outlet, with true for
+	// on. A device of the kind "switch" presses a machine's power button, and has no outlets.
 	outlets map[*machine]bool
 }
 
@@ -69,8 +69,8 @@ func describeFenceAgent(agent string) fence.Info {
 	return fence.Info{Actions: []string{"on", "off", "reboot", "status"}, OnAutomatic: reserves, OnTarget: reserves}
 }
 
-// A sightings map records which boot of each peer a node last saw in the controllers' process group. The values are
-// boot counts.
+// A sightings map records, for each pair of nodes, the boot count that the second node had when the first node
+// last saw it in the controllers' process group.
 type sightings map[sighting]int
 
 // A sighting is a pair of nodes: the node "by" has seen the node "of" in the controllers' group.
@@ -88,8 +88,8 @@ func (s sightings) noteControllers(members []*member) {
 	}
 }
 
-// runFence runs the fence agent after the delay that the request asks for. Once the agent
-// has started, it acts even if the controller dies.
+// runFence runs the fence agent after the delay that the request specifies. Once the agent has started, the
+// fencing takes effect even if the controller dies.
 func (c *controller) runFence(a step.RunFence) {
 	c.after(a.Run.Delay, func() {
 		w, target, d := c.w, c.w.machine(a.Run.Target), c.w.cfg.device(a.Device.ID)
@@ -130,8 +130,9 @@ func (c *controller) runFence(a step.RunFence) {
 	})
 }
 
-// whenAgentEnds calls f when a fence agent whose device has just acted ends, unless the agent times out first. A real
-// agent can end long after the device has acted, because it waits for the machine to get power again.
+// whenAgentEnds calls f when the given fence agent exits. Call whenAgentEnds just after the agent's device has
+// acted. If the agent times out first, f is not called. A real agent can exit long after its device has acted,
+// because the agent waits for the machine to get power again.
 func (w *world) whenAgentEnds(run agentStart, f func()) {
 	switch {
 	case run.timesOut:
@@ -164,9 +165,9 @@ func (c *controller) checkAccess(a step.CheckAccess) {
 // onFenceAgentStart checks that a fencing is justified, and triggers the scenario steps that wait for a fence agent
 // to start.
 //
-// The check is skipped in two cases. First, once one device of a fencing level has acted, the cluster always runs the
-// others, so they need no justification unless the target has rebooted since. Second, storage fencing is harmless if
-// the target has already lost access to the disks.
+// The check is skipped in two cases. First, once one device of a fencing level has acted, the cluster always runs
+// the remaining devices of that level. Those devices need no justification, unless the target has rebooted in the
+// meantime. Second, storage fencing is harmless if the target has already lost access to the disks.
 func (w *world) onFenceAgentStart(run agentStart) {
 	m, circuit := run.target, run.device.circuit
 	w.logf(run.by, "the fence agent starts: %s %s with %s %s", run.action, m.name, run.device.name, run.fault)
@@ -225,8 +226,8 @@ func (w *world) provesDown(run agentStart) bool {
 		return false
 	}
 	// With storage fencing, a success is also inconclusive if the target returned from a network split while the
-	// agent ran. The target may now be the DC, and a DC ignores the success if it may have lacked quorum since the
-	// request.
+	// agent ran. The target might have become the DC, and a DC ignores the success if that DC might have lacked
+	// quorum at any time after the request.
 	return !w.isFencingInconclusive(run) && (!w.cfg.hasStorage() || run.target.limits.splitEndedAt < run.at)
 }
 
@@ -254,17 +255,18 @@ type agentStart struct {
 	timesOut   bool   // the agent will time out after the device has acted
 }
 
-// isFencingInconclusive reports whether the cluster may doubt that the target is down, even though the
-// fence agent succeeded. Doubt is possible only if the target has rejoined since the agent started. A
-// rebooted target counts as rejoined once its controller is in the group, even if other daemons are
-// still starting. There are two cases of doubt.
+// isFencingInconclusive reports whether the cluster is allowed to doubt that the target is down, even though the
+// fence agent succeeded. That is possible only if the target has rejoined after the agent started. A rebooted
+// target counts as rejoined once its controller is in the controllers' process group, even if other daemons are
+// still starting. The fencing is then inconclusive in two cases.
 //
-// In the first case, nodes other than the target have also joined or left. The current DC may then
-// never have seen the fencing operation, or may have abandoned it.
+// In the first case, nodes other than the target have also joined or left. The current DC might then never have
+// seen the fencing operation, or might have abandoned the operation.
 //
-// In the second case, the target's controller has restarted, so the target may have booted after the fence agent
-// acted. The target must then be fenced again, unless the cluster is in contact with it and has successfully probed
-// every resource there. Those probes are not enough if quorum depends on the vote of a node whose controller is down.
+// In the second case, the target's controller has restarted, so the target might have booted after the fence agent
+// acted. The target must then be fenced again, unless the cluster is in contact with the target and has
+// successfully probed every resource there. Those probes are not enough if quorum depends on the vote of a node
+// whose controller is down.
 func (w *world) isFencingInconclusive(run agentStart) bool {
 	const bootToJoin = 10 * time.Second
 	m, st := run.target, &run.target.fencingStatus

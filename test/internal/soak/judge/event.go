@@ -29,7 +29,7 @@ const (
 const (
 	// A Fault event allows the cluster to fence the node and to stop its resources.
 	Fault Kind = "fault"
-	// A Disturb event records a minor fault. The cluster may fence the node for it only if another
+	// A Disturb event records a minor fault. The cluster is allowed to fence the affected node only if another
 	// fault occurs at the same time.
 	Disturb Kind = "disturb"
 	// A MayStop event allows the cluster to stop the resource, or all resources on the
