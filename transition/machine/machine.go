@@ -387,9 +387,8 @@ func (m *Machine) fire(now time.Duration, syn *synapse, out *Output) {
 			continue
 		}
 		out.Fire = append(out.Fire, src)
-		// This test checks that "crm cluster add" does not cause a reset of the running nodes if a firewall keeps
-		// the new node from joining. That must hold even if the stack of node3 is stopped, so that only two of
-		// four nodes are members. The command is allowed to refuse to add the node in that case.
+		// An action with a start delay counts as complete right away. If it fails while
+		// the transition is still in progress, the transition is aborted as usual.
 		a.early = src.StartsLater()
 		if a.early || value.True(src.Attr("CRM_meta_op_no_wait")) {
 			m.finish(a, false)

@@ -117,8 +117,9 @@ func TestStoppingAllNodesResetsNoNode(t *testing.T) {
 	}
 }
 
-// A fourth node is added, but a firewall keeps it from joining. That must not reset the running nodes, even if the
-// stack of node3 is stopped. The command may refuse to add the node.
+// This test checks that "crm cluster add" does not cause a reset of the running nodes if a firewall keeps the new
+// node from joining. That must hold even if the stack of node3 is stopped, so that only two of four nodes are
+// members. The command is allowed to refuse to add the node in that case.
 func TestAddingANodeResetsNoNode(t *testing.T) {
 	bin := programsWithHostTools(t)
 	withControl(t, func(t *testing.T, oneIsStopped bool) {
