@@ -12,9 +12,10 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// A merge must keep the newest ticket revocation even if the list of revocations, whose length is limited, is full.
-// Nodes 1 and 2 acknowledge a revocation while node 3 is isolated, and lose power before the ring notices the split.
-// When the lists are merged, the older entries of node 3 must not push out the new one.
+// This test checks that a merge keeps the newest ticket revocation even if the list of revocations has reached its
+// maximum length. Node 3 is cut off. Nodes 1 and 2 acknowledge a revocation, and lose power before the ring
+// notices the split. Node 1 then restarts and merges with node 3. The older entries in node 3's list must not push
+// the new revocation out of the merged list.
 func TestFullRevocationListKeepsNewestRevocation(t *testing.T) {
 	for _, earlier := range []int{1, maxRevoked} {
 		t.Run(fmt.Sprint(earlier, " earlier revocations"), func(t *testing.T) {
@@ -60,9 +61,10 @@ func (w *simCluster) cleanUpTicket(n *node) {
 	}
 }
 
-// An old snapshot must not restore a ticket that a majority has since deleted. All cibd processes die. The one on
-// node 1 dies last, and leaves a snapshot in which the ticket is granted. The other two restart without a status
-// section and acknowledge the ticket's deletion. They then die again, and all three start together.
+// This test checks that an old snapshot does not restore a ticket that a majority deleted after the snapshot was
+// taken. The cibd processes of nodes 2 and 3 die. Node 1's cibd saves a snapshot in which the ticket is granted,
+// and dies too. Nodes 2 and 3 restart cibd without a status section, and acknowledge the deletion of the ticket.
+// Their cibd processes die again, and then all three start together.
 func TestSnapshotDoesNotRestoreTicketAfterMissedTerm(t *testing.T) {
 	w := newRunningCluster(t, 3, nil)
 	w.quiet = true

@@ -10,9 +10,10 @@ import (
 	"github.com/quorate/quorate/cib"
 )
 
-// The majority must keep its ticket when it merges with a minority that has dropped the ticket only as a precaution.
-// Nodes 1 to 3 hold the ticket throughout, and no client revokes it. Node 4 is isolated, and node 5 later reboots and
-// joins node 4. These two drop the ticket because their status section is outdated.
+// This test checks that the majority keeps its ticket when it merges with a minority that has dropped the ticket
+// only as a precaution. Nodes 1 to 3 hold the ticket throughout, and no client revokes it. Node 4 is isolated, and
+// node 5 later reboots and joins node 4. Nodes 4 and 5 drop the ticket because their status section is outdated.
+// The partitions then merge.
 func TestMergeWithinMinorityDoesNotRevokeTicketOfMajority(t *testing.T) {
 	withControl(t, "node 5 reboots", func(t *testing.T, reboots bool) {
 		w := newRunningCluster(t, 5, nil)
@@ -40,9 +41,9 @@ func TestMergeWithinMinorityDoesNotRevokeTicketOfMajority(t *testing.T) {
 	})
 }
 
-// A minority partition has dropped a ticket grant because its status section is outdated, while the
-// majority still holds the ticket. If a client now revokes the ticket in the minority, the merge must
-// revoke it in the majority too.
+// This test checks that a ticket revocation in a minority partition takes effect in the majority when the
+// partitions merge. Before the revocation, the minority (nodes 4 and 5) has already dropped the ticket as a
+// precaution, because its status section is outdated. The majority still holds the ticket.
 func TestTicketRevocationInMinoritySurvivesMerge(t *testing.T) {
 	for name, tc := range map[string]struct {
 		write   func(w *simCluster, n *node)
@@ -92,10 +93,9 @@ func TestTicketRevocationInMinoritySurvivesMerge(t *testing.T) {
 	}
 }
 
-// In a two_node cluster, node 2 stores the revocation of a ticket that was never granted. It loses
-// power before node 1 receives that write. The ticket is then granted on node 1. When node 2 returns,
-// the merge cannot tell whether the grant or the revocation came first. It therefore revokes the ticket
-// and logs the reason.
+// This test checks that a merge revokes a ticket, and logs the reason, if it cannot tell whether a grant or a
+// revocation came first. In a two_node cluster, node 2 stores the revocation of a ticket that was never granted,
+// and loses power before node 1 receives that write. The ticket is then granted on node 1, and node 2 returns.
 func TestMergeRevokesTicketIfWriteOrderIsUnknown(t *testing.T) {
 	withControl(t, "node 2 stores a revocation", func(t *testing.T, stores bool) {
 		w := newRunningCluster(t, 2, nil)

@@ -10,9 +10,9 @@ import (
 	"github.com/quorate/quorate/cib"
 )
 
-// Two of three replicas acknowledge a write and then lose power. The third replica misses
-// that write, but goes on to apply its own later writes. Those writes must not replace the
-// acknowledged one.
+// This test checks that an acknowledged write is not lost in a merge with a replica that never received it. Nodes
+// 1 and 2 acknowledge a write. Node 3 misses that write, but applies two later writes from its own clients. Nodes
+// 1 and 2 then lose power and return. The merge must prefer the acknowledged write to the two writes of node 3.
 func TestAcknowledgedWriteSurvivesMessageLoss(t *testing.T) {
 	for _, allLosePower := range []bool{false, true} {
 		t.Run(fmt.Sprint("all lose power: ", allLosePower), func(t *testing.T) {
@@ -51,9 +51,11 @@ func TestAcknowledgedWriteSurvivesMessageLoss(t *testing.T) {
 	}
 }
 
-// A write must not be acknowledged while it is on only two of five disks, because the other three nodes could form a
-// majority without it. Here, only nodes 1 to 3 run. Node 3 fails before it has stored the write, and its last message
-// is lost. Because of that loss, node 2's confirmation of the write arrives in the transitional configuration.
+// This test checks that a write is not acknowledged while it is on only two of five disks, because the other three
+// nodes could form a majority without the write. Only nodes 1 to 3 are running, and node 1 sends the write. Node 3
+// fails before it has stored the write, and the last message from node 3 is lost. Because of the lost message,
+// node 2's confirmation of the write is delivered during the membership change (in the transitional
+// configuration).
 func TestWriteOnTooFewDisksIsNotAcknowledged(t *testing.T) {
 	withControl(t, "echo follows a gap", func(t *testing.T, gap bool) {
 		w := newRunningCluster(t, 5, nil)

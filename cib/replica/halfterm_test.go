@@ -10,8 +10,10 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// rejoinPair restarts node 2 of a pair. Both nodes store the promise of the next major term, and node 2 establishes it.
-// If lost is set, node 1 never receives the promise of node 2, because the ring breaks at that moment.
+// rejoinPair reboots node 2 of a two-node cluster. The rejoined nodes propose a new major term. Each node stores
+// the proposal and tells the group that it has done so (a promise). Node 2 receives both promises and establishes
+// the term. If lost is set, the ring breaks before node 1 receives the promise of node 2, so node 1 does not
+// establish the term.
 func rejoinPair(w *simCluster, lost bool) {
 	first, second := w.nodes[0], w.nodes[1]
 	w.crash(second)
@@ -30,8 +32,10 @@ func rejoinPair(w *simCluster, lost bool) {
 	w.run(first, -1)
 }
 
-// Node 2 of a two_node cluster is paused just after it has rejoined. Node 1 continues alone and is granted a ticket.
-// The status section of node 1 must win the merge when node 2 resumes.
+// This test checks that the status section of a running node wins a merge against that of a paused node, even if
+// only the paused node has established the major term that both proposed. Node 2 of a two_node cluster rejoins and
+// is paused at once. Node 1 continues alone and is granted a ticket. Node 1 must still hold the ticket after node
+// 2 has resumed.
 func TestSurvivorKeepsItsStatusIfOnlyThePausedNodeEstablishedTheTerm(t *testing.T) {
 	withControl(t, "the last promise is lost", func(t *testing.T, lost bool) {
 		w := newRunningCluster(t, 2, nil)
@@ -59,8 +63,10 @@ func TestSurvivorKeepsItsStatusIfOnlyThePausedNodeEstablishedTheTerm(t *testing.
 	})
 }
 
-// Node 2 of a pair with a quorum device loses power just after it has rejoined. Node 1 continues alone, until the device
-// fails. Node 2 then boots. Its empty status section must not replace that of node 1.
+// This test checks that the empty status section of a rebooted node does not win a merge, even if only that node
+// has established the latest major term. The cluster has two nodes and a quorum device. Node 2 rejoins and loses
+// power at once. Node 1 continues alone and writes to its status section. The quorum device then fails, and node 2
+// boots and merges with node 1.
 func TestSurvivorKeepsItsStatusIfOnlyTheRebootedNodeEstablishedTheTerm(t *testing.T) {
 	withControl(t, "the last promise is lost", func(t *testing.T, lost bool) {
 		w := newRunningCluster(t, 2, nil)
@@ -84,8 +90,10 @@ func TestSurvivorKeepsItsStatusIfOnlyTheRebootedNodeEstablishedTheTerm(t *testin
 	})
 }
 
-// The addition of node 2 to a cluster of one is abandoned, because node 2 dies before it has stored anything. Nodes 3 and
-// 4 are added instead, and the configuration is written. Any two of the three nodes must then be able to recover.
+// This test checks that a failed attempt to add a node does not later stop the cluster from tolerating the loss of
+// one node. Node 2 is added to a one-node cluster, dies before it has stored anything, and is removed from the
+// node list again. Nodes 3 and 4 are added instead, and a client changes the configuration. After a power failure,
+// only nodes 1 and 3 start. As two of three nodes, they must treat their CIB as up to date.
 func TestClusterToleratesALostNodeAfterAnAbandonedAddition(t *testing.T) {
 	withControl(t, "node 2 joins and dies", func(t *testing.T, joins bool) {
 		w := newSimCluster(t, 1, 4)
@@ -112,8 +120,9 @@ func TestClusterToleratesALostNodeAfterAnAbandonedAddition(t *testing.T) {
 	})
 }
 
-// A two_node cluster splits just after node 2 has rejoined, and both halves keep quorum. Node 1 holds a ticket, and must keep
-// it when the split heals.
+// This test checks that the node that holds a ticket keeps it in a merge, even if only its peer has established
+// the major term that both proposed. A two_node cluster splits just after node 2 has rejoined, and both nodes keep
+// quorum. Node 1 is granted a ticket, and the split then heals.
 func TestTicketHolderWinsIfOnlyTheOtherHalfEstablishedTheTerm(t *testing.T) {
 	withControl(t, "the last promise is lost", func(t *testing.T, lost bool) {
 		w := newRunningCluster(t, 2, nil)

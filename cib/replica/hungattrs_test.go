@@ -18,8 +18,8 @@ func (w *simCluster) drainRunning() {
 	}
 }
 
-// mergeWhileHung merges all partitions while one replica hangs. The replica that is passed as witness tells the
-// group to continue without the hung replica.
+// mergeWhileHung merges all partitions while the replica on the node hung does not respond. The replica on the
+// node witness times out, and tells the group to synchronize without the unresponsive replica.
 func (w *simCluster) mergeWhileHung(hung, witness *node) {
 	w.t.Helper()
 	hung.paused = true
@@ -36,9 +36,10 @@ func (w *simCluster) mergeWhileHung(hung, witness *node) {
 	w.drain()
 }
 
-// Nodes 1 and 2 merge with a majority partition, and the merge chooses the majority's status section. The cibd of
-// node 2 hangs, so the group synchronizes without it. Node 2 must keep its attributes. Otherwise its resources would
-// be demoted for lack of a promotion score, or stopped for lack of pingd.
+// This test checks that a node keeps its transient attributes if its cibd hangs during a merge. Nodes 1 and 2
+// merge with the majority partition, and the merge chooses the majority's status section. Node 2's cibd hangs, so
+// the group synchronizes without node 2. If node 2 lost its attributes, its resources would be demoted for lack of
+// a promotion score, or stopped for lack of pingd.
 func TestAttributesOfHungMemberSurviveMerge(t *testing.T) {
 	withControl(t, "the majority reboots", func(t *testing.T, reboots bool) {
 		w := newRunningCluster(t, 5, nil)

@@ -8,8 +8,11 @@ import (
 	"testing"
 )
 
-// The last node is upgraded by a reinstallation, and is written to before it can reach the others. Its document has never
-// had quorum, so it must lose the merge even if the others have had no term since the older release left.
+// This test checks that the document of a reinstalled node loses the merge at the end of a rolling upgrade. All
+// nodes but one are upgraded, and acknowledge a write. The remaining node is upgraded by reinstalling it with an
+// empty disk, and accepts writes before it can reach the other nodes. Its document has never had quorum. That
+// document must therefore lose, even if the other nodes have not established a term since the older release left
+// their group.
 func TestReinstalledLastNodeLosesMerge(t *testing.T) {
 	for _, size := range []int{2, 3} {
 		for title, isUpgrade := range map[string]bool{"upgrade": true, "only this release": false} {
@@ -42,8 +45,10 @@ func TestReinstalledLastNodeLosesMerge(t *testing.T) {
 	}
 }
 
-// Node 2 fails while the upgraded nodes begin their first term, so node 1 has stored only the promise. Its document must
-// still beat that of node 3, which has missed a write and was written to without quorum after its upgrade.
+// This test checks that an acknowledged write survives if the first term after an upgrade is proposed but never
+// established. Node 3 is isolated and misses a write that nodes 1 and 2 acknowledge. Node 3 is then upgraded, and
+// accepts three writes without quorum. Node 2, the last to be upgraded, fails before it has stored the proposal of
+// the first term, so only node 1 stores the proposal. Node 1's document must still win the merge with node 3.
 func TestWriteSurvivesInterruptedFirstTerm(t *testing.T) {
 	for title, isInterrupted := range map[string]bool{"interrupted term": true, "no term": false} {
 		t.Run(title, func(t *testing.T) {

@@ -13,8 +13,8 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// killKeepingSnapshot kills a node's cibd. It returns a function that starts the next process with
-// the snapshot that the killed one left.
+// killKeepingSnapshot takes a snapshot of a node's replica and kills the node's cibd. It returns a function that
+// restarts cibd from that snapshot.
 func (w *simCluster) killKeepingSnapshot(n *node) (restart func()) {
 	snapshot := n.core.Snapshot().Encode()
 	w.kill(n)
@@ -55,9 +55,9 @@ func newPairWithTicket(t *testing.T) *simCluster {
 	return w
 }
 
-// In a two_node cluster, node 2 loses power, and the cibd of node 1 restarts before the ring notices. Node 1
-// cannot rule out that the cluster has split and node 2 has revoked the ticket. Node 1 therefore drops the ticket
-// and logs the reason.
+// This test checks that a restarted cibd drops a ticket, and logs the reason, if the ring changed while cibd was
+// down. In a two_node cluster, node 1's cibd dies. Node 2 loses power before that cibd has restarted. Node 1
+// cannot rule out that the cluster has split and that node 2 has revoked the ticket.
 func TestPeerFailureDuringRestartDropsTicket(t *testing.T) {
 	withControl(t, "the ring changes during the restart", func(t *testing.T, during bool) {
 		w := newPairWithTicket(t)
@@ -76,9 +76,10 @@ func TestPeerFailureDuringRestartDropsTicket(t *testing.T) {
 	})
 }
 
-// A snapshot must not restore a ticket after the cluster has reported the ticket as not granted, because an
-// administrator may then have granted it to another site. Both cibd processes die, and the ring does not change. Node
-// 2 has the latest snapshot, but restarts more than ten seconds after node 1, which has dropped the ticket by then.
+// This test checks that a snapshot does not restore a ticket after the cluster has reported the ticket as not
+// granted. An administrator might have granted the ticket to another site in the meantime. The cibd processes of
+// both nodes die, node 2's last, and the ring does not change. Node 1's cibd restarts, waits ten seconds for node
+// 2, and drops the ticket. Only then does node 2's cibd restart, with the more recent snapshot.
 func TestTicketIsDroppedIfOneReplicaRestartsTooLate(t *testing.T) {
 	withControl(t, "node 2 is late", func(t *testing.T, late bool) {
 		w := newPairWithTicket(t)
@@ -147,8 +148,9 @@ func TestDroppedTicketIsLoggedIfSnapshotIsTooOld(t *testing.T) {
 	wantDropped(t, n, true, oldSnapshot)
 }
 
-// Each side of a two_node split is granted a different ticket. The merge keeps only one status section. The loss
-// of the other side's ticket must be logged.
+// This test checks that a merge logs a ticket that it drops. A two_node cluster splits, and each node is granted a
+// different ticket. The merge keeps the status section of only one node, so the other node must log the loss of
+// its ticket.
 func TestMergeLogsDroppedTicket(t *testing.T) {
 	w := newRunningCluster(t, 2, nil)
 	w.quiet = true

@@ -35,9 +35,9 @@ func (c *Core) installMerged(ch choice) {
 	c.table, c.results = attrs.Load(status.Entries, status.Dampen), status.Done.load()
 	c.revisions = status.Revisions
 	own := c.grants
-	// Every ticket grant needs a unique name, but an older release sends its grants without names. Derive the missing
-	// names from the tag that identifies the current group, so that these grants are not mistaken for earlier,
-	// revoked ones.
+	// Every ticket grant needs a unique name, but an older release sends its grants without names. Derive the
+	// missing names from the tag that identifies the current group. Otherwise a new grant could get the same name
+	// as an earlier grant that was revoked.
 	c.grants, c.doubts = status.Grants.updatedFrom(root, c.tag), status.Doubts
 	c.reportDroppedGrants(own, otherStatus)
 	c.setMergedVersion(root, c.reconcileStatus(root, ch))
@@ -75,7 +75,8 @@ func (c *Core) onUnusableDocument(ch choice, err error) {
 	}
 }
 
-// settingsDigest extends [configDigest] by the attributes of the root element that administrators set.
+// settingsDigest returns a digest that covers the configuration section (see [configDigest]) and the
+// administrator's settings on the root element.
 func settingsDigest(root *etree.Element) string {
 	return shortHash(configDigest(root), operation.SettingsOf(root))
 }
@@ -117,15 +118,16 @@ func (c *Core) adoptRecord(ch choice) {
 	source := c.sync.states[ch.status]
 	c.record, c.section, c.sectionHadTerm = merged, source.Section, source.SectionHadTerm
 	if source.Record.ID == merged.ID && source.Record.Term.compare(merged.Term) < 0 {
-		// Other replicas have established a later term while using a different status section than the chosen one.
-		// Give the chosen section a new ID, so that the two can be told apart (see [branchOf]).
+		// The chosen status section is from an earlier term. Other replicas have established a later term with a
+		// different status section. Give the chosen section a new ID, so that the two sections can be told apart
+		// (see [branchOf]).
 		c.section, c.sectionHadTerm = branchOf(c.section, c.tag), false
 	}
 }
 
-// reconcileStatus adds the other members' ticket revocations and node attributes to the status
-// section that the synchronization chose, and removes the node states that are outdated. It reports
-// whether the merged document differs from the document of the member that sent the configuration.
+// reconcileStatus updates the status section that the synchronization chose. It adds the ticket revocations and
+// node attributes that the other members know of, and removes outdated node_state entries. It reports whether the
+// merged document differs from the document of the member that sent the configuration.
 func (c *Core) reconcileStatus(root *etree.Element, ch choice) bool {
 	if !c.hasTerms() {
 		return ch.merged

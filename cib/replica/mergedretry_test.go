@@ -12,9 +12,10 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// Node 3 applies a write just as it is cut off, so its client cannot rely on the result. The other nodes make a change
-// and lose power. After the merge, the client sends the request again with the same ID. If that succeeds, the value
-// must be set.
+// This test checks that a retried request is executed again if a merge has discarded its first attempt. Node 3
+// applies a write just as it is cut off, so the write is not acknowledged. Nodes 1 and 2 change the configuration
+// and lose power. After they have returned and merged with node 3, the client sends the request again with the
+// same ID. The retry must succeed and set the value.
 func TestRetriedRootSettingIsAppliedAfterMerge(t *testing.T) {
 	withControl(t, "attribute of the root", func(t *testing.T, onRoot bool) {
 		req := cib.Request{Op: cib.OpModify, ID: "once", Data: []byte(`<cib remote-tls-port="1234"/>`)}
@@ -45,8 +46,10 @@ func TestRetriedRootSettingIsAppliedAfterMerge(t *testing.T) {
 	})
 }
 
-// Node 1 has a dampened value that is not written yet when it is cut off. A client on node 2 then
-// sets the attribute. The earlier value must not overwrite that update when node 1 returns.
+// This test checks that a dampened attribute value does not overwrite a later update from another node. Node 1
+// sets one of its attributes, and is cut off before the dampening delay has expired. A client on node 2 then sets
+// the same attribute to another value. That later value must remain after node 1 has returned and its delay has
+// expired.
 func TestPendingValueDoesNotUndoLaterUpdateFromPeer(t *testing.T) {
 	withControl(t, "the earlier value is still dampened", func(t *testing.T, pending bool) {
 		w := newRunningCluster(t, 3, nil)

@@ -31,9 +31,10 @@ func TestMergedConfigurationHasHigherEpochThanDiscardedOne(t *testing.T) {
 	}
 }
 
-// A joining replica hangs and stalls the synchronization. A request to grant a ticket waits in the
-// queue until its client gives up. A client on another node then revokes the ticket. The abandoned
-// request must not be resent after the revocation.
+// This test checks that a ticket grant is not applied after its client has timed out and the ticket has been
+// revoked. Node 3's replica joins and hangs, which stalls the synchronization. A request on node 2 to grant the
+// ticket is queued, and its client gives up. A client on node 1 then revokes the ticket. When the synchronization
+// restarts, node 2 must not send the abandoned request again.
 func TestTimedOutTicketGrantIsNotAppliedAfterRevocation(t *testing.T) {
 	w := newRunningCluster(t, 3, nil)
 	w.quiet = true
@@ -64,8 +65,9 @@ func TestTimedOutTicketGrantIsNotAppliedAfterRevocation(t *testing.T) {
 	}
 }
 
-// A release without election terms does not check the epochs in a patchset. While a member runs such a
-// release, the other members must skip the check too.
+// This test checks that replicas compare the epochs in a patchset only if all members support that check. A
+// release without election terms applies a patchset without comparing the epochs, so the other members of its
+// group must do the same.
 func TestPatchsetEpochsAreCheckedOnlyIfAllReplicasSupportIt(t *testing.T) {
 	for _, releases := range [][]protocol.Range{nil, withoutTerms} {
 		w := newRunningCluster(t, 2, releases)
@@ -84,9 +86,10 @@ func TestPatchsetEpochsAreCheckedOnlyIfAllReplicasSupportIt(t *testing.T) {
 	}
 }
 
-// An isolated node and the majority each change the configuration, and so reach the same epoch. After the merge, a
-// patchset that was computed from the isolated node's configuration must be refused, because it would undo the
-// majority's acknowledged write.
+// This test checks that a patchset is refused if it was computed from a configuration that a merge has discarded.
+// Node 3 is isolated. Node 3 and the majority each change the configuration once, so both reach the same epoch. A
+// client computes a patchset from node 3's configuration and submits it after the merge. Applying the patchset
+// would undo the majority's acknowledged write.
 func TestPatchsetForDiscardedConfigurationIsRefused(t *testing.T) {
 	w := newRunningCluster(t, 3, nil)
 	w.quiet = true

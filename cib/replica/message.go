@@ -109,8 +109,7 @@ type statement struct {
 	Min     int  `codec:"i"` // range of protocol versions that the member supports
 	Max     int  `codec:"a"`
 
-	// Older releases, which do not number their writes with terms, neither send nor read
-	// the fields below.
+	// The fields below are neither sent nor read by the older releases that have no election terms.
 
 	Record     record `codec:"rc"`
 	Configured bool   `codec:"cf,omitempty"`
@@ -118,15 +117,16 @@ type statement struct {
 	// InTerm is set if the member's group had agreed on a [term] before this
 	// synchronization began.
 	InTerm bool `codec:"it,omitempty"`
-	// Survivor breaks a tie after a two-node cluster has split, when both sides may have written in the same term. It
-	// is set if the member's group still has quorum, and made its latest write with quorum but without a majority.
-	// This identifies the side that was not fenced, which the merge prefers.
+	// Survivor is set if the member's group is in a minor [term] (it has quorum but no majority), and made its
+	// latest write in that term. The flag breaks a tie after a two-node cluster has split, because both sides
+	// might have written under the same term number. The merge prefers the side that has the flag, which is the
+	// side that was not fenced.
 	Survivor bool `codec:"sv,omitempty"`
 	// LostQuorum is set if the member has lost quorum at any time since its latest election [term]
 	// began.
 	LostQuorum bool `codec:"lq,omitempty"`
-	// Continuous is set if the member's ticket grants can be trusted: no other partition can have gained quorum
-	// through the quorum device and revoked them unnoticed. See [continuity].
+	// Continuous is set if the member's ticket grants can be trusted. This means that no other partition can have
+	// received the quorum device's vote and revoked the tickets without this member's knowledge. See [continuity].
 	Continuous bool `codec:"ct,omitempty"`
 	// HoldsTicket is set if the member has kept quorum and its status section has a granted ticket.
 	HoldsTicket bool `codec:"ht,omitempty"`
@@ -138,8 +138,8 @@ type statement struct {
 	// Section is the unique ID of the member's status section. A section gets its ID when cibd creates it, and
 	// members that adopt the section adopt the ID too.
 	Section string `codec:"sc,omitempty"`
-	// SectionHadTerm is set if a group has established a [term] while it was using the member's status section. A
-	// merge clears the flag if another member has established a later term without that section.
+	// SectionHadTerm is set if a group has established a [term] while using the member's status section. A merge
+	// clears the flag if another member has established a later term with a different status section.
 	SectionHadTerm bool `codec:"st,omitempty"`
 }
 
@@ -159,9 +159,10 @@ type statusPart struct {
 	Done    *resultCacheWire         `codec:"a,omitempty"`
 	Grants  grants                   `codec:"g,omitempty"`
 	Doubts  doubts                   `codec:"u,omitempty"`
-	// Revisions covers all nodes. In a snapshot, it covers only the local node.
+	// Revisions holds the revisions of the transient attributes of all nodes. In a snapshot, it holds only those
+	// of the local node.
 	Revisions revisions `codec:"v,omitempty"`
-	// Config is the [settingsDigest] of the document to which the results in Done refer.
+	// Config is the [settingsDigest] of the document that produced the cached request results in the Done field.
 	Config string `codec:"c,omitempty"`
 }
 

@@ -11,8 +11,9 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// missMajority makes node 1 miss a write. It pauses node 1 while nodes 2 and 3 acknowledge the write, and then powers
-// those two off. The node given as voter boots and joins the ring of node 1, but does not start its replica.
+// missMajority makes node 1 miss a write. It pauses node 1 while nodes 2 and 3 acknowledge the write, and then
+// powers off nodes 2 and 3. One of them, given by the argument voter, boots again and joins node 1's ring. That
+// node provides a quorum vote, but does not start its replica.
 //
 // The function returns the membership event and the quorum event that node 1 has yet to receive. The membership event
 // is nil if node 1 was alone in its process group.
@@ -110,8 +111,9 @@ func TestPausedReplicaDoesNotClaimToBeUpToDate(t *testing.T) {
 	}
 }
 
-// When a node boots, the ring's sequence number jumps, as if a ring had been missed. In later rings,
-// that old jump must not make the replica treat its own document as outdated.
+// This test checks that a jump in the ring's sequence number affects only the ring in which it occurs. The number
+// jumps when node 2 boots, which looks to node 1 as if it had missed a ring. Node 3 then fails, and another ring
+// forms. In that ring, node 1 must treat its document as up to date.
 func TestEarlierJumpInRingNumberIsIgnored(t *testing.T) {
 	w := newRunningCluster(t, 3, nil)
 	w.quiet = true

@@ -9,7 +9,7 @@ import (
 	"github.com/quorate/quorate/cib"
 )
 
-// upgrade restarts a node's replica with this release.
+// upgrade reboots a node. The node then runs the current release, unless w.releases selects another one.
 func (w *simCluster) upgrade(n *node) {
 	w.crash(n)
 	w.drain()
@@ -41,9 +41,10 @@ func TestWriteDuringUpgradeDoesNotFlushDampenedAttribute(t *testing.T) {
 	}
 }
 
-// A ticket that is granted, revoked and granted again during a rolling upgrade must stay granted. This release tells
-// grants apart by unique names, which an older release omits when it sends the status section. The upgraded members
-// must then generate a name that differs from the name of the revoked grant.
+// This test checks that a ticket stays granted if it is granted, revoked and granted again during a rolling
+// upgrade. The current release tells grants apart by unique names, but an older release omits those names when it
+// sends the status section. The upgraded members must then generate a name for the second grant that differs from
+// the name of the revoked grant.
 func TestTicketGrantedAgainDuringUpgradeStaysGranted(t *testing.T) {
 	w := newRunningCluster(t, 3, withoutTerms)
 	w.quiet = true

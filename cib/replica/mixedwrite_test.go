@@ -23,9 +23,11 @@ func (w *simCluster) setTransientAttr(n *node, name, value string) {
 	w.drain()
 }
 
-// Node 1 is down while node 2 is put in standby. The cluster is stopped and started again, and node 1's cibd is the first
-// to run in a ring with quorum. The administrator ends all standby with
-// "cibadmin --delete-all --force --xpath //nvpair[@name='standby']". If that succeeds, no node may remain in standby.
+// This test checks that an outdated replica does not acknowledge a deletion that a merge would undo, even if the
+// deletion also matches something in the status section. Node 2 is put in standby while node 1 is down. The
+// cluster is then restarted. The ring gains quorum while only node 1 runs cibd. On node 1, the administrator takes
+// all nodes out of standby with "cibadmin --delete-all --force --xpath //nvpair[@name='standby']". If the command
+// succeeds, node 2 must not be in standby after the merge.
 func TestDeletionThatAlsoMatchesStatusSurvivesIfAcknowledged(t *testing.T) {
 	withControl(t, "a transient attribute matches too", func(t *testing.T, transient bool) {
 		w := newRunningCluster(t, 3, nil)
@@ -55,9 +57,11 @@ func TestDeletionThatAlsoMatchesStatusSurvivesIfAcknowledged(t *testing.T) {
 	})
 }
 
-// The administrator deletes a resource and its history with "cibadmin --delete-all --force --xpath //*[@id='old']" on a
-// node whose disk has failed, and gets an error. The controller records the stop of the resource, and the administrator
-// repeats the command. If that succeeds, the resource must stay deleted after a power failure.
+// This test checks that a repeated deletion waits for the disk, even if the repetition changes only the status
+// section. On a node whose disk has failed, the administrator deletes a resource and its history with "cibadmin
+// --delete-all --force --xpath //*[@id='old']", and gets an error. The controller then writes new history for the
+// resource, and the administrator repeats the command. If the second command succeeds, the resource must stay
+// deleted after a power failure.
 func TestRepeatedDeletionThatAlsoMatchesStatusWaitsForDisk(t *testing.T) {
 	withControl(t, "the history matches too", func(t *testing.T, history bool) {
 		w := newRunningCluster(t, 1, nil)
@@ -86,7 +90,8 @@ func TestRepeatedDeletionThatAlsoMatchesStatusWaitsForDisk(t *testing.T) {
 	})
 }
 
-// A change that loses a merge must be saved, even if it changed only a setting of the root element.
+// This test checks that a node saves a copy of the configuration that a merge discards, even if the only lost
+// change is a setting on the root element.
 func TestDiscardedRootSettingIsSaved(t *testing.T) {
 	withControl(t, "only a root setting", func(t *testing.T, rootOnly bool) {
 		w := newRunningCluster(t, 3, nil)

@@ -9,9 +9,9 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// unnamedNode is a placeholder for a configured node whose ID is unknown. If corosync.conf has no node
-// list, absent nodes can be counted from the missing votes, but not identified. A list of configured
-// nodes has one placeholder for each of them, so that its length is the size of the cluster.
+// unnamedNode is a placeholder for a configured node whose ID is unknown. If corosync.conf has no node list,
+// absent nodes can be counted from the missing votes, but not identified. A list of configured nodes has one
+// placeholder for each absent node, so that the length of the list is the size of the cluster.
 const unnamedNode messaging.NodeID = 0
 
 // maxUnnamed limits the number of placeholders for unidentified nodes ([unnamedNode]) in a node list. The limit can

@@ -26,9 +26,10 @@ func (w *simCluster) coldStart(list []int, up ...int) {
 	w.drain()
 }
 
-// Two of three nodes fail. The third is given a node list that contains only itself, and accepts
-// writes. The failed nodes are repaired and boot once or twice with the old node list, but receive no
-// writes. When all three meet again, the third node's configuration must win.
+// This test checks that nodes that were removed from the node list cannot roll back the configuration when they
+// return. Nodes 2 and 3 fail. Node 1 is given a node list that contains only itself, and accepts writes. Nodes 2
+// and 3 are repaired and boot once or twice with the old node list, but receive no writes. When all three nodes
+// start together, node 1's configuration must win.
 func TestRemovedNodesCannotRollBackConfiguration(t *testing.T) {
 	for _, boots := range []int{1, 2} {
 		t.Run(fmt.Sprint("boots ", boots), func(t *testing.T) {
@@ -64,9 +65,11 @@ func TestAcknowledgedWritesSurviveNodeReinstallation(t *testing.T) {
 	w.wantNothingLost()
 }
 
-// An outdated node must not count as a majority when it is started with a node list that contains only itself. This
-// holds even if its document includes an old write that was made with a quorum device's vote instead of a majority.
-// Here, all three nodes receive that write, and node 3 misses the later ones.
+// This test checks that an outdated node does not count as a majority when it is started with a node list that
+// contains only itself, even if its document has an old write that was made without a majority. Node 1 makes that
+// write alone, with the vote of a quorum device, and nodes 2 and 3 receive it when they return. Node 3 then misses
+// later writes, and is started alone with the shortened list. The later writes must survive when all three nodes
+// merge.
 func TestStaleNodeCannotClaimMajority(t *testing.T) {
 	w := newRunningCluster(t, 3, nil)
 	w.tieBreaker = func(int) bool { return true }
@@ -87,10 +90,10 @@ func TestStaleNodeCannotClaimMajority(t *testing.T) {
 	w.wantNothingLost()
 }
 
-// An acknowledged write must survive in a cluster without a node list (transport udp with expected_votes), in which
-// absent nodes are known only by their missing votes. A bare majority of the nodes receives the write while one of
-// their disks is slow or full. After a power failure, a different majority starts. The cluster's size never changes
-// in this test.
+// This test checks that an acknowledged write survives in a cluster that has no node list (transport udp with
+// expected_votes). Such a cluster can count its absent nodes from the missing votes, but cannot identify them. The
+// smallest possible majority of the nodes receives the write, and the disk of one of those nodes is slow or full.
+// After a power failure, a different majority starts. The size of the cluster never changes.
 func TestAcknowledgedWriteSurvivesWithoutNodeList(t *testing.T) {
 	for _, tc := range []struct {
 		name          string

@@ -5,9 +5,10 @@ package replica
 
 import "testing"
 
-// An old ticket revocation must not end a grant that a majority made later. After a cold start, a ticket manager
-// revokes a ticket that is not granted, to record that this site does not hold it. Only node 1 stores that
-// revocation, and then goes down. The ticket is granted on the other two nodes before node 1 returns.
+// This test checks that an old ticket revocation does not end a grant that a majority made later. After a cold
+// start, a ticket manager revokes a ticket that is not granted, to record that this site does not hold the ticket.
+// Only node 1 stores that revocation before all nodes lose power. Nodes 2 and 3 start and are granted the ticket.
+// They must keep the ticket when node 1 returns.
 func TestRevocationFromEarlierTermDoesNotEndLaterGrant(t *testing.T) {
 	for name, revoke := range map[string]func(w *simCluster, n *node){
 		"control": func(*simCluster, *node) {},
@@ -48,9 +49,10 @@ func TestRevocationFromEarlierTermDoesNotEndLaterGrant(t *testing.T) {
 	}
 }
 
-// Node 1 is down while the majority is granted a ticket. A client then revokes the ticket on node 1. If
-// that revocation is acknowledged, before or after the merge, the merged document must not have the
-// grant.
+// This test checks that an acknowledged ticket revocation takes effect even if it was made on a node that has
+// missed the grant. Node 1 is down while the majority is granted the ticket. Node 1 starts in a separate
+// partition, and a client revokes the ticket there. If the revocation is acknowledged, before or after the
+// partitions merge, the ticket must not be granted in the merged document.
 func TestOutdatedNodeCanRevokeTicket(t *testing.T) {
 	withControl(t, "minor term", func(t *testing.T, minor bool) {
 		w := newRunningCluster(t, 3, nil)

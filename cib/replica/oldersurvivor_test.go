@@ -34,9 +34,9 @@ func (w *simCluster) upgradeWithQuorum(n *node) {
 	w.drain()
 }
 
-// The node with the older release accepts writes without quorum, which gives its document the higher
-// version. The upgraded node acknowledges a write with quorum, so its document must still win the
-// merge.
+// This test checks that a write that was acknowledged with quorum survives a merge with an older release. Node 2
+// runs an older release and accepts three writes without quorum, so its document has the higher version. Node 1 is
+// upgraded and acknowledges one write with quorum. Node 1's document must win the merge.
 func TestMergeWithOlderReleaseKeepsWritesMadeWithQuorum(t *testing.T) {
 	w, survivor, absent := newOlderPair(t)
 	w.isolate(absent)
@@ -52,8 +52,9 @@ func TestMergeWithOlderReleaseKeepsWritesMadeWithQuorum(t *testing.T) {
 	w.wantNothingLost()
 }
 
-// The upgraded node has quorum, but it has missed writes and has made none of its own. Having quorum
-// must not be enough for its document to win the merge.
+// This test checks that quorum alone does not let an outdated document win a merge against an older release. Node
+// 1 is down while node 2, which runs an older release, acknowledges writes. Node 2 then fails. Node 1 is upgraded
+// and gains quorum, but receives no configuration changes. Node 2's writes must survive when node 2 returns.
 func TestOutdatedNodeLosesMergeAgainstOlderRelease(t *testing.T) {
 	w, outdated, newer := newOlderPair(t)
 	w.crash(outdated)
@@ -87,9 +88,10 @@ func TestWriteSurvivesUpgradeOfIsolatedNode(t *testing.T) {
 	w.wantNothingLost()
 }
 
-// A write must survive if it was acknowledged while its node was temporarily downgraded. Node 1 is off while node 2
-// is downgraded, acknowledges the write with the quorum device's vote, and crashes. The outdated node 1 starts first
-// and gets the device's vote, but receives no writes. Node 2 is then upgraded again and rejoins.
+// This test checks that a write survives if its node was temporarily downgraded when it acknowledged the write.
+// While node 1 is off, node 2 is downgraded, acknowledges the write with the quorum device's vote, and crashes.
+// Node 1, which is now outdated, starts and gets the device's vote, but receives no configuration changes. Node 2
+// is then upgraded again and rejoins.
 func TestWriteDuringDowngradeIsNotLost(t *testing.T) {
 	w, outdated, newer := newOlderPair(t)
 	w.upgrade(outdated)
@@ -109,7 +111,9 @@ func TestWriteDuringDowngradeIsNotLost(t *testing.T) {
 	}
 }
 
-// A stopped cluster is upgraded. The outdated node starts first, and writes without quorum give it the highest version.
+// This test checks that an acknowledged write survives when all nodes are upgraded while the cluster is stopped.
+// Node 3 has missed the write. It starts first after the upgrade and accepts three writes without quorum, so its
+// document has the highest version. That document must still lose the merge.
 func TestWriteSurvivesColdUpgradeAlthoughOutdatedNodeWritesAlone(t *testing.T) {
 	w := newRunningCluster(t, 3, withoutTerms)
 	w.quiet = true

@@ -12,8 +12,9 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// outdatedTicks is how many ticks a possibly outdated replica waits for the other replicas to join.
-// After that, its waiting configuration writes fail with an error that says they may be lost.
+// outdatedTicks is the number of ticks for which a replica that might be outdated waits for the other replicas to
+// join. After that time, the configuration writes that are still unacknowledged fail with an error that says they
+// might be lost.
 const outdatedTicks = 20
 
 // ringStep is the minimum increase in the sequence number from one ring to the next. If this node sees
@@ -33,10 +34,11 @@ type freshness struct {
 	// Watching only for a loss of quorum would not be enough. A replica that reads its quorum views slowly may skip
 	// the view that reports the loss.
 	upToDate bool
-	// The hadAllWrites flag decides whether the controller is told that the CIB is up to date. Resource recovery
-	// waits for this flag, so it is less strict than upToDate. It is set by [Core.speaksForCluster],
-	// without waiting for any disk, and it normally stays set when another member leaves. It is cleared when the
-	// replica loses quorum or drops out of the group, and by [Core.checkCompanions].
+	// The hadAllWrites flag decides whether the controller is told that the CIB is up to date. The flag is less
+	// strict than upToDate, because resource recovery has to wait for it. It is set, without waiting for any disk,
+	// when [Core.speaksForCluster] returns true or another member reports having the flag. It normally stays set
+	// when another member leaves. It is cleared when the replica loses quorum or drops out of the group, and by
+	// [Core.checkCompanions].
 	hadAllWrites bool
 	// The companions field lists the nodes that are believed to have stayed in the same ring as this node since
 	// [Core.checkCompanions] last ran.
@@ -57,9 +59,10 @@ func (c *Core) enterRing(id messaging.RingID) {
 	c.ringID = id
 }
 
-// checkCompanions clears the hadAllWrites flag if other nodes may have formed a majority without this
-// one. That is possible if nodes have joined the ring and fewer than half of all nodes stayed with this
-// one. Watching for a loss of quorum is not enough, because a paused node never sees one.
+// checkCompanions clears the hadAllWrites flag if other nodes might have formed a majority without this node. That
+// is possible if nodes have joined the ring, and fewer than half of all nodes have stayed in the same ring as this
+// node throughout. Watching for a loss of quorum is not enough, because a paused node does not notice that it has
+// lost quorum.
 func (c *Core) checkCompanions() {
 	if c.ring == nil || c.ring.Seq < c.ringID.Seq {
 		return // the quorum view of the group's ring has yet to arrive
@@ -75,10 +78,10 @@ func (c *Core) checkCompanions() {
 	c.fresh.companions = slices.Clone(c.ring.Members)
 }
 
-// doubtCompanions handles a gap in the ring sequence numbers, which means that other nodes may have been in a
-// separate ring for a while. It removes the nodes that run no replica from the list of nodes that stayed with this
-// one (companions). They could have left and returned unnoticed, because the process group reports only on nodes that
-// run a replica.
+// doubtCompanions updates the companions list after a gap in the ring sequence numbers. A gap means that other
+// nodes might have been in a separate ring for a while. The method removes the nodes that are not running a
+// replica from the list. Those nodes could have left and returned unnoticed, because the process group reports
+// only on nodes that run a replica.
 func (c *Core) doubtCompanions() {
 	if c.fresh.afterGap && c.fresh.checkedIn >= c.ringID.Seq {
 		present := nodesOf(c.members)
@@ -127,9 +130,9 @@ func (c *Core) checkOutdatedTimeout() {
 	c.answerCompletedWrites()
 }
 
-// checkSync refuses a HeldOnly cib_sync request if the document may lack acknowledged writes. An ordinary cib_sync
-// request waits for the missing replicas instead. A HeldOnly request must not wait, because that would block the
-// controller's other writes. Only the replica that sent the request calls checkSync.
+// checkSync refuses a cib_sync request that has the HeldOnly flag if the document might lack acknowledged writes.
+// A cib_sync request without the flag waits for the missing replicas instead. The controller sets the flag because
+// a waiting request would block its other writes. Only the replica that sent the request calls checkSync.
 func (c *Core) checkSync(m *message) error {
 	if m.Kind != kindWrite || m.Req.Op != cib.OpSync || !m.Req.HeldOnly || !c.watchesRing || !c.hasTerms() {
 		return nil
@@ -142,10 +145,12 @@ func (c *Core) checkSync(m *message) error {
 	return &cib.Error{Code: cib.CodeOld, Msg: "Other nodes may have a newer configuration, and their cibd is not running"}
 }
 
-// checkCurrent refuses a [cib.OpModifyIfCurrent] request before it is sent, if the group has no established [term] or
-// this replica's disk has failed. The client then waits for a cib_sync request, which changes nothing if it fails.
-// All members check the term again when they apply the request, because the group may have changed by then.
-// A request with an ID is always sent, because it may be the retry of a write that took effect.
+// checkCurrent refuses a [cib.OpModifyIfCurrent] request before it is sent, if the group has no established [term]
+// or this replica's disk has failed. The client then sends a cib_sync request and waits for the result. Unlike a
+// write, that request changes nothing if it fails.
+//
+// All members check the term again when they apply the request, because the group might have changed by then. A
+// request with an ID is never refused here, because it might be the retry of a write that has taken effect.
 func (c *Core) checkCurrent(m *message) error {
 	if m.Kind != kindWrite || m.Req.Op != cib.OpModifyIfCurrent || m.Req.ID != "" || c.writesInTerm(c.self) && !c.diskFailed {
 		return nil

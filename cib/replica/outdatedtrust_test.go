@@ -11,10 +11,13 @@ import (
 	"github.com/quorate/quorate/messaging/protocol"
 )
 
-// These tests show why a group that lacks a majority of the previous voters must wait for the absent nodes (ADR 32).
-// A newcomer is a configured node that has never been in a major term.
+// The tests in this file show why a group must wait for the absent nodes if it lacks a majority of the previous
+// voters (ADR 32). The voters are the nodes that were configured in the latest major term. A replica "trusts" its
+// CIB if it tells its controller that the CIB is up to date. A "newcomer" is a configured node that has never
+// taken part in a major term.
 
-// formWithout returns a cluster whose last node is configured but has never been started.
+// formWithout returns a cluster of the given size in which all nodes are running except the one with the highest
+// ID. That node is configured, but has never been started.
 func formWithout(t *testing.T, nodes int) *simCluster {
 	w := newSimCluster(t, 1, nodes)
 	w.quiet = true
@@ -68,7 +71,8 @@ func (w *simCluster) commitOne(n *node) string {
 	return n.asked[n.next]
 }
 
-// wantNoTrustWithout fails the test if the node trusts a CIB that lacks the write.
+// wantNoTrustWithout fails the test if node n reports its CIB as up to date although the CIB lacks the resource
+// with the given ID.
 func (w *simCluster) wantNoTrustWithout(n *node, id string) {
 	w.t.Helper()
 	if w.trustsCIB(n) && !has(n.core.Root(), id) {
@@ -76,8 +80,11 @@ func (w *simCluster) wantNoTrustWithout(n *node, id string) {
 	}
 }
 
-// Four nodes split in half, and auto_tie_breaker gives quorum to nodes 3 and 4. They acknowledge a write and then lose
-// power. The administrator replaces or removes node 4. Node 3 is still configured and has the write. No node is new.
+// This test checks that the nodes that lost a tie break do not report their outdated CIB as up to date when they
+// regain quorum. A four-node cluster splits in half, and auto_tie_breaker gives quorum to nodes 3 and 4. Nodes 3
+// and 4 acknowledge a write and lose power. The administrator replaces node 4 or removes it from the node list.
+// Nodes 1 and 2 then have quorum, but must wait for node 3, which is still configured and has the write. All four
+// nodes were members before the split.
 func TestLosersOfATieBreakDoNotTrustTheirOutdatedCIB(t *testing.T) {
 	remove := func(w *simCluster, n *node) { n.absent = true; w.reloadNodeList() }
 	empty := func(w *simCluster, n *node) { n.disk, n.mark, w.part[n.id] = nil, Mark{}, 1; w.start(n) }
@@ -110,8 +117,10 @@ func TestLosersOfATieBreakDoNotTrustTheirOutdatedCIB(t *testing.T) {
 	}
 }
 
-// Node 1 is cut off from three nodes, which acknowledge a write in a major term although the disk of node 2 is full.
-// Node 2 reboots and meets node 1. They are half of the voters, and neither has the write.
+// This test checks that a node does not report its outdated CIB as up to date when it is joined by a node that
+// could not store a write. Node 1 is cut off. Nodes 2 to 4 acknowledge a write in a major term, although node 2's
+// disk is full, and then lose power. Node 4 is removed from the node list, and node 2 reboots and joins node 1.
+// Nodes 1 and 2 have quorum, but they are only half of the previous voters, and neither has the write.
 func TestRebootedVoterWithAFullDiskDoesNotVouchForAnOutdatedCIB(t *testing.T) {
 	for name, full := range map[string]bool{"the disk is full": true, "control: the disk works": false} {
 		t.Run(name, func(t *testing.T) {
@@ -137,7 +146,8 @@ func TestRebootedVoterWithAFullDiskDoesNotVouchForAnOutdatedCIB(t *testing.T) {
 	}
 }
 
-// drainWithFullDisks is like drain, but also ends while a disk keeps failing.
+// drainWithFullDisks is like drain, but runs a fixed number of rounds, so that it returns even if a disk keeps
+// failing.
 func (w *simCluster) drainWithFullDisks() {
 	for range 100 {
 		for _, n := range w.nodes {
@@ -150,8 +160,10 @@ func (w *simCluster) drainWithFullDisks() {
 	}
 }
 
-// The replica of node 1 drops out of the group but keeps running, so node 2 acknowledges a write alone. Node 2 then
-// fails, and node 3 starts for the first time. There is no split, and no disk is emptied.
+// This test checks that a replica that has dropped out of the group does not report its outdated CIB as up to date
+// when a new node gives it quorum. Node 1's replica drops out of the group but keeps running, and node 2
+// acknowledges a write alone. Node 2 then fails, node 1's replica reconnects, and node 3 starts for the first
+// time. The scenario needs neither a network split nor a wiped disk.
 func TestReplicaThatDroppedOutDoesNotTrustItsCIBBesideANewcomer(t *testing.T) {
 	for name, restart := range map[string]bool{"the replica reconnects": false, "control: the replica restarts": true} {
 		t.Run(name, func(t *testing.T) {
@@ -173,8 +185,11 @@ func TestReplicaThatDroppedOutDoesNotTrustItsCIBBesideANewcomer(t *testing.T) {
 	}
 }
 
-// Node 5 is being added when the other four split in half. It joins nodes 3 and 4, which then acknowledge a write. All
-// three lose power, and the administrator removes two of them. The third is still configured and has the write.
+// This test checks that half of the previous voters do not report their CIB as up to date, because the other half
+// might have gained quorum through a new node. Node 5 is configured but has never run. Nodes 1 and 2 are cut off
+// from nodes 3 and 4. Node 5 starts and joins nodes 3 and 4, and these three acknowledge a write and lose power.
+// The administrator removes nodes 4 and 5 from the node list, which gives quorum to nodes 1 and 2. They must wait
+// for node 3, which is still configured and has the write.
 func TestHalfOfTheVotersDoNotTrustTheirCIBAfterTheOtherHalfWroteWithANewNode(t *testing.T) {
 	for name, restart := range map[string]bool{"they keep running": false, "control: they restart": true} {
 		t.Run(name, func(t *testing.T) {
@@ -200,8 +215,11 @@ func TestHalfOfTheVotersDoNotTrustTheirCIBAfterTheOtherHalfWroteWithANewNode(t *
 	}
 }
 
-// Node 3 is removed and configured again, so it is a newcomer whose disk is still a voter. It forms a major term with
-// node 2 while node 1 is cut off, and is then emptied.
+// This test checks that node 1 does not report its CIB as up to date after it has missed a write that was made
+// with the help of a re-added node. While node 3 is down, it is removed from the node list and added again. It
+// then looks like a new node to the others, but its own disk still marks it as a voter. Node 1 is cut off, and
+// nodes 2 and 3 establish a major term and acknowledge a write. Both lose power, and node 3 restarts with an empty
+// disk and joins node 1.
 func TestReaddedNodeDoesNotHideAWriteOfAMajorTerm(t *testing.T) {
 	for name, readded := range map[string]bool{"it was added again": true, "control: it was never removed": false} {
 		t.Run(name, func(t *testing.T) {
@@ -230,7 +248,10 @@ func TestReaddedNodeDoesNotHideAWriteOfAMajorTerm(t *testing.T) {
 	}
 }
 
-// Node 1 cannot tell a node that has never joined from one that joined during the split and was then emptied.
+// This test checks that an isolated node does not report its CIB as up to date when a node with an empty disk
+// gives it quorum. Node 1 is cut off. Node 3 starts for the first time, and acknowledges a write together with
+// node 2. Both lose power, and node 3 restarts with an empty disk and joins node 1. Node 1 cannot tell this case
+// from one in which node 3 has never run.
 func TestCutOffNodeDoesNotTrustItsCIBBesideAnEmptiedNewcomer(t *testing.T) {
 	for name, emptied := range map[string]bool{"it is emptied": true, "control: it keeps its disk": false} {
 		t.Run(name, func(t *testing.T) {
@@ -252,8 +273,10 @@ func TestCutOffNodeDoesNotTrustItsCIBBesideAnEmptiedNewcomer(t *testing.T) {
 	}
 }
 
-// Node 3 is down while the others are upgraded, so it counts as a newcomer. It acknowledges a write with node 2 while
-// node 1 is cut off, and is then upgraded. No disk is emptied.
+// This test checks that node 1 does not report its outdated CIB as up to date when a node that was upgraded late
+// gives it quorum. Node 3 is down while nodes 1 and 2 are upgraded, so it has never taken part in a major term.
+// Node 1 is cut off and accepts writes without quorum. Node 3 starts with the older release, and acknowledges a
+// write together with node 2. Both lose power, and node 3 is upgraded and joins node 1. No disk is wiped.
 func TestNodeThatMissedAnUpgradeDoesNotVouchForAnOutdatedCIB(t *testing.T) {
 	for name, writes := range map[string]int{"node 1 is written to without quorum": 3, "control: it is not": 0} {
 		t.Run(name, func(t *testing.T) {

@@ -11,7 +11,8 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// A registerWrite is one attempt to set a value that has few possible states, so that many attempts change nothing.
+// A registerWrite is one attempt to set a boolean value in the CIB. Because there are only two possible values,
+// many attempts change nothing.
 type registerWrite struct {
 	value  bool
 	origin *Core
@@ -21,7 +22,8 @@ type registerWrite struct {
 	rivals []*registerWrite
 }
 
-// runRegisterScenario overwrites one value under random faults. It returns a description of the violation, or "".
+// runRegisterScenario repeatedly overwrites one value in the CIB while it injects random faults. If an
+// acknowledged write is lost, it returns a description of the loss. Otherwise it returns "".
 func runRegisterScenario(t *testing.T, seed uint64, size, faults int, ticket bool) string {
 	w := newSimCluster(t, seed, size)
 	w.quiet = true

@@ -39,9 +39,10 @@ type ownAttrs struct {
 	// members may have newer values, so State is then used only if the cluster has lost the node's
 	// attributes.
 	Saved bool `codec:"s,omitempty"`
-	// SavedFrom is the ID of the status section in the member's snapshot. It matters if the merge chooses a different
-	// status section. The attributes in State are then added to the chosen section, even if it already has data for
-	// the node. They overwrite existing values only if the chosen section is outdated (see [Core.overridesSection]).
+	// SavedFrom is the ID of the status section in the member's snapshot. If the merge chooses a status section
+	// with a different ID, the attributes in State are added to the chosen section, even if that section already
+	// has data for the node. The attributes overwrite existing values only if the chosen section is outdated (see
+	// [Core.overridesSection]).
 	SavedFrom string `codec:"f,omitempty"`
 }
 
@@ -56,9 +57,9 @@ func nodeState(root *etree.Element, node messaging.NodeID) *etree.Element {
 	return document.ChildWith(document.Child(root, "status"), "node_state", "id", fmt.Sprint(node))
 }
 
-// An attrHistory records which attributes this node had each time that it was separated from other members. Those
-// members keep a copy of the attributes, so a merge needs this history to find the ones that the node has deleted
-// since. The separations are numbered consecutively.
+// An attrHistory records which attributes this node had each time it was separated from other members. The other
+// members keep their copy of those attributes during the separation. A merge uses the history to find the
+// attributes that this node has deleted in the meantime. The separations are numbered consecutively.
 type attrHistory struct {
 	separations uint64
 	names       map[string]uint64           // number of the latest separation at which each attribute existed
@@ -106,9 +107,10 @@ func (c *Core) noteAttrNames(separation uint64) {
 	}
 }
 
-// hadAttrs returns the sorted names of the attributes that this node has had since it lost contact with the joining
-// members. A merge may remove only these attributes as deleted by this node. It keeps any other attribute that the
-// joining members have for this node, because they must have set it themselves during the split.
+// hadAttrs returns the sorted names of the attributes that this node has had since it lost contact with the
+// joining members. If one of these attributes is now missing on this node, a merge treats it as deleted. If the
+// joining members have any other attribute for this node, the merge keeps it, because those members must have set
+// it during the split.
 func (c *Core) hadAttrs() []string {
 	since := c.had.separations + 1
 	for _, m := range c.members {
@@ -207,9 +209,10 @@ func savedState(status []byte, node messaging.NodeID) *etree.Element {
 // with its history.
 func isOnRecord(state *etree.Element) bool { return document.Child(state, "") != nil }
 
-// branchOf derives a new ID for a status section. It is used when a merge chooses the section of a partition that has
-// missed a [term]. After a split, the sections of both sides still have the same ID. If the ID were kept, a replica
-// that restarts with a snapshot of the other side's section would wrongly assume that it has nothing to restore.
+// branchOf derives a new ID for a status section. After a split, the status sections of both partitions still have
+// the same ID, although their contents diverge. If a merge chooses the section of the partition that has missed a
+// [term], the section gets a new ID. Without the new ID, a replica that restarts with a snapshot from the other
+// partition would take the two sections for the same one, and would not restore its attributes.
 func branchOf(section, seed string) string {
 	return trunkOf(section) + "+" + shortHash(section, seed)
 }
@@ -257,7 +260,8 @@ func (c *Core) restoreAttrs(root *etree.Element, source statement) bool {
 	return changed
 }
 
-// restoreEntries adds a node's own entries to the attribute table, except for those that a later update has replaced.
+// restoreEntries adds the private and dampened values that a node reported for itself to the attribute table. It
+// skips a value if the node has missed a later update of that attribute.
 func (c *Core) restoreEntries(node messaging.NodeID, own *ownAttrs, state *etree.Element) {
 	missed := c.missedUpdates(node, own.Revisions, state)
 	isOutdated := func(e attrs.Entry) bool { return slices.Contains(missed, e.Name) }
@@ -267,8 +271,9 @@ func (c *Core) restoreEntries(node messaging.NodeID, own *ownAttrs, state *etree
 // overridesSection reports whether the attributes in a member's snapshot take precedence over those in the status
 // section that the merge chose. The argument saved is the ID of the snapshot's status section.
 //
-// The snapshot takes precedence if the two sections are copies that diverged in a split (see [branchOf]). It also
-// does if the cluster once used the chosen section, but later established a term with another one.
+// The snapshot takes precedence in two cases. The first is that the two sections are copies that diverged in a
+// split (see [branchOf]). The second is that the cluster once used the chosen section, but later established a
+// term with a different section.
 func (c *Core) overridesSection(saved string, source statement) bool {
 	return saved != c.section && (trunkOf(saved) == trunkOf(c.section) || source.SectionHadTerm && c.isOutdated(source))
 }
@@ -282,9 +287,10 @@ func bootIDOf(state *etree.Element) *etree.Element {
 	return nil
 }
 
-// dropAttrsOfOtherBoot deletes the attributes in a node_state element if they belong to a different boot than the one
-// that the node reports. It returns true if it deleted them. In that case it also updates the element's boot ID, so
-// that the DC does not erase the attributes that the caller restores next.
+// dropAttrsOfOtherBoot deletes the transient attributes in a node's node_state element (state) if they date from a
+// different boot than the attributes that the node reports (own). It reports whether it deleted them. If so, it
+// also sets the boot ID in state to the reported one, so that the DC does not erase the attributes that the caller
+// restores next.
 func dropAttrsOfOtherBoot(state, own *etree.Element) bool {
 	recorded, boot := bootIDOf(state), document.Get(bootIDOf(own), "value")
 	if recorded == nil || boot == "" || document.Get(recorded, "value") == boot {
@@ -313,9 +319,9 @@ func dropKnownAttrs(saved, present *etree.Element) {
 	}
 }
 
-// mergeOwnAttrs copies the attributes that a node reported for itself into its node_state element.
-// It removes the attributes that the node has deleted, and keeps those that other nodes added in
-// the meantime. It leaves the attributes alone whose updates the node has missed. It reports whether the element changed.
+// mergeOwnAttrs copies the attributes that a node reported for itself into the node's node_state element, and
+// reports whether the element changed. It removes the attributes that the node has deleted, and keeps those that
+// other nodes added in the meantime. It does not touch an attribute if the node has missed an update of it.
 func mergeOwnAttrs(state, own *etree.Element, had, missed []string) bool {
 	isKept := func(name string) bool { return isSetByCluster(name) || slices.Contains(missed, name) }
 	values := map[string]string{}
@@ -366,8 +372,8 @@ func findOrAddChild(parent, model *etree.Element) *etree.Element {
 	return document.Add(parent, model.Tag, "id", document.ID(model))
 }
 
-// forgetDeparted removes the attribute table entries of members that have left. A member that is still
-// alive, or whose daemon is merely restarted, restores its own values when it rejoins.
+// forgetDeparted removes the entries of departed members from the attribute table. If a departed member is still
+// running, or only its daemon has restarted, the member restores its own values when it rejoins.
 func (c *Core) forgetDeparted(left []messaging.MemberChange) {
 	for _, l := range left {
 		switch {
@@ -376,7 +382,8 @@ func (c *Core) forgetDeparted(left []messaging.MemberChange) {
 		case c.hasTerms() && l.Member.Node != c.node:
 			c.table.ForgetPrivate(fmt.Sprint(l.Member.Node))
 		}
-		// Write the member's remaining dampened values now. Later they could undo the erasure of its attributes.
+		// Write the departed member's remaining dampened values now. If they were written when their delay
+		// expires, they could recreate attributes that the cluster has erased in the meantime.
 		for _, e := range c.table.Unwritten(c.root) {
 			if e.NodeID == fmt.Sprint(l.Member.Node) && l.Member.Node != c.node {
 				c.send(message{Kind: kindFlush, Name: e.Name})

@@ -5,9 +5,10 @@ package replica
 
 import "testing"
 
-// A node that has missed a write while it was paused must not acknowledge new writes, even though it never saw a loss
-// of quorum. Node 1 is paused while the replica of node 2 is down. That replica starts, and nodes 2 and 3 acknowledge
-// a write. Node 1 then resumes in a ring with node 3, whose replica has died.
+// This test checks that a node that has missed a write while it was paused does not acknowledge new writes, even
+// though it never saw a loss of quorum. Node 1 is paused while node 2's replica is down. Node 2's replica starts,
+// and nodes 2 and 3 acknowledge a write. Node 2 then fails, and node 3's replica dies. Node 1 resumes in a ring
+// with node 3, and receives a write.
 func TestOutdatedNodeAcknowledgesNoWriteAfterPause(t *testing.T) {
 	w := newRunningCluster(t, 3, nil)
 	w.quiet = true

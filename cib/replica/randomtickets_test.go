@@ -13,8 +13,9 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// runRevocationScenario grants a ticket, injects random faults, and revokes the ticket at random moments. Replicas
-// that are killed restart from their snapshots. It returns a description of the first violation, or "".
+// runRevocationScenario grants a ticket, injects random faults, and revokes the ticket at random moments. A
+// replica that has been killed restarts from its snapshot. The function returns a description of the problem if an
+// acknowledged revocation is undone or the replicas do not recover. Otherwise it returns "".
 func runRevocationScenario(t *testing.T, seed uint64, size, faults int) string {
 	w := newSimCluster(t, seed, size)
 	w.quiet = true
@@ -112,7 +113,8 @@ func TestAcknowledgedRevocationSurvivesRandomFaults(t *testing.T) {
 	}
 }
 
-// One disk is emptied at a random moment. Clients write only in groups that have a major term.
+// This test checks that no write that a majority has acknowledged is lost if one node's disk is wiped at a random
+// moment, in addition to other random faults. Clients write only to groups that have established a major term.
 func TestWritesOfMajoritySurviveOneEmptiedDisk(t *testing.T) {
 	inMajorTerm := func(n *node) bool { return n.core.auth.established && n.core.auth.standing == standingMajority }
 	for _, size := range []int{3, 4, 5} {

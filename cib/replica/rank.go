@@ -60,9 +60,10 @@ func (s statements) rank(members []messaging.MemberID) choice {
 	return choice{config: config, status: status, merged: config != status}
 }
 
-// identityOf returns the identity under which the document of member m is ranked. A document from an older release gets
-// an identity when its first term is proposed. That identity is ignored until a member has had quorum with it, because the
-// document can be compared with those that have none.
+// identityOf returns the identity (record.ID) under which the document of member m is ranked. A document from an
+// older release has no identity until its first term is proposed. Even then, identityOf returns "" until some
+// member has had quorum with the new identity. Up to that point, the document can still be compared with the
+// documents that have no identity.
 func (s statements) identityOf(m messaging.MemberID) string {
 	own := s[m].Record
 	for _, other := range s {
@@ -73,15 +74,16 @@ func (s statements) identityOf(m messaging.MemberID) string {
 	return ""
 }
 
-// yieldsTo reports whether this document must lose a merge against the other document, regardless of their versions.
-// It loses if it has never had quorum, and the other document has a different identity and was either written with
-// quorum or taken over. Only the other document then has acknowledged writes that need protection. If both documents
-// were taken over and neither has had a term, [statements.bestOfIdentity] decides instead.
+// yieldsTo reports whether the document s must lose a merge against the document other, regardless of their
+// versions. The document s loses if it has never had quorum, the two identities differ, and other might contain
+// acknowledged writes. That is the case if other was written with quorum, or was imported from an older release or
+// another program. If both documents were imported and neither has had a term, [statements.bestOfIdentity] decides
+// instead.
 //
-// There are two exceptions. The first is that this document was taken over from an older release or another program
-// at a later version than the other document, so it may contain writes that were acknowledged back then. If the other
-// document has been written with quorum, or this one has been erased, the other's present version counts. The second is
-// that an administrator has given this document a higher admin_epoch.
+// There are two exceptions in which s does not lose. The first is that an administrator has given s a higher
+// admin_epoch. The second is that s was imported at a higher version than other, so s might contain writes that
+// were acknowledged before the import. This comparison normally uses the version at which other was imported. It
+// uses the current version of other if other has been written with quorum, or if s has been erased.
 func (s *statement) yieldsTo(other statement) bool {
 	neverHadQuorum := s.Record.Term == (term{}) && s.Record.Written == (stamp{})
 	protected := other.Record.inherited(other.Version)                           // the version up to which the other document may have acknowledged writes
@@ -104,8 +106,9 @@ func (s *statement) yieldsTo(other statement) bool {
 //   - Most of its voters (see record.Voter) are present, or m's group has quorum and made its latest write
 //     without a majority.
 //
-// Quorum alone is not enough, because a quorum device may vote for m while m is outdated. For example, the other
-// node may have received all of m's writes, and then been downgraded and made more writes.
+// Quorum alone is not enough, because a quorum device might vote for m while m is outdated. For example, m's peer
+// in a two-node cluster might have received all of m's writes, and then have been downgraded and made further
+// writes.
 func (s statements) succeedsOlderRelease(m messaging.MemberID) bool {
 	rec := s[m].Record
 	if !strings.HasPrefix(rec.ID, inheritedPrefix) || rec.Written.Term == (term{}) || rec.precedesTerms() {
@@ -148,8 +151,10 @@ func (s statements) bestOfIdentity(members []messaging.MemberID) messaging.Membe
 		return 0
 	})
 	if lacksIdentity {
-		// None of these documents has had a term, so every write that was acknowledged with quorum precedes its
-		// takeover. Later writes raise the version too, and must not outrank those.
+		// None of these documents has had a term. Any write that was acknowledged with quorum was therefore made
+		// before the document was imported from an older release or another program. Compare the versions at the
+		// time of the import before the current versions, so that later writes without quorum cannot outrank the
+		// acknowledged ones.
 		return slices.MaxFunc(members, func(a, b messaging.MemberID) int {
 			x, y := s[a], s[b]
 			return cmp.Or(
@@ -160,23 +165,25 @@ func (s statements) bestOfIdentity(members []messaging.MemberID) messaging.Membe
 		})
 	}
 	// Keep the documents from the latest major [term], because they contain every write that a majority of the
-	// replicas acknowledged earlier. Keep a document from an earlier term only if it may have additional acknowledged
-	// writes. That is possible if its last write needed no majority, as with two_node, or if it was written later
-	// under a different node list.
+	// replicas acknowledged earlier. Keep a document from an earlier term only if it might have additional
+	// acknowledged writes. That is possible in two cases: its last write was made without a majority, as with
+	// two_node, or it has a later write that was made under a different node list.
 	latest := s.withHighestKey(members, func(st statement) uint64 { return st.Record.lastMajor() })
 	members = slices.DeleteFunc(members, func(m messaging.MemberID) bool {
 		return !slices.Contains(latest, m) && !s.wroteWithoutMajority(m, latest) && !s.wroteWithOtherNodeList(m, latest)
 	})
-	// A write that changed nothing outranks the earlier writes of a majority, as it would if it had a stamp.
+	// A write that changed nothing has no [stamp], and only its term is recorded (record.Repeated). It must still
+	// outrank the writes that a majority made in earlier terms, so drop each document whose last write was made by
+	// a majority in an earlier term.
 	repeated := s.withHighestKey(members, func(st statement) uint64 { return st.Record.Repeated.Major })
 	members = slices.DeleteFunc(members, func(m messaging.MemberID) bool {
 		own := s[m].Record
 		return !own.Written.withoutMajority() && own.lastWriteTerm().compare(s[repeated[0]].Record.Repeated) < 0
 	})
-	// In a two-node cluster, prefer a document that was written while the other node ran no replica ("weak" writes;
-	// see [stamp]). This is safe even if the other document has more writes in the same term, because those extra
-	// writes were never acknowledged. To be acknowledged, they would have had to be applied on both nodes, and a node
-	// that has lost applied writes makes no weak writes.
+	// In a two-node cluster, prefer a document with "weak" writes (see [stamp]), which one node made while its
+	// peer was not running a replica. This is safe even if the peer's document has more writes in the same term,
+	// because those extra writes were never acknowledged. An acknowledged write has been applied on both nodes,
+	// and a node that has lost writes after applying them does not make weak writes.
 	pair := !slices.ContainsFunc(members, func(m messaging.MemberID) bool { return len(s[m].Record.Voters) > 2 })
 	return slices.MaxFunc(members, func(a, b messaging.MemberID) int {
 		x, y := s[a], s[b]
@@ -192,8 +199,8 @@ func (s statements) bestOfIdentity(members []messaging.MemberID) messaging.Membe
 	})
 }
 
-// wroteWithoutMajority reports whether member m's last write may have been acknowledged by too few replicas to reach
-// the other members, which have had a later major term.
+// wroteWithoutMajority reports whether the last write of member m was made without a majority, and might therefore
+// be missing from the documents of the members in others. Those members must have had a later major term than m.
 func (s statements) wroteWithoutMajority(m messaging.MemberID, others []messaging.MemberID) bool {
 	own := s[m].Record
 	return own.Written.withoutMajority() && !slices.ContainsFunc(others, func(o messaging.MemberID) bool {
@@ -202,9 +209,9 @@ func (s statements) wroteWithoutMajority(m messaging.MemberID, others []messagin
 	})
 }
 
-// wroteWithOtherNodeList reports whether member m has both a later write and a different node list than
-// each of the other members. Writes are compared by [term]. The node list matters because a majority of
-// one list need not overlap with a majority of another.
+// wroteWithOtherNodeList reports whether member m, compared with each member in others, has a different node list
+// and a write from a later [term]. The node list matters because a majority of one list need not overlap with a
+// majority of another list.
 func (s statements) wroteWithOtherNodeList(m messaging.MemberID, others []messaging.MemberID) bool {
 	own := s[m].Record
 	return !slices.ContainsFunc(others, func(o messaging.MemberID) bool {
@@ -228,7 +235,9 @@ func (s statements) bestStatus(members []messaging.MemberID, config messaging.Me
 			compareBool(x.Resumed, y.Resumed),
 			x.ResumedAt.Compare(y.ResumedAt),
 			compareBool(s.hasQuorum(a), s.hasQuorum(b)),
-			// A member that has continued in a minor term ties with one that has established the major term that both promised.
+			// Compare only the major numbers here. Two members might both have promised a major term that only one
+			// of them established, while the second continued in a minor term. These members have the same major
+			// number, and tie.
 			cmp.Compare(termOf(x).Major, termOf(y).Major),
 			// Prefer a member that holds a ticket before comparing minor terms. With two_node, both partitions may
 			// have quorum and increment the minor number independently.
@@ -248,10 +257,10 @@ func (s statements) bestStatus(members []messaging.MemberID, config messaging.Me
 	return status
 }
 
-// hasQuorum reports whether the status section of member m comes from a group with quorum. The member's own claim is
-// not enough, because a paused node does not notice that it has lost quorum. The claim is ignored if another running
-// member shows that the cluster has moved on. That member must have a later major [term] and a status section that
-// was in use during a term.
+// hasQuorum reports whether the status section of member m comes from a group with quorum. What m says about
+// itself is not enough, because a paused node does not notice that it has lost quorum. The result is therefore
+// false if another running member proves that the cluster has continued without m. To prove this, the other member
+// must have a later major [term], and a status section that was in use during a term.
 func (s statements) hasQuorum(m messaging.MemberID) bool {
 	own := s[m]
 	for _, other := range s {
@@ -368,8 +377,9 @@ func (s statements) mergedRecord(members []messaging.MemberID, ch choice) record
 	return merged
 }
 
-// nextVoters returns the node list of the latest promise that changes the voters, or nil if the major term in the merged
-// record is at least as late.
+// nextVoters returns the value of record.NextVoters for the merged record. Among the members that have promised a
+// major term with a changed node list, it picks the one with the latest promise and returns that node list. It
+// returns nil if the merged record has already established that major term or a later one.
 func (s statements) nextVoters(members []messaging.MemberID, merged *record) (list []messaging.NodeID) {
 	latest := merged.lastMajor()
 	for _, m := range members {

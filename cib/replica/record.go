@@ -69,36 +69,41 @@ type segment struct {
 type record struct {
 	// ID is the identity of the document. It is empty if an older release wrote the document last.
 	ID string `codec:"id,omitempty" json:"id"`
-	// Inherited is the version that the document had when it was taken over from an older release or another
-	// program. It is zero for a document that was created from nothing. See [record.inherited].
+	// Inherited is the version that the document had when it was imported from an older release or another
+	// program. It is zero for a document that started out empty. See [record.inherited].
 	Inherited cib.Version `codec:"in" json:"inherited,omitzero"`
 	// Promised is the highest term that has been proposed. The next proposal must use a
 	// higher term.
 	Promised term `codec:"p" json:"promised"`
 	// Term is the latest election [term] that a group has established with this document.
 	Term term `codec:"t" json:"term"`
-	// Before is the number of the latest established major term if Term is a minor one. It can be below Term.Major, which
-	// comes from Promised. See [record.lastMajor].
+	// Before is the number of the latest major term that was established. It is used only while Term is a minor
+	// term. A minor term takes its major number from Promised, so Before can be lower than Term.Major. See
+	// [record.lastMajor].
 	Before uint64 `codec:"b,omitempty" json:"before,omitempty"`
-	// Repeated is the latest major [term] in or after which a configuration write changed nothing. Such a write is recorded
-	// here instead of getting a write number ([stamp]). A stamp would make the unchanged document look newer. It
-	// could then win a merge against an absent replica that has acknowledged real changes outside any term (see
-	// stamp.Weak).
+	// Repeated is the latest major [term] during or after which a client made a configuration write that changed
+	// nothing. Such a write is recorded here instead of getting a write number ([stamp]). A stamp would make the
+	// unchanged document look newer. The document could then win a merge against an absent replica that has
+	// acknowledged real changes outside any term (see stamp.Weak).
 	Repeated term `codec:"rp" json:"repeated,omitzero"`
-	// Wide is the latest minor [term] whose group was a majority of Voters, although some members had new or emptied
-	// disks. A major term that follows it has all of its acknowledged writes.
+	// Wide is the latest minor [term] whose group included a majority of the nodes in Voters. Such a term is minor
+	// only because some members had new or wiped disks. A major term that follows it contains all writes that were
+	// acknowledged in it.
 	Wide term `codec:"wd" json:"wide,omitzero"`
-	// WideGroup names the group of that term. Emptied disks forget their promises, so the number alone is not unique.
+	// WideGroup is the name of the group that established the term in Wide. The term number alone is not unique,
+	// because a node whose disk was wiped does not know which numbers it has already promised.
 	WideGroup string `codec:"wg,omitempty" json:"wide_group,omitempty"`
 	// Voters is the list of configured nodes at the time when a majority last established an
 	// election [term]. It may contain [unnamedNode].
 	Voters []messaging.NodeID `codec:"vs,omitempty" json:"voters,omitempty"`
-	// NextVoters is the node list of the promised major term, if it differs from Voters and the term is not known to be
-	// established. Other nodes may have established the term, so a majority must satisfy both lists.
-	NextVoters []messaging.NodeID `codec:"nv,omitempty" json:"next_voters,omitempty"`
-	// Voter is set if this replica has stored the document during a [term] that a majority established, or together with
+	// NextVoters is the node list of the major term that this replica has promised. It is set only if that list
+	// differs from Voters and the replica does not know that the term was established. Other nodes might have
+	// established the term, so a group counts as a majority only if it has a majority of both Voters and
 	// NextVoters.
-	// Voter and Granted are the only fields that may differ between the members of a group.
+	NextVoters []messaging.NodeID `codec:"nv,omitempty" json:"next_voters,omitempty"`
+	// Voter is set if this replica has stored the document during a major [term], or has stored it as part of a
+	// promise that sets NextVoters. Voter and Granted are the only fields that can differ between the members of a
+	// group.
 	Voter bool `codec:"v,omitempty" json:"voter,omitempty"`
 	// AdminEpoch is the last admin_epoch that an administrator set explicitly, or 0. Erasing or upgrading
 	// the CIB also increments admin_epoch. Those increments are not recorded here, because they are not
@@ -109,8 +114,8 @@ type record struct {
 	Past []segment `codec:"h,omitempty" json:"past,omitempty"`
 	// Revoked lists the ticket grants that have ended, oldest first.
 	Revoked []string `codec:"r,omitempty" json:"revoked,omitempty"`
-	// Denied counts the requests to revoke a ticket that this replica did not know to be granted. Another partition
-	// may hold such a ticket; see [denials].
+	// Denied counts the requests to revoke a ticket that was not granted as far as this replica knew. Another
+	// partition might hold such a ticket; see [denials].
 	Denied denials `codec:"dn,omitempty" json:"denied,omitempty"`
 	// Granted lists the tickets that are granted in this replica's document. It is stored only so that the
 	// log can name the tickets that were lost in a restart. It is never sent to other replicas or used to
@@ -178,9 +183,10 @@ func (r *record) precedesTerms() bool {
 	return !strings.HasPrefix(r.ID, createdPrefix) && r.Term == (term{})
 }
 
-// The inherited method returns the version that the document had when it was taken over from an older release or
-// another program. If the takeover is not recorded, it returns the present version. That is the case right after the
-// takeover, and after the record was cleared because the group included an older release.
+// The inherited method returns the version that the document had when it was imported from an older release or
+// another program. If the record does not have that version yet, the method returns the document's current version
+// (the argument present). The record lacks the version right after the import, and after it was cleared because
+// the group included an older release.
 func (r *record) inherited(present cib.Version) cib.Version {
 	if r.precedesTerms() && r.Inherited == (cib.Version{}) {
 		return present
@@ -196,15 +202,16 @@ func (r *record) lastMajor() uint64 {
 	return r.Term.Major
 }
 
-// supersedes reports whether r proves that the latest [term] in the other record has ended. Both records must belong
-// to the same document. A major term ends when the same nodes begin a later major term. A minor term may still
-// continue in another partition.
+// supersedes reports whether r proves that the latest [term] in the record other has ended. Both records must
+// belong to the same document. A major term has ended if a later major term was established with the same node
+// list. The result is always false for a minor term, because a minor term might continue in another partition.
 func (r *record) supersedes(other *record) bool {
 	return other.Term.Major < r.lastMajor() && other.Term.Minor == 0 && sameCluster(other.Voters, r.Voters)
 }
 
-// outlived reports whether r's document has all acknowledged writes of the minor [term] in which the other document was
-// last written. The caller must know that r has had a later major term.
+// outlived reports whether the document of the record other was last written in a minor [term] whose acknowledged
+// writes are all contained in r's document (see record.Wide). The caller must have checked that r has had a later
+// major term than other.
 func (r *record) outlived(other *record) bool {
 	isSameTerm := r.Wide.Minor > 0 && r.Wide == other.Wide && r.WideGroup == other.WideGroup
 	return isSameTerm && other.Written.Term == r.Wide && other.Written.Weak == 0 && sameCluster(other.Voters, r.Voters)
@@ -229,8 +236,8 @@ func (r *record) countChange(group string) {
 	r.Last.Count++
 }
 
-// The contains method reports whether the document is known to include all the configuration changes that the
-// history entry s counts.
+// The contains method reports whether the document is known to include all the configuration changes in the
+// history entry s.
 func (r *record) contains(s segment) bool {
 	covers := func(own segment) bool { return own.Group == s.Group && own.Count >= s.Count }
 	return s.Count == 0 || covers(r.Last) || slices.ContainsFunc(r.Past, covers)

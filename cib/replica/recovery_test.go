@@ -13,7 +13,7 @@ import (
 	"github.com/quorate/quorate/messaging/protocol"
 )
 
-// The tests in this file script one sequence of faults each.
+// Each test in this file runs one fixed sequence of faults.
 
 var withoutTerms = []protocol.Range{{Oldest: Oldest, Newest: versionTerms - 1}}
 
@@ -28,7 +28,7 @@ func newRunningCluster(t *testing.T, nodes int, releases []protocol.Range) *simC
 	return w
 }
 
-// drain runs the nodes until they are idle. The disks of the given nodes hang.
+// drain runs the nodes until they are idle. It does not complete the disk writes of the nodes in hanging.
 func (w *simCluster) drain(hanging ...*node) {
 	for moved := true; moved; {
 		moved = false
@@ -68,9 +68,9 @@ func (w *simCluster) isolate(n *node) {
 	w.announceMembership(1, before)
 }
 
-// splitDuringWrites separates two nodes when each has applied only its own write. This can
-// really happen: just before a membership change, the ring delivers later messages even if
-// an earlier one was lost.
+// splitDuringWrites sends a write on each node of a two-node cluster, and splits the cluster when each node has
+// applied only its own write. This can happen in a real cluster: just before a membership change, the ring
+// delivers later messages even if an earlier one was lost.
 func (w *simCluster) splitDuringWrites() {
 	for _, n := range w.nodes {
 		w.createResource(n)

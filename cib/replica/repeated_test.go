@@ -9,10 +9,11 @@ import (
 	"github.com/quorate/quorate/cib"
 )
 
-// A change that was made without quorum must survive once a repetition of the request has been acknowledged with
-// quorum. Node 1 makes the change while its quorum lease has briefly expired; the other nodes keep their term. After
-// the repetition, all nodes lose power. Node 3 starts first without the change, and accepts writes without quorum
-// before the merge.
+// This test checks that a change that was made without quorum survives once the client has repeated the request
+// and the repetition has been acknowledged with quorum. Node 1 makes the change during a brief expiry of its
+// quorum lease, while the other nodes stay in their term. Node 1 regains quorum and acknowledges the repetition.
+// All nodes lose power before node 3 has stored the change. Node 3 starts first, and accepts writes without quorum
+// before the other nodes return.
 func TestRepeatedWriteSurvivesBriefQuorumLoss(t *testing.T) {
 	for name, second := range map[string]cib.Request{"same write": putResource("again"), "sync": {Op: cib.OpSync}} {
 		t.Run(name, func(t *testing.T) {
@@ -41,9 +42,10 @@ func TestRepeatedWriteSurvivesBriefQuorumLoss(t *testing.T) {
 	}
 }
 
-// A node with an outdated status section must not acknowledge a ticket revocation that a later merge would undo. Node
-// 1 is isolated and misses the grant of the ticket. Node 2 reboots and joins node 1, so their ring has quorum before
-// node 2's replica runs. A client revokes the ticket on node 1, and node 3 then returns with the grant.
+// This test checks that a node with an outdated status section does not acknowledge a ticket revocation that a
+// later merge would undo. Node 1 is isolated, and misses the grant of the ticket. Node 2 reboots and joins node
+// 1's ring, which then has quorum although node 2's replica is not running yet. A client revokes the ticket on
+// node 1. Node 3, which has the grant, then merges with the other nodes.
 func TestRevocationOnOutdatedStatusIsNotAcknowledged(t *testing.T) {
 	modify := func(attrs string) cib.Request {
 		data := []byte(`<tickets><ticket_state id="main" ` + attrs + `/></tickets>`)

@@ -10,9 +10,11 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// Three of five nodes have quorum. Node 3 stores a change of an option and loses power before the others receive it, so
-// the change is never acknowledged. The other four then acknowledge a write of the old value in a major term. The three
-// have only a minor term if node 5 has just joined for the first time.
+// This test checks that an acknowledged write that changes nothing wins a merge against an unacknowledged write
+// from an earlier minor term. Nodes 1 and 2 are cut off from nodes 3 to 5. Node 5 has just joined for the first
+// time, so nodes 3 to 5 have quorum but establish only a minor term. Node 3 stores a new value for an option, and
+// loses power before any other node receives the write. The remaining four nodes merge and establish a major term,
+// and a client sets the option to its old value. The old value must remain when node 3 returns.
 func TestWriteOfAnUnchangedValueOutranksAnUnacknowledgedWriteOfAnEarlierMinorTerm(t *testing.T) {
 	for name, isNew := range map[string]bool{"node 5 is new": true, "control: node 5 has joined before": false} {
 		t.Run(name, func(t *testing.T) {

@@ -9,10 +9,10 @@ import (
 	"github.com/quorate/quorate/cib"
 )
 
-// "crm_node -R" first asks the controllers to forget a node, and then deletes the node's entry itself. If the DC's
-// deletion arrives first, the tool's write changes nothing. It is acknowledged with quorum all the same, so it must
-// survive. All nodes lose power before node 3 has stored the deletion. Node 3 starts first and accepts writes without
-// quorum.
+// This test checks that an acknowledged deletion survives even if it changed nothing because the DC had just made
+// the same deletion. This happens with "crm_node -R", which first asks the controllers to remove a node, and then
+// deletes the node's entry itself. After both deletions, all nodes lose power before node 3 has stored the result.
+// Node 3 starts first and accepts writes without quorum. The node's entry must not reappear in the merge.
 func TestDeletionSurvivesIfControllerMadeItFirst(t *testing.T) {
 	withControl(t, "the DC deletes the entry first", func(t *testing.T, first bool) {
 		w := newRunningCluster(t, 3, nil)

@@ -5,8 +5,11 @@ package replica
 
 import "testing"
 
-// Two groups reach the same minor term number, one before and one after a major term. The second group lacks no write,
-// so nothing conflicts with the write that it acknowledges. Three of the five nodes keep their disks.
+// This test checks that a write from a minor term survives even if another group has used the same term number
+// before. Nodes 3 to 5 establish a minor term, and then a major term together with node 2. The disks of nodes 4
+// and 5 are wiped, and both nodes join node 1, which was cut off. Nodes 1, 4 and 5 establish a minor term with the
+// same number as the first one, and acknowledge a write. This write must survive the merge, because no other write
+// conflicts with it and three of the five nodes have kept their disks.
 func TestWriteSurvivesAnEarlierMinorTermWithTheSameNumber(t *testing.T) {
 	for name, collides := range map[string]bool{"the number was used before": true, "control: it was not": false} {
 		t.Run(name, func(t *testing.T) {

@@ -15,15 +15,17 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// In a merge, a node's own copy of its transient attributes normally wins. That would undo an update that was made
-// from another node while this node's replica was away. The replicas therefore count the updates of each attribute, so
-// that a merge can tell when the node has missed one.
+// In a merge, a node's own copy of its transient attributes normally wins. This rule alone would undo an update
+// that a client on another node made while the node's replica was absent from the group. The replicas therefore
+// count the updates of each attribute, so that a merge can tell whether the node has missed an update.
 
-// maxRevisions limits the number of revisions for each node. At the limit, the node's revisions start over.
+// maxRevisions limits the number of revisions that are kept for each node. When a node reaches the limit, all of
+// its revisions are discarded.
 const maxRevisions = 1000
 
-// A revision describes the latest update of one transient attribute. No field may be omitted when it is empty,
-// because the decoder reuses one value for all entries of a map.
+// A revision describes the latest update of one transient attribute. Its fields must not be tagged omitempty,
+// because the decoder reuses one value for all entries of a map. An omitted field would keep the value of the
+// previous entry.
 type revision struct {
 	// Origin identifies the first update that was counted. Counts with different origins cannot be compared.
 	Origin  string `codec:"o"`
@@ -33,8 +35,10 @@ type revision struct {
 	Deleted bool   `codec:"d"`
 }
 
-// supersedes reports whether r is an update from another node that the attribute's own node has missed. The argument
-// is that node's revision, or the zero value if it has none. If both sides have made updates, the node's own value wins.
+// supersedes reports whether r is an update that the owner of the attribute has missed. The owner is the node that
+// the attribute belongs to, and the update must have come from another node. The argument is the owner's revision,
+// or the zero value if the owner has none. If the owner has updated the attribute too, the owner's value wins and
+// the result is false.
 func (r revision) supersedes(own revision) bool {
 	return r.ByPeer && r.Origin == own.Origin && r.Count > own.Count && r.Own >= own.Own
 }
@@ -74,7 +78,8 @@ func (c *Core) countUpdate(from messaging.MemberID, up attrs.Update) {
 	if isOwn {
 		rev.Own++
 	}
-	// The DC's conditional updates assume that an absent node is down, so they must not outlast the node's return.
+	// The DC sends conditional updates (IfDC) on the assumption that an absent node is down. Do not set ByPeer for
+	// them, so that the node's own values win when it returns.
 	rev.ByPeer = !isOwn && up.IfDC == ""
 	rev.Deleted = up.Delete
 	c.revisions.set(up.NodeID, up.Name, rev)
@@ -92,9 +97,9 @@ func (c *Core) mergeRevisions(node messaging.NodeID, own map[string]revision, st
 	return missed
 }
 
-// missedUpdates returns the names of the attributes whose latest update a node has missed, given the revisions that it has
-// reported. The argument state is the node's element in the chosen status section. An update is ignored if the attribute has
-// since been erased from that element.
+// missedUpdates returns the names of the attributes whose latest update a node has missed. The argument own holds
+// the revisions that the node has reported, and state is the node's node_state element in the chosen status
+// section. An update is ignored if the attribute was erased from that element after the update.
 func (c *Core) missedUpdates(node messaging.NodeID, own map[string]revision, state *etree.Element) (missed []string) {
 	present := map[string]bool{}
 	for nv := range document.All(document.Child(state, "transient_attributes"), "nvpair") {
@@ -108,8 +113,9 @@ func (c *Core) missedUpdates(node messaging.NodeID, own map[string]revision, sta
 	return missed
 }
 
-// adoptOwnRevisions makes the members agree on the revisions when their documents are equal and nothing is merged. The
-// counts can still differ, because an update need not change the document.
+// adoptOwnRevisions replaces the revisions of each member's attributes with those that the member has reported. It
+// is called if a synchronization finds that all documents are equal, so there is nothing to merge. The members'
+// revisions can differ even then, because an update does not always change the document.
 func (c *Core) adoptOwnRevisions() {
 	for m, st := range c.sync.states {
 		if st.Own != nil {

@@ -12,7 +12,9 @@ import (
 	"github.com/quorate/quorate/cib/attrs"
 )
 
-// An attribute is updated during a split, by its own node, from the majority, or both. An empty value is a deletion.
+// This test checks which value a transient attribute of node 3 has after a merge. While node 3 is isolated, the
+// attribute is updated on node 3, on a node of the majority, or on both. An empty value in a test case deletes the
+// attribute.
 func TestMergeKeepsAttributeUpdateThatItsNodeMissed(t *testing.T) {
 	for name, tc := range map[string]struct {
 		own, peer []string
@@ -64,7 +66,8 @@ func TestRevisionsSurviveEncoding(t *testing.T) {
 	}
 }
 
-// A cleanup deletes fail counts by pattern. A node that has missed the deletion must not bring them back.
+// This test checks that a node does not bring back attributes that were deleted by pattern while it was isolated.
+// A resource cleanup deletes fail counts in this way.
 func TestMergeKeepsDeletionByPattern(t *testing.T) {
 	w := newRunningCluster(t, 3, nil)
 	w.quiet = true

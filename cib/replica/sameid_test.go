@@ -5,8 +5,8 @@ package replica
 
 import "testing"
 
-// The attributes "disk/a" and "disk:a" have the same default ID. Both must keep their values, however
-// they get into the status section.
+// This test checks that two attributes keep separate values even though they have the same default ID, as "disk/a"
+// and "disk:a" do. The attributes are added to the status section either by one batch of updates or by a merge.
 func TestAttributesWithSameDefaultIDKeepSeparateValues(t *testing.T) {
 	for name, create := range map[string]func(w *simCluster, n *node){
 		"in one batch": func(w *simCluster, n *node) {

@@ -28,9 +28,9 @@ type scenario struct {
 	badDisks bool
 	// If noNodeList is set, the cluster is configured only with its expected votes.
 	noNodeList bool
-	// The conflicts flag allows faults after which two disjoint groups both accept writes with
-	// quorum. A merge then cannot keep all writes. For example, node 2 of a two-node cluster writes
-	// while node 1's replica is down, or nodes are added while others are down.
+	// The conflicts flag allows faults that let two disjoint groups both accept writes with quorum, in which case
+	// a merge cannot keep all writes. One example is that node 2 of a two-node cluster writes while node 1's
+	// replica is down. Another is that nodes are added while other nodes are down.
 	conflicts bool
 }
 
@@ -71,8 +71,8 @@ func (w *simCluster) runRandomSteps(steps int, mayWrite func(*node) bool) {
 // injectFault injects one random fault or repair.
 func (w *simCluster) injectFault(s scenario) {
 	n := w.nodes[w.rng.IntN(len(w.nodes))]
-	// With an arbiter, node 1 must not be in the ring while its replica is down. Node 2 would get quorum
-	// from it, and would acknowledge writes that only node 2 has.
+	// With a quorum device (arbiter), node 1 must not be in the ring while its replica is down. Otherwise node 2
+	// would have quorum because of node 1's vote, and would acknowledge writes that no other node has.
 	needsReplica := s.arbiter && !s.conflicts && n.id == 1
 	switch r := w.rng.IntN(23); {
 	case n.absent:
@@ -109,7 +109,8 @@ func (w *simCluster) powerOff() {
 	w.ring++
 }
 
-// replaceMachines empties all disks but one, and lets the new machines form a cluster of their own.
+// replaceMachines wipes the disks of all nodes except node 1, and lets the wiped nodes form a cluster without node
+// 1. It then starts node 1 again.
 func (w *simCluster) replaceMachines() {
 	w.healAndDrain()
 	w.powerOff()

@@ -11,7 +11,8 @@ import (
 
 // This file simulates what the messaging layer does when the ring is disturbed.
 
-// post delivers an event to a node. Quorum views come from a stream of their own, which may fall behind.
+// post delivers an event to a node. Quorum views arrive on a separate stream, which can lag behind the other
+// events.
 func (w *simCluster) post(n *node, ev Event) {
 	if _, isView := ev.(*Quorum); isView && (len(n.lateViews) > 0 || w.lossy && w.rng.IntN(4) == 0) {
 		n.lateViews = append(n.lateViews, ev)
@@ -20,7 +21,8 @@ func (w *simCluster) post(n *node, ev Event) {
 	n.inbox = append(n.inbox, ev)
 }
 
-// receiveLateView lets a node receive its next quorum view. The stream may skip views that are outdated.
+// receiveLateView delivers one of the node's delayed quorum views, chosen at random. The views before the chosen
+// one are dropped, because the real stream can skip outdated views too.
 func (w *simCluster) receiveLateView(n *node) {
 	if len(n.lateViews) > 0 {
 		next := w.rng.IntN(len(n.lateViews))
@@ -58,9 +60,9 @@ func (w *simCluster) deliverAfterGap(n *node, group []messaging.MemberID) {
 	w.sent[n.id] = nil
 }
 
-// loseMessages simulates message loss in each group that has lost members. It picks a point in the
-// message order that no remaining member has reached. After that point, it drops the departed
-// members' messages and marks all other messages as transitional.
+// loseMessages simulates message loss in each group that has lost members. It picks a point in the message order
+// that none of the remaining members has reached yet. Of the messages after that point, it drops those that the
+// departed members sent, and marks the rest as transitional.
 func (w *simCluster) loseMessages(before map[messaging.NodeID][]messaging.MemberID) {
 	for _, n := range w.nodes {
 		if !w.lossy || n.core == nil {
@@ -105,8 +107,8 @@ func (w *simCluster) openGap(n *node, count int, senders []*node) {
 	}
 }
 
-// checkDisks is called when a write has been acknowledged with quorum. If fewer than half of the disks
-// have the write, a later majority could miss it, so it is added to w.unstored.
+// checkDisks adds a write to w.unstored if fewer than half of the disks have it, because a later majority could
+// then lack the write. It is called when the write has been acknowledged with quorum.
 func (w *simCluster) checkDisks(id string) {
 	if !w.checksDisks {
 		return

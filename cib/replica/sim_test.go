@@ -62,16 +62,17 @@ type simCluster struct {
 	safe  map[string]bool // the subset of acked that was requested and acknowledged with quorum
 	quiet bool
 	sent  map[messaging.NodeID][][]byte // messages that were sent but not yet ordered
-	// counted records, by request ID, whether each increment was acknowledged.
+	// The counted map has an entry for each request that increments the test counter, keyed by request ID. The
+	// value is true if the request was acknowledged.
 	counted map[string]bool
-	// hadGap is set once messages have been lost or have become transitional.
+	// hadGap is set once the simulation has dropped a message or marked one as transitional.
 	hadGap bool
 	// The releases field lists ranges of protocol versions. If it is not empty, each node picks one
 	// range at random when it starts.
 	releases []protocol.Range
 	// tieBreaker, if set, reports whether a partition without a majority has quorum.
 	tieBreaker func(part int) bool
-	// deviceVotes, if not 0, makes the tieBreaker a quorum device with that many votes.
+	// If deviceVotes is not 0, tieBreaker simulates a quorum device that has this number of votes.
 	deviceVotes uint32
 	// mutate, if set, injects a bug into a message before it is ordered.
 	mutate func(*message)

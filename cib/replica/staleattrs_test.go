@@ -13,9 +13,10 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// A merge must not bring back a node's old boot ID. Otherwise the DC would erase the node's current attributes, and
-// stop or demote resources. Node 1 reboots and gets new attributes while node 3 is isolated. The partitions merge
-// while the cibd processes of nodes 1 and 2 restart, so the merge chooses the outdated status section of node 3.
+// This test checks that a merge does not bring back a node's old boot ID. Otherwise the DC would erase the node's
+// current attributes, and stop or demote resources. While node 3 is isolated, node 1 reboots and sets new
+// attributes. The partitions merge while the cibd processes of nodes 1 and 2 are restarting, so the merge chooses
+// node 3's outdated status section.
 func TestMergeDoesNotRestoreAttributesOfEarlierBoot(t *testing.T) {
 	for _, tc := range []struct{ newSection, late bool }{{false, false}, {false, true}, {true, false}, {true, true}} {
 		t.Run(fmt.Sprintf("%+v", tc), func(t *testing.T) {
@@ -61,9 +62,10 @@ func TestMergeKeepsAttributesOfNodeThatRebootedDuringSplit(t *testing.T) {
 	wantAttrs(t, holder, map[string]string{"#boot-id": "second", "pingd": "1000"})
 }
 
-// The majority loses its status section during a split, and node 1 then changes an attribute. The value in the
-// isolated node's outdated section is older than the value in the snapshot of node 1, so the snapshot must win the
-// merge.
+// This test checks that the attributes in a node's snapshot override those in an outdated status section. Node 3
+// is isolated. The cibd processes of nodes 1 and 2 restart and lose their status section, and node 1 then changes
+// one of its attributes. The partitions merge while those cibd processes are restarting again, so the merge
+// chooses node 3's status section. The newer value from node 1's snapshot must replace the value in that section.
 func TestSnapshotAttributesOverrideOutdatedStatusSection(t *testing.T) {
 	w := newRunningCluster(t, 3, nil)
 	w.quiet = true
@@ -103,8 +105,9 @@ func wantAttrs(t *testing.T, n *node, want map[string]string) {
 	}
 }
 
-// mergeDuringRestart heals the network while the cibd processes of two nodes are down. Node n then restarts
-// from its snapshot. If late is set, the other node restarts first.
+// mergeDuringRestart kills the cibd processes of the nodes n and other, and heals the network while both are down.
+// It then restarts the cibd of n from its snapshot. If late is set, it first starts the cibd of other, without a
+// snapshot.
 func (w *simCluster) mergeDuringRestart(n, other *node, late bool) {
 	restart := w.killKeepingSnapshot(n)
 	w.kill(other)
@@ -117,9 +120,10 @@ func (w *simCluster) mergeDuringRestart(n, other *node, late bool) {
 	restart()
 }
 
-// Node 1 is isolated, and the majority is granted a ticket. Node 4 then reboots and merges with node 1, which
-// thereby learns the majority's term. In a later merge, the outdated status section of node 1 must still lose to
-// the majority's section.
+// This test checks that an outdated status section loses a merge even if its node has learned of the latest term
+// in an earlier merge. Node 1 is isolated, and the majority is granted a ticket. Node 4 reboots and merges with
+// node 1, so node 1 learns the number of the majority's term but keeps its own status section. When all partitions
+// merge, the majority's section must win, and the ticket must stay granted.
 func TestMergePrefersStatusSectionFromLaterTerm(t *testing.T) {
 	w := newRunningCluster(t, 5, nil)
 	w.quiet = true
@@ -143,9 +147,10 @@ func TestMergePrefersStatusSectionFromLaterTerm(t *testing.T) {
 	wantDropped(t, holder, false, otherStatus)
 }
 
-// A ticket write that changes nothing must not count as a configuration write, whichever section the request names.
-// Otherwise it would make an outdated configuration look like the newest one. A node with quorum could then win the
-// merge, and the other node's acknowledged writes would be lost.
+// This test checks that a ticket write that changes nothing does not count as a configuration write, whichever
+// section the request names. Otherwise such a write on an outdated node with quorum would make that node's
+// configuration look like the newest. The outdated node could then win the merge, and the writes that its peer has
+// acknowledged would be lost.
 func TestNoOpTicketWriteDoesNotMakeOutdatedCIBWinMerge(t *testing.T) {
 	for _, section := range []string{"status", "tickets", ""} {
 		t.Run(section, func(t *testing.T) {

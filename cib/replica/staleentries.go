@@ -12,14 +12,14 @@ import (
 	"github.com/quorate/quorate/internal/value"
 )
 
-// dropOutdatedStates removes the node_state entries of down nodes if a merge has chosen an outdated status section.
-// It reports whether it removed any. Such a node may have returned and started resources in another partition. If it
-// were still shown as down, the scheduler would start those resources a second time without fencing it. Removing the
-// entry makes the node's state unknown instead.
+// dropOutdatedStates removes the node_state entries of down nodes if a merge has chosen an outdated status
+// section, and reports whether it removed any. A node that the section shows as down might have returned and
+// started resources in another partition. If the node were still shown as down, the scheduler would start those
+// resources a second time without fencing the node. Removing the entry makes the node's state unknown instead.
 //
-// A node that is shown as up keeps its entry, because it must either report its resources or be fenced. A node also
-// keeps its entry if it was in the group that the status section comes from, because it cannot have joined another
-// partition.
+// Two kinds of nodes keep their entries. A node that is shown as up keeps its entry because it must either report
+// its resources or be fenced. A node from the group that supplied the status section keeps its entry because it
+// cannot have joined another partition.
 func (c *Core) dropOutdatedStates(root *etree.Element, source statement) bool {
 	if !c.isOutdated(source) {
 		return false

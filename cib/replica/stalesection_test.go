@@ -5,9 +5,10 @@ package replica
 
 import "testing"
 
-// Node 3 is isolated, and keeps a status section that becomes outdated. The partitions merge while the other cibd
-// processes restart, so that section is chosen. Node 1 must restore the attributes that it has set during the
-// split. Otherwise its resources would be demoted or stopped.
+// This test checks that a node restores its own attributes if a merge chooses an outdated status section. Node 3
+// is isolated while node 1 sets and deletes attributes. The partitions merge while the cibd processes of nodes 1
+// and 2 are restarting, so the merge chooses node 3's status section. If node 1 did not restore its attributes,
+// its resources would be demoted or stopped.
 func TestOwnAttributesSurviveMergeWithOutdatedStatusSection(t *testing.T) {
 	withControl(t, "node 2 returns first", func(t *testing.T, late bool) {
 		w := newRunningCluster(t, 3, nil)

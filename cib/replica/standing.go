@@ -58,9 +58,9 @@ func (c *Core) onQuorumView(view messaging.QuorumView) {
 	c.reportRing()
 }
 
-// reportRing sends this member's quorum view to the group, unless the view describes an older ring than
-// the group's. A view of a newer ring is sent, but has no effect: the group changes before the report
-// arrives, so the members ignore it.
+// reportRing sends this member's quorum view to the group, unless the view describes a ring that is older than the
+// group's current ring. A view of a newer ring is sent, but has no effect: the group changes before the report
+// arrives, so the members ignore the report.
 func (c *Core) reportRing() {
 	if c.mode == ModeReady && c.hasTerms() && c.ring != nil && c.ring.Seq >= c.ringID.Seq {
 		report := *c.ring
@@ -80,8 +80,9 @@ func (c *Core) onRingReport(from messaging.MemberID, report *ringReport) {
 	c.reports[from] = report
 	c.adoptReport(c.decisiveReport(report))
 	c.checkContinuity(report)
-	// If the sender has all acknowledged writes, so does this member, because they have synchronized their
-	// documents. A report from an earlier ring proves nothing, because the group may be about to end.
+	// If the sender has all acknowledged writes, so does this member, because the two have synchronized their
+	// documents. A report from an earlier ring proves nothing, because the group's membership might be about to
+	// change.
 	if c.ring != nil && c.ring.Quorate && report.Seq == c.ring.Seq && (c.speaksForCluster() || report.Current) {
 		c.fresh.hadAllWrites = true
 	}
@@ -92,10 +93,12 @@ func (c *Core) onRingReport(from messaging.MemberID, report *ringReport) {
 	c.answerCompletedWrites()
 }
 
-// speaksForCluster reports whether the group's quorum is enough to treat its document as current.
+// speaksForCluster reports whether the group has a kind of quorum that allows it to treat its document as up to
+// date.
 //
-// It is not enough if the group is a majority only because of emptied or new disks, and a node is absent. That node may
-// have the only copy of an acknowledged write. A smaller group has quorum only if the administrator has accepted that
+// The result is false if a configured node is absent and the group is a majority only because it includes nodes
+// with new or wiped disks. The absent node might have the only copy of an acknowledged write. A group that is not
+// a majority at all does not need this check, because it has quorum only if the administrator has accepted that
 // risk, for example with two_node.
 func (c *Core) speaksForCluster() bool {
 	present, configured := countIn(nodesOf(c.members), c.auth.nodes), len(c.auth.nodes)
@@ -154,9 +157,10 @@ func (c *Core) standingIn(report *ringReport) standing {
 	return standingWeak
 }
 
-// standingOf returns the kind of quorum that applies to a member's writes. All members compute the same result. It is
-// standingNone if the member itself has reported that it has no quorum. If only other members have reported that the
-// group has no quorum, it is standingUnknown. Otherwise it is the group's kind of quorum.
+// standingOf returns the kind of quorum that applies to the writes of member m. All members compute the same
+// result. The result is standingNone if m itself has reported that it has no quorum. It is standingUnknown if the
+// group has no quorum according to other members, but m has not reported that yet. Otherwise it is the group's
+// kind of quorum.
 func (c *Core) standingOf(m messaging.MemberID) standing {
 	switch report := c.reports[m]; {
 	case report != nil && !report.Quorate:

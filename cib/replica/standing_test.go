@@ -9,10 +9,11 @@ import (
 	"github.com/quorate/quorate/cib"
 )
 
-// An acknowledged write must survive even if one member reports an earlier loss of quorum late. The ring stalls for
-// longer than quorum.lease, so every node loses quorum and regains it without a membership change. Node 3 reports the
-// loss after the others have reported the recovery, and then hangs. Nodes 1 and 2 acknowledge the write. After a
-// power failure, node 3 starts first and accepts writes without quorum.
+// This test checks that an acknowledged write survives even if one member is late in reporting an earlier loss of
+// quorum. The ring stalls for longer than quorum.lease, so every node loses quorum and regains it without a
+// membership change. Nodes 1 and 2 report both events. Only then does node 3 report the loss of quorum, after
+// which it hangs. Nodes 1 and 2 acknowledge a write. After a power failure, node 3 starts first and accepts writes
+// without quorum.
 func TestWriteSurvivesLateReportOfQuorumLoss(t *testing.T) {
 	withControl(t, "late report", func(t *testing.T, late bool) {
 		w := newRunningCluster(t, 3, nil)
@@ -59,10 +60,10 @@ func TestWriteSurvivesLateReportOfQuorumLoss(t *testing.T) {
 	})
 }
 
-// A node makes a change without quorum, and then gains quorum without a majority. A client repeats the
-// request, which now changes nothing, and the node acknowledges it. Meanwhile the other nodes have
-// begun a later term as a majority, but have written nothing. The acknowledged change must survive the
-// merge.
+// This test checks that a change survives a merge once it has been acknowledged in a minor term. Node 3 is
+// isolated and makes the change without quorum. Meanwhile nodes 1 and 2 establish a later major term, but write
+// nothing. Node 3 then gains quorum without a majority. A client repeats the request, which now changes nothing,
+// and node 3 acknowledges it. Finally, all nodes restart and merge.
 func TestWriteAcknowledgedWithoutMajoritySurvivesMerge(t *testing.T) {
 	write := cib.Request{Op: cib.OpModify, Section: "resources", CanCreate: true, Data: []byte(`<primitive id="again" class="lsb" type="x"/>`)}
 	retry := write

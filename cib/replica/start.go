@@ -48,7 +48,7 @@ func Start(cfg Config) *Core {
 		document.SetVersions(root, 0, 0, 0)
 		document.Set(root, "cib-last-written", cfg.Now.Format(operation.WrittenLayout))
 	}
-	// The stored status, DC and quorum may be outdated, so clear them.
+	// Clear the stored status section, dc-uuid and have-quorum, because they might be outdated.
 	statusOf(root).Child = nil
 	document.Unset(root, "dc-uuid")
 	document.Set(root, "have-quorum", "0")

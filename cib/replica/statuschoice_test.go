@@ -11,9 +11,10 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// All nodes but node 1 lose power at once. Some of them boot, and form a ring without quorum before they merge
-// with node 1. Their status section is new, and must not replace the status section of node 1. Otherwise the
-// ticket is dropped, and the cluster forgets what the absent nodes were running.
+// This test checks that the status section of a running node wins a merge against the new status section of
+// rebooted nodes. All nodes except node 1 lose power at the same time. Some of them boot and form a ring without
+// quorum, and then merge with node 1. If their new status section won, node 1's ticket would be dropped, and the
+// cluster would no longer know which resources the absent nodes were running.
 func TestMergePrefersStatusOfSurvivorOverRebootedNodes(t *testing.T) {
 	for name, tc := range map[string]struct{ nodes, rebooted, updates int }{
 		"control":                             {nodes: 3, rebooted: 1},
@@ -46,9 +47,10 @@ func TestMergePrefersStatusOfSurvivorOverRebootedNodes(t *testing.T) {
 	}
 }
 
-// The status section of a paused node must lose a merge if the cluster has moved on, even though that node still
-// claims quorum. Node 3 is paused while node 2 is down, so it never sees a loss of quorum. Nodes 1 and 2 then form a
-// majority and are granted a ticket. Node 2 fails again, and node 3 resumes and merges with node 1.
+// This test checks that the status section of a paused node loses a merge if the cluster has continued without
+// that node, even though the node still claims to have quorum. Node 3 is paused while node 2 is down, and never
+// notices that it has lost quorum. Node 2 returns, and nodes 1 and 2 form a majority and are granted a ticket.
+// Node 2 fails again, and node 3 resumes and merges with node 1.
 func TestStatusSectionOfPausedNodeLosesMerge(t *testing.T) {
 	w := newRunningCluster(t, 3, nil)
 	w.quiet = true

@@ -9,8 +9,10 @@ import (
 	"github.com/quorate/quorate/cib"
 )
 
-// In a two_node cluster, node 2 acknowledges a write while node 1 is down. Node 1 then runs alone, and a client deletes
-// failed operations from its status section, which has none. That must not outrank the write of node 2.
+// This test checks that a deletion in the status section that matches nothing does not make an outdated document
+// win a merge. In a two_node cluster, one node acknowledges a write while its peer is down. The outdated peer then
+// runs alone, and a client asks it to delete all failed operations, of which there are none. The write must
+// survive the merge. The test runs once with each node as the writer.
 func TestStatusDeletionThatChangesNothingDoesNotOutrankAWrite(t *testing.T) {
 	for name, path := range map[string]string{
 		"control":     "//lrm_resource[lrm_rsc_op[@rc-code='1']]",

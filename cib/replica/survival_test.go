@@ -25,9 +25,9 @@ func (w *simCluster) wantNothingLost() {
 	}
 }
 
-// A node with an outdated CIB runs for a while with a node list that contains only itself,
-// and receives no writes. It must not replace the other nodes' acknowledged writes when it
-// rejoins.
+// This test checks that an outdated node cannot replace acknowledged writes merely because it has run alone. Node
+// 3 misses some writes. It then runs for a while with a node list that contains only itself, but receives no
+// writes. The missed writes must survive when node 3 rejoins the other nodes.
 func TestAcknowledgedWritesSurviveWhenStaleNodeRejoins(t *testing.T) {
 	w := newRunningCluster(t, 3, nil)
 	first, second, stale := w.nodes[0], w.nodes[1], w.nodes[2]
@@ -47,8 +47,9 @@ func TestAcknowledgedWritesSurviveWhenStaleNodeRejoins(t *testing.T) {
 	w.wantNothingLost()
 }
 
-// A node runs "cibadmin --upgrade", which increments admin_epoch, and loses power before the other nodes receive the
-// request. When it returns, its CIB must not replace the writes that the others have acknowledged since.
+// This test checks that an unacknowledged schema upgrade does not win a merge, although "cibadmin --upgrade"
+// increments admin_epoch. Node 3 stores the upgrade, and loses power before the other nodes receive the request.
+// Nodes 1 and 2 then acknowledge writes, which must survive when node 3 returns.
 func TestLaterWritesSurviveInterruptedSchemaUpgrade(t *testing.T) {
 	w := newRunningCluster(t, 3, nil)
 	origin := w.nodes[2]
@@ -77,9 +78,9 @@ func TestIsolatedNodeCannotEraseClusterConfiguration(t *testing.T) {
 	w.wantNothingLost()
 }
 
-// A late acknowledgement (echo) from an earlier group must not count for a write in the current group, even if both
-// groups have the same identifying tag. They get the same tag here because a replica joins and leaves during one
-// synchronization.
+// This test checks that a late acknowledgement (echo) from an earlier group does not count for a write in the
+// current group, even if both groups are identified by the same tag. The groups get the same tag here because node
+// 3's replica joins and leaves again during one synchronization.
 func TestReplicaIgnoresEchoFromEarlierMembership(t *testing.T) {
 	w := newRunningCluster(t, 3, nil)
 	origin, slow, third := w.nodes[0], w.nodes[1], w.nodes[2]
@@ -113,8 +114,7 @@ func TestReplicaIgnoresEchoFromEarlierMembership(t *testing.T) {
 	}
 	slow.paused = false
 	w.drain(slow)
-	// The second node stores the proposed election term. The message that reports this reaches the group only
-	// after the next write does.
+	// Node 2 stores the proposed term, but the next write reaches the group before node 2's promise does.
 	w.createResource(origin)
 	id := origin.asked[origin.next]
 	w.save(slow)

@@ -24,13 +24,12 @@ type syncState struct {
 	ticks  int                                   // ticks since the last progress
 	// The restarts field counts the stalled transfers since the last complete synchronization.
 	restarts int
-	// The standIns field holds a substitute [statement] for each unresponsive member. The substitute is copied
-	// from a member that has the same document, and carries the unresponsive member's attributes. It is used only
-	// to restore those attributes.
+	// The standIns field holds a substitute [statement] for each unresponsive member. The substitute is a copy of
+	// the statement of a responsive member that has the same document, with the unresponsive member's attributes
+	// filled in. It is used only to restore those attributes.
 	standIns statements
-	// The unsent field holds the description of this member's document until the description is
-	// sent. A member that resumes from a snapshot delays sending until the other members of its
-	// previous group have joined.
+	// The unsent field holds this member's [statement] until the statement is sent. A member that resumes from a
+	// snapshot delays its statement until the other members of its previous group have joined.
 	unsent *statement
 	voters []messaging.MemberID // the members whose statements are ranked
 	chosen *choice
@@ -190,8 +189,9 @@ func (c *Core) tryChoose() {
 // the group to continue without them. All members receive that instruction at the same position in
 // the message order, so an unresponsive member reaches the same result when it resumes.
 //
-// A member may ask to skip the unresponsive members only if it was previously in a group with all of them. It is then
-// sure to have every write that they acknowledged (virtual synchrony). Without this rule, the following could happen:
+// A member is allowed to ask the group to skip the unresponsive members only if it was previously in a group with
+// all of them. Such a member is sure to have every write that the unresponsive members acknowledged (virtual
+// synchrony). Without this rule, the following could happen:
 //
 //  1. Nodes 1 and 2 change the configuration while node 3 is down.
 //  2. Both hang, and node 3 starts with its old document and joins them.
@@ -199,7 +199,7 @@ func (c *Core) tryChoose() {
 func (c *Core) checkSyncProgress() {
 	c.sync.ticks++
 	if c.sync.chosen != nil {
-		// Each restart doubles the wait, in case the links are too slow for it.
+		// Each restart doubles the timeout, in case the links are too slow to complete the transfer in time.
 		if c.sync.ticks%(restartSyncAfter<<min(c.sync.restarts, maxSyncBackoff)) == 0 {
 			c.notice(1, "restarting CIB synchronization because the chosen nodes did not deliver a usable CIB in time",
 				"config_from", c.sync.chosen.config.Node, "status_from", c.sync.chosen.status.Node)
@@ -233,9 +233,10 @@ func (c *Core) checkSyncProgress() {
 	}
 }
 
-// speakFor lowers the protocol version that this member offers to one that the unresponsive members
-// support, and sends its [statement] again if necessary. Otherwise those members could be excluded,
-// because the negotiation considers only the offers of responsive members.
+// speakFor lowers the highest protocol version that this member offers, so that the unresponsive members support
+// that version too. If the offer changes, it sends this member's [statement] again. Without the lower offer, the
+// unresponsive members could be excluded, because the negotiation considers only the versions that responsive
+// members offer.
 func (c *Core) speakFor(unresponsive []protocol.Range) {
 	st := c.sync.states[c.self]
 	offered := st.Max

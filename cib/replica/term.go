@@ -23,15 +23,16 @@ type quorumState struct {
 	// true if the member has stored the term.
 	promises    map[messaging.MemberID]bool
 	established bool
-	// The minor field is the [term] that the group agreed on while it had quorum but no majority. That term
-	// stays valid even if a node without a running replica joins the ring. This happens at every restart,
-	// because a node joins the ring before its replica joins the group.
+	// The minor field is the [term] that the group agreed on while it had quorum but no majority. That term stays
+	// valid even if a node joins the ring without a running replica. Every restarted node is briefly in that
+	// state, because it joins the ring before its replica joins the group.
 	minor term
 	// The stamped flag is set if the document's latest change has been given a write number ([stamp]) under this
 	// quorum state.
 	stamped bool
-	// The heldChange flag is set if a controller has changed the configuration since the latest stamp. Such a change
-	// gets no stamp of its own, but an administrator's write may repeat it.
+	// The heldChange flag is set if a controller has changed the configuration after the latest [stamp] was
+	// assigned. A controller's change gets no stamp. If an administrator's write then requests the same change,
+	// that write needs a stamp although it changes nothing.
 	heldChange bool
 }
 
@@ -55,19 +56,20 @@ func (c *Core) resetQuorumState() {
 	c.reportRing()
 }
 
-// leaveTerm is called when this replica may have missed writes. It stops the replica from acknowledging or numbering
-// configuration writes (see [stamp]) until the next group forms, which always happens. Further write numbers could
-// make this replica's document look newer than those of the departed members. A merge could then drop a write that
-// those members acknowledged.
+// leaveTerm stops the replica from acknowledging or numbering configuration writes (see [stamp]) until the next
+// group forms. It is called when this replica might have missed writes, and a new group always follows in that
+// case. If the replica kept numbering writes, its document could look newer than the documents of the departed
+// members. A merge could then drop a write that those members acknowledged.
 func (c *Core) leaveTerm() {
 	c.reports = nil
 	c.setQuorumState(quorumState{})
 }
 
-// isMajority reports whether the present nodes are certain to have every write that a majority acknowledged. They
-// must be a majority of the configured nodes. Normally they must also include most of the previous voters, which are
-// the nodes that were configured when a majority last established a term, and most of record.NextVoters. A voter that has
-// lost its disk is ignored. The second condition can be waived if no node is absent.
+// isMajority reports whether the present nodes are certain to have every write that a majority acknowledged. Two
+// conditions must hold. First, the present nodes must be a majority of the configured nodes. Second, they must
+// include a majority of the previous voters (record.Voters) and of record.NextVoters. The previous voters are the
+// nodes that were configured in the latest major term. A voter that has lost its disk does not count as present.
+// The second condition can be waived if all configured nodes are present.
 func (c *Core) isMajority(present, nodes []messaging.NodeID) bool {
 	n := countIn(present, nodes)
 	if 2*n <= len(nodes) {
@@ -81,10 +83,10 @@ func (c *Core) isMajority(present, nodes []messaging.NodeID) bool {
 	if hasMostOf(voters) && hasMostOf(c.record.NextVoters) {
 		return true
 	}
-	// Most of the previous voters have lost their disks or were removed from the node list. A
-	// removed voter may still have a newer document. The group therefore counts as a majority only
-	// if all configured nodes are present. In addition, either all previous voters must be present,
-	// or the document must have been written since it last had a majority.
+	// Too many of the previous voters have lost their disks or were removed from the node list. A removed voter
+	// might still have a newer document. The group therefore counts as a majority only if all configured nodes are
+	// present. In addition, either all previous voters must be present, or the document must have been written in
+	// a minor term that followed its latest major term.
 	written := c.record.Written.Term
 	writtenSince := written.Minor > 0 && written.Major == c.record.Term.Major
 	return n == len(nodes) && (countAmong(present, voters) == len(voters) || writtenSince)
@@ -106,9 +108,13 @@ func (c *Core) proposeTerm(t term, seed string) {
 	c.promiseAt = c.persisted
 }
 
-// proposeVoters adds a new or changed node list to the promise of a major term. A node that stores only the promise then knows
-// that its former voters may no longer be enough. The members count as voters from now on, because otherwise the same group
-// could not repeat the proposal. That is safe, because they store the group's document with the promise.
+// proposeVoters records a new or changed node list as part of the promise of a major term (record.NextVoters). If
+// a node stores the promise but never learns that the term was established, it still knows that a majority of the
+// previous voters might not be enough.
+//
+// The members count as voters from this point on. Otherwise the same group could not propose the term again,
+// because it would lack a majority of the new list. Counting them is safe, because each member stores the group's
+// document together with the promise.
 func (c *Core) proposeVoters() {
 	c.record.NextVoters = nil
 	if !sameCluster(c.record.Voters, c.auth.nodes) {
@@ -152,8 +158,10 @@ func (c *Core) onPromise(from messaging.MemberID, m message) {
 	c.answerCompletedWrites()
 }
 
-// informsFormerVoters reports whether every majority of the former voters includes a node that has stored a changed node
-// list, or that the list removes. Otherwise the former voters could later form a major term that lacks the writes of this one.
+// informsFormerVoters reports whether enough of the previous voters have stored the promise of a term that changes
+// the node list. Every possible majority of the previous voters must include a node that has stored the new list,
+// or a node that is not in the new list. Otherwise the previous voters could later establish a major term that
+// lacks the writes of the proposed term.
 func (c *Core) informsFormerVoters(stored []messaging.NodeID) bool {
 	voters, next := c.record.Voters, c.record.NextVoters
 	if c.auth.standing != standingMajority || len(next) == 0 || len(stored) == len(c.members) {
@@ -186,9 +194,10 @@ func (c *Core) establishTerm() {
 	c.notice(0, "term established", "term", c.auth.term.String(), "members", len(c.members), "nodes", len(c.auth.nodes))
 }
 
-// disksNeeded returns how many members must have a write or a [term] on disk. The first result is the normal
-// requirement. The second is a minimum that is enough if the disks of all other members have failed. If the group has
-// a majority, either number guarantees that any later majority includes a member that has stored the write or term.
+// disksNeeded returns how many members must have a write or a [term] on disk. The result wanted is the normal
+// requirement. The result least is a lower requirement, which applies if the disks of all other members have
+// failed. If the group has a majority, both numbers guarantee that any later majority includes a member that has
+// stored the write or term.
 func (c *Core) disksNeeded() (wanted, least int) {
 	if c.auth.standing < standingQuorum {
 		return len(c.members)/2 + 1, 1
@@ -231,15 +240,16 @@ func (c *Core) stampWeak(isChange bool) {
 	written, latest := &c.record.Written, term{}
 	switch {
 	case len(c.auth.nodes) <= 2:
-		// Advance the document's [stamp] to the last proposed term. Otherwise the other node could win a merge with
-		// writes from that term that this node never received. Those writes can be discarded: no majority has
-		// acknowledged them, because a majority needs both nodes.
+		// Advance the document's [stamp] to the last proposed major term. Otherwise the peer could win a merge
+		// with writes from that term that this node never received. It is safe to discard such writes. They cannot
+		// have been acknowledged by a majority, because a majority needs both nodes.
 		latest.Major = c.record.Promised.Major
 	case isChange:
 		// Advance the stamp to the latest major term, so that an unacknowledged write of an earlier term cannot win.
 		latest.Major = c.record.lastMajor()
 	default:
-		// A write that changed nothing keeps its term, because it must not outrank the weak writes of an absent node.
+		// Do not advance the stamp's term for a write that changed nothing. Otherwise that write would outrank the
+		// weak writes of an absent node, which might be real changes.
 		c.record.Repeated = term{Major: c.record.lastMajor()}
 	}
 	if written.Term.compare(latest) < 0 {
@@ -249,13 +259,15 @@ func (c *Core) stampWeak(isChange bool) {
 	c.auth.stamped = true
 }
 
-// stampUnchanged handles a configuration write that changed nothing, and reports whether the replication metadata
-// must be stored. The write may repeat a change that was first made without quorum, or by a controller. The
-// change is now being acknowledged, so a later merge must not discard it.
+// stampUnchanged handles a configuration write that changed nothing, and reports whether the replication record
+// must be stored. The write might have changed nothing because the same change was made earlier, either without
+// quorum or by a controller. The client is about to be told that the change has succeeded, so a later merge must
+// not discard the change.
 //
-// In a minor [term], the write gets a write number ([stamp]) for that purpose. A major term already makes a merge
-// prefer the document, so in that case the term is only noted in record.Repeated. The exception is a controller's
-// change within the major term, because other documents of the same term may lack it.
+// In a minor [term], the write is protected by giving it a write number ([stamp]). In a major term, a merge
+// prefers the document anyway, so the method only notes the term in record.Repeated. However, if a controller has
+// changed the configuration during the major term, the write gets a stamp, because other documents from the same
+// term might lack the controller's change.
 func (c *Core) stampUnchanged(origin messaging.MemberID) bool {
 	isMajor := c.auth.established && c.auth.standing == standingMajority
 	if isMajor && !c.auth.heldChange && c.record.lastWriteTerm() != c.auth.term {
@@ -284,9 +296,9 @@ func (c *Core) claimsQuorum(sameGroup bool) bool {
 		return true // the ring has confirmed the quorum, and writes have been acknowledged with it
 	}
 	if c.fresh.hadAllWrites && c.record.Written.withoutMajority() && isConfigured(c.root) {
-		// This replica may have acknowledged a write that the joining members lack, so claim quorum even though no
-		// term is established. This situation arises when a joining node has just booted: the group has no
-		// established term from the time that node enters the ring until its replica has joined.
+		// This replica might have acknowledged a write that the joining members lack, so claim quorum even though
+		// no term is established. This case arises when a joining node has just booted. Between the time that the
+		// node enters the ring and the time that its replica joins, the group has no established term.
 		return true
 	}
 	// Claim quorum if the group was a majority at its last synchronization. Even if it has shrunk since,

@@ -58,10 +58,10 @@ func (d doubts) with(grant, ticket string) doubts {
 	return all
 }
 
-// A denials map counts the requests to revoke a ticket that the replicas did not know to be granted. A merge must
-// still honor such a request, because the replicas may have lost their status section while another partition holds
-// the ticket. Each key combines the ticket and the revoking node, so that two partitions never increment the same
-// count. The map is never modified once it is in use.
+// A denials map counts the requests to revoke a ticket that was not granted as far as the replicas knew. A merge
+// must still honor such a request, because the replicas might have lost their status section while another
+// partition holds the ticket. Each key combines the ticket and the revoking node, so that two partitions never
+// increment the same count. The map is never modified once it is in use.
 type denials map[string]uint64
 
 // maxDenials bounds the number of keys in a denials map.
@@ -99,10 +99,10 @@ func (d denials) exceed(known denials, ticket string) bool {
 	return false
 }
 
-// supersedesDenials reports whether the ticket revocations counted in the other record (see [denials]) are obsolete,
-// so that a merge must ignore them. Both records must belong to the same document. The revocations are obsolete if a
-// majority has since begun a new [term]. That majority knew of every revocation that an earlier majority had
-// acknowledged, so any grant that it made is newer.
+// supersedesDenials reports whether a merge must ignore the ticket revocations that the record other counts (see
+// [denials]). Both records must belong to the same document. The revocations are obsolete if r shows that a
+// majority began a new [term] after they were made. That majority knew of every revocation that an earlier
+// majority had acknowledged, so any grant in the new term is more recent than those revocations.
 //
 // The revocations still count if the other record's latest term is a minor one (quorum without a majority). A group
 // in a minor term can run at the same time as the majority, so it may have revoked a ticket after the majority
@@ -138,10 +138,11 @@ func (c *Core) trackTickets(old *etree.Element, origin messaging.MemberID, seq u
 	return revoked
 }
 
-// mayRevoke reports whether the write that was just applied might be a ticket revocation: it changed, deleted or
-// named a ticket that is now not granted. The client will rely on the revocation, so the write must be on disk before
-// it is acknowledged. This applies even if the ticket already appeared to be revoked, because this replica's status
-// section may be outdated, or the earlier revocation may not be on disk yet.
+// mayRevoke reports whether the write that was just applied might be a ticket revocation. That is the case if the
+// write changed, deleted or named a ticket, and the ticket is not granted after the write. The client will rely on
+// the revocation, so the write must be on disk before it is acknowledged. This holds even if the ticket was
+// already shown as revoked, because this replica's status section might be outdated, or the earlier revocation
+// might not be on disk yet.
 func (c *Core) mayRevoke(old *etree.Element, data []byte) bool {
 	for before := range document.Children(ticketsOf(old), "ticket_state") {
 		id := document.ID(before)
@@ -197,9 +198,9 @@ func (c *Core) revokeDoubtedGrants(next grants) (revoked bool) {
 // tickets in that section then cannot be trusted: the other members may have begun to revoke them, and lost power
 // before they finished.
 //
-// A later minor [term] alone does not prove that the cluster continued, because with two_node both sides may have
-// kept quorum. A section is also not outdated merely because it comes from a snapshot, or from a replica that had
-// dropped out of its group.
+// A later minor [term] alone does not prove that the cluster continued without the member, because with two_node
+// both sides might have kept quorum. Nor is it proof that the section comes from a snapshot, or from a replica
+// that had dropped out of its group.
 func (c *Core) isOutdated(source statement) bool {
 	own := source.Record
 	if source.InTerm || own.ID != c.record.ID {
@@ -208,11 +209,13 @@ func (c *Core) isOutdated(source statement) bool {
 	return own.Promised.Major < c.record.Term.Major || source.LostQuorum && own.Term.compare(c.record.Term) < 0
 }
 
-// revokeEndedGrants removes the ticket grants that a merged document must not keep, and reports whether
-// it changed the document. A ticket is revoked if any member knows that its grant has ended, or knows
-// of a revocation that the chosen status section has missed. If there is no revocation but the section
-// is outdated, the ticket's state becomes unknown. Unlike a revocation, that does not end the grant in
-// other partitions (see [doubts]).
+// revokeEndedGrants removes the ticket grants that a merged document must not keep, and reports whether it changed
+// the document. It revokes a ticket if any member knows that the grant has ended, or knows of a revocation that
+// the chosen status section has missed.
+//
+// If the ticket was not revoked but the chosen section is outdated, the method only removes the ticket's "granted"
+// attribute, which makes the ticket's state unknown. Unlike a revocation, this does not end the grant in other
+// partitions (see [doubts]).
 func (c *Core) revokeEndedGrants(root *etree.Element, source statement) bool {
 	changed, outdated := false, c.isOutdated(source)
 	for ticket := range document.Children(ticketsOf(root), "ticket_state") {
@@ -251,7 +254,7 @@ func (c *Core) revocationOf(ticket string, source statement) string {
 	return ""
 }
 
-// Reasons why a replica loses a grant without a revocation.
+// These are the reasons that a replica logs when it drops a ticket that no client is known to have revoked.
 const (
 	noSnapshot     = "the node or its cluster stack was restarted, or cibd left no snapshot"
 	oldSnapshot    = "cibd was down for too long to use its snapshot"
@@ -264,8 +267,8 @@ const (
 	unorderedRevocation = "a client revoked it on nodes that did not know of the grant, possibly after the grant"
 )
 
-// reportDroppedGrants logs each of the earlier grants whose ticket is no longer granted. The message
-// gives the reason argument, unless a client is known to have revoked the ticket.
+// reportDroppedGrants logs a message for each ticket in earlier that is no longer granted. If a client is known to
+// have revoked the ticket, the message says so. Otherwise the message gives the reason that the caller passes.
 func (c *Core) reportDroppedGrants(earlier grants, reason string) {
 	for _, id := range slices.Sorted(maps.Keys(earlier)) {
 		switch {

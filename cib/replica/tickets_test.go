@@ -60,9 +60,10 @@ func TestFencedNodeDoesNotRevokeTicketOfSurvivor(t *testing.T) {
 	}
 }
 
-// An acknowledged ticket revocation must survive a power loss even if the disks are slow. Node 3 is isolated while
-// the ticket is granted. The majority revokes the ticket and loses power. The merge with node 3 must not bring the
-// grant back if the revocation was acknowledged.
+// This test checks that an acknowledged ticket revocation survives a power loss even if the disks are slow. The
+// ticket is granted, and node 3 is then isolated. Nodes 1 and 2 revoke the ticket and lose power. Node 1 restarts
+// and merges with node 3, which still has the grant. If the revocation was acknowledged, the ticket must not be
+// granted after the merge.
 func TestTicketRevocationSurvivesSlowDisks(t *testing.T) {
 	withControl(t, "slow disks", func(t *testing.T, slow bool) {
 		w := newRunningCluster(t, 3, nil)
@@ -91,9 +92,10 @@ func TestTicketRevocationSurvivesSlowDisks(t *testing.T) {
 	})
 }
 
-// A node with quorum but no majority receives a ticket revocation twice, and loses power before it has
-// stored either request. Neither is acknowledged. The other node still has the grant, but has lost
-// quorum, so the merge must not restore the ticket from it.
+// This test checks that a merge does not restore a ticket from a node that has lost quorum, even if the revocation
+// never reached a disk. A two-node cluster with a granted ticket splits, and only node 1 keeps quorum. Node 1
+// receives the revocation twice, and loses power before it has stored or acknowledged either request. Node 1 then
+// restarts and merges with node 2, which still has the grant.
 func TestTicketRevocationSurvivesPowerLoss(t *testing.T) {
 	w := newRunningCluster(t, 2, nil)
 	first, second := w.nodes[0], w.nodes[1]
@@ -117,9 +119,10 @@ func TestTicketRevocationSurvivesPowerLoss(t *testing.T) {
 	}
 }
 
-// The cluster has two_node enabled and wait_for_all disabled. Node 2 boots twice while it is isolated, and has
-// quorum each time. It ends up with a later minor term than node 1, and without the ticket grant. The merge must
-// keep node 1's grant unless a client has revoked the ticket.
+// This test checks that a merge with a rebooted node keeps a ticket, unless a client has revoked the ticket on
+// that node. The cluster has two_node enabled and wait_for_all disabled, and node 1 holds the ticket. Node 2 is
+// isolated and reboots twice, and has quorum after each boot. Node 2 therefore has a later minor term than node 1,
+// but does not know of the grant.
 func TestMergeWithRebootedNodeKeepsTicketUnlessRevoked(t *testing.T) {
 	for _, tc := range []struct{ revoked, losesPower bool }{{false, false}, {true, false}, {true, true}} {
 		t.Run(fmt.Sprintf("%+v", tc), func(t *testing.T) {

@@ -9,8 +9,10 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// Node 3 is switched off, and the disk of node 2 fails. Two nodes are added, and the last one makes a write. After a
-// shutdown, the disk is repaired and node 5 is replaced. Nodes 2, 3 and 5 start first and receive no writes.
+// This test checks that no acknowledged write is lost if a cluster without a node list grows while one disk is
+// failing. Node 3 is switched off, and node 2's disk fails. Nodes 4 and 5 are added, and node 5 receives a write.
+// The cluster is shut down, node 2's disk is repaired, and node 5's disk is wiped. Nodes 2, 3 and 5, none of which
+// has the write, then start several times without receiving any writes. Finally, all nodes merge.
 func TestWriteSurvivesIfAClusterWithoutANodeListGrowsWhileADiskFails(t *testing.T) {
 	withControl(t, "no node list", func(t *testing.T, noList bool) {
 		w := newSimCluster(t, 1, 5)
@@ -39,8 +41,11 @@ func TestWriteSurvivesIfAClusterWithoutANodeListGrowsWhileADiskFails(t *testing.
 	})
 }
 
-// Three nodes take over a configuration from Pacemaker. Node 1 loses power after it has stored the promise of the first
-// term. The others accept a write. Node 3 is later replaced, and starts together with node 1. Nobody writes to these two.
+// This test checks that an acknowledged write survives if a node crashes before it has stored the cluster's first
+// term. Three nodes start with a configuration from Pacemaker. Node 1 stores its promise of the first term, and
+// loses power before it has stored that the term is established. Nodes 2 and 3 acknowledge a write. Node 3's disk
+// is then wiped, and nodes 1 and 3 start twice without receiving any writes. The write must survive when node 2
+// returns.
 func TestWriteSurvivesIfANodeCrashesBeforeItStoresTheFirstVoters(t *testing.T) {
 	withControl(t, "the term is not stored", func(t *testing.T, early bool) {
 		source := newRunningCluster(t, 1, nil)
@@ -71,9 +76,11 @@ func TestWriteSurvivesIfANodeCrashesBeforeItStoresTheFirstVoters(t *testing.T) {
 	})
 }
 
-// Node 3 is switched off, and the disk of node 2 is full. Node 2 is rebooted twice, which does not help, so only node 1
-// stores the proposed terms. After a shutdown and a repair, nodes 2 and 3 accept a write. Node 1 then gets quorum
-// without them and receives no writes.
+// This test checks that an outdated node does not win a merge merely because it has promised a later term. Node 3
+// is switched off, and node 2's disk is full. Node 2 is rebooted twice, and each time only node 1 can store the
+// proposed term. The cluster is shut down and node 2's disk is repaired. Nodes 2 and 3 start and acknowledge a
+// write. Node 1 later gains quorum without that write, through a wiped node 3 or a shortened node list, but
+// receives no writes. The write must survive when all nodes merge.
 func TestWriteSurvivesIfAnOutdatedNodeHasPromisedALaterTerm(t *testing.T) {
 	all := []int{1, 2, 3}
 	for name, startOutdated := range map[string]func(w *simCluster){
@@ -110,9 +117,11 @@ func TestWriteSurvivesIfAnOutdatedNodeHasPromisedALaterTerm(t *testing.T) {
 	}
 }
 
-// A power failure leaves a promise on node 3 alone. The cluster restarts without it and with two more nodes. Node 2
-// crashes after it has stored the promise with the longer list, and the others accept a write. Node 5 is replaced, and
-// starts together with nodes 2 and 3. The merge of their records must keep the longer list.
+// This test checks that a merge keeps a promised node list (record.NextVoters) even if another node has stored a
+// different promise. Only node 3 stores the promise of a new term before a power failure. The cluster restarts
+// without node 3, and with the new nodes 4 and 5. Node 2 stores a promise with the five-node list and crashes.
+// Nodes 1, 4 and 5 acknowledge a write. Node 5's disk is then wiped, and nodes 2, 3 and 5 start. Their merged
+// record must keep the five-node list, or the write could be lost.
 func TestMergeKeepsThePromisedNodeListDespiteAnotherPromise(t *testing.T) {
 	withControl(t, "node 3 has stored a promise", func(t *testing.T, hasPromise bool) {
 		w := newSimCluster(t, 1, 5)
@@ -152,7 +161,8 @@ func TestMergeKeepsThePromisedNodeListDespiteAnotherPromise(t *testing.T) {
 	})
 }
 
-// Node 3 has died, and the disk of node 2 is full. Node 3 is replaced by node 4, so two of three disks work.
+// replacedWhileADiskIsFull returns a three-node cluster in which node 3 has died and has been replaced by node 4.
+// If isFull is set, node 2's disk is full from before the replacement, so only two of the three disks work.
 func replacedWhileADiskIsFull(t *testing.T, isFull bool) *simCluster {
 	w := newSimCluster(t, 1, 4)
 	w.quiet = true
@@ -182,7 +192,9 @@ func TestTwoOfThreeDisksAcceptWritesAfterANodeWasReplaced(t *testing.T) {
 	})
 }
 
-// Node 2 is then reinstalled, and all three nodes run with healthy disks. Any two of them must be able to recover.
+// This test checks that a cluster tolerates the loss of one node after two nodes have been replaced in turn. Node
+// 3 is replaced by node 4 while node 2's disk is full. Node 2 is then reinstalled, and all three nodes run with
+// healthy disks. After a power failure, only nodes 1 and 4 start. They must treat their CIB as up to date.
 func TestClusterToleratesALostNodeAfterTwoNodesWereReplacedInTurn(t *testing.T) {
 	withControl(t, "one disk was full", func(t *testing.T, isFull bool) {
 		w := replacedWhileADiskIsFull(t, isFull)
@@ -200,9 +212,11 @@ func TestClusterToleratesALostNodeAfterTwoNodesWereReplacedInTurn(t *testing.T) 
 	})
 }
 
-// Node 3 is switched off, and the disk of node 2 is full. Two nodes are added, and node 2 is switched off for repair.
-// The administrator then stops the cluster and takes the two new nodes out of the node list again. Nobody has written
-// anything meanwhile. Nodes 2 and 3 start first and accept a write, which must survive when node 1 joins them.
+// This test checks that an acknowledged write survives after an unfinished attempt to add nodes has been reverted.
+// Node 3 is switched off, and node 2's disk is full. Nodes 4 and 5 are added, and node 2 is switched off for
+// repair. The administrator then stops the cluster and removes nodes 4 and 5 from the node list. No client has
+// written anything during these steps. Nodes 2 and 3 start first and receive a write. If they acknowledge the
+// write, it must survive when node 1 joins them.
 func TestWriteSurvivesIfAStalledGrowthIsUndone(t *testing.T) {
 	withControl(t, "the disk is full", func(t *testing.T, isFull bool) {
 		w := newSimCluster(t, 1, 5)

@@ -20,8 +20,9 @@ type errorCounter struct {
 
 func (c *errorCounter) Fatalf(string, ...any) { c.count++ }
 
-// A status write declares a namespace prefix on its <status> element, but the declaration is not
-// copied into the document. An outdated node then joins and must be able to synchronize.
+// This test checks that an XML namespace prefix in a status write does not break a later synchronization. The
+// write declares the prefix on its <status> element and uses it in a child element. The declaration is not copied
+// into the document. Node 3, which is outdated, then joins and must be able to synchronize.
 func TestNamespaceInStatusWriteDoesNotBreakSynchronization(t *testing.T) {
 	withControl(t, "prefixed attribute", func(t *testing.T, prefixed bool) {
 		w := newRunningCluster(t, 3, nil)

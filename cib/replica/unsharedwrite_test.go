@@ -9,8 +9,8 @@ import (
 	"github.com/quorate/quorate/cib"
 )
 
-// crashDuringWrite lets a node store its own write and lose power before any other node receives it. It returns the ID
-// of the resource that the unacknowledged write creates.
+// crashDuringWrite makes node n store a write that creates a resource, and powers n off before any other node
+// receives the write. The write is never acknowledged. The function returns the ID of the resource.
 func (w *simCluster) crashDuringWrite(n *node) string {
 	w.createResource(n)
 	w.handle(n, &Deliver{From: n.member, Body: w.sent[n.id][0]})
@@ -20,7 +20,8 @@ func (w *simCluster) crashDuringWrite(n *node) string {
 	return n.asked[n.next]
 }
 
-// newRestartedCluster returns a cluster with the given node list and one spare machine. Its term has no write yet.
+// newRestartedCluster returns a cluster with the given node list, plus one spare machine that is not in the list.
+// The cluster has just been restarted, so nothing has been written in its current term.
 func newRestartedCluster(t *testing.T, list ...int) *simCluster {
 	w := newSimCluster(t, 1, len(list)+1)
 	w.quiet = true
@@ -30,7 +31,7 @@ func newRestartedCluster(t *testing.T, list ...int) *simCluster {
 	return w
 }
 
-// addSpareNode adds the last machine to the node list, and then starts it.
+// addSpareNode adds the spare machine (see newRestartedCluster) to the node list, and then starts that machine.
 func (w *simCluster) addSpareNode() {
 	spare := w.nodes[len(w.nodes)-1]
 	spare.absent = false
@@ -39,9 +40,11 @@ func (w *simCluster) addSpareNode() {
 	w.drain()
 }
 
-// Node 3 of four crashes while it creates a resource, and a fifth node is added. The administrator deletes the resource
-// to be sure, which changes nothing. A majority stores and acknowledges the deletion, and all nodes lose power before
-// node 1 has stored it. The resource must not return, in whatever order the nodes start.
+// This test checks that a deletion that changed nothing survives even if one node has not stored it. In a
+// four-node cluster, node 3 crashes while it creates a resource that no other node receives. A fifth node is
+// added. The administrator deletes the resource in case it was created. A majority stores and acknowledges the
+// deletion, and all nodes lose power before node 1 has stored it. The resource must not reappear, regardless of
+// the order in which the nodes start.
 func TestNoOpWriteOfAMajoritySurvivesAMergeWithALaggingDisk(t *testing.T) {
 	for name, order := range map[string][]int{
 		"the crashed node starts second": {1, 3, 2, 4, 5},
@@ -77,8 +80,10 @@ func TestNoOpWriteOfAMajoritySurvivesAMergeWithALaggingDisk(t *testing.T) {
 	}
 }
 
-// Node 3 of three crashes during a write, and a fourth node is added. The administrator stops cibd on node 4, which stays
-// in the ring, and makes a write. Both replicas that store the write keep running, so it must survive node 3's return.
+// This test checks that a weak write (see stamp.Weak) wins a merge against an unacknowledged write that was made
+// under an earlier node list. In a three-node cluster, node 3 crashes during a write that no other node receives.
+// Node 4 is added, and the administrator stops its cibd but leaves the node in the ring. Nodes 1 and 2 then
+// acknowledge a write. Both keep running, so that write must survive when node 3 returns.
 func TestWeakWriteSurvivesAnUnacknowledgedWriteWithAnOlderNodeList(t *testing.T) {
 	withControl(t, "the node is added after the crash", func(t *testing.T, late bool) {
 		w := newRestartedCluster(t, 1, 2, 3)

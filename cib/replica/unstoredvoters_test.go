@@ -8,9 +8,10 @@ import (
 	"testing"
 )
 
-// grownCluster starts the first nodes and adds the others one at a time. The disk of one original node fails, either
-// before or after the cluster grows. The last node then makes a write. It must be acknowledged only if enough of the
-// original nodes have stored the longer node list.
+// grownCluster returns a powered-off cluster that has grown by one node at a time. The arguments from and to are
+// its original and final sizes. The disk of the original node given by failing fails, either before or after the
+// cluster grows. The node that was added last then receives a write. The function checks that the write is
+// acknowledged only if enough of the original nodes have stored the longer node list.
 func grownCluster(t *testing.T, from, to, failing int, failsBefore bool) *simCluster {
 	w := newSimCluster(t, 1, to)
 	w.quiet = true
@@ -38,7 +39,8 @@ func grownCluster(t *testing.T, from, to, failing int, failsBefore bool) *simClu
 	return w
 }
 
-// drainWithFailingDisks is like drain, but also ends if a disk keeps failing.
+// drainWithFailingDisks is like drain, but runs a fixed number of rounds, so that it returns even if a disk keeps
+// failing.
 func (w *simCluster) drainWithFailingDisks() {
 	for range 200 {
 		for _, n := range w.nodes {
@@ -49,9 +51,10 @@ func (w *simCluster) drainWithFailingDisks() {
 	}
 }
 
-// A node cannot store the CIB while the cluster grows. After a shutdown, its disk is repaired and one of the new
-// nodes is replaced. These two start first, restart a few times, and receive no writes. An acknowledged write must
-// survive, because most nodes have kept their disks.
+// This test checks that no acknowledged write is lost if an original node cannot store the CIB while the cluster
+// grows. After a shutdown, the failed disk is repaired, and the disk of the newest node is wiped. A majority that
+// consists only of outdated and wiped nodes then starts three times, but receives no writes. Any acknowledged
+// write must survive when the remaining nodes return, because most nodes have kept their disks.
 func TestWriteSurvivesIfAVoterCouldNotStoreTheLongerNodeList(t *testing.T) {
 	for _, tc := range []struct {
 		from, to, failing int
@@ -78,9 +81,10 @@ func TestWriteSurvivesIfAVoterCouldNotStoreTheLongerNodeList(t *testing.T) {
 	}
 }
 
-// Two nodes are added to a cluster of one. The original node loses power after it has stored its promise, but before
-// it has stored the term and its voters. The new nodes accept a write. One of them is later replaced, and starts
-// together with the original node.
+// This test checks that an acknowledged write survives if the original node crashes while the cluster grows. Nodes
+// 2 and 3 are added to a cluster that consists of node 1. Node 1 stores its promise of the new term, and loses
+// power before it has stored the established term and the new list of voters. Nodes 2 and 3 acknowledge a write.
+// Node 3's disk is then wiped, and nodes 1 and 3 start without node 2. The write must survive when node 2 returns.
 func TestWriteSurvivesIfAVoterCrashesBeforeItStoresTheLongerNodeList(t *testing.T) {
 	withControl(t, "the term is not stored", func(t *testing.T, early bool) {
 		w := newSimCluster(t, 1, 3)

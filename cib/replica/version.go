@@ -42,9 +42,9 @@ type negotiation struct {
 	refused []messaging.MemberID
 }
 
-// negotiateVersion finds the highest protocol version that all members support. If there is no such
-// version, it picks the version with the most supporters. It first counts only running members with
-// quorum. To break a tie, it counts all running members, and then all members.
+// negotiateVersion finds the highest protocol version that all members support. If there is no such version, it
+// picks the version that the most members support. That count includes only the running members that have quorum.
+// A tie is broken by counting all running members, and then by counting all members.
 func negotiateVersion(
 	members []messaging.MemberID,
 	supportedBy map[messaging.MemberID]protocol.Range,
@@ -87,10 +87,11 @@ func negotiateVersion(
 	return t
 }
 
-// gainTermsBefore is called before an administrator's write is sent. If the last member whose release lacks election
-// terms has left, it starts a synchronization, so that the group switches to a protocol version with terms. Under the
-// old version, the write would get no write number ([stamp]), and could be lost in a merge with the departed member.
-// The synchronization costs nothing extra, because the write would cause one anyway (see [Core.noteOutcome]).
+// gainTermsBefore switches the group to a protocol version with election terms, if possible, before an
+// administrator's write is sent. The switch becomes possible once all members whose release lacks terms have left,
+// and is made by starting a synchronization. Under the old protocol version, the write would get no write number
+// ([stamp]), and could be lost in a merge with a departed member. The synchronization costs nothing extra, because
+// the write would cause one anyway (see [Core.noteOutcome]).
 func (c *Core) gainTermsBefore(m *message) {
 	if c.hasTerms() || c.mode != ModeReady || len(c.members) == 1 || m.Kind != kindWrite || m.Meta.Client == controllerClient {
 		return

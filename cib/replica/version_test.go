@@ -15,7 +15,8 @@ import (
 	"github.com/quorate/quorate/messaging/protocol"
 )
 
-// Each time a node starts, it runs a randomly chosen release.
+// This test checks that a group uses the highest protocol version that all of its members support. Each time a
+// node starts, it runs a randomly chosen release.
 func TestMixedReleasesUseHighestCommonProtocolVersion(t *testing.T) {
 	releases := []protocol.Range{{Oldest: 1, Newest: 1}, {Oldest: 1, Newest: 2}, {Oldest: 1, Newest: 3}, {Oldest: 1, Newest: 4}, {Oldest: 1, Newest: 5}}
 	used := map[protocol.Version]int{}

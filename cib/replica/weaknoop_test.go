@@ -9,9 +9,11 @@ import (
 	"github.com/quorate/quorate/cib"
 )
 
-// Node 1 acknowledges two writes while the other replicas are stopped, and then crashes. Nodes 2 and 3 form a major term
-// without those writes. While the replica of node 3 is stopped again, node 2 accepts a write that changes nothing. The
-// writes of node 1 conflict with nothing, so they should survive its return.
+// This test checks that a weak write (see stamp.Weak) that changes nothing does not displace the writes of an
+// absent node. Node 1 acknowledges two writes while the replicas of nodes 2 and 3 are down, and then crashes.
+// Nodes 2 and 3 establish a major term without those writes. Node 3's replica goes down again, and node 2 accepts
+// a write that changes nothing. No change conflicts with node 1's two writes, so they must survive when node 1
+// returns.
 func TestWeakNoOpWriteKeepsTheWritesOfAnAbsentNode(t *testing.T) {
 	withControl(t, "node 2 accepts a no-op write", func(t *testing.T, writes bool) {
 		w := newSimCluster(t, 1, 3)

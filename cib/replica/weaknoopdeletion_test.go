@@ -10,8 +10,10 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// Node 3 of three crashes while it creates a resource, and a fourth node is added. The administrator stops cibd on node 4,
-// and deletes the resource in case it was created. The resource must not reappear when node 3 returns.
+// This test checks that a deletion that changed nothing survives a merge even if it was a weak write (see
+// stamp.Weak). In a three-node cluster, node 3 crashes while it creates a resource that no other node receives.
+// Node 4 is added, and the administrator stops its cibd. The administrator then deletes the resource in case it
+// was created. The resource must not reappear when node 3 returns.
 func TestWeakNoOpDeletionSurvivesAnUnacknowledgedWriteOfAMajorTerm(t *testing.T) {
 	withControl(t, "cibd is stopped on node 4", func(t *testing.T, weak bool) {
 		w := newRestartedCluster(t, 1, 2, 3)
@@ -36,8 +38,10 @@ func TestWeakNoOpDeletionSurvivesAnUnacknowledgedWriteOfAMajorTerm(t *testing.T)
 	})
 }
 
-// In a two_node cluster, node 1 acknowledges a write while node 2 is down, and then crashes. Node 2 runs alone, and a client
-// changes only its status section. That change must not outrank the write of node 1, however the request is addressed.
+// This test checks that a change to the status section does not make an outdated configuration win a merge, even
+// if the request's XPath expression could match in any section. In a two_node cluster, node 1 acknowledges a write
+// while node 2 is isolated, and then crashes. A client on node 2 changes only the status section. Node 1's write
+// must survive the merge.
 func TestStatusWriteByXPathKeepsTheConfigurationOfAnAbsentNode(t *testing.T) {
 	withControl(t, "the XPath begins with the attribute", func(t *testing.T, byID bool) {
 		w := newRunningCluster(t, 2, nil)

@@ -16,8 +16,9 @@ func putResource(id string) cib.Request {
 	return cib.Request{Op: cib.OpModify, Section: "resources", CanCreate: true, Data: []byte(`<primitive id="` + id + `" class="lsb" type="x"/>`)}
 }
 
-// failWriteDuringStart starts the replica of one node while another node is in the ring without its replica. The
-// started replica receives a write, and answers it with an error.
+// failWriteDuringStart starts the replica of the node early, while the node late is in the ring without its
+// replica. It then sends a write to early, and checks that the write fails because the replica of late does not
+// join in time.
 func (w *simCluster) failWriteDuringStart(early, late *node, req cib.Request) {
 	w.t.Helper()
 	w.boot(late)
@@ -34,9 +35,10 @@ func (w *simCluster) failWriteDuringStart(early, late *node, req cib.Request) {
 	}
 }
 
-// An unacknowledged write that changes nothing must not make an outdated document win a merge. In this cluster, both
-// nodes are needed for quorum. The disk of node 2 fails, so some acknowledged writes are only on the disk of node 1.
-// Both nodes reboot, and the replica of node 2 starts first and receives the no-op write.
+// This test checks that an unacknowledged write that changes nothing does not make an outdated document win a
+// merge. The cluster has two nodes and needs both for quorum. Node 2's disk fails, so some acknowledged writes are
+// only on node 1's disk. Both nodes reboot. Node 2's replica starts first and receives a write that changes
+// nothing. The acknowledged writes must survive when node 1's replica starts.
 func TestWritesStoredOnOneDiskSurviveReboot(t *testing.T) {
 	withControl(t, "write during the start", func(t *testing.T, write bool) {
 		w := newRunningCluster(t, 2, nil)
@@ -63,9 +65,10 @@ func TestWritesStoredOnOneDiskSurviveReboot(t *testing.T) {
 	})
 }
 
-// An acknowledged change must survive a failed write on an outdated node. Node 1 makes the change without quorum, and
-// a majority acknowledges it when the client repeats the request. Node 3 misses both requests. After a power failure,
-// the replica of node 3 starts first, and receives a write that changes nothing and fails.
+// This test checks that an acknowledged change survives a failed write on an outdated node. Node 1 makes the
+// change without quorum. Node 2 then joins, the client repeats the request, and the two nodes acknowledge it. Node
+// 3 misses both requests. After a power failure, node 3's replica starts first and receives a write that changes
+// nothing. That write fails, and must not make node 3's document win the merge.
 func TestFailedWriteAtStartupDoesNotWinMerge(t *testing.T) {
 	withControl(t, "write during the start", func(t *testing.T, write bool) {
 		w := newRunningCluster(t, 3, nil)

@@ -41,7 +41,9 @@ func wantConfigurationOf(t *testing.T, saved *etree.Element, n *node) {
 	}
 }
 
-// A restore fails because other nodes may have a newer configuration. Repeating it must not make it succeed.
+// This test checks that repeating a restore on an outdated replica does not get it acknowledged and then lost. The
+// first attempt changes the replica's document, but fails because other nodes might have a newer configuration. If
+// the second attempt is acknowledged, the restored configuration must survive the merge.
 func TestRepeatedRestoreOnOutdatedReplicaSurvivesIfAcknowledged(t *testing.T) {
 	withControl(t, "whole CIB", func(t *testing.T, whole bool) {
 		w, outdated := startOutdatedReplica(t)
@@ -64,7 +66,10 @@ func TestRepeatedRestoreOnOutdatedReplicaSurvivesIfAcknowledged(t *testing.T) {
 	})
 }
 
-// A restore fails because the only node cannot store it. The administrator repeats it, and the node loses power.
+// This test checks that repeating a restore does not get it acknowledged before it is on disk. The first attempt
+// fails because the disk of the only node has failed. The administrator repeats the restore, and the node loses
+// power. If the second attempt was acknowledged, the node must have the restored configuration after it has
+// rebooted.
 func TestRepeatedRestoreOnFailingDiskSurvivesIfAcknowledged(t *testing.T) {
 	withControl(t, "whole CIB", func(t *testing.T, whole bool) {
 		w := newRunningCluster(t, 1, nil)

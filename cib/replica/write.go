@@ -50,7 +50,8 @@ func (c *Core) executeWrite(from messaging.MemberID, m *message) (cib.Result, ef
 	out, err := c.write(req, *m.Meta)
 	switch {
 	case err != nil:
-		// use needsStorage, so that all releases cache the same result (Light unset)
+		// Return needsStorage, so that the cached result of the request (with cachedResult.Light unset) is the
+		// same in all releases.
 		return cib.Result{}, needsStorage, err
 	case c.root == old:
 		return out.Result, c.effectWithoutChange(m.Req), nil
@@ -79,7 +80,8 @@ func (c *Core) executeWrite(from messaging.MemberID, m *message) (cib.Result, ef
 	case out.Config:
 		return out.Result, changesConfig, nil
 	case c.hasTerms() && carriesConfig(m.Req):
-		// The write repeats the configuration, and has changed something else, such as cib-last-written.
+		// The request contains a configuration, but that configuration equals the current one. The write has
+		// changed only something else, such as cib-last-written.
 		return out.Result, repeatsConfig, nil
 	case c.hasTerms() && (revoked || c.mayRevoke(old, req.Data) || searchesAllSections(m.Req)):
 		return out.Result, needsStorage, nil
@@ -87,8 +89,10 @@ func (c *Core) executeWrite(from messaging.MemberID, m *message) (cib.Result, ef
 	return out.Result, affectsStatus, nil
 }
 
-// noteWriteWithoutTerms keeps record.Inherited at the last version that may have been written with quorum, while this
-// replica is alone but still uses an older release's protocol. The argument is the version before the write.
+// noteWriteWithoutTerms updates record.Inherited after a configuration write in a group that uses an older
+// protocol without terms. If this replica is alone and has no quorum, record.Inherited keeps the last version that
+// might have been written with quorum. Otherwise the field is cleared. The argument is the document's version
+// before the write.
 func (c *Core) noteWriteWithoutTerms(before cib.Version) {
 	if len(c.members) == 1 && c.ring != nil && !c.ring.Quorate {
 		c.record.Inherited = c.record.inherited(before)
@@ -110,7 +114,8 @@ func (c *Core) effectWithoutChange(req *sentRequest) effect {
 	return affectsStatus
 }
 
-// effectOfRetry classifies a request that is answered with the remembered result.
+// effectOfRetry returns what a retried request must wait for before it is answered with the cached result of its
+// first attempt.
 func (a *cachedResult) effectOfRetry(m *message) effect {
 	if a.Light || m.Kind != kindWrite {
 		return affectsStatus
@@ -137,7 +142,8 @@ func isStatusSection(section string) bool {
 	return len(path) > 0 && path[0] == "status"
 }
 
-// isStatusPath reports whether each part of an XPath expression begins in the status section and stays there.
+// isStatusPath reports whether an XPath expression can select nodes only in the status section. Each alternative
+// of a union must begin in that section, and must not use a parent step or an explicit axis.
 func isStatusPath(path string) bool {
 	for part := range strings.SplitSeq(path, "|") {
 		if !statusPath().MatchString(strings.TrimSpace(part)) || strings.Contains(part, "/..") || strings.Contains(part, "::") {
@@ -147,7 +153,8 @@ func isStatusPath(path string) bool {
 	return true
 }
 
-// addressesStatus reports whether a request is meant for the status section. An XPath expression may still leave it.
+// addressesStatus reports whether a request is meant for the status section. For an XPath expression, it checks
+// only where the path begins, so the expression might still select nodes outside that section.
 func addressesStatus(req *sentRequest) bool {
 	return isStatusSection(req.Section) || statusPath().MatchString(req.XPath) || req.XPath == "" && statusData().Match(req.Data)
 }
@@ -158,9 +165,10 @@ func carriesConfig(req *sentRequest) bool {
 		(bytes.Contains(req.Data, []byte("<configuration")) || bytes.Contains(req.Data, []byte("/cib/configuration")))
 }
 
-// searchesAllSections reports whether a request may find its targets in any section. If it has changed only the status,
-// it may still repeat a configuration change that is not stored, or miss one that this replica lacks. It gets no [stamp],
-// because a mere status change would then outrank the configuration of an absent node.
+// searchesAllSections reports whether a request might find its targets in any section. Such a request must wait
+// for the disks even if it has changed only the status section. It might repeat a configuration change that is not
+// stored yet, or fail to match an element that this replica lacks. The request gets no [stamp], because a mere
+// status change would then outrank the configuration of an absent node.
 func searchesAllSections(req *sentRequest) bool {
 	switch {
 	case req.HeldOnly:
@@ -181,10 +189,11 @@ func effectOfRepetition(req *sentRequest) effect {
 	return repeatsConfig
 }
 
-// checkReadable refuses a write before it is sent if the resulting document could not be parsed. This
-// is needed only if the group may include an older release. A member with that release would apply the
-// write while the others refuse it, so their documents would diverge. The reverse would happen with an XPath
-// function that the older release lacks, so such a write is refused too.
+// checkReadable refuses a write before it is sent if an older release would handle the write differently, because
+// the members' documents would then diverge. The check is needed only if the group might include an older release.
+// There are two such kinds of write. If the resulting document could not be parsed, an older release would apply
+// the write while the current release refuses it. If the write uses an XPath function that an older release lacks,
+// only the current release would apply it.
 func (c *Core) checkReadable(m *message) error {
 	if c.hasTerms() || m.Kind != kindWrite {
 		return nil

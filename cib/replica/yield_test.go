@@ -9,7 +9,8 @@ import (
 	"github.com/quorate/quorate/cib"
 )
 
-// An erasure raises the admin_epoch, which must not let a node that has never had quorum win a merge.
+// This test checks that a document that has never had quorum does not win a merge merely because it was erased,
+// although erasing a CIB increments admin_epoch.
 func TestErasedDocumentWithoutQuorumYields(t *testing.T) {
 	inherited := record{ID: "cluster", Term: term{Major: 1}, Inherited: cib.Version{Epoch: 9}}
 	created := record{ID: "cluster", Term: term{Major: 1}, Written: stamp{Term: term{Major: 1}, Index: 1}}

@@ -12,8 +12,9 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// A Precedence lists an element's attribute sets in the order in which [Blocks] reads them. Editing tools use it to
-// put a value where it takes effect. It includes the sets that the element refers to or inherits from a template.
+// A Precedence lists an element's attribute sets in the order in which [Blocks] reads them. The list includes the
+// sets that the element refers to or inherits from a template. Editing tools use the list to find the set in which
+// a new value will take effect.
 type Precedence struct {
 	config *etree.Element
 	sets   []*etree.Element // each reference is replaced by its target
@@ -89,9 +90,10 @@ func (p Precedence) NewSet(tag, name string, attrs ...string) *etree.Element {
 	return set
 }
 
-// Overridden checks whether a name-value pair in the set setID would be overridden by a different value in another
-// set, either always or while that other set's rule is true. If so, it returns a warning. It returns "" if not, or if
-// the set setID has a rule itself.
+// Overridden returns a warning if the given name and value would have no effect in the set with the ID setID,
+// because a set with higher precedence has a different value for that name. If the overriding set has a rule, the
+// warning says that the override applies only while the rule is true. Overridden returns "" if the value is not
+// overridden, or if the set setID has a rule of its own.
 func (p Precedence) Overridden(setID, name, value string) string {
 	source, pair := p.Source(name)
 	at := slices.IndexFunc(p.sets, func(set *etree.Element) bool { return document.ID(set) == setID })

@@ -14,14 +14,16 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// upgradeTo40 upgrades a CIB from schema 3.10. Pacemaker ignores the fencing levels with an index above maxLevel, and its
-// upgrade drops them. Quorate uses those levels, so it gives them lower indexes first.
+// upgradeTo40 upgrades a CIB from schema 3.10 to 4.0. Pacemaker ignores the fencing levels whose index is above
+// maxLevel, and Pacemaker's upgrade drops them. Quorate does use such levels, so upgradeTo40 first renumbers them
+// to keep them.
 func upgradeTo40(root *etree.Element, note func(string)) error {
 	renumberLevels(root, note)
 	return upgrade310(root, note)
 }
 
-// renumberLevels numbers the fencing levels of a target from 1 if any of them has an index above maxLevel.
+// renumberLevels renumbers the fencing levels of each target that has a level with an index above maxLevel. The
+// new indexes are consecutive, start at 1, and keep the order of the levels.
 func renumberLevels(root *etree.Element, note func(string)) {
 	levels := slices.Collect(document.Children(document.Section(root, "fencing-topology"), "fencing-level"))
 	indexes := map[levelTarget][]int{}

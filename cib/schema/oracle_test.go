@@ -18,8 +18,9 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// The environment variables name the directory of Pacemaker's schemas (pacemaker-X.Y.rng) and a directory
-// of additional CIBs. corpusXML is an optional corpus outside the module.
+// These constants locate optional test inputs. The environment variable schemasVariable names the directory of
+// Pacemaker's schemas (pacemaker-X.Y.rng), and casesVariable names a directory of additional CIBs. corpusXML is
+// the path of a collection of CIBs outside the module.
 const (
 	schemasVariable = "QUORATE_REAL_SCHEMAS"
 	casesVariable   = "QUORATE_SCHEMA_CASES"

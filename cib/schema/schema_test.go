@@ -12,9 +12,9 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// TestValidationReportsExpectedErrors prints the result of Validate or Advise for each
-// test case. The input is the content of the configuration section. If the case has the
-// argument "whole", the input is a whole CIB instead.
+// TestValidationReportsExpectedErrors compares the result of Validate or Advise with the expected output of each
+// test case in testdata/faults. The input of a case is the content of the configuration section. If the case has
+// the argument "whole", the input is a whole CIB instead.
 func TestValidationReportsExpectedErrors(t *testing.T) {
 	datadriven.RunTest(t, "testdata/faults", func(t *testing.T, d *datadriven.TestData) string {
 		text := d.Input

@@ -228,7 +228,7 @@ func inOrder(e *etree.Element, order ...string) bool {
 	return true
 }
 
-// A ban lists the names that an nvpair may not have in certain sets.
+// A ban lists the nvpair names that a range of schema versions forbids in one kind of attribute set.
 type ban struct {
 	in    span
 	where string // tags of the set's parent, separated by '|'
@@ -256,7 +256,7 @@ var bans = []ban{
 	{span{v40, v40}, "op|op_defaults", "meta_attributes", "can_fail role_after_failure"},
 }
 
-// oldStacks are values of cluster-infrastructure that no longer exist.
+// oldStacks lists the obsolete values of the cluster-infrastructure property.
 var oldStacks = []string{"heartbeat", "openais", "classic openais", "classic openais (with plugin)", "cman"}
 
 // checkObsoleteSetting checks that an nvpair does not use an obsolete name or value.

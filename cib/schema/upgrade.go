@@ -37,8 +37,8 @@ type Upgraded struct {
 type step struct {
 	from version
 	run  func(root *etree.Element, note func(string)) error
-	// wouldIgnoreSetting reports whether the CIB has a setting that the next major version
-	// would accept but ignore. It may be nil.
+	// wouldIgnoreSetting reports whether the CIB has a setting that the next major version would accept but
+	// ignore. The field is nil if the step needs no such check.
 	wouldIgnoreSetting func(root *etree.Element) bool
 }
 

@@ -283,8 +283,9 @@ func (u *upgrader210) upgradeProperties() {
 	}
 }
 
-// addMissing adds settings to the first meta_attributes set that has no rule, or to a new one. It skips a setting
-// that any set without a rule already has.
+// addMissing adds the nvpairs in list to a defaults section. It puts them into the first meta_attributes set that
+// has no rule, and creates such a set if necessary. It skips an nvpair whose name already occurs in any set
+// without a rule.
 func addMissing(defaults *etree.Element, list []*etree.Element) {
 	var first *etree.Element
 	has := map[string]bool{}
@@ -300,7 +301,8 @@ func addMissing(defaults *etree.Element, list []*etree.Element) {
 		}
 	}
 	if first == nil {
-		// The lowest score lets a set with a rule override these settings, as it overrode the cluster properties.
+		// In the old schema these settings are cluster properties, which the existing sets with rules override.
+		// Give the new set the lowest score, so that those sets still take precedence.
 		hasOthers := document.Child(defaults, "meta_attributes") != nil
 		first = document.Add(defaults, "meta_attributes", "id", prefix210+"-"+strings.ReplaceAll(defaults.Tag, "_", "-"))
 		if hasOthers {

@@ -84,8 +84,9 @@ func (u *upgrader310) newElement(tag string, attrs ...string) *etree.Element {
 	return e
 }
 
-// definedID returns the ID by which an id-ref can refer to an element. Nodes, ACL users and the elements of the status
-// section have IDs of their own, which may equal those of other elements.
+// definedID returns the ID by which an id-ref can refer to an element. The second result is false if there is no
+// such ID. That includes nodes, ACL users and groups, and the elements of the status section. Their IDs are in
+// separate namespaces, and can equal the IDs of other elements.
 func definedID(e *etree.Element) (string, bool) {
 	for p := e; p != nil; p = p.Parent() {
 		if p.Tag == "status" {
@@ -144,7 +145,8 @@ func (u *upgrader310) expandReferences() error {
 	return walk(u.root, 0)
 }
 
-// renamedID returns the ID for a copy of the nvpair ref that has another name. The name may be any text.
+// renamedID returns the ID for a renamed copy of an nvpair. The argument ref is the ID of the original nvpair, and
+// name is the name of the copy. The name is hex-encoded if it would make the ID invalid.
 func renamedID(ref, name string) string {
 	if id := prefix310 + ref + "-" + name; NCName(id) {
 		return id
@@ -262,7 +264,8 @@ func (u *upgrader310) warn(format string, args ...any) {
 	u.note("WARNING: " + fmt.Sprintf(format, args...))
 }
 
-// defaultValue is the special value that cancels the earlier values of the same setting.
+// defaultValue is a special nvpair value. It cancels the values that earlier nvpairs in the same set have for the
+// same name.
 const defaultValue = "#default"
 
 // dedupeNames removes duplicate names from a set, keeping the nvpair that takes effect.

@@ -13,8 +13,8 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// TestUpgradeMatchesGoldenFiles prints the notes and the resulting configuration for each
-// "upgrade from=X.Y to=X.Y" test case.
+// TestUpgradeMatchesGoldenFiles runs each "upgrade from=X.Y to=X.Y" test case in testdata/upgrades, and compares
+// the upgrade notes and the resulting configuration with the expected output.
 func TestUpgradeMatchesGoldenFiles(t *testing.T) {
 	datadriven.RunTest(t, "testdata/upgrades", func(t *testing.T, d *datadriven.TestData) string {
 		var from, to string

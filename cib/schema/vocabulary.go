@@ -9,7 +9,8 @@ import (
 	"sync"
 )
 
-// vocabulary describes one element per line: its name, its attributes, a slash, and its children.
+// vocabulary is the table of the elements that the schemas allow. Each line has the name of an element, its
+// attributes, a slash, and its children.
 //
 // An attribute may have a type (NAME=TYPE), and ends with ! if it is required. "a|b" requires exactly one
 // of two attributes, and "a?b" allows at most one. A child may end with ! (exactly one), + (at least one)

@@ -16,9 +16,10 @@ import (
 	"github.com/quorate/quorate/cib/trial"
 )
 
-// Another client writes after a confirm or rollback patchset is computed, but before the patchset is applied. The
-// patchset must either be refused or preserve the other client's write. A write to the status section must not
-// cause a refusal.
+// This test checks that confirming or rolling back a commit never overwrites a concurrent write. A second client
+// writes after the patchset for the confirmation or rollback has been computed, but before the patchset is
+// applied. The patchset must either be refused or preserve the second client's write. A write to the status
+// section must not cause a refusal.
 func TestConfirmAndRollbackKeepConcurrentWrite(t *testing.T) {
 	takeBack := func(root *etree.Element) (*etree.Element, error) {
 		diff, _, err := trial.TakeBack(root)

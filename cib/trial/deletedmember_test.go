@@ -15,7 +15,8 @@ import (
 )
 
 func TestRollbackSucceedsAfterSetMemberIsDeleted(t *testing.T) {
-	// Each letter is a resource, and each word is a resource set.
+	// build returns a CIB with one order constraint. Each letter in the argument resources is the ID of a
+	// resource. Each word in the argument sets lists the members of one resource set in the constraint.
 	build := func(resources, sets string) *etree.Element {
 		root := document.Empty("pacemaker-3.9")
 		for _, id := range resources {

@@ -26,9 +26,8 @@ var requiredChildren = map[string][]string{
 	"rsc_location": {"resource_set"}, "rsc_ticket": {"resource_set"}, "rsc_colocation": {"resource_set"}, "rsc_order": {"resource_set"},
 }
 
-// dropDependents removes the elements that depend on something that a rollback has removed. It takes
-// the documents from before and after the rollback, modifies the latter, and returns the IDs of the
-// removed elements.
+// dropDependents removes the elements that depend on something that a rollback has removed, and returns their IDs.
+// The arguments root and next are the documents before and after the rollback. The function modifies next.
 //
 // For example, an unconfirmed commit creates a resource. An administrator then moves the resource,
 // which adds a location constraint. The rollback must remove that constraint together with the
@@ -51,12 +50,16 @@ func dropDependents(root, next *etree.Element) (dropped []string) {
 	return dropped
 }
 
-// repairConstraints handles the restored constraints that name a resource that a later change has deleted or renamed.
-// It takes the documents from before and after the rollback, and modifies the latter. It returns the IDs of the
-// constraints that keep their current version, and the dropped references in the form CONSTRAINT.RESOURCE.
+// repairConstraints fixes the constraints that a rollback has restored if they name a resource that was deleted or
+// renamed after the commit. The arguments root and next are the documents before and after the rollback. The
+// function modifies next. The result kept lists the IDs of the constraints that were not rolled back. The result
+// dropped lists the references that were removed, in the form CONSTRAINT.RESOURCE.
 //
-// If the current version is invalid after the rollback too, the missing resources are taken out of the restored one.
-// If the current version may name one of them by a new ID, that could break its order, so the document is left invalid.
+// If possible, such a constraint keeps the form that it has in root. If that form would be invalid after the
+// rollback too, the function removes the missing resources from the restored constraint. The exception is that the
+// constraint in root names a resource that the restored constraint lacks. That resource might be a missing one
+// under a new ID, and removing the reference could break the order of the resources. The function then leaves the
+// document invalid.
 func repairConstraints(root, next *etree.Element) (kept, dropped []string) {
 	had, has := elementsByID(root), elementsByID(next)
 	isGone := func(id string) bool { return has[id] == nil }
@@ -94,7 +97,8 @@ func namedBy(constraint *etree.Element) (ids []string) {
 	return ids
 }
 
-// dropReferences removes the parts of a constraint that name a missing resource, and those that become empty.
+// dropReferences removes each part of a constraint that names a missing resource. It also removes a resource set,
+// or the constraint itself, if no resources remain in it.
 func dropReferences(e *etree.Element, isGone func(id string) bool) {
 	for _, child := range e.ChildElements() {
 		dropReferences(child, isGone)

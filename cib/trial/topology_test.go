@@ -10,8 +10,9 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// The unconfirmed commit adds the cluster's first fencing level. Levels that are added later for other nodes do
-// not depend on that level, so the rollback must keep them.
+// This test checks that a rollback keeps the fencing levels that were added after the unconfirmed commit. The
+// commit adds the cluster's first fencing level, and with it the fencing-topology element. A later change adds a
+// level for another node. That level does not depend on the first one.
 func TestRollbackKeepsLaterFencingLevels(t *testing.T) {
 	before := document.Empty("pacemaker-3.9")
 	after := document.Clone(before)

@@ -24,8 +24,9 @@ var functionCosts = map[string]int{
 // laterFunctions lists the allowed functions that are not part of XPath 1.0.
 var laterFunctions = []string{"ends-with", "lower-case", "matches", "reverse"}
 
-// LaterFunction returns the name of a function that an expression calls and that XPath 1.0 lacks. It returns "" if
-// there is none, or if the expression calls a function that is not allowed.
+// LaterFunction checks whether an expression calls a function that is not part of XPath 1.0, and returns the name
+// of one such function. It returns "" if the expression calls none, or if it calls any function that this package
+// does not allow.
 func LaterFunction(expr string) string {
 	calls, err := checkFunctions(expr)
 	if err != nil {
@@ -51,7 +52,8 @@ const bytesPerCall = 8
 type callCost struct {
 	value int // cost per byte of a value, for the most expensive chain of nested calls
 	fixed int // cost per evaluation, for the calls and their string literals
-	// later names one of the called functions that are in laterFunctions, or is "".
+	// The later field is the name of one function in laterFunctions that the expression calls, or "" if there is
+	// none.
 	later string
 }
 

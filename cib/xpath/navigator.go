@@ -26,8 +26,8 @@ type navigator struct {
 	budget *budget
 }
 
-// A node is an element with a link to its parent. The link is needed because shared elements have no
-// reliable parent (see document.Draft).
+// A node is an element with a link to its parent. The element's own parent pointer is unreliable, because several
+// versions of a document can share the element (see document.Draft).
 type node struct {
 	*etree.Element
 	up    *node // nil for the root

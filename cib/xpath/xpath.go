@@ -40,7 +40,8 @@ type Match struct {
 	at *node
 }
 
-// Trail returns the trail from the root to the match's element, or nil for the document node.
+// Trail returns the list of elements from the root down to the match's element, or nil if the match is the
+// document node.
 func (m Match) Trail() document.Trail { return m.at.trail() }
 
 // Select returns the nodes that an expression selects in a document, in document order.

@@ -12,8 +12,8 @@ import (
 	cibv1 "github.com/quorate/quorate/proto/cib/v1"
 )
 
-// Errors maps the errors of watches and connections to gRPC status codes. A [cib.Error] is sent in the
-// response message instead.
+// Errors returns the table that maps watch and connection errors to gRPC status codes. A [cib.Error] is not in the
+// table, because it is sent in the response message.
 func Errors() ipc.ErrorTable {
 	return ipc.ErrorTable{
 		{Err: cib.ErrClosed, Code: codes.Aborted, Reason: "CLOSED"},
