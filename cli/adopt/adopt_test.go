@@ -129,8 +129,8 @@ func TestFailedMigrationCanBeContinuedOrReversed(t *testing.T) {
 	}
 }
 
-// Maintenance mode must stay on after a migration in two cases: it was already on before, or the new
-// stack's probes did not find a service.
+// This test checks that maintenance mode stays on after a migration in two cases. In the first, the probes of the
+// new cluster stack do not find a service. In the second, maintenance mode was already on before the migration.
 func TestMigrationKeepsMaintenanceModeWhenNeeded(t *testing.T) {
 	m := &machine{stack: stackPacemaker, cib: sample, dies: true}
 	if _, err := m.adopt(t, stackPacemaker, stackQuorate); !errors.Is(err, errMaintenanceKept) || !strings.Contains(m.cib, frozen) {

@@ -16,8 +16,9 @@ import (
 )
 
 // fakeAgent is a script that acts as both a resource agent and a fence agent. It keeps its state in a file, which
-// exists while the resource is running or the fenced node is powered off. Each test case injects a bug by replacing
-// the word FAULT with its own code, which is tried before the correct code.
+// exists while the resource is running or the fenced node is powered off. Each test case injects a bug by
+// replacing the word FAULT with a branch of the shell's case statement. That branch comes first, so it overrides
+// the correct one.
 const fakeAgent = `#!/bin/sh
 s=$QUORATE_ROOT/state
 case ${1:-$(sed -n 's/^action=//p')} in
