@@ -108,7 +108,9 @@ NODE_SAFETY_TESTS = \
 	TestStopWaitsForMainProcessInAnotherScope TestWorkerOfCrashedUnitRunsOnceAfterProbe TestDeathOfOnlyWorkerIsNoticed \
 	TestStopWaitsForSurvivingDaemonOfUmbrella TestDeathOfIndirectWorkerIsNoticed TestFinishedJobDoesNotFailOneshotService \
 	TestSharedPrerequisiteDoesNotHideDeathOfOnlyPart TestTargetFailsIfItsOnlyWorkerCannotStart TestStopWaitsForSurvivorOfUnneededUnit \
-	TestStopWaitsForReplacedMainProcess TestUnitsLikeNFSMoveAtPoweroff TestExporterDoesNotHideDeathOfOnlyPart TestLongJobDoesNotFailStartOfOneshotService
+	TestStopWaitsForReplacedMainProcess TestUnitsLikeNFSMoveAtPoweroff TestExporterDoesNotHideDeathOfOnlyPart TestLongJobDoesNotFailStartOfOneshotService \
+	TestStopFailsIfMainProcessOutlastsTheTimeout TestRepeatedStopWaitsForMainProcess TestUnitRunsOnceIfItsAliasIsRemoved \
+	TestForkingDaemonRunsOnceIfItsStartFails TestProbeNoticesPendingRestartInEveryClass TestTargetDoesNotMoveWhileItsMountRemains
 suite-safety: build
 	QUORATE_SAFETY='$(CURDIR)/$(BIN)' $(LONG_TEST) -timeout 16h -v -parallel 4 ./test/e2e/safety
 	QUORATE_SAFETY='$(CURDIR)/$(BIN)' $(LONG_TEST) -v ./test/e2e -run "$$(echo $(NODE_SAFETY_TESTS) | tr ' ' '|')"

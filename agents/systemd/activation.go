@@ -3,13 +3,7 @@
 
 package systemd
 
-import (
-	"encoding/json"
-	"errors"
-	"os"
-	"path/filepath"
-	"sync"
-)
+import "sync"
 
 // An activation records what has been observed about a service with RemainAfterExit=yes since the service last
 // became active. The record is needed because the unit's current state does not show whether a stop has succeeded.
@@ -22,13 +16,16 @@ type activation struct {
 	HadDaemon      bool   `json:"had_daemon"`
 	StopRequested  bool   `json:"stop_requested"` // the cluster has begun a stop, which has not succeeded
 	StatusWorks    bool   `json:"status_works"`   // the service's init script has reported that the service runs
+	// RanOutOfMemory is set if the out-of-memory killer had ended the service before the cluster began to stop it. The
+	// victim is then assumed to have been the service's daemon. A later victim could have been a stop command.
+	RanOutOfMemory bool `json:"ran_out_of_memory,omitempty"`
 }
 
 // needsStopCommand reports whether the service counts as stopped only after its stop commands have run. That is
 // the case for a service that has stop commands but no daemon. In contrast, a service with a daemon has stopped as
 // soon as its processes are gone.
 func (a activation) needsStopCommand() bool {
-	return a.HasStopCommand && (a.Oneshot || a.Exited && !a.HadDaemon)
+	return a.HasStopCommand && !a.RanOutOfMemory && (a.Oneshot || a.Exited && !a.HadDaemon)
 }
 
 // updated returns a copy of the activation record that includes the information in the unit state u.
@@ -42,12 +39,12 @@ func (a activation) updated(u unit) activation {
 	}
 	a.Exited = a.Exited || u.sub == "exited"
 	a.HadDaemon = a.HadDaemon || s.hasDaemon
+	a.RanOutOfMemory = a.RanOutOfMemory || s.ranOutOfMemory && !a.StopRequested
 	return a
 }
 
 // An activationStore keeps the activation record of each service, in memory and on disk, until the cluster has
-// stopped the service. I/O errors are ignored, because a full disk must not make an action fail. A record that
-// could not be saved is lost when this process exits.
+// stopped the service.
 type activationStore struct {
 	dir     string // "" if the records are not saved
 	mu      sync.Mutex
@@ -73,32 +70,21 @@ func (s *activationStore) update(name string, u unit, change func(*activation)) 
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	old, ok := s.records[name]
-	if !ok && s.dir != "" {
-		text, _ := os.ReadFile(filepath.Join(s.dir, name))
-		_ = json.Unmarshal(text, &old)
+	if !ok {
+		loadRecord(s.dir, name, &old)
 	}
 	a := old.updated(u)
 	change(&a)
 	s.records[name] = a
-	if a != old && (a.HasStopCommand || old.HasStopCommand) && s.dir != "" {
-		s.save(name, a)
+	if a != old && (a.HasStopCommand || old.HasStopCommand) {
+		saveRecord(s.dir, name, a)
 	}
 	return a
-}
-
-func (s *activationStore) save(name string, a activation) {
-	path := filepath.Join(s.dir, name)
-	text, err := json.Marshal(a)
-	if errors.Join(err, os.MkdirAll(s.dir, 0o700), os.WriteFile(path+"~", text, 0o600)) == nil {
-		_ = os.Rename(path+"~", path)
-	}
 }
 
 func (s *activationStore) forget(name string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	delete(s.records, name)
-	if s.dir != "" {
-		_ = os.Remove(filepath.Join(s.dir, name))
-	}
+	removeRecord(s.dir, name)
 }

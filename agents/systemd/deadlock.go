@@ -143,7 +143,7 @@ func (c *Class) awaitStopJobs(ctx context.Context, name string, limit time.Time)
 // resolveDeadlocks finds the deadlocked stop jobs of a unit and its dependents, and makes systemd run those jobs
 // without waiting. It returns all jobs that it examined.
 func (c *Class) resolveDeadlocks(ctx context.Context, name string, limit time.Time) (jobGraph, error) {
-	jobs, err := c.mgr.stopJobs(ctx, name)
+	jobs, err := c.mgr.stopJobs(ctx, c.primaryName(name))
 	if err != nil {
 		return nil, err
 	}

@@ -79,7 +79,7 @@ func (c *Class) undoStart(ctx context.Context, name, path string) agents.Result 
 	deadline, _ := ctx.Deadline()
 	r := c.runDirectly(ctx, path, "stop", time.Until(deadline), func(code int) agents.ExitCode { return agents.ExitCode(code) })
 	if isSuccess(r) {
-		_ = c.mgr.resetFailed(ctx, name) // This fails if the unit is no longer loaded.
+		_ = c.mgr.resetFailed(ctx, c.primaryName(name)) // This fails if the unit is no longer loaded.
 	}
 	return r
 }

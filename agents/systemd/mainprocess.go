@@ -43,15 +43,27 @@ func currentMainProcess(properties map[string]any) mainProcess {
 	if known.pid == 0 || known.isRunning() {
 		return known
 	}
-	info, err := os.Stat(pidFile)
-	if err != nil {
-		return known
-	}
-	written := max(0, timeSince(0)-time.Since(info.ModTime()))
-	if named := (mainProcess{readPID(pidFile), uint64(written.Microseconds())}); named.isRunning() { //nolint:gosec // It is not negative.
+	if named := processInPIDFile(pidFile); named.isRunning() {
 		return named
 	}
 	return known
+}
+
+// processInPIDFile returns the process that a PID file names. That process counts as running only if it started before
+// the file was written.
+func processInPIDFile(pidFile string) mainProcess {
+	pid := readPID(pidFile)
+	info, err := os.Stat(pidFile)
+	if err != nil {
+		return mainProcess{}
+	}
+	written := max(0, timeSince(0)-time.Since(info.ModTime()))
+	return mainProcess{pid, uint64(written.Microseconds())} //nolint:gosec // It is not negative.
+}
+
+// terminate sends SIGTERM to the process if it still runs, and reports whether it has done so.
+func (m mainProcess) terminate() bool {
+	return m.pid > 1 && m.isRunning() && unix.Kill(int(m.pid), unix.SIGTERM) == nil
 }
 
 // isRunning reports whether the process still exists. It returns false if the PID has been reused by another
@@ -108,4 +120,14 @@ func timeSince(microseconds uint64) time.Duration {
 	var now unix.Timespec
 	_ = unix.ClockGettime(unix.CLOCK_MONOTONIC, &now) // cannot fail
 	return time.Duration(now.Nano()) - time.Duration(microseconds)*time.Microsecond
+}
+
+// isTrustedPIDFile reports whether the owner of a PID file may signal the named process. An unprivileged service must not
+// be able to make the cluster terminate another user's process. For the same reason, the file must not be a symbolic link.
+func isTrustedPIDFile(pidFile string, pid uint32) bool {
+	var file, process unix.Stat_t
+	if unix.Lstat(pidFile, &file) != nil || unix.Stat("/proc/"+strconv.Itoa(int(pid)), &process) != nil {
+		return false
+	}
+	return file.Mode&unix.S_IFMT == unix.S_IFREG && (file.Uid == 0 || file.Uid == process.Uid)
 }

@@ -16,6 +16,7 @@ import (
 
 // A unit holds the unit properties that this package uses.
 type unit struct {
+	id           string // the primary name, which is never an alias
 	load         string // loaded, not-found, masked, bad-setting, error
 	active       string // active, reloading, inactive, failed, activating, deactivating
 	sub          string
@@ -35,6 +36,7 @@ type unit struct {
 	// The remaining fields are set only if the unit is not active.
 	leftoverPart string // name of a part or worker that still runs although the unit has ended by itself
 	killMode     string
+	pidFile      string
 	survivors    []uint32 // the PIDs of the processes that remain in the unit's control group
 	stoppingPart string   // name of a part or worker that is still stopping
 	// hasStoppingClient is set if a client (a dependent unit that is neither a part nor a worker) is still
@@ -119,8 +121,8 @@ func (b *bus) unit(ctx context.Context, name string) (unit, error) {
 	u.triggers = append(namesIn(p, "TriggeredBy"), wantedBy...)
 	u.stale, _ = p["NeedDaemonReload"].(bool)
 	u.hasJob, u.forgetsFailure = isJob(p["Job"]), p["CollectMode"] == "inactive-or-failed"
-	if id, ok := p["Id"].(string); ok {
-		conn.stops.watch(id)
+	if u.id, ok = p["Id"].(string); ok {
+		conn.stops.watch(u.id)
 	}
 	if err := conn.readSurvivors(ctx, name, &u); err != nil {
 		return unit{}, fmt.Errorf("systemd: cannot list the processes of %s: %w", name, conn.wrapIfReplyLost(err))
@@ -167,6 +169,7 @@ func (c *connection) readSurvivors(ctx context.Context, name string, u *unit) er
 	}
 	p, err := c.GetUnitTypePropertiesContext(ctx, name, typ)
 	u.killMode, _ = p["KillMode"].(string)
+	u.pidFile, _ = p["PIDFile"].(string)
 	// A surviving main process means that the service is still running, whatever the kill mode.
 	main := mainProcessOf(p)
 	u.abandoned = main.isRunning()

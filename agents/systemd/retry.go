@@ -36,7 +36,7 @@ func (c *Class) pause(ctx context.Context, d time.Duration) bool {
 }
 
 func (c *Class) unitState(ctx context.Context, name string) (unit, error) {
-	return retry(ctx, c, func(ctx context.Context) (unit, error) { return c.mgr.unit(ctx, name) })
+	return retry(ctx, c, func(ctx context.Context) (unit, error) { return c.queryUnit(ctx, name) })
 }
 
 func (c *Class) reload(ctx context.Context) error {
@@ -53,7 +53,7 @@ const lastQueryTimeout = time.Second
 func (c *Class) hasSucceeded(ctx context.Context, action, name string) bool {
 	ctx, cancel := context.WithTimeout(ctx, lastQueryTimeout)
 	defer cancel()
-	u, err := c.mgr.unit(ctx, name)
+	u, err := c.queryUnit(ctx, name)
 	if err != nil {
 		return false
 	}
@@ -71,7 +71,7 @@ func (c *Class) hasSucceeded(ctx context.Context, action, name string) bool {
 // is safe because systemd merges the request with any job that is still queued or running.
 func (c *Class) runJob(ctx context.Context, verb, name string) (string, error) {
 	for wait := minPoll; ; wait = min(2*wait, maxPoll) {
-		result, err := c.mgr.job(ctx, verb, name)
+		result, err := c.mgr.job(ctx, verb, c.primaryName(name))
 		if !errors.Is(err, errReplyLost) || !c.pause(ctx, wait) {
 			return result, err
 		}

@@ -28,6 +28,7 @@ type service struct {
 	hasExited, hidesExit bool
 	hasLostMain          bool // the main process has ended, but systemd has not noticed
 	isHalfStarted        bool // the start is still in progress, or has failed
+	ranOutOfMemory       bool // the service has failed because the out-of-memory killer chose one of its processes
 	// stopUnproven is set if the service started successfully and is now in the failed state, and there is no
 	// evidence that its stop commands succeeded.
 	stopUnproven bool
@@ -65,7 +66,8 @@ func (c *connection) readService(ctx context.Context, name string, properties ma
 	case u.active == "failed":
 		id, _ := properties["Id"].(string)
 		proven := (len(commands) == 0 || c.stops.hasSucceeded(id, s.activated)) && haveSucceeded(postCommands)
-		s.stopUnproven = !proven && !s.isHalfStarted && p["Result"] != "oom-kill"
+		s.stopUnproven = !proven && !s.isHalfStarted
+		s.ranOutOfMemory = p["Result"] == "oom-kill"
 		// systemd does not know which process is the daemon of an init script, and does not kill that daemon. Any
 		// remaining process might therefore be the daemon.
 		if s.stopUnproven && s.remains && p["Type"] == "forking" && p["ExecMainPID"] == uint32(0) && len(u.survivors) > 0 {

@@ -6,6 +6,7 @@ package systemd
 import (
 	"cmp"
 	"context"
+	"path/filepath"
 	"slices"
 	"time"
 
@@ -22,6 +23,7 @@ func (c *Class) stop(ctx context.Context, name string) agents.Result {
 		c.changeHold(ctx, name, c.mgr.unhold)
 		return agents.Result{}
 	}
+	c.footprints.observe(name, u)
 	a := c.activations.observe(name, u, true)
 	if isActive(u) && a.needsStopCommand() && !u.service.hasStopCommand {
 		// Leave the unit active. Probes will then find the unit, and a later stop can run the stop command once
@@ -58,6 +60,7 @@ func (c *Class) stop(ctx context.Context, name string) agents.Result {
 	if err = cmp.Or(err, waitErr); err != nil {
 		return errorResult("stop", err)
 	}
+	c.terminateUnsupervised(name)
 	return c.checkStopped(ctx, name, result, u)
 }
 
@@ -81,8 +84,8 @@ func (c *Class) checkStopped(ctx context.Context, name, result string, before un
 	if c.hasFailedStop(name, u) {
 		return failedStopResult(name)
 	}
-	if err := c.awaitMainProcesses(ctx, before); err != nil {
-		return errorResult("stop", err)
+	if r := c.checkMounts(ctx, name, before); !isSuccess(r) {
+		return r
 	}
 	if c.mayRunHalfStarted(ctx, before.service, u) {
 		return c.undoStart(ctx, name, before.service.script)
@@ -99,29 +102,24 @@ func (c *Class) checkStopped(ctx context.Context, name, result string, before un
 	return agents.Result{}
 }
 
-// awaitMainProcesses waits until the main processes of a stopped unit and its parts have exited. The processes are
-// taken from the unit's state before the stop, because systemd discards that information when it unloads a unit. A
-// part that is still active is skipped, because its stop job might be waiting for the cluster to shut down.
-func (c *Class) awaitMainProcesses(ctx context.Context, before unit) error {
-	processes := []mainProcess{before.service.main}
+// checkMounts returns a failure if a mount that is part of a stopped unit is still mounted. systemd leaves a busy mount
+// active, and does not report that in the result of the unit's stop job. A mount that still has a job is accepted,
+// because the job might be waiting for the cluster to shut down. The last argument is the unit's state before the stop.
+func (c *Class) checkMounts(ctx context.Context, name string, before unit) agents.Result {
 	for _, m := range before.runningParts {
-		if !m.main.isRunning() {
+		if m.kind != partMember || filepath.Ext(m.name) != ".mount" {
 			continue
 		}
-		part, err := c.unitState(ctx, m.name)
+		mount, err := c.unitState(ctx, m.name)
 		if err != nil {
-			return err
+			return errorResult("stop", err)
 		}
-		if !isActive(part) {
-			processes = append(processes, m.main)
-		}
-	}
-	for slices.ContainsFunc(processes, mainProcess.isRunning) {
-		if !c.pause(ctx, deadlockPoll) {
-			return errAbandoned
+		if isActive(mount) && !mount.hasJob {
+			return agents.Failed(agents.GenericError, agents.StatusDone,
+				"systemd unit %s has stopped, but its part %s is still mounted; see systemctl status", name, m.name)
 		}
 	}
-	return nil
+	return agents.Result{}
 }
 
 // warnOfTriggers logs a warning for each active trigger, that is, each active unit that can start the stopped unit

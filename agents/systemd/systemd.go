@@ -43,8 +43,8 @@ type Config struct {
 	Log   *slog.Logger
 	// DropInDir is the directory for drop-in files. The default is /run/systemd/system.
 	DropInDir string
-	// StateDir is the directory in which the activation records of services are saved, so that the records survive
-	// a restart of this process. If StateDir is empty, the records are kept only in memory.
+	// StateDir is the directory in which the activation records and footprints of units are saved, so that they
+	// survive a restart of this process. If StateDir is empty, they are kept only in memory.
 	StateDir string
 	// Env is the environment for the init scripts that the Class runs directly, for example to check their status
 	// during a monitor action.
@@ -56,6 +56,7 @@ type Class struct {
 	cfg         Config
 	mgr         manager
 	activations *activationStore
+	footprints  *footprintStore
 	resources   *resourceSet
 }
 
@@ -64,11 +65,15 @@ func New(cfg Config) *Class {
 	if cfg.DropInDir == "" {
 		cfg.DropInDir = "/run/systemd/system"
 	}
-	b := newBus()
+	b, footprints := newBus(), &footprintStore{records: map[string]footprint{}}
+	if cfg.StateDir != "" {
+		footprints.dir = filepath.Join(cfg.StateDir, "footprints")
+	}
 	return &Class{
 		cfg:         cfg,
 		mgr:         b,
 		activations: &activationStore{dir: cfg.StateDir, records: map[string]activation{}},
+		footprints:  footprints,
 		resources:   &b.resources,
 	}
 }
@@ -219,7 +224,9 @@ func (c *Class) start(ctx context.Context, verb, name string) agents.Result {
 	if err := c.installDropIn(ctx, name, dropInName, dropInText(name)); err != nil {
 		c.cfg.Log.Warn("cannot install the drop-in file", "unit", name, "error", err)
 	}
+	stopWatching := c.recordStart(ctx, name, u)
 	result, err := c.runJob(ctx, verb, name)
+	stopWatching()
 	if err != nil {
 		return errorResult(verb, err)
 	}
@@ -229,6 +236,7 @@ func (c *Class) start(ctx context.Context, verb, name string) agents.Result {
 	if err != nil {
 		return errorResult(verb, err)
 	}
+	c.footprints.observe(name, u)
 	if u.deadPart != "" {
 		return deadPartResult(name, u)
 	}
@@ -258,6 +266,7 @@ func (c *Class) monitor(ctx context.Context, name string) agents.Result {
 	if err != nil {
 		return errorResult("monitor", err)
 	}
+	c.footprints.observe(name, u)
 	a := c.activations.observe(name, u, false)
 	switch {
 	case a.StopRequested && c.hasFailedStop(name, u):
@@ -271,9 +280,11 @@ func (c *Class) monitor(ctx context.Context, name string) agents.Result {
 		return leftoverPartResult(name, u)
 	case c.mayRunHalfStarted(ctx, u.service, u):
 		return halfStartedResult(name)
-	case isMissing(u) && isStopped(u):
-		return missingUnitResult(name, u)
 	case isStopped(u):
+		c.footprints.forget(name)
+		if isMissing(u) {
+			return missingUnitResult(name, u)
+		}
 		return agents.Result{Exit: agents.NotRunning}
 	}
 	return c.checkDaemon(ctx, name, u)

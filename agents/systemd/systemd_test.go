@@ -199,7 +199,8 @@ func TestActionChecksUnitStateAfterLostJobResult(t *testing.T) {
 	for takes, want := range map[bool]int{true: 1, false: 2} {
 		synctest.Test(t, func(t *testing.T) {
 			m := &reexecutingSystemd{fake: &fake{u: unit{load: "loaded", active: "inactive"}}, lost: 1, takes: takes}
-			cl := &Class{cfg: Config{Clock: clock.Runtime()}, mgr: m}
+			cl := New(Config{Clock: clock.Runtime()})
+			cl.mgr = m
 			if result, err := cl.runJob(t.Context(), "start", "web.service"); result != "done" || err != nil || m.jobs != want {
 				t.Errorf("done %v: %q after %d jobs, %v", takes, result, m.jobs, err)
 			}

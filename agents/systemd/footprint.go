@@ -1,0 +1,177 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package systemd
+
+import (
+	"cmp"
+	"context"
+	"reflect"
+	"slices"
+	"sync"
+	"time"
+)
+
+// systemd can lose track of a service that still runs. It drops an alias when the unit is disabled, discards the main
+// PID when it unloads a stopped unit, and deletes the PID file after a failed start. Each time, the resource would look
+// stopped. The Class therefore keeps its own record of these facts, and combines it with every state that it reads.
+
+// A footprint records where a resource might still be running. It is kept until the resource is known to be stopped.
+type footprint struct {
+	// Unit is the primary name of the unit, if the resource names the unit by an alias.
+	Unit string `json:"unit,omitempty"`
+	// PIDFile is the PID file of a service that the cluster has begun to start, and that has not been seen active since.
+	PIDFile string `json:"pid_file,omitempty"`
+	// Processes holds the main processes of the unit and its parts.
+	Processes []knownProcess `json:"processes,omitempty"`
+}
+
+// A knownProcess is a [mainProcess] in a footprint.
+type knownProcess struct {
+	PID     uint32 `json:"pid"`
+	KnownAt uint64 `json:"known_at"`
+	Part    string `json:"part,omitempty"` // the part that runs the process, or "" for the resource's own unit
+	// IsUnsupervised is set for the daemon of an unsuccessful start, which systemd does not know and does not signal.
+	IsUnsupervised bool `json:"unsupervised,omitempty"`
+}
+
+func (p knownProcess) main() mainProcess { return mainProcess{p.PID, p.KnownAt} }
+
+// add records a process, unless the process has ended or is already recorded. It also drops the entries of processes that
+// have ended, which keeps the list short.
+func (f *footprint) add(p knownProcess) {
+	f.Processes = slices.DeleteFunc(f.Processes, func(old knownProcess) bool { return !old.main().isRunning() })
+	if p.main().isRunning() && !slices.ContainsFunc(f.Processes, func(old knownProcess) bool { return old.PID == p.PID }) {
+		f.Processes = append(f.Processes, p)
+	}
+}
+
+// observe adds the state of the named unit to the footprint.
+func (f *footprint) observe(name string, u unit) {
+	if u.id != name && !isStopped(u) {
+		f.Unit = cmp.Or(f.Unit, u.id)
+	}
+	if isActive(u) {
+		// systemd supervises the service. Drop earlier main processes, because a daemon may hand over to a successor.
+		f.PIDFile, f.Processes = "", nil
+	}
+	f.add(knownProcess{PID: u.service.main.pid, KnownAt: u.service.main.knownAt})
+	for _, m := range u.runningParts {
+		f.add(knownProcess{PID: m.main.pid, KnownAt: m.main.knownAt, Part: m.name})
+	}
+}
+
+// readPIDFile records the daemon that an unfinished or failed start has launched.
+func (f *footprint) readPIDFile() {
+	if f.PIDFile == "" {
+		return
+	}
+	if p := processInPIDFile(f.PIDFile); isTrustedPIDFile(f.PIDFile, p.pid) {
+		f.add(knownProcess{PID: p.pid, KnownAt: p.knownAt, IsUnsupervised: true})
+	}
+}
+
+// A footprintStore keeps the footprint of each resource in memory and on disk.
+type footprintStore struct {
+	dir     string // "" if the footprints are not saved
+	mu      sync.Mutex
+	records map[string]footprint // by the unit name that the resource uses; guarded by mu
+}
+
+// update calls the function change on a resource's footprint, and returns the result.
+func (s *footprintStore) update(name string, change func(*footprint)) footprint {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	old, ok := s.records[name]
+	if !ok {
+		loadRecord(s.dir, name, &old)
+	}
+	f := old
+	f.Processes = slices.Clone(old.Processes)
+	change(&f)
+	if len(f.Processes) == 0 {
+		f.Processes = nil
+	}
+	switch isChanged := !reflect.DeepEqual(f, old); {
+	case !reflect.ValueOf(f).IsZero():
+		s.records[name] = f
+		if isChanged {
+			saveRecord(s.dir, name, f)
+		}
+	case isChanged:
+		delete(s.records, name)
+		removeRecord(s.dir, name)
+	}
+	return f
+}
+
+// get returns the footprint of a resource, after it has checked the PID file of an unsuccessful start.
+func (s *footprintStore) get(name string) footprint { return s.update(name, (*footprint).readPIDFile) }
+
+func (s *footprintStore) observe(name string, u unit) {
+	s.update(name, func(f *footprint) { f.observe(name, u) })
+}
+
+func (s *footprintStore) forget(name string) { s.update(name, func(f *footprint) { *f = footprint{} }) }
+
+// primaryName returns the name under which systemd knows the unit of a resource, even if an alias has been removed.
+func (c *Class) primaryName(name string) string { return cmp.Or(c.footprints.get(name).Unit, name) }
+
+// queryUnit asks systemd once for the state of a unit, and combines the answer with the unit's footprint. A unit that is
+// not active is marked as abandoned while one of its recorded processes runs.
+func (c *Class) queryUnit(ctx context.Context, name string) (unit, error) {
+	u, err := c.mgr.unit(ctx, c.primaryName(name))
+	if err != nil || u.active != "inactive" && u.active != "failed" {
+		return u, err
+	}
+	for _, p := range c.footprints.get(name).Processes {
+		if !p.main().isRunning() {
+			continue
+		}
+		var part unit
+		if p.Part != "" {
+			if part, err = c.mgr.unit(ctx, p.Part); err != nil {
+				return u, err
+			}
+		}
+		// A part that is still active is not abandoned. Its stop job might be waiting for the cluster to shut down.
+		u.abandoned = u.abandoned || !isActive(part)
+	}
+	return u, nil
+}
+
+// pidFilePoll is how often the PID file is read during a start. The interval is short because systemd deletes the file
+// as soon as the start has failed.
+const pidFilePoll = 20 * time.Millisecond
+
+// recordStart records that the cluster is about to start the unit u, and watches the unit's PID file until the returned
+// function is called.
+func (c *Class) recordStart(ctx context.Context, name string, u unit) (stopWatching func()) {
+	c.footprints.update(name, func(f *footprint) {
+		if u.id != name {
+			f.Unit = cmp.Or(f.Unit, u.id)
+		}
+		f.PIDFile = u.pidFile
+	})
+	ctx, cancel := context.WithCancel(ctx)
+	var wg sync.WaitGroup
+	wg.Go(func() {
+		for u.pidFile != "" && c.pause(ctx, pidFilePoll) {
+			c.footprints.get(name)
+		}
+	})
+	return func() {
+		cancel()
+		wg.Wait()
+	}
+}
+
+// terminateUnsupervised sends SIGTERM to the daemon that an unsuccessful start has left behind. systemd would do the same
+// if it knew the process.
+func (c *Class) terminateUnsupervised(name string) {
+	for _, p := range c.footprints.get(name).Processes {
+		if p.IsUnsupervised && p.main().terminate() {
+			c.cfg.Log.Warn("terminating the daemon of a unit whose start has not succeeded", "unit", name, "pid", p.PID)
+		}
+	}
+}

@@ -1,0 +1,159 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package e2e
+
+import (
+	"errors"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/test/e2e/lab"
+)
+
+// inAnotherScope runs a command outside the unit's control group, as "su -" does.
+const inAnotherScope = "systemd-run --scope --quiet"
+
+// forkingDaemon returns the files of the forking service "vip". Its daemon holds the floating address, and needs the given
+// number of seconds to exit. The start command ends by running afterLaunch.
+func forkingDaemon(launcher, exitSeconds, afterLaunch string) map[string]string {
+	return map[string]string{
+		"/usr/local/bin/vipd": "#!/bin/sh\ntrap \"trap '' TERM; touch /run/vipd.exiting; sleep " + exitSeconds + "; " +
+			deleteAddressCommand + "; exit 0\" TERM\n" +
+			addAddressCommand + "\necho $$ >/run/vipd.pid\nwhile :; do sleep 0.2; done\n",
+		"/usr/local/bin/vipctl": "#!/bin/sh\n" + launcher + " sh -c 'vipd &' </dev/null >/dev/null 2>&1 &\n" +
+			"until [ -s /run/vipd.pid ]; do sleep 0.1; done\nsleep 0.3\n" + afterLaunch + "\n",
+		"vip.service": "[Service]\nType=forking\nPIDFile=/run/vipd.pid\nExecStart=/usr/local/bin/vipctl\n",
+	}
+}
+
+// slowDaemon is like forkingDaemon, but only a stop command signals the daemon. That command does not wait.
+func slowDaemon(launcher, exitSeconds string) map[string]string {
+	files := forkingDaemon(launcher, exitSeconds, "")
+	files["vip.service"] += "KillMode=none\nExecStop=/bin/kill $MAINPID\n"
+	return files
+}
+
+// The daemon needs a minute to exit, and the stop timeout is 15 s. The stop must fail, wherever the daemon runs.
+func TestStopFailsIfMainProcessOutlastsTheTimeout(t *testing.T) {
+	for _, tc := range []struct{ name, launcher string }{{"control", ""}, {"another scope", inAnotherScope}} {
+		t.Run(tc.name, func(t *testing.T) {
+			const systemdKnowsDaemon = `[ "$(systemctl show --value -p MainPID vip)" = "$(cat /run/vipd.pid)" ]`
+			if !moveAddressUnit(t, slowDaemon(tc.launcher, "60"), systemdKnowsDaemon) {
+				t.Error("the resource has moved without a fencing, although its daemon has not exited")
+			}
+		})
+	}
+}
+
+// The executor crashes while a stop waits for a daemon that needs 11 s to exit. The repeated stop must wait too.
+func TestRepeatedStopWaitsForMainProcess(t *testing.T) {
+	const crash = `systemd-run --quiet sh -c 'until [ -e /run/vipd.exiting ]; do sleep 0.1; done; sleep 2; ` +
+		`systemctl kill --kill-whom=main -s KILL quorate-lrmd'`
+	for _, tc := range []struct{ name, launcher, command string }{
+		{"control without a crash", inAnotherScope, "true"},
+		{"control in the same scope", "", crash},
+		{"another scope", inAnotherScope, crash},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
+			if moveAddressUnit(t, slowDaemon(tc.launcher, "11"), tc.command) {
+				t.Error("node1 was fenced, although its daemon exited within the timeout")
+			}
+		})
+	}
+}
+
+// A resource names its unit by an alias, such as systemd:bind9 for named.service. "systemctl disable" removes the alias and
+// leaves the service running. The cluster must not start a second copy.
+func TestUnitRunsOnceIfItsAliasIsRemoved(t *testing.T) {
+	for _, tc := range []struct{ name, unit string }{{"control", "vip"}, {"alias", "address"}} {
+		t.Run(tc.name, func(t *testing.T) {
+			c := clusterWithUnits(t, map[string]string{
+				"vip.service": idleService + "ExecStartPre=" + addAddressCommand + "\nExecStopPost=-" + deleteAddressCommand +
+					"\n[Install]\nWantedBy=multi-user.target\nAlias=address.service\n",
+			})
+			c.onAll("systemctl enable vip") // Debian's packages do this.
+			c.startGroupOnNode1("systemd:" + tc.unit)
+			c.run(c.Node(1), "systemctl", "disable", "vip")
+			lab.For(t, 12*time.Second, "r0 stays on node1 across a monitor", func() error {
+				return c.try(c.Node(2), "sh", "-c", "crm_resource --locate -r r0 | grep node1").Err()
+			})
+			c.run(c.Node(2), "crm_standby", "-N", "node1", "-v", "on")
+			c.awaitResourceOn("r0", c.Node(2))
+			if len(c.Fence().Records()) > 0 || c.try(c.Node(1), "systemctl", "is-active", "vip").Err() == nil {
+				t.Error("node1 was fenced, or the service still runs there")
+			}
+		})
+	}
+}
+
+// The start command of a forking service launches the daemon, which writes its PID file. On node1, the command then fails.
+// The daemon must be gone before the service starts on node2.
+func TestForkingDaemonRunsOnceIfItsStartFails(t *testing.T) {
+	for _, tc := range []struct{ name, launcher string }{{"control", ""}, {"another scope", inAnotherScope}} {
+		t.Run(tc.name, func(t *testing.T) {
+			files := forkingDaemon(tc.launcher, "0", "[ ! -e /run/vip.fail ]")
+			files["vip.service"] += "ExecStop=/bin/sh -c 'kill $$(cat /run/vipd.pid)'\n"
+			c := clusterWithUnits(t, files)
+			c.run(c.Node(1), "touch", "/run/vip.fail")
+			c.crmConfigure(c.Node(1), "primitive r0 systemd:vip op monitor interval=10s op stop timeout=15s\nlocation home r0 100: node1")
+			c.awaitResourceOn("r0", c.Node(2))
+			if len(c.Fence().Records()) > 0 || c.try(c.Node(1), "pidof", "-x", "vipd").Err() == nil {
+				t.Error("node1 was fenced, or the daemon still runs there")
+			}
+		})
+	}
+}
+
+// A daemon crashes, and systemd is going to restart it. A refresh falls into that pause. The probe must not report the
+// resource as stopped, or else the cluster starts it on its preferred node while systemd restarts it on the other one.
+func TestProbeNoticesPendingRestartInEveryClass(t *testing.T) {
+	const restart = "[Service]\nRestart=on-failure\nRestartSec=5\n"
+	for _, tc := range []struct{ name, class, override string }{
+		{"control", "systemd", restart}, // The override keeps Restart= in effect despite the cluster's drop-in.
+		{"service class", "service", ""},
+		{"lsb class", "lsb", ""},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
+			c := clusterWithUnits(t, map[string]string{
+				"/etc/init.d/vip": debianScript("exit 1\n"),
+				"vip.service":     idleService + "ExecStartPre=" + addAddressCommand + "\nExecStopPost=-" + deleteAddressCommand + "\n" + restart,
+				"/etc/systemd/system/vip.service.d/override.conf": tc.override,
+			})
+			node := c.Node(1)
+			c.crmConfigure(node, "primitive r0 "+tc.class+":vip meta resource-stickiness=1000 op monitor interval=60s\nlocation home r0 100: node1")
+			c.awaitResourceOn("r0", node)
+			c.crmConfigure(node, "location better r0 200: node2")
+			c.awaitIdle()
+			c.run(node, "sh", "-c", "systemctl kill -s KILL vip; sleep 0.5; crm_resource --refresh -r r0")
+			isActiveOn := func(n *lab.Node) bool { return c.try(n, "systemctl", "is-active", "vip").Err() == nil }
+			lab.For(t, 8*time.Second, "the service is active on at most one node", func() error {
+				if isActiveOn(c.Node(2)) && isActiveOn(node) {
+					return errors.New("the service is active on both nodes")
+				}
+				return nil
+			})
+		})
+	}
+}
+
+// A mount is part of a target, and is busy when the cluster stops that target. The target must not start on another node
+// while the mount remains.
+func TestTargetDoesNotMoveWhileItsMountRemains(t *testing.T) {
+	for _, tc := range []struct{ name, unit string }{{"control", "srv-data.mount"}, {"target", "app.target"}} {
+		t.Run(tc.name, func(t *testing.T) {
+			c := clusterWithUnits(t, map[string]string{
+				"app.target":     "[Unit]\nWants=srv-data.mount\n",
+				"srv-data.mount": "[Unit]\nPartOf=app.target\n[Mount]\nWhat=tmpfs\nWhere=/srv/data\nType=tmpfs\n",
+			})
+			c.startGroupOnNode1("systemd:" + tc.unit)
+			c.run(c.Node(1), "systemd-run", "--quiet", "sh", "-c", "cd /srv/data && touch /run/busy && exec sleep 1000")
+			lab.Until(t, formTimeout, "the mount is busy", func() error { return c.try(c.Node(1), "test", "-e", "/run/busy").Err() })
+			c.run(c.Node(2), "crm_standby", "-N", "node1", "-v", "on")
+			c.awaitResourceOn("r0", c.Node(2))
+			if len(c.Fence().Records()) == 0 && c.try(c.Node(1), "mountpoint", "/srv/data").Err() == nil {
+				t.Error("the file system is mounted on both nodes")
+			}
+		})
+	}
+}
