@@ -16,9 +16,9 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// Both sides retry a join after a lost message. The DC repeats a message that the member has not answered,
-// and a member that knows a DC but has not joined announces itself. A retry keeps the original join ID, so
-// that a late answer to either message is accepted.
+// Both the DC and the joining member retry if a join message is lost. The DC resends any message that the member
+// has not answered. A member that knows the DC but has not joined sends an announcement. A retry keeps the
+// original join ID, so a late answer is accepted whether it answers the original message or the retry.
 
 // Timing of the join protocol.
 const (
@@ -87,8 +87,9 @@ func (l *Node) Proceed() {
 		return // The history is already being written, and the confirmation is sent when that is done.
 	}
 	if l.toWrite && l.Stale {
-		// The DC will ask again. A queued write could complete the join before this controller has seen the CIB and
-		// restored its attributes; see [Node.RestoreOwnAttrs].
+		// Do not write the history while the CIB is unavailable; the DC will ask for the history again. If the
+		// write were queued, it could complete the join before this controller has read the CIB and restored the
+		// node's transient attributes; see [Node.RestoreOwnAttrs].
 		return
 	}
 	if l.toWrite {
@@ -110,9 +111,10 @@ func (l *Node) Proceed() {
 // bootAttrSince is the first protocol version whose DC maintains [nodes.BootIDAttr].
 const bootAttrSince = 3
 
-// dropOutdatedBootID deletes the boot ID from this node's transient attributes if it dates from an earlier boot. This
-// is needed only under a DC of an older release, which does not maintain that attribute. A DC of a newer release would
-// take the stale ID as a sign of a reboot, and would delete valid attributes such as promotion scores.
+// dropOutdatedBootID deletes the boot ID from this node's transient attributes if the ID dates from an earlier
+// boot. This is needed only if the DC runs an older release, which does not maintain the boot ID attribute. If the
+// stale ID remained, a later DC with a newer release would conclude that the node has rebooted, and would delete
+// valid attributes such as promotion scores.
 func (l *Node) dropOutdatedBootID() {
 	recorded := l.Seen.Attr(l.uuid, nodes.BootIDAttr)
 	if recorded != "" && recorded != l.Cfg.BootID && l.Speakers.NewestOf(l.DC) < bootAttrSince {
@@ -155,9 +157,9 @@ func (l *Node) OnShutdown(from messaging.MemberID, s *wire.Shutdown) {
 	l.leave("the DC has stopped all resources of this node")
 }
 
-// recordShutdown records in the CIB that this node is expected to be down. The DC does that too, but it may fail or leave
-// first, and a later DC would then fence this node. The write applies only while the shutdown request exists, so that it
-// cannot affect the node's next join.
+// recordShutdown records in the CIB that this node is expected to be down. The DC records the same fact, but the
+// DC might fail or leave before it has done so, and the next DC would then fence this node. The write takes effect
+// only while the CIB contains this node's shutdown request, so a delayed write cannot affect the node's next join.
 func (l *Node) recordShutdown() {
 	l.ownWrite(cib.Request{
 		Op:    cib.OpModify,

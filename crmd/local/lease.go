@@ -12,10 +12,11 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// This file implements the watchdog lease. A node may feed its watchdog only while it has recent proof that the other
-// nodes receive its messages. Quorum is no such proof: if a link fails in one direction, the node still sees quorum
-// for several token timeouts after the others have formed a ring without it. The node therefore sends itself messages
-// through the ring, called echo requests, and their return renews the lease.
+// This file implements the watchdog lease. A node may feed its watchdog only while it has recent proof that the
+// other nodes receive its messages. Having quorum does not prove that: if a link fails in one direction, the node
+// still sees quorum for several token timeouts after the other nodes have formed a new ring. The node therefore
+// sends messages to itself through the ring. These messages are called echo requests. A request that comes back is
+// called an echo, and echoes renew the lease.
 //
 // One echo proves only that this node held the token. The node therefore sends a second
 // request after the first echo. The second echo proves that the token has visited every
@@ -31,10 +32,11 @@ type lease struct {
 	echoedAt time.Duration // when that earlier request was sent
 	from     time.Duration // when the lease began
 	until    time.Duration // when the lease expires
-	// sentLimit, echoedLimit and limit hold this node's lease length as the CIB showed it (see recordedLease) at
-	// three times: when the latest echo request was sent, when the previous one was sent, and when the lease began. A
-	// new length passes through the three fields in turn. It thus takes effect only after echoes have proved that the
-	// other members have received the CIB change too.
+	// sentLimit, echoedLimit and limit are three snapshots of the lease length that the CIB records for this node
+	// (see recordedLease). They were taken when the latest echo request was sent, when the previous request was
+	// sent, and when the lease began, respectively. A new length moves from sentLimit to echoedLimit and then to
+	// limit. The new length therefore takes effect only after echoes have proved that the other members have
+	// received the CIB change too.
 	sentLimit, echoedLimit, limit time.Duration
 }
 
@@ -51,23 +53,23 @@ func (l *Node) hasValidLease() bool {
 	return l.Now.Mono < l.usableLease().Until
 }
 
-// usableLease returns the lease, limited to the length that the ring's timeouts allow and to the length that the CIB
-// records for this node.
+// usableLease returns the current lease, shortened if necessary. The result is no longer than the ring's timeouts
+// allow, and no longer than the lease length that the CIB records for this node.
 func (l *Node) usableLease() step.Lease {
 	e := &l.lease
 	return step.Lease{From: e.from, Until: min(e.until, e.from+min(leaseLength(l.Timeouts), e.limit))}
 }
 
-// inheritLease returns a lease that continues the one held by the previous controller process on this node. Without it,
-// a controller that restarts while the ring is forming could not feed the watchdog, because no echo returns during that
-// time. Continuing the lease is safe, because the other nodes wait for it to expire anyway.
+// inheritLease returns a lease that continues the lease of the previous controller process on this node. No echo
+// returns while the ring is forming, so a controller that restarts at such a time could not otherwise feed the
+// watchdog. Continuing the old lease is safe, because the other nodes wait for that lease to expire anyway.
 func inheritLease(old step.Lease) lease {
 	return lease{from: old.From, until: old.Until, limit: old.Until - old.From}
 }
 
-// recordedLease returns the lease length that the CIB records for this node. The other nodes wait
-// at least that long, whatever their own ring timeouts are. After the timeouts are raised, the
-// result is shorter than leaseLength until the CIB has been updated.
+// recordedLease returns the lease length that the CIB records for this node. When other nodes fence this node by
+// watchdog, they wait at least that long, whatever their own ring timeouts are. After the ring timeouts have been
+// raised, the result is shorter than leaseLength until the CIB has been updated.
 func (l *Node) recordedLease() time.Duration {
 	if l.Root == nil || !l.isReliedOn(byWatchdog) {
 		return leaseLength(l.Timeouts)
@@ -75,9 +77,9 @@ func (l *Node) recordedLease() time.Duration {
 	return l.waitWith(l.uuid, minLease) - feedDelay - l.timeoutOf(l.uuid)
 }
 
-// confirmRingLasted reports whether echoes prove that the ring stayed intact until the given time. The quorum view is
-// no proof of that, because it lags behind the ring. If that time has passed and there is no proof yet, the method
-// requests an echo.
+// confirmRingLasted reports whether echoes prove that the ring stayed intact until the given time. The quorum view
+// cannot serve as proof, because the view lags behind changes of the ring. If the given time has passed and the
+// proof is still missing, the method sends an echo request.
 func (l *Node) confirmRingLasted(until time.Duration) bool {
 	if l.lease.from < until && l.Now.Mono >= until {
 		l.requestEcho()

@@ -17,12 +17,13 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// This file handles the clean exit of the controller. If resources stay active, as in maintenance
-// mode, the node first retracts its self-fencing records. Otherwise the other nodes would keep
-// relying on a watchdog that is disarmed.
+// This file handles the clean exit of the controller. If resources stay active, as in maintenance mode, the node
+// first retracts its self-fencing records, which are its promises to reset itself by watchdog or SBD (see
+// selffence.go). Otherwise the other nodes would keep relying on a watchdog that is disarmed.
 
-// retractionTimeout is how long a leaving node waits until its self-fencing records are retracted. If the ring pauses
-// meanwhile, the node also waits for the time that a new ring may need to form.
+// retractionTimeout is the longest time that a leaving node waits for the retraction of its self-fencing records.
+// If the ring stops delivering messages meanwhile, the wait is extended by the time that a new ring might need to
+// form.
 const retractionTimeout = 5 * time.Second
 
 // A departure is a clean exit that has begun.
@@ -56,9 +57,9 @@ func (l *Node) leaveWith(why string, err error) {
 	l.continueDeparture()
 }
 
-// recordUnprobed records a failure for each resource that lost its history but may still be active.
-// This node cannot run probes after it has left. Without the failure, the other nodes would start a
-// second copy of the resource.
+// recordUnprobed records a failure for each resource whose history was erased although the resource might still be
+// active. This node cannot probe those resources after it has left. If no failure were recorded, the other nodes
+// would start a second copy of the resource.
 func (l *Node) recordUnprobed() {
 	agents := map[string]lrmd.Agent{}
 	for _, id := range l.strays {
@@ -100,7 +101,8 @@ func (l *Node) continueDeparture() {
 	if l.isRingPaused() {
 		d.until = d.began + l.Timeouts.Reform() + retractionTimeout
 	}
-	// Without quorum, the other nodes do not see this exit and keep relying on the watchdog.
+	// If this node has no quorum, the nodes in the other partition do not see its exit and keep relying on its
+	// watchdog.
 	unseen := !l.hasQuorum() && l.watchdog.armed > 0 && (l.mayMissArrival() || l.mayMissManualStart())
 	needsWatchdog := (l.leavesResources() || unseen) && l.isReliedOn(byWatchdog)
 	needsSBD := l.leavesResources() && l.isReliedOn(bySBD)
@@ -124,7 +126,8 @@ func (l *Node) continueDeparture() {
 	disarm := !needsWatchdog && l.releaseWatchdog()
 	l.departure = nil
 	l.Input(fsa.InStop, d.why)
-	// A service may have been started here by hand, so an unread poison pill must not count as a fencing.
+	// If resources were unmanaged recently, an administrator might have started a service here by hand. In that
+	// case, a poison pill that this node never reads must not count as a successful fencing.
 	detached := l.leavesResources() || l.unmanaged.recent && l.mayExitUnseen()
 	l.Emit(step.LeaveGroup{Why: d.why, Err: d.err, Disarm: disarm, KeepSBD: needsSBD, Detached: detached})
 	for _, t := range l.shutdown {
@@ -138,8 +141,8 @@ func (l *Node) continueDeparture() {
 // possible live migration. A resource could migrate here unnoticed, and another partition that has not seen this node
 // leave would rely on a poison pill to stop that resource.
 //
-// The result is false if this controller has never held a watchdog lease. It has then never been in a ring with
-// quorum, so no migration to this node can have been planned.
+// The result is false if this controller has never held a watchdog lease. Such a controller has never been in a
+// ring with quorum, so the DC cannot have planned a migration to this node.
 func (l *Node) mayMissArrivalWithSBD() bool {
 	return l.watchdog.resourcesMigrate && l.lease.until > 0 && l.mayExitUnseen() && l.usesSBDFencing() && l.isReliedOn(bySBD)
 }
@@ -149,12 +152,13 @@ func (l *Node) mayExitUnseen() bool {
 	return !l.hasQuorum() || l.mayHaveSBDRival() && slices.ContainsFunc(l.possibleRivals(), l.hasJoined)
 }
 
-// hasOutlastedPeers reports whether this is one of the last nodes of a cluster that is being stopped cleanly, one
-// node at a time. Such a node may be unable to retract its self-fencing records. Either it has lost quorum, or the
-// stopped nodes still vote but run no CIB replicas, so the CIB may refuse changes.
+// hasOutlastedPeers reports whether this node is one of the last nodes of a cluster that is being stopped cleanly,
+// one node at a time. Such a node might be unable to retract its self-fencing records, for one of two reasons. The
+// node might have lost quorum. Or the CIB might refuse changes, because the stopped nodes still vote in the ring
+// but do not run CIB replicas.
 //
-// The result is false if any node was lost rather than stopped. That may have happened before this controller
-// started, so the method also checks the CIB.
+// The result is false if any node was lost rather than stopped cleanly. A node might have been lost before this
+// controller started, so the method also checks the node states in the CIB.
 func (l *Node) hasOutlastedPeers() bool {
 	onlyVotes := func(n *peer.Node) bool { return n.Ring && !n.Online() }
 	hasRival := l.mayHaveSBDRival() || l.mayHaveDeviceRival(l.receivesWrites)

@@ -26,9 +26,11 @@ func takeRequests(l *Node) []step.Execute {
 	return list
 }
 
-// The executor dies before it answers a request. The new executor's snapshot lists the operation as lost. The
-// controller retries the request, which makes the executor report the same loss a second time. That second report may
-// arrive before or after the answer, or be missed. In each case the operation must be repeated exactly once.
+// This test checks that an operation is repeated exactly once, even if the executor reports twice that the
+// operation was lost. The executor dies before it answers a stop request, and the snapshot of the new executor
+// lists the stop as lost. The controller then resends the request, which makes the new executor report the loss a
+// second time. The test covers three cases: the second report arrives before the answer to the request, after the
+// answer, or not at all.
 func TestLostOperationIsRepeatedOnlyOnce(t *testing.T) {
 	for _, report := range []string{"missed", "before the answer", "after the answer"} {
 		l := nodeRunning(t, orderedConfig)

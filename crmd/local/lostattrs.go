@@ -13,14 +13,15 @@ import (
 	"github.com/quorate/quorate/crmd/view"
 )
 
-// This file restores transient attributes after the CIB's status section was lost. A cluster node's CIB daemon
-// normally does that, but a remote node has no CIB daemon, so the node that holds the connection does it instead.
-// Otherwise the remote node's resources would be demoted or stopped for lack of a promotion score or pingd attribute.
-// The old values are still valid as long as the session has stayed open, because the remote node cannot have
-// rebooted.
+// This file restores transient attributes after the CIB's status section was lost. On a cluster node, the CIB
+// daemon normally restores them. A remote node has no CIB daemon, so the cluster node that runs the connection
+// resource restores the remote node's attributes. Otherwise the remote node's resources would be demoted or
+// stopped for lack of a promotion score or pingd attribute. The old values are still valid if the session has
+// stayed open, because an open session proves that the remote node has not rebooted.
 
-// KeepRemoteAttrs saves the transient attributes of connected remote nodes, so that they can be restored. Call it
-// with the old CIB after the CIB was replaced. It skips a node if the new CIB has a membership state for that node.
+// KeepRemoteAttrs saves the transient attributes of connected remote nodes, so that the attributes can be
+// restored. Call it after the CIB has been replaced, and pass the old CIB. A remote node is skipped if the new CIB
+// records its membership state.
 func (l *Node) KeepRemoteAttrs(former *etree.Element) {
 	for name, r := range l.remotes {
 		state := document.ChildWith(document.Child(former, "status"), "node_state", "id", name)
@@ -33,8 +34,9 @@ func (l *Node) KeepRemoteAttrs(former *etree.Element) {
 
 func hasMembership(state *etree.Element) bool { return document.Get(state, "in_ccm") != "" }
 
-// restoreRemoteAttrs writes the remembered attributes of a remote node. It writes none if another controller has
-// recorded the node's membership in the meantime, for example after fencing it.
+// restoreRemoteAttrs writes the attributes that [Node.KeepRemoteAttrs] has saved for a remote node. It writes
+// nothing if another controller has recorded the remote node's membership in the meantime, for example after
+// fencing the remote node.
 func (l *Node) restoreRemoteAttrs(r *remote) {
 	lost, state := r.lostAttrs, l.NodeState(r.name)
 	r.lostAttrs = nil
@@ -46,9 +48,10 @@ func (l *Node) restoreRemoteAttrs(r *remote) {
 	l.writeStateUnless("@in_ccm", update)
 }
 
-// writeStateUnless updates a node_state element, unless the cluster's copy of it has a match for a relative XPath.
-// This controller's own copy cannot show that the status section was lost, because a restarted CIB daemon has none
-// until it has synchronized with its peers.
+// writeStateUnless updates a node_state element, unless the relative XPath in path matches something in that
+// element. The condition is part of the request, so the CIB daemon evaluates it against the cluster's CIB. This
+// controller cannot tell from its own copy whether the status section was really lost, because a restarted CIB
+// daemon has no status section until the daemon has synchronized with its peers.
 func (l *Node) writeStateUnless(path string, update *etree.Element) {
 	req := statusUpdate(update)
 	req.Section, req.CanCreate = "", false
@@ -56,9 +59,10 @@ func (l *Node) writeStateUnless(path string, update *etree.Element) {
 	l.ownWrite(req, nil)
 }
 
-// RestoreOwnAttrs restores this node's transient attributes if the status section was lost while the local CIB daemon
-// was down. Call it with the old CIB when the daemon is back. After a long outage, the daemon cannot restore the
-// attributes itself, because it does not know that the node has stayed in the cluster.
+// RestoreOwnAttrs restores this node's transient attributes if the status section was lost while the local CIB
+// daemon was down. Call it when the daemon is back, and pass the CIB from before the outage. After a long outage,
+// the daemon cannot restore the attributes itself, because the daemon does not know that the node has stayed in
+// the cluster.
 func (l *Node) RestoreOwnAttrs(former *etree.Element) {
 	sets := document.Child(document.ChildWith(document.Child(former, "status"), "node_state", "id", l.uuid), "transient_attributes")
 	state := l.NodeState(l.uuid)
@@ -83,8 +87,9 @@ func isFromBoot(sets *etree.Element, boot string) bool {
 	return false
 }
 
-// missingAttrs reduces a saved transient_attributes element to the attributes that should be restored, and returns
-// the element. It drops those that the given node_state already has, and those that the cluster itself sets.
+// missingAttrs removes the attributes that must not be restored from the saved transient_attributes element lost,
+// and returns that element. An attribute is removed if the node_state element state already has it, or if the
+// cluster itself sets it.
 func missingAttrs(lost, state *etree.Element) *etree.Element {
 	present := map[string]bool{}
 	for nv := range document.All(document.Child(state, "transient_attributes"), "nvpair") {

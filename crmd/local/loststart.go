@@ -17,15 +17,17 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// A start that ended with its executor may have left the service half started. Running the start again is unsafe,
-// because many agents report success as soon as they find the service's process. The node therefore rolls the start
-// back: it stops the resource, and the DC plans a new start. The stop also kills the start's leftover processes.
+// If the executor dies or restarts during a start operation, the service might be left half started. Running the
+// start again is unsafe, because many agents report success as soon as they find the service's process. The node
+// therefore rolls the start back: the node stops the resource, and the DC plans a new start. The stop also kills
+// any processes that the interrupted start has left behind.
 //
-// The stop is recorded like any other. The DC adopts its pending record, a restarted controller finds it in the
-// executor, and its failure has the usual consequences.
+// This stop is recorded like any other operation. The DC learns of the stop from its pending record and waits for
+// the result. A restarted controller finds the stop in the executor's snapshot. If the stop fails, the usual
+// recovery for a failed stop applies.
 
-// needsRollback reports whether an interruption of op can leave a service half started. Fence devices and remote
-// connections have no service.
+// needsRollback reports whether an interruption of op can leave a service half started. That is true for any
+// start, except that of a fence device or a remote connection, because those resources do not run a service.
 func needsRollback(op lrmd.Op) bool {
 	return op.Action == "start" && op.Agent.Class != "stonith" && !op.Agent.IsConnection()
 }
@@ -43,8 +45,8 @@ func (l *machine) rollBackStart(res lrmd.Result) bool {
 		"resource", start.Resource, "key", start.UserData)
 	stop.UserData = graph.Key{ActionID: -1, TransitionID: -1, UUID: l.Cfg.NewID()}.String()
 	l.lastRequested[stop.Resource] = stop.UserData
-	// Like a repeated operation, the stop must not be withdrawn if the executor refuses it. A withdrawal would restore
-	// the record from before the start.
+	// Register the stop as a repeated operation, so that the stop is not withdrawn if the executor refuses it.
+	// Withdrawing the stop would restore the operation record that existed before the start.
 	l.repeated[stop.UserData] = repeatedOp{key: stop.UserData}
 	l.prepare(stop)
 	l.writeResult(history.Pending(stop, l.Now.Wall), nil, func(v cib.Version, _ error) {
@@ -54,8 +56,9 @@ func (l *machine) rollBackStart(res lrmd.Result) bool {
 	return true
 }
 
-// stopFor returns the stop that undoes a start. The stop has the start's parameters and clone attributes, but its own
-// operation settings. The method returns false unless the resource is configured and managed on this machine.
+// stopFor returns the stop operation that undoes a start. The stop has the same parameters and clone attributes as
+// the start, but uses the settings that are configured for the stop operation, such as the timeout. The second
+// result is true only if the resource is configured and is managed on this machine.
 func (l *machine) stopFor(start lrmd.Op) (stop lrmd.Op, allowed bool) {
 	c, err := status.Unpack(l.Root, status.Settings{Now: l.Now.Wall, LocationOnly: true})
 	if err != nil {
@@ -82,7 +85,8 @@ func (l *machine) stopFor(start lrmd.Op) (stop lrmd.Op, allowed bool) {
 // metaParam returns the name of the parameter that passes a meta-attribute to an agent.
 func metaParam(name string) string { return "CRM_meta_" + strings.ReplaceAll(name, "-", "_") }
 
-// isRolledBack reports whether res is the result of a start after which this node has requested a stop on its own.
+// isRolledBack reports whether res is the result of a start that is being or has been rolled back. That is the
+// case if this node has requested a later stop of the resource without an order from the DC.
 func (l *machine) isRolledBack(snap lrmd.Snapshot, res lrmd.Result) bool {
 	later := slices.AppendSeq(slices.Clone(snap.InFlight), maps.Values(l.unfinishedOps)) // any order
 	for _, r := range snap.Results {

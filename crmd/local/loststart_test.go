@@ -15,7 +15,8 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// interruptStart starts the resource app and loses the result. It returns that result and the requests that follow.
+// interruptStart starts the resource "app", and then simulates an executor that reports the start as lost. It
+// returns the lost result, and the requests that the node sends to the executor in response.
 func interruptStart(l *Node, call int) (lrmd.Result, []step.Execute) {
 	start := opOfFS("start", call, 0)
 	start.Resource, start.Timeout = "app", time.Hour
@@ -94,8 +95,10 @@ func TestNewControllerAdoptsRollback(t *testing.T) {
 	}
 }
 
-// The DC orders a stop while the rollback runs, and the executor dies again. Only the later stop is repeated, and the
-// earlier one must not count as failed unless it had other parameters.
+// This test checks that only the later of two interrupted stops is repeated. The node is running the first stop to
+// roll back an interrupted start. The DC orders a second stop, and then the executor dies and loses both stops.
+// Only the second stop must be repeated. The first stop must count as failed only if the two stops have different
+// parameters.
 func TestLaterStopReplacesInterruptedStop(t *testing.T) {
 	for port, want := range map[string]string{"80": "", "81": "stop"} {
 		for _, order := range [][2]int{{0, 1}, {1, 0}} {

@@ -17,8 +17,8 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// maxHeld limits the number of results that wait for an agent's metadata, and of actions that wait for a
-// remote node.
+// maxHeld limits two queues: the results that are waiting for an agent's metadata, and the actions that are
+// waiting for a remote node.
 const maxHeld = 1024
 
 // compareAfter is the delay before this node's history is compared with the CIB.
@@ -49,8 +49,8 @@ func (l *machine) onSnapshot(snap lrmd.Snapshot) {
 	l.ready, l.boot = true, snap.Boot
 }
 
-// restoreHistory rebuilds the history from an executor's snapshot. Records that the CIB does not have are built without
-// the agents' metadata, and get their missing digests when the metadata arrives.
+// restoreHistory rebuilds the history from an executor's snapshot. If the CIB lacks a record, the record is built
+// without the agent's metadata. The digests that need the metadata are added when the metadata arrives.
 func (l *machine) restoreHistory(snap lrmd.Snapshot) {
 	l.history.Restore(snap, l.NodeState(l.uuid))
 	l.requestMetadataOfRestored()
@@ -90,9 +90,10 @@ func (l *machine) recordMissedResults(snap lrmd.Snapshot) {
 	}
 }
 
-// dropVanished ends an operation that the executor accepted but no longer knows. While the controller was not watching,
-// the operation was either canceled, or it ran and a refresh erased its result. A one-shot operation may have changed
-// the state of its resource, so the resource is probed again.
+// dropVanished stops tracking an operation that the executor has accepted but that is missing from the executor's
+// snapshot. One of two things happened while the controller was not subscribed to results: the operation was
+// canceled, or the operation ran and a refresh erased its result. A one-shot operation might have changed the
+// state of its resource, so in that case the resource is probed again.
 func (l *machine) dropVanished(op lrmd.Op) {
 	if _, oneShot := l.unfinishedOps[op.UserData]; !oneShot {
 		l.LRMResult(lrmd.Result{Op: op, Status: lrmd.StatusCancelled})
@@ -167,19 +168,21 @@ func (l *machine) pushHistory() {
 	l.writeHistory(nil)
 }
 
-// writeHistory replaces this node's history in the CIB. The node does this itself so that the write is
-// ordered before its later results. The old history is never deleted first, because the scheduler and the
-// other controllers take a missing history as a sign that the node was fenced.
+// writeHistory replaces this node's history in the CIB. The node makes this write itself, so that the write
+// reaches the CIB before the node's later operation results. The history is replaced in one step and is never
+// deleted first, because the scheduler and the other controllers conclude from a missing history that the node was
+// fenced.
 func (l *machine) writeHistory(then func(cib.Version, error)) {
 	state := document.New("node_state", "id", l.uuid, "uname", l.name)
 	if l.on == 0 {
 		l.history.KeepLocks(l.NodeState(l.uuid))
 		if document.Get(l.NodeState(l.uuid), "expected") == "down" && l.Runs(l.uuid) {
-			// This node left while resources were active, and the new history does not show them until they are probed.
-			// Mark the node as an expected member, so that it is fenced if it is lost before its join completes.
+			// This node left the cluster while it had active resources, and the new history does not show those
+			// resources until they are probed. Mark the node as an expected member, so that the cluster fences the
+			// node if the node is lost before the join completes.
 			document.Set(state, "expected", "member")
-			// Take the active resources from the CIB, because the executor's journal may not list them. The older
-			// release 70c3bf3 empties the journal when the cluster stack stops.
+			// Take the active resources from the CIB, because the executor's journal might not list them. An older
+			// release (commit 70c3bf3) empties the journal when the cluster stack stops.
 			for id := range l.shownAsActive() {
 				l.history.Suspect(id)
 			}

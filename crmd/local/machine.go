@@ -28,21 +28,21 @@ type machine struct {
 	boot    string // identifies the executor's current run
 	calls   int    // the highest call ID seen
 	// The accepted map holds the operations that the executor has acknowledged and that have no result yet. The
-	// unacknowledged map holds the operations that were sent but not acknowledged. A value in that map is true if the
-	// operation's result has already arrived.
+	// unacknowledged map holds the operations that were sent but not acknowledged. A value in the unacknowledged
+	// map is true if the operation's result has already arrived.
 	accepted       map[string]lrmd.Op // by transition key
 	unacknowledged map[string]bool
 	lastRequested  map[string]string                   // by resource, the key of the last one-shot operation except notify
 	repeated       map[string]repeatedOp               // repeated operations, by their new transition key
 	unfinishedOps  map[string]lrmd.Op                  // one-shot operations without a result, sent or not, by transition key
 	lastResults    map[string]map[string]resultSummary // the last results, by resource and operation
-	// The unanswered map has the keys of the operations that count as accepted although the executor never answered.
-	// The executor may never have received those operations.
+	// The unanswered map holds the transition keys of the operations whose requests the executor never answered.
+	// These operations are also in the accepted map, although the executor might never have received them.
 	unanswered map[string]bool
-	// The refusals map says why an operation did not run, by transition key. Such an operation
-	// counts as accepted until it is withdrawn.
+	// The refusals map holds the reason why the executor refused an operation, indexed by transition key. A
+	// refused operation stays in the accepted map until the operation is withdrawn.
 	refusals map[string]error
-	// The rollbacks map counts the consecutive starts that were interrupted and rolled back, by resource.
+	// The rollbacks map counts, for each resource, how many consecutive starts were interrupted and rolled back.
 	rollbacks map[string]int
 	// repeatsEndBy is the time by which all repeated operations must have a result.
 	repeatsEndBy time.Duration
@@ -52,12 +52,13 @@ type machine struct {
 	writes  map[step.Token]func(v cib.Version, err error)
 	agents  map[lrmd.Agent]*agent
 	reloads map[string]heldReload // by resource
-	// newFailures holds the resources with a failure that the DC may not have seen, because no action was waiting for it.
+	// newFailures holds the resources that have a failure of which the DC might be unaware, because the failure
+	// was not the result of an action that the DC was waiting for.
 	newFailures map[string]bool
 
 	leaving bool
-	// handedOver is set when another node has taken over writing this machine's history. This node
-	// then reports unfinished operations to the DC as not done, without recording them.
+	// handedOver is set when another node has become the writer of this machine's history. This node then tells
+	// the DC that the unfinished operations were not completed, and does not record them in the CIB.
 	handedOver bool
 
 	// mayWriteHistory reports whether this history may be written to the CIB now.

@@ -16,12 +16,12 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// A node whose CIB daemon is unusable withdraws from the cluster, unless it may hold unmanaged resources and nothing
-// else; see [Node.Withdraw]. The node cannot see maintenance begin or end during the outage, so the DC tells it which
-// resources are managed.
+// A node whose CIB daemon is unusable withdraws from the cluster; see [Node.Withdraw]. As an exception, the node
+// stays if all the resources that might be active on it are unmanaged. Without a CIB, the node cannot see
+// maintenance begin or end, so the DC tells the node which resources are managed.
 
-// ReportManagement tells node n which of the resources that it holds are managed, and whether the DC is waiting for an
-// action there. Call it only on the DC, and only if the DC's own CIB is current.
+// ReportManagement tells node n which of the resources in held are managed, and whether the DC is waiting for the
+// result of an action on n. Call it only on the DC, and only if the DC's own CIB is current.
 func (l *Node) ReportManagement(n *peer.Node, held []wire.HeldResource, isAwaited bool) {
 	c, err := status.Unpack(l.Root, status.Settings{Now: l.Now.Wall, LocationOnly: true})
 	if err != nil {
@@ -41,8 +41,9 @@ func (l *Node) ReportManagement(n *peer.Node, held []wire.HeldResource, isAwaite
 	l.SendSince(wire.OutageSince, &wire.Message{Management: m})
 }
 
-// withShownResources adds the resources that a node_state element shows as active to those that the node has reported. They
-// differ if the node could not record a stop.
+// withShownResources returns held, which lists the resources that a node has reported as possibly active, plus the
+// resources that the node's node_state element shows as active. The two lists differ if the node was unable to
+// record a stop in the CIB.
 func withShownResources(held []wire.HeldResource, state *etree.Element) []wire.HeldResource {
 	held = slices.Clone(held)
 	for r := range document.All(state, "lrm_resource") {
@@ -54,8 +55,9 @@ func withShownResources(held []wire.HeldResource, state *etree.Element) []wire.H
 	return held
 }
 
-// OnManagement records the DC's report of which of this node's resources are managed. A node that has begun to stop its
-// resources ignores later reports, because it is about to leave, and the other nodes will then start those resources.
+// OnManagement stores the DC's report that says which of this node's resources are managed. Once the node has
+// begun to stop its resources, it ignores further reports, because the node is about to leave and the other nodes
+// will then start those resources.
 func (l *Node) OnManagement(from messaging.MemberID, m *wire.Management) {
 	if from == l.DC && m.To == l.Member && !l.withdrawing {
 		l.management = m
@@ -88,8 +90,8 @@ func (l *Node) managementOf(c *status.Cluster, uuid, name string) *wire.Manageme
 	}
 }
 
-// noteManaged records in the history which of the given resources the cluster is in control of; see
-// [history.Node.SetManaged].
+// noteManaged records in the history whether each of the given resources is managed; see
+// [history.Node.SetManaged]. A resource counts as unmanaged if it is in maintenance or is not configured.
 func (l *machine) noteManaged(ids []string) {
 	if l.Root == nil {
 		return
@@ -110,8 +112,9 @@ func (l *machine) isInMaintenance(c *status.Cluster, uuid, name string) bool {
 	return l.Options.Bool("maintenance-mode") || l.hasMaintenanceAttr(c, uuid, name)
 }
 
-// inheritsMaintenance reports whether the scheduler treats this machine as being in maintenance. That includes a remote
-// or guest node whose connection is unmanaged, which can depend on where the connection runs.
+// inheritsMaintenance reports whether the scheduler treats this machine as being in maintenance. The scheduler
+// also does so for a remote or guest node whose connection resource is unmanaged. Whether the connection resource
+// is unmanaged can depend on the cluster node that runs it.
 func (l *machine) inheritsMaintenance() bool {
 	c, err := status.Unpack(l.Root, status.Settings{Now: l.Now.Wall})
 	if err != nil {

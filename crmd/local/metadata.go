@@ -11,11 +11,13 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// An agent's metadata decides whether a changed parameter needs a restart or only a reload. A wrong reload would leave
-// the service running with its old parameters, where a later stop would not find it. Agents can be upgraded at any
-// time, so each reload is checked against metadata that was read for it.
+// An agent's metadata determines whether a parameter change needs a restart or only a reload. If a resource were
+// reloaded when it needs a restart, the service would keep running with its old parameters, and a later stop with
+// the new parameters would not find the service. Agents can be upgraded at any time, so the node reads the
+// metadata again before each reload and checks that a reload is sufficient.
 
-// metadataInterval keeps a burst of starts or probes from running the meta-data action once for each of them.
+// metadataInterval is the minimum time before a start or probe causes an agent's metadata to be read again.
+// Without this limit, a burst of starts or probes would run the meta-data action once for each operation.
 const metadataInterval = 10 * time.Second
 
 // requestMetadata requests the metadata of an operation's agent if it is unknown, or if the operation starts or probes
@@ -34,8 +36,9 @@ func (l *machine) askForMetadata(name lrmd.Agent) {
 	}
 }
 
-// needsRestart reports whether op is a reload that may not apply its change. The DC may have planned it before the CIB
-// showed the metadata of an upgraded agent.
+// needsRestart reports whether op is a reload that cannot be relied on to apply the parameter change. That is the
+// case if the agent does not support reloads, or if a changed parameter requires a restart. The DC can order such
+// a reload after an agent upgrade, while the CIB still reflects the metadata of the old agent.
 func (l *machine) needsRestart(op lrmd.Op) bool {
 	meta := l.agent(op.Agent).meta
 	if !op.IsReload() || meta == nil {

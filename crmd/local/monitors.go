@@ -11,8 +11,9 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// unansweredMonitors returns the resources' recurring operations whose requests are still on their way to the executor.
-// They will run even if the executor has just lost or erased its history.
+// unansweredMonitors returns those recurring operations of the given resources that were sent to the executor but
+// have not been acknowledged. The executor will run these operations even if it has just lost or erased its
+// history.
 func (l *machine) unansweredMonitors(resources ...*history.Resource) (ops []lrmd.Op) {
 	for _, r := range resources {
 		if r != nil {

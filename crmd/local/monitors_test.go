@@ -20,8 +20,9 @@ func monitorOfFS() lrmd.Op {
 	return op
 }
 
-// A stop must cancel a monitor that was submitted while the executor restarted, although the monitor is missing from
-// the new executor's snapshot. If the monitor kept running, it would report the stopped resource as failed.
+// This test checks that a stop cancels a monitor that was submitted while the executor was restarting. Such a
+// monitor is missing from the new executor's snapshot, but the new executor does run it. If the monitor kept
+// running after the stop, it would report the stopped resource as failed.
 func TestStopCancelsMonitorThatWasSubmittedAcrossRestart(t *testing.T) {
 	l := nodeRunning(t, orderedConfig)
 	started := []lrmd.Result{{Op: startOfFS, CallID: 1}}

@@ -73,8 +73,9 @@ func New(c *view.Cluster) *Node {
 	l.keys.pending = map[string]diskkeys.Use{}
 	l.unmanaged.unseen = map[string]bool{}
 	l.records = selfFencing{reliedOn: map[method]bool{}, writes: map[recordKey]*recordWrite{}}
-	// If the previous controller left the watchdog armed, assume that the other nodes still rely on it. Even if this
-	// node's CIB shows the self-fencing record as retracted, they may not have seen that change.
+	// If the previous controller left the watchdog armed, assume that the other nodes still rely on the watchdog.
+	// This node's CIB might show the self-fencing record as retracted, but the other nodes might not have seen
+	// that change.
 	l.records.reliedOn[byWatchdog] = c.Cfg.Lease != step.Lease{}
 	l.lease, l.watchdog.leftArmed = inheritLease(c.Cfg.Lease), c.Cfg.Lease.Timeout
 	l.access.inDoubt = true      // The node may have been cut off before this controller started.
@@ -114,9 +115,9 @@ func (l *Node) Answered(t step.Token, callID int, err error) {
 	}
 }
 
-// WriteDone handles the answer to a CIB write. After a failed write, the node compares its
-// history with the CIB. Without the comparison, a lost result would never be written,
-// because the executor reports only changes.
+// WriteDone handles the answer to a CIB write. After a failed write, the node compares its history with the CIB.
+// Without the comparison, an operation result from the failed write would never reach the CIB, because the
+// executor reports a result only when the result changes.
 func (l *Node) WriteDone(t step.Token, v cib.Version, err error) {
 	if t != 0 && t == l.cibCheck.token {
 		l.onCIBChecked(v, err)
@@ -155,10 +156,11 @@ func (l *Node) Configured() {
 	l.dropUntrackedSoon()
 	l.watchdog.exempt = !l.usesWatchdogFencing(l.name)
 	if w := &l.watchdog; !w.timerSet {
-		// Take over the watchdog if the previous controller was killed with it armed. The timeout comes from that
-		// controller's stored lease. If there is none, because the controller ran an older release or could not store
-		// it, the timeout comes from the CIB. The CIB's value could date from before a reboot, so it is discarded if
-		// the first attempt to feed the watchdog fails.
+		// Take over the watchdog if the previous controller was killed while the watchdog was armed. The watchdog
+		// timeout comes from the lease that the previous controller stored. There is no stored lease if that
+		// controller ran an older release or failed to store the lease, and the timeout then comes from the CIB.
+		// The value in the CIB could date from before a reboot, so the value is discarded if the first attempt to
+		// feed the watchdog fails.
 		w.armed, w.leftArmed = cmp.Or(w.leftArmed, fencing.Armed(l.NodeState(l.uuid))), 0
 		w.fedAt = l.Now.Mono - w.armed - maxResetDelay
 		w.inherited = w.armed > 0

@@ -17,15 +17,17 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// machineRecordsSince is the first protocol version in which the holder of a connection records the remote machine.
+// machineRecordsSince is the first protocol version in which the holder of a remote connection (the cluster node
+// that runs the connection resource) records the remote node's address and container in the CIB.
 const machineRecordsSince = 3
 
-// recordMachineForOlderHolder updates the records of an idle remote or guest node's machine when a node of an older
-// release is told to connect to it. That node would leave the records of the former machine in place, and the scheduler
-// could then fence a guest through the wrong container.
+// recordMachineForOlderHolder updates the address and container that the CIB records for an idle remote or guest
+// node. It does so when the DC orders a cluster node with an older release to start the connection. The older
+// release would leave the previous address and container in the CIB, and the scheduler could then fence a guest
+// node by stopping the wrong container.
 //
-// Every upgraded controller does this, because the DC may run an older release too. Each write requires the former
-// value, so that a delayed write changes nothing.
+// Every upgraded controller makes these writes, because the DC might run an older release too. Each write takes
+// effect only if the CIB still has the previous value, so a delayed write changes nothing.
 func (l *Node) recordMachineForOlderHolder(from messaging.MemberID, m *wire.Invoke) {
 	a, holder := &m.Action, l.Peers.ByUUID(fmt.Sprint(m.To))
 	if !a.OfConnection() || a.Operation != "start" || from != l.DC || holder == nil {
@@ -57,10 +59,11 @@ func (l *Node) recordMachineForOlderHolder(from messaging.MemberID, m *wire.Invo
 	}
 }
 
-// recordContainersOfOlderHolders corrects the recorded container of each guest node whose connection runs on a node of an
-// older release. The container may have changed while no upgraded controller was present. The holder's own history shows
-// the right one, but is erased when the holder is upgraded. The scheduler would then take the guest for down, because
-// its former container is stopped.
+// recordContainersOfOlderHolders corrects the container that the CIB records for a guest node, if the guest's
+// connection runs on a cluster node with an older release. The guest might have been given another container while
+// no upgraded controller was present. The operation history of the cluster node shows the right container, but
+// that history is erased when the node is upgraded. The scheduler would then consider the guest to be down,
+// because the guest's previous container is stopped.
 func (l *Node) recordContainersOfOlderHolders() {
 	for _, name := range l.Remotes() {
 		holders := l.Holders(name)
@@ -86,9 +89,10 @@ func (l *Node) isOlderHolder(n *peer.Node) bool {
 	return version > 0 && version < machineRecordsSince
 }
 
-// clearCutOffsForOlderDC deletes the cut-off mark of each remote node that is connected and has been unfenced. A DC of an
-// older release leaves the mark in place, and the next cold start would then take the node's resources for old copies.
-// The write checks the node's state itself, so that it changes nothing if it is delayed.
+// clearCutOffsForOlderDC deletes [view.RemoteCutOffAttr] from each remote node that is connected and has been
+// unfenced. A DC with an older release leaves that attribute in place. At the next cold start, the cluster would
+// then mistake the node's resources for stale copies that survived a fencing. The XPath of the write checks the
+// node's state again, so a delayed write changes nothing.
 func (l *Node) clearCutOffsForOlderDC() {
 	for _, name := range l.Remotes() {
 		if !l.IsRemoteCutOff(name) || document.Get(l.NodeState(name), "in_ccm") != "true" {

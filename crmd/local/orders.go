@@ -60,8 +60,8 @@ func (l *Node) OnInvoke(from messaging.MemberID, m *wire.Invoke) {
 	}
 }
 
-// whyNotActivate returns why this node must not start or promote a resource now. It returns "" if the node may, and for
-// other actions.
+// whyNotActivate returns the reason why this node must not run action a now, if a starts or promotes a resource.
+// It returns "" if the action is allowed, or if the action is of another kind.
 func (l *Node) whyNotActivate(a *graph.Action) string {
 	if !isActivating(a.Operation) || a.Primitive == nil {
 		return ""
@@ -146,13 +146,14 @@ func (l *Node) OnFail(f *wire.Fail) {
 		return
 	}
 	if action := r.FailedAction(); action != "" {
-		// The simulated failure would replace the real one, and end the fencing or block that it has caused.
+		// Refuse, because the simulated failure would replace the real failure in the history. The scheduler would
+		// then drop the fencing, or unblock the resource, although the real failure is unresolved.
 		why := "the " + action + " of " + f.Resource + " has already failed on " + m.name + "; see crm_mon for its recovery"
 		l.Send(&wire.Message{Forgotten: &wire.Forgotten{ID: f.ID, Why: why}})
 		return
 	}
 	if last := r.Last(); history.IsPending(last) {
-		// The result of that operation would replace the simulated failure.
+		// Refuse, because the result of the running operation would overwrite the simulated failure.
 		why := "the " + document.Get(last, "operation") + " of " + f.Resource + " is still running on " + m.name + "; try again afterward"
 		l.Send(&wire.Message{Forgotten: &wire.Forgotten{ID: f.ID, Why: why}})
 		return
@@ -162,18 +163,20 @@ func (l *Node) OnFail(f *wire.Fail) {
 	l.Send(&wire.Message{Forgotten: &wire.Forgotten{ID: f.ID}})
 }
 
-// keepsGuestKnown reports whether the history of rsc must be kept, because the scheduler would otherwise lose track of
-// a guest node that still runs resources. No probe restores the history of a resource that is no longer configured. The
-// result is therefore true for:
+// keepsGuestKnown reports whether the history of rsc must be kept, because the scheduler would otherwise lose
+// track of a guest node that still runs resources. A resource that has been removed from the configuration is
+// never probed, so its history cannot be rebuilt once it is deleted. The result is therefore true for:
 //
 //   - the guest's container, if it has been removed from the configuration;
 //   - the guest's connection, even if it is still configured, because it may be removed before the next probe.
 //
-// The result is false for a configured connection that has failed, because its remaining history would show a dead guest
-// as connected. That connection is probed again. If it is removed first, the node's list of active resources still
-// gets the guest fenced.
+// The result is false for a connection that is configured and has failed, because the history that would remain
+// would show a dead guest as connected. Such a connection is probed again. If the connection is removed from the
+// configuration before the probe, the guest is still fenced, because the connection is on this node's list of
+// active resources.
 //
-// The result is false after a failed stop, because deleting that failure is the way to confirm that rsc is down.
+// The result is false after a failed stop, because an administrator confirms that rsc is down by deleting that
+// failure.
 func (l *machine) keepsGuestKnown(rsc string) bool {
 	r := l.history.Resource(rsc)
 	if r != nil && document.Get(r.Last(), "operation") == "stop" && r.Active() && !history.IsPending(r.Last()) {
@@ -197,8 +200,9 @@ func (l *machine) keepsGuestKnown(rsc string) bool {
 	return found != nil && found.Is(status.Removed)
 }
 
-// containerOf returns the container of a guest node, or "" for any other node. The guest's node_state outlasts the
-// history of its connection, but older releases do not record the container there.
+// containerOf returns the container of a guest node, or "" for any other node. It looks in the history of the
+// guest's connection first, because older releases do not record the container in the guest's node_state. It falls
+// back to the node_state, which remains after the connection's history has been erased.
 func (l *machine) containerOf(guest string) string {
 	if conn := l.history.Resource(guest); conn != nil && conn.Container() != "" {
 		return conn.Container()
@@ -213,9 +217,9 @@ func (l *machine) forgetFailure(rsc string, then func(cib.Version, error)) {
 	l.ownWrite(cib.Request{Op: cib.OpDelete, XPath: view.RecordPath(l.uuid, rsc, id)}, then)
 }
 
-// OnExpired forgets an expired failure, so that the next join does not write it to the CIB again. The failure of a
-// monitor that is still failing is kept. That failure may have occurred after the scheduler decided to clear the old
-// one, and the executor would not report it again.
+// OnExpired removes an expired failure from the local history, so that the next join does not write the failure to
+// the CIB again. If a monitor is still failing, its failure is kept. The monitor might have failed again after the
+// scheduler decided to clear the expired failure, and the executor would not report the new failure a second time.
 func (l *Node) OnExpired(e *wire.Expired) {
 	m := l.machine
 	if r := l.remotes[e.Node]; r != nil {

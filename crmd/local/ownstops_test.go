@@ -20,8 +20,9 @@ func withMeta(config, name, value string) string {
 	return strings.Replace(config, app, app+`<meta_attributes id="m"><nvpair id="m1" name="`+name+`" value="`+value+`"/></meta_attributes>`, 1)
 }
 
-// After a loss of quorum, "app" must stop before "fs" if the ordering between them is mandatory, although "app"
-// itself needs no quorum. If the ordering is optional, "app" must keep running.
+// This test checks that a node that has lost quorum obeys mandatory ordering constraints when it stops resources.
+// The resource "fs" needs quorum. The resource "app" is ordered after "fs" and does not need quorum. If the
+// ordering is mandatory, "app" must stop before "fs". If the ordering is optional, "app" must keep running.
 func TestQuorumLossRespectsMandatoryOrdering(t *testing.T) {
 	free := withMeta(orderedConfig, "requires", "nothing")
 	for name, tc := range map[string]struct {
@@ -40,8 +41,9 @@ func TestQuorumLossRespectsMandatoryOrdering(t *testing.T) {
 	}
 }
 
-// A probe finds an unmanaged resource while the node is stopping its resources without a DC. That resource must keep
-// running.
+// This test checks that a node that has lost quorum does not stop an unmanaged resource that it has only just
+// discovered. The node submits a probe of the unmanaged resource "app", loses quorum, and begins to stop its
+// resources. The probe then reports that "app" is running. The node must stop only the managed resource "log".
 func TestQuorumLossSparesNewlyProbedUnmanagedResource(t *testing.T) {
 	l := nodeRunning(t, withMeta(orderedConfig, "is-managed", "false"), "log")
 	l.Now.Wall = time.Unix(1600000000, 0)
@@ -56,8 +58,9 @@ func TestQuorumLossSparesNewlyProbedUnmanagedResource(t *testing.T) {
 	}
 }
 
-// A refresh cancels a stop that is still queued in the executor. A node that is stopping its resources without a DC
-// must then submit that stop again.
+// This test checks that a node that is stopping its resources without a DC resubmits a canceled stop. The node
+// loses quorum and submits a stop of "app". A refresh of "app" cancels the stop while the stop is still queued in
+// the executor. The node must then stop "app" and "fs", in that order.
 func TestStopWithoutDCIsRepeatedAfterRefresh(t *testing.T) {
 	l := nodeRunning(t, orderedConfig, "fs", "app")
 	l.Now.Wall = time.Unix(1600000000, 0)
@@ -74,8 +77,9 @@ func TestStopWithoutDCIsRepeatedAfterRefresh(t *testing.T) {
 	}
 }
 
-// A node that shuts down without a DC must not give up on a stop that is only queued in the executor behind a slow
-// notify action.
+// This test checks that a node that shuts down without a DC allows for the time that a stop spends in the
+// executor's queue. The stop of "app" has a timeout of 9 seconds, but is queued behind a notify action with a
+// timeout of one minute. After 50 seconds, the node must still be waiting for the stop.
 func TestShutdownWithoutDCWaitsForSlowNotifyAction(t *testing.T) {
 	l := nodeRunning(t, orderedConfig, "app")
 	l.Now.Wall, l.ready = time.Unix(1600000000, 0), true

@@ -31,9 +31,9 @@ func (l *Node) anyActive() bool {
 	return len(l.possiblyActive()) > 0 || l.hasStrays() || l.awaitsMigration()
 }
 
-// awaitsMigration reports whether a live migration may bring a resource to this node. It returns false if fencing is
-// disabled. In that case the record of a migration can remain long after its source node is gone, and nothing could be
-// done about the resource anyway.
+// awaitsMigration reports whether a live migration might bring a resource to this node. It returns false if
+// fencing is disabled. Without fencing, the record of a migration can remain in the CIB long after the source node
+// is gone, and the cluster could do nothing about the resource anyway.
 func (l *Node) awaitsMigration() bool {
 	return l.Root != nil && l.Options.Bool("stonith-enabled") && l.IsMigrationTarget(l.uuid)
 }
@@ -51,16 +51,20 @@ func (l *Node) isDetaching() bool {
 
 func (l *Node) hasDC() bool { return l.DC != (messaging.MemberID{}) && l.joined > 0 }
 
-// mayLeaveBeforeFirstPlan reports whether this node may shut down before the first scheduler run, which is delayed until
-// all nodes have joined or dc-deadtime has passed. The node normally waits if any member runs resources. Only the DC can
-// order stops across nodes, and even an idle node's departure can cost the others their quorum. The node does not wait in
-// maintenance mode. Nor does it wait without quorum, because a node with resources would then be reset or fenced.
+// mayLeaveBeforeFirstPlan reports whether this node may shut down before the first scheduler run. That run is
+// delayed until all nodes have joined or dc-deadtime has passed.
+//
+// If any member runs resources, the node normally waits for the run. Only the DC can order stops across nodes, and
+// even the departure of an idle node can make the other nodes lose quorum. There are two exceptions. The node does
+// not wait in maintenance mode. It also does not wait if it has no quorum, because a node with active resources
+// would be reset or fenced during the wait.
 func (l *Node) mayLeaveBeforeFirstPlan() bool {
 	if l.Settled || !l.hasDC() {
 		return false
 	}
 	isBusy := func(n *peer.Node) bool {
-		// Before the first probes, only the list of active resources shows what a node has left running.
+		// Before the first probes, the history does not show the resources that stayed active when a node left.
+		// Only the node's list of active resources shows them.
 		listed := document.Get(document.Child(l.NodeState(n.UUID()), "lrm"), activelist.Attr)
 		return n.Online() && (listed != "" || l.Runs(n.UUID()))
 	}
@@ -80,10 +84,10 @@ func (l *Node) stopsWithoutQuorum() bool {
 		l.Options.Text("no-quorum-policy") == "stop"
 }
 
-// isFrozen reports whether quorum is lost, no-quorum-policy is "freeze" and fencing is enabled. A resource that is
-// started here in that state could end up running twice. The partition with quorum would not see the start, and may
-// consider this node down or fenced already. It would fence only the resource's last known node, and then start a
-// second copy.
+// isFrozen reports whether three conditions hold: quorum is lost, no-quorum-policy is "freeze", and fencing is
+// enabled. If this node started a resource in that state, the resource could end up running twice. The partition
+// with quorum would not see the start, and might already consider this node down or fenced. That partition would
+// fence only the node on which it last saw the resource, and would then start a second copy.
 func (l *machine) isFrozen() bool {
 	return !l.Quorum.Quorate && l.Options.Text("no-quorum-policy") == "freeze" && l.Options.Bool("stonith-enabled")
 }
@@ -135,8 +139,9 @@ func (l *Node) unprobedResources() []string {
 }
 
 // arrivedResources lists the configured resources that have migrated to this node, as shown by a successful
-// migrate_to on another node. It omits resources that this node has already tried to stop on its own. It also omits
-// unfinished migrations, because the resource could still arrive after being stopped here.
+// migrate_to on another node. It omits a resource that this node has already tried to stop without a DC. It also
+// omits a resource whose migrate_to has not finished, because the migration could still bring the resource here
+// after this node has run the stop.
 func (l *Node) arrivedResources() []string {
 	var ids []string
 	for source := range document.Children(document.Section(l.Root, "status"), "node_state") {
@@ -151,9 +156,9 @@ func (l *Node) arrivedResources() []string {
 	return ids
 }
 
-// possiblyActive returns the resources that may be running here. These are the active resources,
-// plus those that were active when a refresh or an executor restart erased their history.
-// The latter count until they are probed again.
+// possiblyActive returns the resources that might be running here. The result includes every active resource. It
+// also includes each resource that was active when a refresh or an executor restart erased its history, until that
+// resource is probed again.
 func (l *machine) possiblyActive() []*history.Resource {
 	var list []*history.Resource
 	for _, r := range l.history.Resources() {

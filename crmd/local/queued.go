@@ -10,10 +10,11 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// OnMemberJoined is called when any member joins, including this node. If fencing is disabled, it cancels the starts,
-// promotions and migrations that are still queued in an executor, and the DC plans them again. The reason is that the
-// new member may be running resources that the DC assumed to be stopped. With fencing enabled, the DC makes no such
-// assumption about an absent node.
+// OnMemberJoined handles the join of any member, including this node. If fencing is disabled, it cancels the
+// starts, promotions and migrations that are still queued in an executor, and the DC plans those actions again.
+// The actions are canceled because the new member might be running resources that the DC assumed to be stopped. If
+// fencing is enabled, the DC never assumes that the resources of an absent node are stopped, so nothing is
+// canceled.
 func (l *Node) OnMemberJoined() {
 	if l.Root == nil || l.Options.Bool("stonith-enabled") {
 		return
@@ -38,9 +39,9 @@ func (l *machine) cancelQueuedActivations() {
 	}
 }
 
-// isOrderedByDC reports whether a transition key was assigned by a DC. A node generates its own key when it repeats
-// an operation whose result was lost. Callers must not cancel a repeated operation, because it would then count as
-// never run, although the first attempt may have run.
+// isOrderedByDC reports whether a transition key was assigned by a DC. A node generates its own key when it
+// repeats an operation whose result was lost. Callers must not cancel a repeated operation. A canceled operation
+// is treated as if it had never run, but the first attempt might have run.
 func isOrderedByDC(key string) bool {
 	k, err := graph.ParseKey(key)
 	return err == nil && k.TransitionID >= 0

@@ -140,9 +140,10 @@ func (l *machine) withdrawRecord(r *history.Resource, op lrmd.Op, then func(cib.
 	l.ownWrite(cib.Request{Op: cib.OpReplace, XPath: path, Data: document.Compact(r.Element())}, then)
 }
 
-// forgetDisplacedFailures deletes those monitor records of a resource that show a failure. The scheduler then
-// restarts the monitors if they are still needed. A failure is normally stored in the last_failure record, but moves
-// to its monitor's own record when a later failure replaces it there.
+// forgetDisplacedFailures deletes each monitor record of a resource that shows a failure. The scheduler then
+// starts the monitors again if they are still needed. A monitor's failure is normally stored in the resource's
+// last_failure record. When a later failure overwrites the last_failure record, the earlier failure is moved to
+// the record of the monitor that failed.
 func (l *machine) forgetDisplacedFailures(rsc string) {
 	for _, id := range l.history.Resource(rsc).DisplacedFailures() {
 		l.history.ForgetRecord(rsc, id)
@@ -208,8 +209,8 @@ func (l *machine) record(res lrmd.Result) {
 		"call_id", res.CallID, "op_status", int(res.Status), "exit_reason", res.ExitReason, "ran", res.Ran)
 	l.writeResult(res, l.agent(res.Op.Agent).meta, nil)
 	if res.Op.Interval == 0 && res.Op.Action != "notify" {
-		// If another operation is queued behind this one, the result has just overwritten its pending record. Write
-		// that record again.
+		// If another operation is queued behind the finished operation, the result has just overwritten the
+		// pending record of the queued operation. Write the pending record again.
 		for _, op := range l.runningOps(res.Op.Resource) {
 			l.writeResult(history.Pending(op, l.Now.Wall), nil, nil)
 		}
@@ -258,7 +259,8 @@ func (l *machine) runningOps(rsc string) []lrmd.Op {
 func (l *machine) writeResult(res lrmd.Result, meta *history.Metadata, then func(cib.Version, error)) {
 	l.history.Know(res.Op.Resource, res.Op.Agent).ContinueAfter(l.HistoryOf(l.uuid, res.Op.Resource))
 	if res.Status != lrmd.StatusPending && history.Failed(res, targetRC(res.Op)) {
-		// A reload is recorded as a start, which would count as the recovery from this failure.
+		// Drop any reload that is waiting for metadata. A reload is recorded as a start, so the scheduler would
+		// conclude that the resource had been recovered from this failure.
 		l.dropReload(res.Op.Resource, "the resource has failed")
 		if res.Op.Interval > 0 || res.Op.Action == "asyncmon" {
 			l.newFailures[res.Op.Resource] = true
@@ -284,16 +286,17 @@ func (l *machine) writeResult(res lrmd.Result, meta *history.Metadata, then func
 	}
 }
 
-// listActive writes the list of this node's active resources to the CIB, except for the given ones. Call it before
-// erasing any history. The list makes the scheduler probe those resources even if probes are disabled on this node. It
-// also lets the scheduler stop a resource that is removed from the configuration before it has been probed.
+// listActive writes the list of this node's active resources to the CIB, leaving out the resources in except. Call
+// it before erasing any history. The scheduler probes the listed resources even if probes are disabled on this
+// node. The list also lets the scheduler stop a resource that is removed from the configuration before the
+// resource has been probed.
 func (l *machine) listActive(except ...string) {
 	lrm := document.New("lrm", "id", l.uuid, activelist.Attr, l.history.ActiveList(except...))
 	l.ownWrite(cib.Request{Op: cib.OpModify, XPath: view.StatePath(l.uuid, "lrm"), Data: document.Compact(lrm)}, nil)
 }
 
-// longestTimeout returns the longest run (see [lrmd.Op.LongestRun]) among op and the one-shot operations that op
-// may be queued behind.
+// longestTimeout returns the maximum of [lrmd.Op.LongestRun] over op and all unfinished one-shot operations. Those
+// operations count because op might be queued behind them in the executor.
 func (l *machine) longestTimeout(op lrmd.Op) time.Duration {
 	longest := op.LongestRun()
 	for _, ops := range []map[string]lrmd.Op{l.accepted, l.unfinishedOps} {
@@ -330,7 +333,8 @@ func (l *machine) ack(key, why string, v cib.Version) {
 	l.Send(&wire.Message{Ack: &wire.Ack{Key: key, OK: why == "", Why: why, Version: v.String()}})
 }
 
-// dropReload reports to the DC that a resource's held reload will not run. It does nothing if there is none.
+// dropReload discards a resource's reload that is waiting for the agent's metadata, and tells the DC that the
+// reload will not run. It does nothing if no reload is waiting.
 func (l *machine) dropReload(rsc, why string) {
 	if held, ok := l.reloads[rsc]; ok {
 		delete(l.reloads, rsc)

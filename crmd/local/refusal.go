@@ -43,7 +43,8 @@ func (l *machine) onSubmitError(op lrmd.Op, err error, finished bool) {
 		l.accepted[op.UserData] = op
 		l.refusals[op.UserData] = err
 	default:
-		// The request may have arrived, so the operation stays pending until the executor is back.
+		// The executor might have received the request, so the operation stays pending until the executor answers
+		// again.
 		l.Log(step.Warn, "the executor did not answer", "resource", op.Resource, "action", op.Action, "error", err.Error())
 		l.accepted[op.UserData] = op
 		l.unanswered[op.UserData] = true
@@ -61,9 +62,10 @@ func (l *machine) withdrawRefused() {
 	}
 }
 
-// withdrawUnsent withdraws the operations that never reached the executor: those that it has not answered and that
-// are missing from its snapshot. If the executor has restarted, the old process may have received them. In that case
-// only recurring operations are withdrawn, and one-shot operations count as lost.
+// withdrawUnsent withdraws the operations that never reached the executor. An operation qualifies if the executor
+// has not answered the request and the operation is missing from the executor's snapshot. If the executor has
+// restarted, however, the previous executor process might have received such an operation. In that case only
+// recurring operations are withdrawn, and one-shot operations count as lost.
 func (l *machine) withdrawUnsent(snap lrmd.Snapshot) {
 	known := keysIn(snap)
 	for _, key := range slices.Sorted(maps.Keys(l.unanswered)) {

@@ -12,8 +12,9 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// refusalNoticeDelay is how long a node must have refused starts before the status says so. A brief refusal is normal
-// while a node that has just joined arms its watchdog or retracts a self-fencing record.
+// refusalNoticeDelay is how long a node must have been refusing to start resources before the cluster status shows
+// the refusal. A brief refusal is normal just after a join, while the node arms its watchdog or retracts a
+// self-fencing record.
 const refusalNoticeDelay = 3 * time.Second
 
 // A refusalNotice tracks the node attribute [crmd.AttrStartsRefused].
@@ -31,7 +32,9 @@ func (l *Node) ShowRefusal() {
 	if l.Root == nil || l.joined == 0 {
 		return
 	}
-	// The status already shows that a partition has no quorum. But one node can lack a quorum device's vote while the DC has it.
+	// Skip the attribute if the whole partition lacks quorum, because the cluster status already shows that. Do
+	// set the attribute if only this node lacks quorum, which happens if a quorum device votes for the DC but not
+	// for this node.
 	isPlannedFor := !l.lacksQuorum() || document.Get(l.Root, "have-quorum") == "1"
 	if isPlannedFor && l.records.inUse {
 		why = l.whyNotProtected()

@@ -16,22 +16,25 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// A merge keeps the status section of only one partition. If this node disconnected a remote node in the partition whose
-// status is discarded, the CIB no longer shows that the remote node is idle or left during maintenance. The scheduler
-// would fence the remote node if no connection succeeds. This node therefore writes the remote node's final state again
-// after a merge.
+// When partitions merge, the CIB keeps the status section of only one partition. Suppose that this node
+// disconnected a remote node during the split, and the status section of this node's partition is discarded. The
+// merged CIB then does not show that the remote node is idle, or that it was disconnected during maintenance. If
+// no cluster node could connect to the remote node, the scheduler would fence it. This node therefore writes the
+// remote node's final state again after a merge.
 
-// A releasedRemote is the final state of a remote node that this node has disconnected cleanly, or while it was idle.
+// A releasedRemote holds the final state of a remote node that this node has disconnected. The state is saved only
+// if the disconnect was clean or the remote node was idle.
 type releasedRemote struct {
 	attachment string
 	state      *etree.Element // the update of its node_state
 	history    *etree.Element // its lrm element
 }
 
-// restoreReleased records the released remote nodes as disconnected again if the CIB has lost that fact.
+// restoreReleased writes the saved final state of each disconnected remote node again, if the CIB wrongly shows
+// that node as connected.
 //
-// Each write requires that the CIB still describes this node's own attachment. A later connection or a fencing is
-// therefore never overwritten.
+// Each write takes effect only if the CIB still shows this node's own attachment to the remote node. The writes
+// therefore never overwrite the record of a later connection or of a fencing.
 func (l *Node) restoreReleased() {
 	if l.Speakers.Version() < machineRecordsSince {
 		clear(l.released)

@@ -13,15 +13,16 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// A heldReload is the DC's order of a reload that waits for its agent's metadata.
+// A heldReload is a reload that the DC has ordered and that is waiting for the agent's metadata.
 type heldReload struct {
 	order *wire.Invoke
 	from  messaging.MemberID
 	agent lrmd.Agent
 }
 
-// holdReload requests the metadata for an order if it is a reload, and reports whether the order now waits for it or has
-// been refused.
+// holdReload delays a reload that the DC has ordered until the agent's metadata has been read again. It returns
+// true if it has delayed or refused the reload. It returns false if the order needs no delay, for example because
+// it is not a reload.
 func (l *machine) holdReload(m *wire.Invoke) bool {
 	if m.Action.Primitive == nil || !(lrmd.Op{Action: m.Action.Operation}).IsReload() {
 		return false
@@ -40,8 +41,9 @@ func (l *machine) holdReload(m *wire.Invoke) bool {
 	return true
 }
 
-// refuseAfterFailure refuses a reload that may have been planned before the resource failed. The refusal follows an
-// empty write, so it names a CIB version that shows the failure. If the DC orders the reload again, it is accepted.
+// refuseAfterFailure refuses a reload that the DC might have planned before the resource failed. The method first
+// makes a CIB write that changes nothing, to obtain a CIB version that includes the failure. It then sends that
+// version to the DC with the refusal. If the DC orders the reload again, the node accepts the new order.
 func (l *machine) refuseAfterFailure(rsc, key string) {
 	delete(l.newFailures, rsc)
 	unchanged := cib.Request{

@@ -207,8 +207,9 @@ func (l *Node) onRemoteSnapshot(r *remote, snap lrmd.Snapshot) {
 	r.waiting = nil
 }
 
-// hasRebooted reports whether the first snapshot after a start or migration of the connection shows that the remote node
-// has lost its state. After a migration, an empty snapshot shows that only if the node had a history.
+// hasRebooted reports whether a remote node has lost its state, judging by its first snapshot after the connection
+// was started or migrated. After a start, an empty snapshot is sufficient evidence. After a migration, an empty
+// snapshot counts only if the CIB has operation records for the remote node.
 func (l *Node) hasRebooted(r *remote, snap lrmd.Snapshot) bool {
 	if len(r.held) == 0 || len(snap.Results)+len(snap.Strays) > 0 {
 		return false
@@ -238,8 +239,9 @@ func (l *Node) detachBeforeAction(name, action string) {
 	}
 }
 
-// isDrained reports whether a connected remote node has asked to shut down and runs nothing. Stopping its connection
-// lets it shut down, even if a node that awaits fencing still seems to hold the connection.
+// isDrained reports whether a connected remote node has asked to shut down and runs no resources. Stopping the
+// connection of a drained node lets that node shut down. This holds even if the CIB also shows the connection as
+// active on a cluster node that is waiting to be fenced.
 func (l *Node) isDrained(r *remote) bool {
 	return r.live && l.Seen.Attr(r.name, "shutdown") != "" && l.IsRemoteIdle(r.name)
 }
@@ -327,10 +329,10 @@ func (l *Node) onMachineTimer(timer string) {
 	}
 }
 
-// onUnreachable handles a remote node with which no session can be established. While the connection is in
-// maintenance, that is not a failure. The node is only disconnected, and is fenced later if it cannot be connected
-// again. Recording a failure would cause the node to be fenced after the maintenance, even if the node were reachable
-// again by then.
+// onUnreachable handles a remote node with which no session can be established. If the connection resource is in
+// maintenance, no failure is recorded. The remote node is only marked as disconnected, and is fenced later if the
+// cluster cannot reconnect to it. A recorded failure would cause the remote node to be fenced after the
+// maintenance, even if the node were reachable again by then.
 func (l *Node) onUnreachable(r *remote, why string, taken bool) {
 	if len(r.held) == 0 && !taken && !l.heldElsewhere(r.name) && l.isSparedByMaintenance(r) {
 		l.Log(step.Warn, "remote node lost during maintenance; disconnecting it", "node", r.name, "why", why)
@@ -339,16 +341,16 @@ func (l *Node) onUnreachable(r *remote, why string, taken bool) {
 	}
 	l.onConnectionLost(r, why, taken)
 	if op, ok := l.monitorOf(r.name); ok && strings.EqualFold(op.Params["CRM_meta_on_fail"], "ignore") {
-		// Retry from here, because with on-fail=ignore the DC will not restart the connection. Without a session, the
-		// node's resources are not monitored.
+		// This node has to retry by itself, because with on-fail=ignore the DC will not restart the connection. As
+		// long as there is no session, the remote node's resources are not monitored.
 		l.Emit(step.SetTimer{Name: timerRemote + r.name, At: l.Now.Mono + reattachAfter})
 	}
 }
 
-// isSparedByMaintenance reports whether a lost remote node should be disconnected without recording a failure. That
-// is the case if its connection is in maintenance and a failure would lead to fencing. If fencing is disabled,
-// recording the failure is the better choice, because the scheduler would disregard the history of a disconnected
-// remote node.
+// isSparedByMaintenance reports whether a lost remote node should be disconnected without recording a failure.
+// That is the case if the connection resource is in maintenance and a failure would lead to fencing. If fencing is
+// disabled and the node is not a guest node, it is better to record the failure, because the scheduler would
+// disregard the history of a disconnected remote node.
 func (l *Node) isSparedByMaintenance(r *remote) bool {
 	if l.Root == nil || !r.guest && !l.Options.Bool("stonith-enabled") {
 		return false
@@ -439,9 +441,9 @@ func (l *Node) detachFenced(r *remote) {
 }
 
 // drainRemote asks the DC to move all resources off a remote node that wants to shut down. If the connection is
-// unmanaged or the node is in maintenance, the node is disconnected and its resources keep running. The disconnection
-// waits for the end of running operations, whose results would otherwise be lost. The remote daemon repeats its
-// request until it is released.
+// unmanaged or the remote node is in maintenance, drainRemote instead disconnects the remote node and leaves its
+// resources running. It does not disconnect while operations are still running, because their results would be
+// lost. The daemon on the remote node repeats its shutdown request until the node has been disconnected.
 func (l *Node) drainRemote(r *remote) {
 	r.shutsDown = true
 	if !r.shown || l.Seen.Attr(r.name, "shutdown") != "" {

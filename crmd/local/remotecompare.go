@@ -28,8 +28,8 @@ func (l *Node) compareRemotes() {
 		case r.shown && document.Get(state, "in_ccm") == "true" && document.Get(state, "node_fenced") == "0" &&
 			history.Same(document.Child(state, "lrm"), r.history.LRM()):
 		case len(r.held) == 0 && l.isContested(r):
-			// Check again later. After a partition, two cluster nodes may both claim the connection until one of them
-			// notices that it is no longer connected.
+			// Check again later. After a network split, two cluster nodes can both claim the connection, until one
+			// of the two notices that it has lost its session with the remote node.
 			l.Emit(step.SetTimer{Name: timerCompare, At: l.Now.Mono + compareAfter})
 		default:
 			l.writeRemoteState(r)
@@ -37,8 +37,9 @@ func (l *Node) compareRemotes() {
 	}
 }
 
-// wasFencedUnseen reports whether the CIB shows that a remote node was fenced after this node had recorded it as
-// connected. This node misses the result of such a fencing during a split, and its session may not have timed out yet.
+// wasFencedUnseen reports whether the CIB shows that a remote node was fenced after this node had recorded the
+// remote node as connected. If another partition fenced the remote node during a network split, this node has
+// missed the fencing result, and this node's session with the remote node might not have timed out yet.
 //
 // The result is false while any member runs an older release, because a delayed write from that member could describe
 // an earlier fencing.

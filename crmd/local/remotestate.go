@@ -56,10 +56,10 @@ func (l *Node) writeRemoteState(r *remote) {
 	})
 }
 
-// ensureNodeEntry adds a remote node to the CIB's nodes section if it is missing there. The entry tells the scheduler
-// that resources may run on the remote node, even if the status section is lost. The method also sets
-// [status.InUseAttr], which keeps the entry in effect if the connection resource is deleted, and records the machine's
-// address. Only the DC deletes that attribute.
+// ensureNodeEntry adds an entry for a remote node to the CIB's nodes section if there is none. The entry tells the
+// scheduler that resources might be running on the remote node, even if the status section is lost. The method
+// also sets the node attribute [status.InUseAttr], whose value identifies the address of the remote machine. That
+// attribute keeps the entry in effect if the connection resource is deleted. Only the DC deletes the attribute.
 func (l *Node) ensureNodeEntry(r *remote) {
 	name := r.name
 	hasMoved := r.live && status.RecordedInUseValue(l.Root, name) != status.InUseValue(r.address) &&
@@ -74,8 +74,9 @@ func (l *Node) ensureNodeEntry(r *remote) {
 	}
 }
 
-// restoreNodeEntries restores the entries of attached remote nodes, which are lost if an administrator replaces the
-// configuration. If the connection was deleted too, the DC decides whether the node still needs an entry.
+// restoreNodeEntries adds the attached remote nodes to the CIB's nodes section again. Their entries are lost if an
+// administrator replaces the configuration. If the new configuration also lacks the connection resource, the
+// method skips the remote node, and the DC decides whether the node still needs an entry.
 func (l *Node) restoreNodeEntries() {
 	for _, name := range slices.Sorted(maps.Keys(l.remotes)) {
 		if r := l.remotes[name]; r.shown && !r.guest && l.primitive(name) != nil {
@@ -111,8 +112,9 @@ func (r *remote) erase(part string) {
 	r.ownWrite(cib.Request{Op: cib.OpDelete, XPath: view.StatePath(r.name, part)}, nil)
 }
 
-// writeDisconnected records in the CIB that a remote node is disconnected. The clean argument is
-// true if the connection was still working when it was closed, and live is true if it had a session.
+// writeDisconnected records in the CIB that a remote node is disconnected. The argument clean is true if the
+// connection was still working when it was closed. The argument live is true if this node had a session with the
+// remote node at that time.
 func (l *Node) writeDisconnected(r *remote, clean, live bool) {
 	if r.ready {
 		r.suspectArrivals()
@@ -148,8 +150,9 @@ func (l *Node) writeDisconnected(r *remote, clean, live bool) {
 	l.Tell(alerts.NodeEvent(r.name, 0, "lost"))
 }
 
-// suspectArrivals treats each resource that an unfinished migration may have brought to the remote node as unprobed
-// there. Its history would otherwise show it as stopped, and the disconnected node would count as idle.
+// suspectArrivals marks a resource as unprobed on the remote node if an unfinished migration might have brought
+// the resource there. Otherwise the remote node's history would show the resource as stopped, and the remote node
+// would count as idle after the disconnect.
 func (r *remote) suspectArrivals() {
 	for _, id := range r.MigrationsTo(r.name) {
 		if r.history.WasArrivalStopped(id) || r.isActive(id) {
@@ -161,9 +164,10 @@ func (r *remote) suspectArrivals() {
 	}
 }
 
-// eraseAttrsOfDrained erases the transient attributes of a remote node that has requested a shutdown, once the stop of
-// its connection has been recorded. The request is one of those attributes. If it disappeared while the connection still
-// counted as running, the scheduler would move resources back to the node.
+// eraseAttrsOfDrained erases the transient attributes of a remote node that has requested a shutdown. It does so
+// only after the stop of the connection resource has been recorded, because the shutdown request is itself a
+// transient attribute. If the request disappeared while the connection still counted as running, the scheduler
+// would move resources back to the remote node.
 func (l *Node) eraseAttrsOfDrained(res lrmd.Result) {
 	name := res.Op.Resource
 	if !res.Op.Agent.IsConnection() || res.Op.Action != "stop" || res.Status != lrmd.StatusDone || history.Failed(res, 0) {
@@ -186,9 +190,10 @@ func (l *Node) unprobedOn(r *remote) []string {
 	return slices.Compact(names)
 }
 
-// noteFailedConnect clears a guest node's clean-disconnect flag after a failed attempt to
-// reconnect. The guest then counts as lost. The same applies to a guest that is still recorded as
-// connected, because the former holder of its connection was lost.
+// noteFailedConnect handles a failed attempt to reconnect to a guest node. It sets the guest's clean-disconnect
+// flag to false, so the guest counts as lost from then on. It does so in two cases: if the guest had been
+// disconnected cleanly, and if the CIB still shows the guest as connected because the cluster node that ran the
+// connection was lost.
 func (l *Node) noteFailedConnect(name string) {
 	recorded := l.NodeState(name)
 	clean := document.Get(document.Child(recorded, "lrm"), status.CleanDisconnectAttr)
@@ -201,10 +206,11 @@ func (l *Node) noteFailedConnect(name string) {
 	}
 }
 
-// failBundleContainer records a failure of a bundle's container when the remote daemon inside it shuts down, because
-// the container exits with the daemon. The container's monitor might take a minute to notice that. During that minute,
-// one node after another would fail to connect and be banned from running the connection. In the end, no node could
-// connect to the recovered container.
+// failBundleContainer records a failure of a bundle's container when the remote daemon in the container shuts
+// down. The container exits together with the daemon, but the container's monitor might take a minute to notice
+// the exit. If the failure were not recorded at once, one node after another would fail to connect during that
+// minute, and each would be banned from running the connection. In the end, no node would be allowed to connect to
+// the recovered container.
 func (l *Node) failBundleContainer(r *remote) {
 	c, err := status.Unpack(l.Root, status.Settings{Now: l.Now.Wall, LocationOnly: true})
 	if err != nil {

@@ -14,10 +14,10 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// If the executor dies or restarts while an operation runs, the outcome of the operation is unknown.
-// Treating that as a failure would get the node fenced after a stop, and would ban the resource from the
-// node after a start. The operation is therefore run again. The start of a service is an exception: it is
-// rolled back first (see [machine.rollBackStart]).
+// If the executor dies or restarts while an operation is running, the outcome of the operation is unknown.
+// Treating the operation as failed would be too severe: a failed stop gets the node fenced, and a failed start
+// bans the resource from the node. The operation is therefore run again. The start of a service is an exception,
+// and is rolled back first (see [machine.rollBackStart]).
 
 // maxRepeats is how many times an operation is repeated before it counts as failed. The limit matters
 // because the operation itself may be what kills the executor.
@@ -62,15 +62,15 @@ func (l *machine) repeatIfLost(res lrmd.Result) bool {
 	return true
 }
 
-// isCoveredByLaterStop reports whether op is a stop, and the resource's latest request is an equivalent stop that has
-// yet to finish. That stop then serves as the repetition.
+// isCoveredByLaterStop reports whether op is a stop that need not be repeated, because an equivalent stop was
+// requested later and has not finished yet. The later stop must be the most recent request for the resource.
 func (l *machine) isCoveredByLaterStop(op lrmd.Op) bool {
 	key, last := cmp.Or(l.repeated[op.UserData].key, op.UserData), l.lastRequested[op.Resource]
 	if op.Action != "stop" || last == key || last == "" {
 		return false
 	}
 	for sent, later := range l.unfinishedOps { // any order: at most one has the last key
-		// A request that the executor has not taken yet is ignored, because it may still be withdrawn.
+		// Ignore a request that the executor has not accepted yet, because the request might still be withdrawn.
 		_, isAccepted := l.accepted[sent]
 		if l.repeated[sent].key == last || sent == last && isAccepted && l.refusals[sent] == nil {
 			return later.Action == "stop" && later.Agent == op.Agent &&
@@ -106,9 +106,9 @@ func (l *machine) withOriginalKey(res lrmd.Result) lrmd.Result {
 	return res
 }
 
-// splitLostResults divides an executor's snapshot in two. The second return value has the results that the controller
-// still has to process, such as those that it is waiting for and those of operations that an executor crash
-// interrupted. The first return value is the rest of the snapshot.
+// splitLostResults divides an executor's snapshot in two. The return value lost holds the results that the
+// controller still has to process. Examples are the results that the controller is waiting for, and the results of
+// operations that were interrupted by an executor crash. The return value kept is the rest of the snapshot.
 func (l *machine) splitLostResults(snap lrmd.Snapshot) (kept lrmd.Snapshot, lost []lrmd.Result) {
 	kept = snap
 	kept.Results = nil
@@ -119,9 +119,10 @@ func (l *machine) splitLostResults(snap lrmd.Snapshot) (kept lrmd.Snapshot, lost
 		case r.Op.Interval == 0 && (waited || handed && !finished), precedesProbeIn(snap, r.Op):
 			lost = append(lost, r)
 		case r.Lost && l.isRunningAgain(snap, r.Op):
-			// The result of the repetition decides whether the operation has failed.
+			// Drop the result. The operation is being run again, and the new attempt decides whether it has
+			// failed.
 		case r.Lost && l.isRolledBack(snap, r):
-			// The result of the stop shows the state of the resource.
+			// Drop the result. The start is rolled back by a stop, whose result shows the state of the resource.
 		case r.Lost && !l.ready && l.mayRepeat(r.Op, r.Op.UserData) && !isSupersededIn(snap, r):
 			lost = append(lost, r)
 		default:

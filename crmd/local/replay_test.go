@@ -15,9 +15,11 @@ import (
 
 var startOfFS = lrmd.Op{Resource: "fs", Agent: stopOfFS.Agent, Action: "start", UserData: "1:2:0:5deba8b6-2436-43a6-9997-b1b9006f030f"}
 
-// A stop result that a refresh has erased from the history must not be recorded again from a later snapshot. The
-// executor still has that result if the stop finished just after the executor processed the refresh. The controller
-// has erased it, because the result arrived before the answer to the refresh.
+// This test checks that a result that a refresh has erased from the history is not recorded again from a later
+// snapshot. A stop of "fs" finishes just after the executor has processed a refresh, so the executor keeps the
+// stop's result. The controller receives the result before the answer to the refresh, so the controller erases the
+// result. Then "fs" is started, and a snapshot with the results of the stop and the start arrives. The resource
+// must still count as running.
 func TestResultErasedByRefreshIsNotReplayed(t *testing.T) {
 	l := nodeRunning(t, orderedConfig)
 	l.LRMSnapshot(lrmd.Snapshot{Boot: "1"})

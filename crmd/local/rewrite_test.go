@@ -52,8 +52,10 @@ func writeLastRecord(t *testing.T, l *Node, record *etree.Element, check func())
 	}
 }
 
-// The DC can plan after any write. No write may therefore show the resource as stopped while its start is unfinished. A
-// DC that knows of the start only from its pending record would start the resource on another node.
+// This test checks that no CIB write shows a resource as stopped while its start is unfinished, even if the
+// executor restarts during the start. The DC can run the scheduler after any write, and might know of the start
+// only from its pending record. If a write removed that record, the DC would start the resource on another node
+// too.
 func TestExecutorRestartNeverHidesAnUnfinishedStart(t *testing.T) {
 	probe := lrmd.Result{Op: opOfFS("monitor", 1, 7), CallID: 1, ExitCode: 7}
 	l := nodeRunning(t, orderedConfig)
@@ -72,8 +74,9 @@ func TestExecutorRestartNeverHidesAnUnfinishedStart(t *testing.T) {
 	})
 }
 
-// A node is stopping its resources without a DC when the executor dies. The result of the first stop is saved but not
-// delivered. The controller must find that result in the new executor's snapshot and continue with the next stop.
+// This test checks that a node that is stopping its resources without a DC continues after an executor restart.
+// The executor finishes the stop of "app" and saves the result, but dies before it delivers the result. The
+// controller must find the result in the new executor's snapshot, and then stop "fs".
 func TestNodeKeepsStoppingResourcesAfterExecutorRestarts(t *testing.T) {
 	l := nodeRunning(t, orderedConfig, "fs", "app")
 	results := []lrmd.Result{{Op: opOfFS("start", 1, 0), CallID: 1}}
@@ -89,8 +92,9 @@ func TestNodeKeepsStoppingResourcesAfterExecutorRestarts(t *testing.T) {
 	}
 }
 
-// A new controller must not repeat an interrupted operation if the resource has had a later operation. The executor
-// keeps the last result of each action, so the interruption may have happened months ago.
+// This test checks that a newly started controller does not repeat an interrupted stop or probe if a later start
+// of the resource is running or has finished. The executor keeps the last result of each action indefinitely, so
+// the interruption might have happened months ago.
 func TestNewControllerDoesNotRepeatSupersededOperation(t *testing.T) {
 	for _, op := range []lrmd.Op{opOfFS("stop", 1, 0), opOfFS("monitor", 1, 7)} {
 		lost := lrmd.Result{Op: op, CallID: 1, ExitCode: 1, Status: lrmd.StatusError, Lost: true}
@@ -108,8 +112,10 @@ func TestNewControllerDoesNotRepeatSupersededOperation(t *testing.T) {
 	}
 }
 
-// A stop that an executor crash interrupted must stay pending while it is run again. The executor's snapshots show
-// the first attempt as failed until the second one has ended. Recording that failure would get the node fenced.
+// This test checks that a stop that was interrupted by an executor crash stays pending while the stop is run
+// again. The executor's snapshots show the first attempt as failed until the second attempt has ended. The
+// controller must not record that failure, which would get the node fenced. The test covers a restart of the
+// executor and a restart of the controller during the second attempt.
 func TestLostStopDoesNotCountAsFailedWhileItIsRepeated(t *testing.T) {
 	results := []lrmd.Result{
 		{Op: opOfFS("start", 2, 0), CallID: 1},
@@ -128,9 +134,10 @@ func TestLostStopDoesNotCountAsFailedWhileItIsRepeated(t *testing.T) {
 	}
 }
 
-// A new operation record must not keep attributes of the previous one, although the CIB merges the two. An old
-// restart digest would never match the new parameters, so the scheduler would restart the resource again and again.
-// An old known-active="false" would make a pending or failed stop look harmless.
+// This test checks that a new operation record keeps no attributes of the previous record, although a CIB update
+// merges the new record into the previous one. A leftover restart digest would never match the new parameters, so
+// the scheduler would restart the resource again and again. A leftover known-active="false" would make a pending
+// or failed stop look harmless.
 func TestNewRecordInheritsNoStaleAttributes(t *testing.T) {
 	const reloadable = `<resource-agent name="Dummy"><version>1.1</version><parameters><parameter name="device"/></parameters>
 <actions><action name="reload-agent" timeout="20s"/></actions></resource-agent>`

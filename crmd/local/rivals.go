@@ -14,11 +14,12 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// mayHaveUninformedRival reports whether nodes that have missed this node's latest CIB writes could get quorum without
-// it. If so, this node must remain able to reset itself even after it has retracted its self-fencing record (see
-// selffence.go). Those nodes might never see the retraction, and would still expect the reset.
+// mayHaveUninformedRival reports whether nodes that have missed this node's latest CIB writes could form a quorum
+// without this node. If so, this node must remain able to reset itself even after it has retracted its
+// self-fencing record (see selffence.go). Those nodes might never see the retraction, and would still expect the
+// reset.
 //
-// The function isInformed reports whether an online peer has the writes.
+// The callback isInformed reports whether an online peer has received this node's latest CIB writes.
 func (l *Node) mayHaveUninformedRival(isInformed func(*peer.Node) bool) bool {
 	return l.mayHaveDeviceRival(isInformed) || l.mayHaveVotingRival(isInformed)
 }
@@ -34,14 +35,15 @@ type retractionWitness struct {
 	seenBy  []messaging.MemberID
 }
 
-// hasSeen reports whether an online peer has confirmed a retraction. Older releases cannot do that, and are trusted.
+// hasSeen reports whether an online peer has confirmed that it has seen the retraction of a self-fencing record. A
+// peer with an older release cannot send a confirmation, so such a peer is assumed to have seen the retraction.
 func (l *Node) hasSeen(w *retractionWitness, p *peer.Node) bool {
 	isOlder := l.Speakers.NewestOf(p.Member) < wire.RecordsSince
 	return l.receivesWrites(p) && (isOlder || slices.Contains(w.seenBy, p.Member))
 }
 
-// askWhoHasSeen asks the peers that have not confirmed a retraction for their CIB version. It leaves a pause between
-// two rounds of questions.
+// askWhoHasSeen requests the CIB version from each peer that has not confirmed the retraction of a self-fencing
+// record. It does nothing if the previous requests were sent less than half a feedInterval ago.
 func (l *Node) askWhoHasSeen(w *retractionWitness) {
 	if l.Now.Mono < w.askAt {
 		return
@@ -67,19 +69,22 @@ func (w *retractionWitness) noteAnswer(from messaging.MemberID, a *wire.Answer) 
 	return true
 }
 
-// mayHaveVotingRival reports whether this node's quorum depends on ring members that receive no CIB writes, for example
-// because their Pacemaker daemons are stopped. Together with the absent nodes, they could have quorum later.
+// mayHaveVotingRival reports whether this node's quorum depends on ring members that receive no CIB writes, for
+// example because their Pacemaker daemons are stopped. Those members could later form a quorum together with the
+// absent nodes.
 //
-// The result is false for a node that is leaving with active resources. Otherwise the last node would be reset whenever
-// those daemons are stopped on one node after another in maintenance mode; [Node.retractsOnDeparture] covers that case.
-// It is also false with two_node, where any node can have quorum; see [Node.mayHaveSBDRival].
+// The result is false if this node is leaving while its resources stay active. Otherwise, stopping the Pacemaker
+// daemons on one node after another in maintenance mode would always reset the last of those nodes.
+// [Node.retractsOnDeparture] keeps that procedure safe. The result is also false with two_node, because then any
+// single node can have quorum; see [Node.mayHaveSBDRival].
 func (l *Node) mayHaveVotingRival(isInformed func(*peer.Node) bool) bool {
 	informed, hasUninformedMember := l.votesOfControllers(l.Cfg.Self, isInformed)
 	return hasUninformedMember && !slices.Contains(l.Quorum.Flags, "2Node") && !l.isDetaching() && l.mayHaveQuorumWithout(informed)
 }
 
-// votesOfControllers adds up the votes of one node and of the ring members that have a controller and meet a condition.
-// It also reports whether the ring has other members.
+// votesOfControllers adds up the votes of certain ring members. It counts the node with the ID own, and each
+// member that runs a controller and for which counts returns true. The second result reports whether any ring
+// member was left out.
 func (l *Node) votesOfControllers(own messaging.NodeID, counts func(*peer.Node) bool) (votes uint32, hasOthers bool) {
 	for _, n := range l.Quorum.Nodes {
 		switch p := l.Peers.Find(n.ID); {
@@ -118,12 +123,14 @@ func (l *Node) mayHaveDeviceRival(isInformed func(*peer.Node) bool) bool {
 
 // mayJoinDeviceRival reports whether a node could miss this node's CIB writes and still be part of a quorum.
 //
-// A fenced node could do so, because it may be running: it may have rebooted, or it may have been idle, so that its
-// watchdog never reset it. A ring member could also miss writes if its CIB daemon is not running.
+// A fenced node counts, because it might be running. It might have rebooted, or its watchdog might never have
+// reset it because the node was idle. A ring member counts if its CIB daemon is not running, because it then
+// misses writes too.
 //
-// A node that left cleanly is not counted. Otherwise the last node would be reset whenever a cluster is stopped in
-// maintenance mode. With wait_for_all, a node outside the ring is not counted either, because it cannot regain quorum
-// alone. Ring members already have quorum and may keep it, so wait_for_all makes no difference for them.
+// A node that left cleanly is ignored. Otherwise, stopping a cluster in maintenance mode would always reset the
+// node that is stopped last. With wait_for_all, a node outside the ring is ignored too, because that node cannot
+// regain quorum alone. The wait_for_all option makes no difference for ring members, because they already have
+// quorum and can keep it.
 func (l *Node) mayJoinDeviceRival(n messaging.Node, isInformed func(*peer.Node) bool) bool {
 	p := l.Peers.Find(n.ID)
 	switch {

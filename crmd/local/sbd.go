@@ -159,9 +159,10 @@ func (l *Node) haveMissedOrdersEnded() bool {
 	return m.lastOutOfRisk > m.lastPartitionRisk || l.Now.Mono > m.lastPartitionRisk+m.longest
 }
 
-// noteEndOfPartitionRisk records that all fencing orders that this node may have missed have timed out, so that raising
-// the timeouts later does not extend them. It does nothing while the local CIB may be outdated, because another partition
-// may have raised the timeouts.
+// noteEndOfPartitionRisk records the time at which every fencing order that this node might have missed is known
+// to have timed out. With that record, a later increase of the fencing timeouts does not make those orders count
+// as pending again. The method does nothing while the local CIB might be outdated, because another partition might
+// have raised the timeouts already.
 func (l *Node) noteEndOfPartitionRisk() {
 	if m := &l.mailbox; m.wanted && l.haveMissedOrdersEnded() && !l.Stale && !l.mayLackWrites() {
 		m.lastOutOfRisk = l.Now.Mono
@@ -182,10 +183,11 @@ func (l *Node) hasPendingFencing() bool {
 // ring with quorum to the next.
 func (l *Node) NoteMissedOrders() { l.mailbox.lastPartitionRisk = l.Now.Mono }
 
-// NoteReturningMembers checks whether a returning member may have started to fence this node. Call it for each
-// membership change of the process group. If one change lists a member as both leaving and joining, that member has
-// been in another ring in between. The other ring is assumed to have started a fencing, unless fencing requires
-// quorum and the members that stayed here have quorum even without a quorum device.
+// NoteReturningMembers checks whether a member that returns from another partition might have begun to fence this
+// node. Call it for each membership change of the process group. If one change lists a member as both leaving and
+// joining, that member has been in another ring in between. The method then assumes that the other ring has begun
+// to fence this node. The only exception is if the other ring was unable to fence: fencing requires quorum, and
+// the members that stayed in this node's ring have quorum even without a quorum device.
 func (l *Node) NoteReturningMembers(cc *messaging.ConfigChange) {
 	var returned bool
 	var stayedVotes uint32

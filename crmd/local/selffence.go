@@ -88,9 +88,10 @@ func (l *Node) syncOwnRecord(m method, wanted string) {
 	case l.mayHaveUninformedRival(func(p *peer.Node) bool { return l.hasSeen(&last.witness, p) }):
 		l.askWhoHasSeen(&last.witness) // The outage of a peer's CIB daemon is reported only after several seconds.
 	case l.lease.from <= last.endedAt:
-		// The self-fencing record has been retracted in the CIB, but the other nodes may not have seen that. The CIB
-		// accepts writes without quorum, and this node may not know yet that it has lost quorum. Wait for a watchdog
-		// lease that began after the write, which proves that the ring had not changed.
+		// The self-fencing record has been retracted in this node's CIB, but the other nodes might not have seen
+		// the retraction. The CIB accepts writes without quorum, and this node might not know yet that it has lost
+		// quorum. Wait for a watchdog lease that began after the write. Such a lease proves that the ring was
+		// still intact at the time of the write.
 		l.requestEcho()
 	default:
 		l.records.reliedOn[m] = false
@@ -167,9 +168,9 @@ func (l *Node) whyNotProtected() string {
 	return ""
 }
 
-// syncPeerRecords updates the self-fencing records of nodes that cannot update their own. It
-// reports whether any record of another node may need an update later. Every controller calls it,
-// because the DC may run an older release.
+// syncPeerRecords updates the self-fencing records of the nodes that cannot update their own records. It reports
+// whether any record of another node might need an update later. Every controller calls this method, not only the
+// DC, because the DC might run an older release that does not maintain the records.
 func (l *Node) syncPeerRecords() (inUse bool) {
 	for _, m := range methods {
 		inUse = inUse || l.isEnabled(m)

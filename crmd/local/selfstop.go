@@ -90,8 +90,9 @@ func (l *Node) endStep(key string, ok bool) {
 	}
 }
 
-// replanStops computes a new transition graph for the remaining stops. Stops that were still waiting in the old graph
-// are marked as held. Only a later graph may run them, so that stopRemaining does not run them out of order.
+// replanStops computes a new transition graph for the remaining stops. If a stop was still waiting in the old
+// graph, its resource is marked as held, which means that only a later graph may stop the resource. This prevents
+// stopRemaining from stopping the resource out of order.
 func (l *Node) replanStops() {
 	s := &l.selfStop
 	for _, id := range l.waitingStops() {

@@ -14,8 +14,8 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// In this configuration, the resource "app" must start after "fs", and merely prefers to
-// start after "log".
+// orderedConfig is a configuration with the resources "fs", "log" and "app". A mandatory constraint orders "app"
+// after "fs", and an optional constraint orders "app" after "log".
 const orderedConfig = `<cib><configuration><crm_config><cluster_property_set id="o">
 <nvpair id="o1" name="stonith-enabled" value="false"/></cluster_property_set></crm_config><nodes/><resources>
 <template id="dummy" class="ocf" provider="pacemaker" type="Dummy"/>
@@ -49,6 +49,9 @@ func runOperations(l *Node, failing string) (ops []lrmd.Op, names []string) {
 	return ops, names
 }
 
+// This test checks which resources a node without quorum still stops after the stop of "app" has failed. The node
+// must stop "log", which has only an optional ordering with "app". It must leave "fs" running because of the
+// mandatory ordering, unless the stop of "app" has on-fail=ignore.
 func TestFailedStopBlocksOtherStopsOnlyIfOrderingIsMandatory(t *testing.T) {
 	ignored := strings.Replace(orderedConfig, `timeout="9s"`, `on-fail="ignore"`, 1)
 	for name, tc := range map[string]struct {

@@ -43,7 +43,8 @@ func orderAction(l *Node, action, rsc string) bool {
 	return len(takeRequests(l)) > 0
 }
 
-// finishStep answers a request with success, and returns the operations that the node runs from then on.
+// finishStep acts as the executor and completes the operation x successfully. It then runs all operations that the
+// node submits as a result, and returns their names.
 func finishStep(l *Node, x step.Execute) []string {
 	l.Answered(x.Token, 9, nil)
 	l.LRMResult(lrmd.Result{Op: x.Op, CallID: 9})
@@ -51,8 +52,9 @@ func finishStep(l *Node, x step.Execute) []string {
 	return names
 }
 
-// A node that has lost quorum and is stopping "fs" must refuse to activate "app", which depends on "fs". Such an
-// action can arrive if the DC sent it just before the ring broke.
+// This test checks that a node that has lost quorum refuses to start, promote, migrate or reload "app" once the
+// node has begun to stop "fs", on which "app" depends. The node can receive such an action if the DC sent the
+// action just before the ring broke.
 func TestDelayedStartOrPromoteIsRefusedAfterQuorumLoss(t *testing.T) {
 	for _, action := range []string{"start", "promote", "migrate_from", "reload-agent"} {
 		for _, stopped := range []bool{false, true} {
@@ -68,8 +70,9 @@ func TestDelayedStartOrPromoteIsRefusedAfterQuorumLoss(t *testing.T) {
 	}
 }
 
-// A node has stopped its resources after losing quorum. It must still accept the start of a resource that needs no
-// quorum, and any start once quorum has returned.
+// This test checks that a node still accepts safe starts after it has lost quorum and stopped its resources.
+// Without quorum, the node must accept the start of "app", which does not need quorum. After quorum has returned,
+// the node must also accept the start of "fs".
 func TestNodeStillAcceptsSafeStartsAfterQuorumLoss(t *testing.T) {
 	l := joinedNode(t, withMeta(orderedConfig, "requires", "nothing"), "log")
 	l.QuorumLost()
@@ -82,8 +85,10 @@ func TestNodeStillAcceptsSafeStartsAfterQuorumLoss(t *testing.T) {
 	}
 }
 
-// The node loses quorum and begins to stop "slow". During that stop, quorum returns, the DC starts "app", and quorum
-// is lost again. The node must now stop "app" before "fs", although its original plan does not include "app".
+// This test checks that a second loss of quorum stops a newly started resource in the right order. The node loses
+// quorum and begins to stop the resource "slow". While that stop is running, quorum returns, the DC starts "app",
+// and quorum is lost again. The node must stop "app" before "fs", although the stop plan from the first loss of
+// quorum does not include "app".
 func TestSecondQuorumLossStopsNewlyStartedResourceInOrder(t *testing.T) {
 	config := strings.Replace(orderedConfig, "</resources><constraints>",
 		`<primitive id="slow" template="dummy"/></resources><constraints><rsc_order id="s" first="fs" then="slow"/>`, 1)
@@ -102,9 +107,10 @@ func TestSecondQuorumLossStopsNewlyStartedResourceInOrder(t *testing.T) {
 	}
 }
 
-// A shutdown that follows a loss of quorum must obey the ordering constraint and stop "app" before "fs". Neither
-// resource needs quorum, so the earlier plan does not cover them. Reverse start order would be wrong too, because
-// "fs" appears to have started last, as it can after a probe.
+// This test checks that a shutdown obeys ordering constraints if it follows a loss of quorum. The resources "app"
+// and "fs" do not need quorum, so the stop plan that the node makes after the loss of quorum includes neither of
+// them. At the shutdown, the node must stop "app" before "fs". Stopping them in reverse start order would be
+// wrong, because the history shows "fs" as the last resource to start, which can happen after a probe.
 func TestShutdownAfterQuorumLossKeepsStopOrder(t *testing.T) {
 	config := strings.Replace(withMeta(orderedConfig, "requires", "nothing"), `<primitive id="fs" template="dummy">`,
 		`<primitive id="fs" template="dummy"><meta_attributes id="f"><nvpair id="f1" name="requires" value="nothing"/></meta_attributes>`, 1)
@@ -122,8 +128,9 @@ func TestShutdownAfterQuorumLossKeepsStopOrder(t *testing.T) {
 	}
 }
 
-// A node that shuts down without a DC must also stop a resource that has just migrated to it. The only sign of that
-// resource is the successful migrate_to in the source node's history.
+// This test checks that a node that shuts down without a DC also stops a resource that has just migrated to the
+// node. The resource "app" has migrated from node2 to node1, but the only evidence is a successful migrate_to in
+// the history of node2. When node1 shuts down, it must stop "app" and then "fs".
 func TestShutdownWithoutDCStopsResourceThatJustMigratedHere(t *testing.T) {
 	const status = `<status><node_state id="1" uname="node1"><lrm id="1"/></node_state>
 <node_state id="2" uname="node2"><lrm id="2"><lrm_resources><lrm_resource id="app" class="ocf" provider="pacemaker" type="Dummy">

@@ -49,9 +49,10 @@ func (l *Node) planStops() {
 	l.holdUnplanned(host.Active)
 }
 
-// holdUnplanned keeps configured resources running if the scheduler planned no stop for them, for example because a
-// blocked resource depends on them. That is safe only if the other nodes have to fence this node before they start
-// those resources. The method therefore does nothing if fencing is disabled or this node is already fenced.
+// holdUnplanned keeps a configured resource running if the scheduler has planned no stop for it, for example
+// because a blocked resource depends on it. Leaving a resource running is safe only if the other nodes have to
+// fence this node before they start the resource elsewhere. The method therefore does nothing if fencing is
+// disabled or if this node has already been fenced.
 func (l *Node) holdUnplanned(active []selfstop.Resource) {
 	if l.fenced || !l.Options.Bool("stonith-enabled") {
 		return

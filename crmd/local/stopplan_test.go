@@ -13,8 +13,9 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// The unmanaged resource "app" depends on "fs" and has failed to stop. A node that shuts down without a DC must leave
-// "fs" running if fencing is enabled, and must stop "fs" if fencing is disabled.
+// This test checks what a shutdown without a DC does with a resource that a blocked resource depends on. The
+// resource "app" is unmanaged, depends on "fs", and has failed to stop. If fencing is enabled, the node must leave
+// "fs" running. If fencing is disabled, the node must stop "fs".
 func TestShutdownWithoutDCKeepsDependenciesOfBlockedResource(t *testing.T) {
 	const app = `<primitive id="app" template="dummy">`
 	const unmanaged = `<meta_attributes id="m"><nvpair id="m1" name="is-managed" value="false"/></meta_attributes>`
@@ -34,8 +35,10 @@ func TestShutdownWithoutDCKeepsDependenciesOfBlockedResource(t *testing.T) {
 	}
 }
 
-// The parameter "device" of the resource "fs" is reconfigured while "fs" is starting. The node then
-// stops its resources without a DC. The stop must use the parameters of the start.
+// This test checks that a stop without a DC uses the parameters with which the resource was started. The resource
+// "fs" is started with device=/dev/vda, but the configuration has since changed to /dev/vdb. The node then shuts
+// down without a DC. The stop must use /dev/vda, both if the start is still running and if the start has finished
+// (the control case).
 func TestStopWithoutDCUsesParametersOfUnfinishedStart(t *testing.T) {
 	for name, finished := range map[string]bool{"control": true, "start still running": false} {
 		t.Run(name, func(t *testing.T) {

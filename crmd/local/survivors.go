@@ -35,8 +35,9 @@ func (l *Node) resourcesAfterCutOff(r *remote, snap lrmd.Snapshot) []string {
 	if n == nil || n.RemoteFenced || isFenced || l.IsRemoteCutOff(r.name) {
 		return names
 	}
-	// The record of a fencing is missing if an older release was the DC, or if a backup was restored. A resource that has been
-	// recovered on another node proves that there was a fencing, so return only those resources.
+	// The CIB does not show that the node was fenced. But the record of a fencing is missing if the DC ran an
+	// older release, or if a backup of the CIB was restored. If a resource has been recovered on another node,
+	// there must have been a fencing, so return only the resources that have been recovered elsewhere.
 	known := history.NewNode(r.name, r.name)
 	known.Restore(snap, nil)
 	return slices.DeleteFunc(names, func(id string) bool {
@@ -48,9 +49,10 @@ func (l *Node) resourcesAfterCutOff(r *remote, snap lrmd.Snapshot) []string {
 	})
 }
 
-// forgetArrivals discards the history of each resource that was migrating to a remote node when the node was cut off or
-// its previous session ended, so that the resource is probed. The remote executor has run no part of the migration, so it
-// reports the resource as stopped even if the resource has arrived.
+// forgetArrivals discards a remote node's history of each resource that might have migrated there unnoticed, so
+// that the resource is probed. This applies to a resource that was migrating to the remote node when the node was
+// cut off from its storage, or when the previous session ended. The remote executor has run no part of such a
+// migration, so the executor reports the resource as stopped even if the resource has arrived.
 func (l *Node) forgetArrivals(r *remote) {
 	state := l.NodeState(r.name)
 	ids := strings.Fields(document.Get(state, activelist.ArrivalsAttr))
@@ -66,8 +68,8 @@ func (l *Node) forgetArrivals(r *remote) {
 	}
 }
 
-// isFullyPromotedElsewhere reports whether the clone of an instance has as many promoted instances on other nodes than
-// n as it may have. The instance may be nil.
+// isFullyPromotedElsewhere reports whether the clone to which instance belongs has reached its promoted-max,
+// counting only the instances on nodes other than n. It returns false if instance is nil.
 func isFullyPromotedElsewhere(instance *status.Resource, n *status.Node) bool {
 	if instance == nil {
 		return false

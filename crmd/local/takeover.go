@@ -7,9 +7,9 @@ package local
 // without this node's knowledge. A brief loss of quorum is ignored, because the other partition must first wait
 // for this node's watchdog lease to expire.
 //
-// Being disconnected from the messaging daemon counts as a loss of quorum, because the node could lose and regain
-// quorum unnoticed during that time. This does not apply to a controller that has never had a lease, because it may
-// just be starting.
+// A lost connection to the messaging daemon counts as a loss of quorum, because the node could lose and regain
+// quorum unnoticed while it is disconnected. A lost connection is ignored if the controller has never had a lease,
+// because such a controller might just be starting.
 func (l *Node) MayMissTakeover() bool {
 	lacksQuorum := l.HaveQuorum && !l.Quorum.Quorate || !l.isConnected() && l.lease.until > 0
 	return lacksQuorum && !l.hasValidLease() && l.canUseWatchdogs()

@@ -11,10 +11,10 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// Before a DC fences a node, it waits for the agents that are still unfencing that node. Any
-// controller may become the DC, so every controller has to know of those agents. However, the ring
-// can break after delivering an unfencing order only to this node. An unfencing agent therefore
-// starts only after all other controllers have acknowledged the order.
+// Before a DC fences a node, the DC waits for any fence agent that is still unfencing that node. Any controller
+// can become the DC, so every controller has to know of each running unfencing. However, the ring can break after
+// it has delivered an unfencing order to only the node that has to run the agent. A node therefore starts the
+// agent only after all other controllers have acknowledged the order.
 
 // askWitnesses asks the other controllers to acknowledge an unfencing order, and returns those
 // controllers.
@@ -28,8 +28,8 @@ func (l *Node) askWitnesses(run *wire.FenceRun) (witnesses []messaging.MemberID)
 	return witnesses
 }
 
-// OnAnswer records that a controller has acknowledged the unfencing order with ID a.ID. Every
-// controller receives all acknowledgments, and counts the fence agent's timeout from the last one.
+// OnAnswer records that a controller has acknowledged the unfencing order with ID a.ID. Every controller receives
+// all acknowledgments, and measures the fence agent's timeout from the time of the last acknowledgment.
 func (l *Node) OnAnswer(from messaging.MemberID, a *wire.Answer) {
 	l.Fences.Acknowledged(l.Now.Mono, a.ID)
 	for i := range l.delayed {
@@ -53,8 +53,9 @@ func (l *Node) whyNotUnfence(d delayedRun) string {
 	return ""
 }
 
-// RestoreCutOff records again that a node is cut off from storage or the network, after a merge has removed that fact
-// from the CIB. Any controller may do so, because the DC may come from the partition that missed the fencing.
+// RestoreCutOff records in the CIB that a node is cut off from storage or the network, after a merge of partitions
+// has discarded the original record. Any controller may write the record, not only the DC, because the DC might
+// come from the partition that missed the fencing.
 func (l *Node) RestoreCutOff(uuid, name string) {
 	l.Log(step.Warn, "the merged CIB shows a node as unfenced although it was cut off; it has to be unfenced again", "node", name)
 	l.recordCutOff(uuid, name, nil)

@@ -43,8 +43,9 @@ func TestUniqueCloneIsStoppedWithItsInstanceNumber(t *testing.T) {
 	}
 }
 
-// After globally-unique is turned off, the scheduler refers to the running instance "ip:2" as "ip", with "ip:2" as
-// the long ID. The stop must use the name under which the instance is running.
+// This test checks that a stop uses the name under which a clone instance is running. After globally-unique is
+// turned off, the scheduler refers to the running instance "ip:2" by the ID "ip", and passes "ip:2" only as the
+// long ID. The node must then stop "ip:2". If no instance is running under the long ID, the node must stop "ip".
 func TestActionFindsCloneInstanceByItsFormerName(t *testing.T) {
 	for running, want := range map[string]string{"ip:2": "ip:2", "ip": "ip", "ip:1": "ip"} {
 		l := joinedNode(t, orderedConfig, running)

@@ -14,21 +14,24 @@ import (
 	"github.com/quorate/quorate/internal/value"
 )
 
-// This file keeps watchdog fencing safe while resources are unmanaged or in maintenance. Such resources break two
-// assumptions. An administrator may start them on a node that the cluster considers idle, and they keep running when
-// their node stops its stack.
+// This file keeps watchdog fencing safe while resources are unmanaged or in maintenance. Watchdog fencing normally
+// assumes that an idle node runs no services, and that a node stops its services before it stops its cluster
+// stack. Unmanaged resources break both assumptions: an administrator can start them on a node that the cluster
+// considers idle, and they keep running when the cluster stack stops.
 
 // unmanagedState records whether the cluster has unmanaged resources.
 type unmanagedState struct {
 	configured bool // some setting in the configuration can make a resource unmanaged
 	recent     bool // resources have been unmanaged since the DC was last idle
 	unguarded  bool // resources are active although the watchdog is not armed, and that has been logged
-	// unseen holds the IDs of the nodes that have been absent since a cold start, including a time in maintenance mode.
+	// unseen holds the IDs of the nodes that have been absent ever since a cold start, if maintenance mode was on
+	// at some point during their absence.
 	unseen map[string]bool
 }
 
-// noteUnmanagedSettings looks for settings that can make a resource unmanaged. It ignores the rules of
-// resources and nodes, because nothing tells this node when such a rule takes effect.
+// noteUnmanagedSettings records whether the configuration has any setting that can make a resource unmanaged. If a
+// rule restricts such a setting of a resource or node, the setting counts regardless of the rule, because this
+// node is not notified when the rule takes effect.
 func (l *Node) noteUnmanagedSettings() {
 	l.unmanaged.configured = l.Options.Bool("maintenance-mode")
 	for pair := range document.All(document.Resolved(l.Root, document.Child(l.Root, "configuration")), "nvpair") {
@@ -51,18 +54,22 @@ func (l *Node) mayHaveUnmanaged() bool {
 		slices.ContainsFunc(l.Peers.All(), func(n *peer.Node) bool { return value.True(l.Seen.Attr(n.UUID(), "maintenance")) })
 }
 
-// DCIdle handles the DC's announcement that it is idle. By then, it has run the probes that an administrator requested
-// before ending a maintenance. A DC without quorum is ignored, because the other nodes may still be in maintenance.
+// DCIdle handles the DC's announcement that the DC is idle. By then, the DC has run any probes that an
+// administrator requested before ending a maintenance. The announcement is ignored if this partition has no
+// quorum, because the nodes in the other partition might still be in maintenance.
 func (l *Node) DCIdle() {
 	if l.hasQuorum() && !l.Stale {
 		l.unmanaged.recent = l.mayHaveUnmanaged()
 	}
 }
 
-// mayMissManualStart reports whether this node may run a service that was started by hand, while other nodes rely on its
-// watchdog. Nodes that have left cleanly are ignored, so that a cluster can be stopped one node at a time. If a resource
-// was unmanaged when they left, they have retracted this node's record; see [Node.retractsOnDeparture]. A fenced
-// node has not done so, and counts if a quorum device could give it quorum.
+// mayMissManualStart reports whether this node might be running a service that an administrator started by hand,
+// while other nodes rely on this node's watchdog.
+//
+// Nodes that have left cleanly are assumed not to rely on the watchdog, so that a cluster can be stopped one node
+// at a time. If a resource was unmanaged when those nodes left, they have retracted this node's self-fencing
+// record; see [Node.retractsOnDeparture]. A fenced node has not retracted the record. A fenced node therefore
+// counts as relying on the watchdog if a quorum device could give quorum to the fenced node.
 func (l *Node) mayMissManualStart() bool {
 	if !l.unmanaged.recent || l.storedRecord(byWatchdog, l.uuid) == recordRetracted && !l.hasQuorum() {
 		return false
@@ -72,8 +79,9 @@ func (l *Node) mayMissManualStart() bool {
 		l.mayHaveDeviceRival(l.receivesWrites)
 }
 
-// warnOfUnguardedResources logs that the other nodes may start this node's unmanaged resources too. That is the case while
-// they rely on a watchdog that this node has not armed, because it has not had quorum since it started.
+// warnOfUnguardedResources logs an error if the other nodes might start a second copy of this node's unmanaged
+// resources. That risk exists if the other nodes rely on this node's watchdog but the watchdog is not armed. The
+// watchdog stays unarmed if this node has never had quorum since it started.
 func (l *Node) warnOfUnguardedResources() {
 	unguarded := !l.watchdog.countsDown() && !l.hasQuorum() && l.unmanaged.recent && l.isReliedOn(byWatchdog) &&
 		len(l.possiblyActive()) > 0
@@ -85,13 +93,14 @@ func (l *Node) warnOfUnguardedResources() {
 	l.unmanaged.unguarded = unguarded
 }
 
-// noteUnseenNodes records which nodes have been absent since a cold start while maintenance mode was on. Their
-// self-fencing records prove nothing. Such a node may have left a service running and retracted its records without this
-// node's knowledge. It may also lack a stack or quorum, so that nothing guards a service that was started there by hand.
+// noteUnseenNodes records, while maintenance mode is on, which nodes have been absent ever since a cold start. The
+// self-fencing records of such a node cannot be trusted. The absent node might have left a service running, and
+// retracted its records without this node's knowledge. The absent node might also have no running cluster stack or
+// no quorum. In that case, no watchdog protects a service that was started there by hand.
 //
-// A node is not recorded while it is being fenced, because a fencing that began before the maintenance may still
-// complete. A node stays recorded even if a CIB merge turns maintenance mode off, because the other partition may have
-// turned it off during this cold start.
+// A node is not added to the list while it is being fenced, because a fencing that began before the maintenance is
+// still allowed to complete. A node stays on the list even if a CIB merge turns maintenance mode off, because the
+// other partition might have turned off maintenance mode during this cold start.
 func (l *Node) noteUnseenNodes() {
 	for _, n := range l.Peers.All() {
 		switch id := n.UUID(); {
@@ -103,18 +112,20 @@ func (l *Node) noteUnseenNodes() {
 	}
 }
 
-// wasUnseenInMaintenance reports whether [Node.noteUnseenNodes] has recorded a node. The result is false until the CIB is
-// known to be current, because the nodes that this one is joining may have seen that node.
+// wasUnseenInMaintenance reports whether [Node.noteUnseenNodes] has recorded node n. The result is false until the
+// CIB is known to be current, because this node might be joining a partition that has seen n.
 func (l *Node) wasUnseenInMaintenance(n *peer.Node) bool {
 	return l.unmanaged.unseen[n.UUID()] && !l.mayLackWrites()
 }
 
-// retractsOnDeparture reports whether this controller must retract the watchdog record of node n before it exits. That
-// is necessary if too few controllers remain. The nodes that have left would not learn that n has stopped
-// its stack, and disarmed its watchdog, while it ran an unmanaged resource.
+// retractsOnDeparture reports whether this controller must retract the watchdog self-fencing record of node n
+// before the controller exits. That is necessary if too few controllers remain to retract the record later. Node n
+// could then stop its cluster stack and disarm its watchdog while an unmanaged resource keeps running. The nodes
+// that have already left would not learn of this, and would keep relying on the watchdog of n.
 //
-// A node that has been ordered to stop with active resources retracts its own record, but it may do so after this
-// controller has left. The record of an older release is left alone, because the remaining controllers would restore it.
+// The result can be true even if n has been ordered to shut down with active resources. In that case n retracts
+// its own record, but perhaps only after this controller has left. The result is false if n runs an older release,
+// because the remaining controllers would set the record of n again.
 func (l *Node) retractsOnDeparture(n *peer.Node) bool {
 	stays := func(p *peer.Node) bool { return p.ID != l.Cfg.Self && !l.Record(p).Is(nodes.Stopping) }
 	if l.departure == nil || !l.requestsShutdown(l.uuid) || !n.Online() || !stays(n) && !l.Runs(n.UUID()) {
@@ -124,28 +135,33 @@ func (l *Node) retractsOnDeparture(n *peer.Node) bool {
 	return l.areTooFew(votes) && l.mayHaveUnmanaged() && l.Speakers.NewestOf(n.Member) >= wire.RecordsSince
 }
 
-// awaitsPeerRetraction reports whether a record that this controller may have to retract before it exits is still set.
+// awaitsPeerRetraction reports whether this controller has to delay its exit until the watchdog self-fencing
+// record of some node is retracted. That is the case if a record is still set and this controller might be
+// responsible for retracting it; see [Node.retractsOnDeparture].
 func (l *Node) awaitsPeerRetraction() bool {
 	return slices.ContainsFunc(l.Peers.All(), func(n *peer.Node) bool {
 		return isSet(l.storedRecord(byWatchdog, n.UUID())) && (l.retractsOnDeparture(n) || l.lagsBehindShutdownOrder())
 	})
 }
 
-// lagsBehindShutdownOrder reports whether the DC's order to shut down has overtaken this node's copy of the CIB. The copy then
-// lacks the request to shut down, and may also lack an earlier change such as the beginning of a maintenance.
+// lagsBehindShutdownOrder reports whether this node has received the DC's order to shut down although its copy of
+// the CIB does not show the shutdown request yet. The copy is then out of date, and might also lack an earlier
+// change, such as the beginning of a maintenance.
 func (l *Node) lagsBehindShutdownOrder() bool {
 	return !l.Stale && l.Record(l.Peers.Get(l.Cfg.Self)).Is(nodes.Stopping) && !l.requestsShutdown(l.uuid)
 }
 
-// mayBeRetractedByPeers reports whether departing controllers may have retracted this node's watchdog record. The node must
-// not set it again while they can still store that change.
+// mayBeRetractedByPeers reports whether controllers that are shutting down might have retracted this node's
+// watchdog self-fencing record. This node must not set the record again while those controllers can still store
+// the change in their copies of the CIB.
 func (l *Node) mayBeRetractedByPeers() bool {
 	votes, othersLeave := l.votesOfControllers(l.Cfg.Self, func(p *peer.Node) bool { return !l.requestsShutdown(p.UUID()) })
 	return othersLeave && l.areTooFew(votes) && l.mayHaveUnmanaged()
 }
 
-// areTooFew reports whether controllers with the given votes can no longer retract a record safely. Either they would lack
-// quorum on their own, or the other nodes could have it.
+// areTooFew reports whether a set of controllers, which together have the given number of votes, is too small to
+// retract a self-fencing record safely. That is the case if the set lacks quorum on its own, or if the nodes
+// outside the set could have quorum.
 func (l *Node) areTooFew(votes uint32) bool {
 	return votes < l.Quorum.Quorum || l.mayHaveQuorumWithout(votes)
 }

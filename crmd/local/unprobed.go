@@ -11,10 +11,11 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// This file makes sure that a resource is probed after a refresh or an executor restart has erased its history. The
-// scheduler orders a probe only if the node has no operation record for the resource. The result of a recurring
-// monitor that was still in flight would create a record, so the node would never learn that the resource is active.
-// Such a monitor is therefore canceled, and the scheduler orders it again after the probe.
+// This file makes sure that a resource is probed after a refresh or an executor restart has erased its history.
+// The scheduler orders a probe only if the node has no operation record for the resource. If a recurring monitor
+// is still running, its next result would create such a record. The probe would then be skipped, and the node
+// would never learn that the resource is active. The node therefore cancels the monitor, and the scheduler orders
+// the monitor again after the probe.
 //
 // The result of a reload that was in flight is discarded too. Its record would also prevent the probe, and would make
 // a promoted instance count as unpromoted.

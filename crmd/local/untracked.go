@@ -37,7 +37,8 @@ func (l *Node) dropUntrackedSoon() {
 	}
 }
 
-// clearedFailures returns the configured resources that count as possibly active only because of an erased failure.
+// clearedFailures returns the configured resources that count as possibly active only because they had a failure
+// that has since been cleaned up.
 func (l *machine) clearedFailures(strays []string) []string {
 	ids := slices.Clone(strays)
 	for _, r := range l.history.Unconfirmed() {
@@ -55,8 +56,8 @@ func (l *Node) dropUntracked() {
 	}
 }
 
-// dropUntrackedOn is like [Node.dropUntracked] for one machine. It returns the given stray resources (see
-// [Node.hasStrays]) without those that it has forgotten.
+// dropUntrackedOn is like [Node.dropUntracked], but for a single machine. It returns the resources in strays (see
+// [Node.hasStrays]) that still have to be tracked.
 func (l *Node) dropUntrackedOn(m *machine, strays []string) []string {
 	if l.Root == nil || l.Stale {
 		return strays

@@ -26,7 +26,7 @@ import (
 const (
 	timerWatchdog = "watchdog"
 	feedInterval  = 500 * time.Millisecond
-	// feedDelay bounds the time from the decision to feed until the device is fed.
+	// feedDelay is the longest allowed time between the decision to feed the watchdog and the write to the device.
 	feedDelay = time.Second
 	// maxResetDelay is how late a working watchdog may fire. Stopping the executor postpones the reset by up to a second.
 	maxResetDelay = 2 * time.Second
@@ -48,7 +48,8 @@ type watchdog struct {
 	offered   bool          // a DC has invited this controller to join
 	note      string        // names the watchdog, or says why there is none
 	waits     []watchdogWait
-	// failedArmed is set if the watchdog failed while it was armed. A timer in the executor then replaces it.
+	// failedArmed is set if the watchdog device failed while it was armed. A timer in the executor then takes over
+	// the job of the device.
 	failedArmed bool
 	// resourcesMigrate is set once this controller knows that live migrations are possible.
 	resourcesMigrate bool
@@ -73,15 +74,16 @@ type watchdogReport struct {
 // isBeingFenced reports whether a DC has told this node to stop feeding its watchdog.
 func (w *watchdog) isBeingFenced() bool { return len(w.orders) > 0 }
 
-// countsDown reports whether the device, or the timer that replaces it, resets this node unless it is fed.
+// countsDown reports whether this node will be reset unless the controller keeps feeding the watchdog. That is the
+// case if the device is armed, or if a timer in the executor has replaced a failed device.
 func (w *watchdog) countsDown() bool { return w.armed > 0 || w.failedArmed }
 
 // hasFailed reports whether the watchdog is known to be unusable.
 func (w *watchdog) hasFailed() bool { return w.armed == 0 && w.note != "" }
 
-// A watchdogOrder is a command to stop feeding this node's watchdog. It expires when the fencing has timed out and
-// the watchdog should have fired. Without the expiry, a node that was not reset, for example because its watchdog was
-// not armed yet, would never return to service.
+// A watchdogOrder is a command to stop feeding this node's watchdog. The command expires when the fencing has
+// timed out and the watchdog should have fired. A node can survive the command, for example because its watchdog
+// was not armed yet. Without the expiry, such a node would never return to service.
 type watchdogOrder struct {
 	run     wire.FenceRun
 	expires time.Duration
@@ -189,9 +191,10 @@ func (l *Node) watchdogTick() {
 // feedWatchdog feeds the watchdog, or disarms it if timeout is 0. It does neither if the
 // other nodes may be waiting for the watchdog to reset this node.
 //
-// Like feeding, disarming the watchdog needs a valid lease. Watchdog fencing may have been disabled only in a
-// partition without quorum, so that the other nodes still expect a reset. Even an idle node needs a valid lease as
-// long as it believes that it has quorum, because an order to start a resource may be on its way.
+// Disarming the watchdog needs a valid lease, just as feeding does. An administrator might have disabled watchdog
+// fencing in a partition without quorum, and the nodes in the other partition would then still expect a reset.
+// Even an idle node needs a valid lease as long as it believes that it has quorum, because an order to start a
+// resource might be on its way.
 //
 // Arming the watchdog needs a valid lease too. Otherwise a node that boots without quorum, and finds a resource that
 // it cannot stop, would be reset after every boot.
@@ -229,15 +232,17 @@ func (l *Node) logWithheldFeed(why string) {
 	}
 }
 
-// mustAwaitOffer reports whether a restarted controller must wait for the DC's join offer before it feeds a watchdog
-// that is already armed. If every new controller fed the watchdog at once, a node whose controller keeps crashing
-// could never be fenced. The DC sends no offer to such a controller, so the watchdog resets the node.
+// mustAwaitOffer reports whether a restarted controller must wait for the DC's join offer before the controller
+// feeds a watchdog that is already armed. If every new controller fed the watchdog at once, a node whose
+// controller keeps crashing could never be fenced. The DC sends no offer to a controller that keeps crashing, so
+// the watchdog resets that node.
 //
 // No offer can arrive while there is no DC or the ring delivers no messages. In those cases the wait ends after
 // maxElectionWait, or sooner if the watchdog's timeout is short. The controller then feeds the watchdog as long as its
 // lease is valid.
 func (l *Node) mustAwaitOffer() bool {
-	// Leave enough of the watchdog's timeout for the restart and the next tick.
+	// Limit the wait to 40% of the watchdog timeout. The rest of the timeout has to cover the restart of the
+	// controller and the time until the next watchdog tick.
 	wait := min(maxElectionWait, l.watchdog.armed*2/5)
 	joinStalls := (l.DC == (messaging.MemberID{}) || l.isRingPaused()) && l.Now.Mono >= l.Started+wait
 	mayBeQuorate := l.Quorum.Quorate || !l.HaveQuorum // The first quorum view may arrive after the CIB.
@@ -294,7 +299,8 @@ func (l *Node) publishWatchdog() bool {
 		want.armed, want.lease = w.armed, leaseLength(l.Timeouts).Truncate(time.Millisecond)
 	}
 	shown := watchdogReport{fencing.Armed(state), fencing.Lease(state), document.Get(state, fencing.WatchdogNote)}
-	// Compare with the last write too, because it may still be in transit and would overwrite what the CIB shows.
+	// Also compare the wanted state with this controller's last write. That write might still be in transit, and
+	// would then overwrite the state that the CIB currently shows.
 	if shown == want && (w.published == nil || *w.published == want) {
 		return true
 	}
@@ -316,9 +322,9 @@ func (l *Node) releaseWatchdog() bool {
 	}
 	mayBeArmed := w.armed > 0 || w.triedFeed
 	w.armed, w.promised = 0, 0
-	// Leave the watchdog's state in the CIB unchanged if this node is idle and never armed the watchdog. If the node
-	// is just rejoining the ring, a write would replace the state from before its reboot. The other nodes may still
-	// need that state to complete their fencing of this node.
+	// Leave the watchdog's state in the CIB unchanged if this node is idle and has never armed the watchdog. If
+	// the node has just rebooted and is rejoining the ring, the CIB still holds the watchdog state from before the
+	// reboot. The other nodes might need that state to complete their fencing of this node.
 	if mayBeArmed || l.leavesResources() {
 		w.note = "the cluster stack is stopped"
 		l.publishWatchdog()
@@ -384,9 +390,10 @@ func (l *Node) dropUnneededOrders() {
 	})
 }
 
-// restartWaitsInNewRing restarts the waits for other nodes' watchdogs if the ring has changed. The waits continue
-// only if the new ring has the same members and the next sequence number. A gap in the numbers could hide another
-// ring, in which the fencing target had quorum together with one of the members.
+// restartWaitsInNewRing resets the start time of each wait for another node's watchdog if the ring has changed. As
+// an exception, the waits are not reset if the new ring has the same members and the next sequence number. A gap
+// in the sequence numbers means that there might have been another ring in between, in which the fencing target
+// had quorum together with one of the current members.
 func (l *Node) restartWaitsInNewRing() {
 	w := &l.watchdog
 	last := w.lastView
@@ -423,8 +430,8 @@ func (l *Node) AwaitWatchdogs() {
 		case unneeded != "":
 			ran.Why, ran.Cause = unneeded, string(fencing.Withdrawn)
 		case away && l.confirmRingLasted(w.away+w.lasts) && l.hasCurrentRecords(&w.run):
-			// The evidence is checked again, because the target may have disarmed its watchdog
-			// after the order, or this node's CIB may have been out of date.
+			// Check again that the target's watchdog can be relied on. The target might have disarmed its watchdog
+			// after the fencing was ordered, or this node's CIB might have been out of date at the first check.
 			if ran.Why = l.whyNoWatchdogFencing(&w.run); ran.Why != "" {
 				ran.Cause = string(fencing.NotItsTarget)
 			}
@@ -486,9 +493,9 @@ func (l *Node) notePartitionRisk() {
 	}
 }
 
-// isAnyNodeAbsent reports whether a node is missing from the ring. Without a nodelist, the quorum view lists only the
-// members, so an absent node shows up only as missing votes. Those votes could also belong to a quorum device, so the
-// method also requires a known node that is outside the ring.
+// isAnyNodeAbsent reports whether a node is missing from the ring. Without a nodelist, the quorum view lists only
+// the members, so an absent node shows up only as missing votes. The missing votes could also belong to a quorum
+// device, so they count only if this controller also knows of a node that is outside the ring.
 func (l *Node) isAnyNodeAbsent() bool {
 	q := &l.Quorum
 	return slices.ContainsFunc(q.Nodes, func(n messaging.Node) bool { return !n.Member }) ||

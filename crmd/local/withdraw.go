@@ -21,13 +21,15 @@ var errWithdrawn = errors.New("crmd: this node withdrew from the cluster because
 // this node's resources. The canStop argument is false if the executor has been unusable for too long to wait for it.
 // Call Withdraw repeatedly for as long as the outage lasts.
 //
-// A node that runs nothing leaves cleanly. If the node runs resources, Withdraw reports that the node must be fenced.
-// If fencing is disabled, the node first stops its resources if possible (ADR 27). A node that is in maintenance, or
-// whose resources are all unmanaged, stays in the cluster, because no other node would recover them.
+// A node that runs no resources leaves cleanly. If the node runs resources, Withdraw reports that the node must be
+// fenced. If fencing is disabled, the node first stops its resources if possible (ADR 27). The node stays in the
+// cluster if it is in maintenance or if all its resources are unmanaged, because no other node would recover those
+// resources.
 //
-// An idle node also stays while any resource is unmanaged, unless it is shutting down. An administrator may have started
-// that resource here, and a refresh would succeed without finding it if the node had left. If the DC is waiting for an
-// action here, or still sees a managed resource here, the node withdraws as if it ran resources.
+// An idle node also stays in the cluster while any resource is unmanaged, unless the node is shutting down. An
+// administrator might have started the unmanaged resource on this node. If the node had left, a refresh would
+// succeed without finding the resource. However, the idle node withdraws like a node with active resources if the
+// DC is waiting for an action on the node, or if the DC still sees a managed resource there.
 func (l *Node) Withdraw(daemons string, canStop bool) (needsFencing bool) {
 	if l.leaving || l.fenced || l.Root == nil {
 		return false
@@ -100,9 +102,9 @@ func (l *Node) GiveUpShutdown() {
 // mayHoldResources reports whether a resource is active here, may be active, or is about to start.
 func (l *Node) mayHoldResources() bool { return len(l.accepted) > 0 || l.needsWatchdog() }
 
-// needsWatchdog is like mayHoldResources, but ignores running probes and monitors, because they start nothing.
-// Otherwise the watchdog would reset an idle node that runs a slow probe without quorum. The first node of a cold start
-// is such a node.
+// needsWatchdog is like mayHoldResources, but ignores probes and monitors that are in progress, because they do
+// not start anything. Otherwise the watchdog would reset an idle node that runs a slow probe while it has no
+// quorum. That would affect the first node to boot in a cold start.
 func (l *Node) needsWatchdog() bool {
 	for _, op := range l.accepted {
 		if op.Action != "monitor" {

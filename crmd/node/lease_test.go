@@ -12,6 +12,7 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
+// This test checks that a stored lease is loaded only if the boot ID is known and has not changed.
 func TestLeaseIsInheritedOnlyIfBootIDIsKnownAndUnchanged(t *testing.T) {
 	lease := step.Lease{From: time.Second, Until: time.Minute}
 	for _, tt := range []struct {

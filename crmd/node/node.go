@@ -165,7 +165,7 @@ func resetMachine(root string, devices *lrmdclient.Devices) error {
 	return err
 }
 
-// The first and the longest delay between requests to a messaging daemon that does not answer yet.
+// The initial and the maximum delay between retries while the messaging daemon does not answer yet.
 const (
 	firstPause = 50 * time.Millisecond
 	longPause  = time.Second
@@ -209,7 +209,7 @@ func newUUID() string {
 // shutDownOnExit requests a clean shutdown of this node when the daemon is told to exit.
 func shutDownOnExit(ctx context.Context, env *daemon.Env, e *engine.Engine) {
 	<-ctx.Done()
-	// The controller itself gives up after shutdown-escalation.
+	// No timeout is needed here, because the controller abandons the shutdown when shutdown-escalation expires.
 	if err := e.RequestShutdown(context.WithoutCancel(ctx)); err != nil {
 		env.Log.Error("cannot shut this node down cleanly", "error", err.Error())
 		_ = e.Close()

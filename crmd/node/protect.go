@@ -11,8 +11,10 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// onWatchdogUse makes cfg call renew whenever the executor's answer shows that its watchdog depends on this
-// controller. With SBD, the watchdog depends on the controller as soon as the disks are slow.
+// onWatchdogUse wraps the two functions in cfg that call the executor about the watchdog and the SBD disks. The
+// wrappers call renew whenever the executor's answer shows that the watchdog depends on this controller to prevent
+// a reset. An executor that watches SBD disks counts too, because its watchdog depends on the controller whenever
+// the disks are slow.
 func onWatchdogUse(cfg *engine.Config, renew func()) {
 	feed, vouch := cfg.Feed, cfg.Vouch
 	cfg.Feed = func(ctx context.Context, timeout time.Duration) (string, error) {

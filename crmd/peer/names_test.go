@@ -9,8 +9,8 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// If two machines have swapped their node IDs, the name that the ring reports must win over the outdated name in the
-// CIB.
+// This test checks that the node name that the ring reports takes precedence over an outdated name in the CIB. The
+// two names differ if two machines have swapped their node IDs.
 func TestNodeNameFromRingOverridesNameFromCIB(t *testing.T) {
 	stored := func(uuid string) string { return map[string]string{"1": "a", "2": "b"}[uuid] }
 	c := New()

@@ -125,10 +125,10 @@ func (c *Cache) dropDuplicateNames(listed map[messaging.NodeID]bool) {
 	}
 }
 
-// SetStored adds the nodes that the CIB lists to the cache. The argument maps their IDs to their names. This is
-// needed because the ring does not report an absent node that is not in the nodelist, although that node may still
-// run resources. SetStored skips a node whose name belongs to another node. It forgets the nodes that neither the
-// ring nor the CIB knows.
+// SetStored adds the nodes that are listed in the CIB to the cache. The argument maps node IDs to node names. The
+// CIB is needed as a source because the ring does not report an absent node that is missing from the nodelist,
+// although such a node might still run resources. SetStored skips a node whose name belongs to another node. It
+// also removes from the cache any node that is known neither to the ring nor to the CIB.
 func (c *Cache) SetStored(names map[messaging.NodeID]string) {
 	maps.DeleteFunc(c.nodes, func(_ messaging.NodeID, n *Node) bool { return !n.Configured && !n.Seen })
 	for _, id := range slices.Sorted(maps.Keys(names)) {

@@ -122,9 +122,9 @@ func isSecret(e *etree.Element) bool {
 	return secret.Named(name) && !strings.Contains(name, "#") && !strings.HasPrefix(name, "master-")
 }
 
-// Strip prepares a saved CIB for a restricted user. It removes all parts that do not affect
-// resource placement, since ACLs might hide any of them from the user. Strip does not apply the
-// current ACLs, because they do not cover resources that were deleted after the CIB was saved.
+// Strip prepares a saved CIB for a restricted user. It removes all parts that do not affect resource placement,
+// because ACLs might hide any of those parts from the user. Strip does not apply the current ACLs, because the
+// current ACLs do not cover resources that were deleted after the CIB was saved.
 func Strip(root *etree.Element) {
 	Mask(root)
 	strip(root, "/cib")

@@ -52,7 +52,8 @@ func redactPatchset(diff *etree.Element, a Access) {
 		if e := document.Child(c, ""); e != nil && document.Get(c, "operation") == "create" {
 			path += "/" + e.Tag + "[@id='" + document.ID(e) + "']"
 		}
-		// A confirmed commit may create the acls section to protect its rollback record. Hide that too.
+		// A confirmed commit can create the acls section to protect its rollback record. Hide the creation of that
+		// section too.
 		section := strings.HasSuffix(strings.TrimSuffix(path, "[@id='']"), "/acls")
 		if a.Hides && isIrrelevantToPlacement(path) || strings.Contains(path, "[@id='"+trial.SetID) ||
 			section && document.At(c, "acls", "acl_target") == nil {

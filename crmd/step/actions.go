@@ -60,8 +60,8 @@ type (
 	Write struct {
 		Token Token
 		Req   cib.Request
-		// History is set if the request only adds operation records for one resource to
-		// the status section. It holds that resource's ID. Such writes may be batched.
+		// History holds the ID of a resource if the request only adds operation records of that resource to the
+		// status section. Such writes may be batched. For any other request, History is empty.
 		History string
 		// Pending is set if the write holds only records of pending operations. A later result may
 		// overwrite such records.
@@ -92,8 +92,9 @@ type (
 	Confirm struct{ Confirm transition.Confirm }
 	// Abort ends the transition early.
 	Abort struct{ Abort transition.Abort }
-	// Attach connects this node to a remote node. The shell maintains a session with the remote node until [Detach] or
-	// [RemoteLost]. An [LRMSnapshot] arrives each time a session is established.
+	// Attach connects this node to a remote node. The controller's I/O code maintains a session with the remote
+	// node until a [Detach] action or a [RemoteLost] event. An [LRMSnapshot] arrives each time a session is
+	// established.
 	Attach struct {
 		On     Machine
 		Node   string
@@ -133,8 +134,8 @@ type (
 		Run    wire.FenceRun
 		Device fencing.Device
 	}
-	// QueryFenceTarget asks a device whether it controls the target of a delayed run. If it does not, a
-	// [FenceTargetRejected] event arrives. There is no event otherwise.
+	// QueryFenceTarget asks a fence device whether it can fence the target of a fencing action that is being
+	// delayed. If the device cannot, a [FenceTargetRejected] event arrives. Otherwise there is no event.
 	QueryFenceTarget RunFence
 	// DescribeFence fetches a fence agent's metadata. The result arrives as a
 	// [FenceDescribed] event.
@@ -160,10 +161,11 @@ type (
 		// that the node has quorum. A hung messaging daemon would not report a loss of
 		// quorum by itself.
 		IfQuorate bool
-		// DecidedAt is when the core decided to feed the watchdog. The shell must drop the action if it is too old.
+		// DecidedAt is when the controller's state machine decided to feed the watchdog. The code that executes
+		// the action must drop the action if this time is too long ago.
 		DecidedAt time.Duration
-		// Lease is the current watchdog lease. The shell stores it until the next reboot, so that a restarted
-		// controller can continue the lease.
+		// Lease is the current watchdog lease. The code that executes the action stores the lease until the next
+		// reboot, so that a restarted controller can continue the lease.
 		Lease Lease
 	}
 	// Alert runs an alert agent in the background.
@@ -201,7 +203,8 @@ type (
 	}
 	// Note increments a metrics counter.
 	Note struct{ What, Label string }
-	// Draining reports, once a second, what a requested shutdown of this node is waiting for.
+	// Draining reports what this node is waiting for before it can complete a requested shutdown. The action is
+	// emitted once a second.
 	Draining struct{ WaitsFor string }
 	// Panic resets the machine at once, without stopping anything.
 	Panic struct{ Why error }

@@ -32,7 +32,8 @@ type Event interface{ event() }
 type (
 	// GroupJoined reports this controller's member ID in the group. [ConfigChange] events follow it.
 	GroupJoined struct{ Self messaging.MemberID }
-	// GroupLost reports that the connection to the group has ended. The core then joins the group again.
+	// GroupLost reports that the connection to the process group has ended. The controller then joins the group
+	// again.
 	GroupLost struct{}
 	// ConfigChange reports the members of the group.
 	ConfigChange struct{ Change *messaging.ConfigChange }
@@ -88,8 +89,8 @@ type (
 
 // Events from the executor and from agents.
 type (
-	// LRMSnapshot delivers an executor's state, at startup and each time the shell subscribes to the executor's results
-	// again.
+	// LRMSnapshot delivers an executor's state. The event occurs at startup and each time the controller
+	// resubscribes to the executor's results.
 	LRMSnapshot struct {
 		On       Machine
 		Snapshot lrmd.Snapshot
@@ -128,8 +129,8 @@ type (
 	}
 	// FenceChecked is the result of a [CheckFence] action.
 	FenceChecked struct{ Err error }
-	// AccessChecked is the result of a [CheckAccess] action. If Err is set and IsCutOff is not, the device has
-	// given no answer.
+	// AccessChecked is the result of a [CheckAccess] action. If Err is set and IsCutOff is false, the device did
+	// not answer.
 	AccessChecked struct {
 		Token    Token
 		Device   string
@@ -154,12 +155,13 @@ type (
 
 // Events from attached remote nodes.
 type (
-	// RemoteSilent reports that a session has ended and that the shell is trying to reconnect.
+	// RemoteSilent reports that the session with a remote node has ended and that the controller is trying to
+	// reconnect.
 	RemoteSilent struct {
 		On  Machine
 		For time.Duration // how long the remote node has been silent
 	}
-	// RemoteLost reports that the shell has given up reconnecting.
+	// RemoteLost reports that the controller has given up reconnecting to a remote node.
 	RemoteLost struct {
 		On    Machine
 		Err   error

@@ -27,10 +27,10 @@ const (
 	defaultConsensus = defaultToken * 6 / 5
 )
 
-// Reform returns how long the surviving nodes may need to deliver messages again after a
-// fault. It covers the loss of the token, the wait for quorum, and two attempts to reach
-// consensus, since a one-way link or a second fault can spoil the first attempt. The zero
-// value stands for the default timeouts.
+// Reform returns how long the surviving nodes might need after a fault before they deliver messages again. The
+// result covers the loss of the token, the wait for quorum, and two attempts to reach consensus. Two attempts are
+// counted because a one-way link or a second fault can make the first attempt fail. If t is the zero value, Reform
+// uses the default timeouts.
 func (t RingTimeouts) Reform() time.Duration {
 	if t.Token == 0 {
 		return defaultToken + 2*defaultConsensus

@@ -8,10 +8,11 @@ import "time"
 // Vouch tells the executor whether this node may keep running without its SBD disks. The
 // result arrives as a [Vouched] event.
 type Vouch struct {
-	// The Sound field is set if this node is certainly not being fenced. The shell clears the field unless the
-	// messaging daemon confirms that the node has quorum.
+	// The Sound field is set if it is certain that this node is not being fenced. The code that executes the
+	// action clears the field unless the messaging daemon confirms that the node has quorum.
 	Sound bool
-	// DecidedAt is when the core created this action. The shell must drop the action if it is too old.
+	// DecidedAt is when the controller's state machine created this action. The code that executes the action must
+	// drop the action if this time is too long ago.
 	DecidedAt time.Duration
 	// Slot is the SBD slot to which fence devices send this node's poison pills.
 	Slot string

@@ -25,7 +25,8 @@ func (b *baseline) holdElections(s *state) (*state, error) {
 			if err := b.runUntilStable(&next); err != nil {
 				return nil, err
 			}
-			// Any candidate may win the election, so keep the worst result.
+			// Any candidate might win the election, so keep the outcome with the fewest running and promoted
+			// instances.
 			if s == before || activeCount(&next) < activeCount(s) {
 				s = &next
 			}

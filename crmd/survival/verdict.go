@@ -96,8 +96,8 @@ func (b *baseline) simulateFailure(f Failure) (map[string]Outcome, error) {
 	return outcomes, nil
 }
 
-// fenceRaceResults returns each set of partitions that could remain after fencing. Any partition that fences the
-// others may win the race.
+// fenceRaceResults returns the possible outcomes of a fence race. Each outcome is the set of partitions that
+// remain afterwards. Any partition that is able to fence another partition might win the race.
 func fenceRaceResults(sides []*state) [][]*state {
 	var list [][]*state
 	for _, first := range sides {

@@ -35,13 +35,13 @@ type Config struct {
 	BootID string
 	// BootAge is a lower bound on the machine's uptime when this controller started, or 0 if none is known.
 	BootAge time.Duration
-	// Lease is the watchdog lease left by the previous controller process since the machine booted. It is zero if there
-	// was none, or if that controller disarmed the watchdog.
+	// Lease is the watchdog lease of the previous controller process on this machine. It is zero if no controller
+	// has stored a lease since the machine booted, or if the previous controller disarmed the watchdog.
 	Lease step.Lease
 	// NewID returns a new UUID in its 36-character form.
 	NewID func() string
-	// Grace is how long the DC waits for a controller to be restarted while its node is in the ring. After that,
-	// the node counts as failed.
+	// Grace is how long the DC waits for a lost controller to restart if the controller's node is still in the
+	// ring. After that time, the node counts as failed.
 	Grace time.Duration
 	// Isolation is how long the DC waits before it recovers the resources of a lost node if fencing is disabled.
 	// The node may only be partitioned, and may be stopping its resources because it has no quorum. The wait is
@@ -74,8 +74,8 @@ type Cluster struct {
 	Member  messaging.MemberID // this controller, or zero while it is not in the group
 	Members []messaging.MemberID
 	Ring    messaging.RingID // the ring of the group's last configuration change
-	// RejoinedRing is the sequence number of the last ring in which this node met members that may have had quorum
-	// without it.
+	// RejoinedRing is the sequence number of the latest ring in which this node was reunited with members that
+	// might have had quorum while this node was absent.
 	RejoinedRing uint64
 	// RingSince is when Ring last changed.
 	RingSince  time.Duration
@@ -84,7 +84,8 @@ type Cluster struct {
 	HaveQuorum bool
 	WatchesSBD bool // this node watches its slots on SBD disks
 	WasQuorate bool // this node has had quorum since its controller joined the group
-	// LastQuorum lists the nodes that were in this node's last ring with quorum, and have not left since.
+	// LastQuorum lists the members of the most recent ring in which this node had quorum. A member is removed from
+	// the list when it leaves the ring.
 	LastQuorum []messaging.NodeID
 	// QuorumByMerge is when this node last gained quorum because other nodes entered its ring.
 	QuorumByMerge nodes.Mark
@@ -172,7 +173,7 @@ func (c *Cluster) Take() []step.Action {
 	return out
 }
 
-// Emit queues an action for the shell.
+// Emit queues an action, which the controller's I/O code will execute.
 func (c *Cluster) Emit(a step.Action) { c.out = append(c.out, a) }
 
 // Log emits a log message.
@@ -183,8 +184,9 @@ func (c *Cluster) Log(l step.Level, msg string, attrs ...any) {
 // Send multicasts a message to all controllers, including this one.
 func (c *Cluster) Send(m *wire.Message) {
 	if m.FenceRan != nil && c.Member == (messaging.MemberID{}) {
-		// Keep the device's result until this controller is back in the group. If the result were lost and this node
-		// became the DC, it would wait for the device until the timeout.
+		// This controller is outside the process group, so keep the fence device's result until the controller has
+		// rejoined. If the result were lost and this node became the DC, the DC would wait for the device until
+		// the fencing timed out.
 		c.heldAnswers = append(c.heldAnswers, m)
 		return
 	}
@@ -192,8 +194,8 @@ func (c *Cluster) Send(m *wire.Message) {
 	c.Emit(step.Send{Msg: m})
 }
 
-// SendSince sends a message to the controllers that support the given protocol version, even if other members do not.
-// Those members log that they have dropped the message.
+// SendSince sends a message that requires the given protocol version, even if some members do not support that
+// version. The members that do not support the version drop the message and log that they have done so.
 func (c *Cluster) SendSince(version int, m *wire.Message) {
 	m.V = max(c.Speakers.Version(), version)
 	c.Emit(step.Send{Msg: m})
@@ -276,7 +278,7 @@ func (c *Cluster) CutsOff(device string) bool {
 	return c.Root != nil && slices.ContainsFunc(c.Devices(""), func(d fencing.Device) bool { return d.ID == device && d.Unfences })
 }
 
-// IsHeuristic reports whether a fence device only checks a condition and switches nothing.
+// IsHeuristic reports whether a fence device only checks a condition and does not actually fence the target.
 func (c *Cluster) IsHeuristic(device string) bool {
 	return c.Root != nil && slices.ContainsFunc(c.Devices(""), func(d fencing.Device) bool { return d.ID == device && d.IsHeuristic() })
 }

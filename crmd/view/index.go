@@ -244,9 +244,9 @@ func (x *Index) updateNode(uuid string, state *etree.Element, touched map[stateP
 	return d
 }
 
-// updateOps reindexes the operation records of a node's resources. The "was" map holds the previous
-// index entries of the resources that changed. Only those resources are reindexed, unless "all" is
-// true.
+// updateOps reindexes the operation records of a node's resources. The parameter "was" holds the previous index
+// entries of the resources that have changed. If the parameter "all" is true, every resource is reindexed.
+// Otherwise only the changed resources are reindexed.
 func (n *nodeIndex) updateOps(state *etree.Element, was map[string]map[string]string, all bool, d *Difference) {
 	for r := range document.Children(document.At(state, "lrm", "lrm_resources"), "lrm_resource") {
 		rsc := document.ID(r)

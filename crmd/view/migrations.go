@@ -43,9 +43,9 @@ func (c *Cluster) NoteArrivals() {
 	}
 }
 
-// hasArrived reports whether the target of a migration has recorded a successful migrate_from for it. The record must
-// name the migrate_to or come from the DC that ordered the migration. Any other record could belong to an earlier
-// migration.
+// hasArrived reports whether the target node of a migration has recorded a successful migrate_from for that
+// migration. The record must either refer to the migration's migrate_to action, or come from the same DC in the
+// same or a later transition. Any other record could belong to an earlier migration.
 func (c *Cluster) hasArrived(o MigrationOrder) bool {
 	records := c.HistoryOf(cmp.Or(c.Remote(o.Target), attrs.NodeID(c.Root, o.Target)), o.Resource)
 	record := document.ChildWith(records, "lrm_rsc_op", "operation", "migrate_from")

@@ -57,8 +57,9 @@ func (c *Cluster) Recovered(n *peer.Node) string {
 // AwaitingUnfencing lists the cluster nodes that were fenced from storage or the network and have not been unfenced
 // since. A node that finds itself on this list resets itself if it is running resources.
 //
-// The list therefore omits a node that has lost its disk access without being fenced. That node needs no reset: the
-// CIB still has its resource history, so the DC knows not to unfence it while its resources are running.
+// Because of that reset, the list omits a node that has lost its disk access without being fenced. Such a node
+// does not need a reset. The CIB still has the node's resource history, so the DC knows that it must not unfence
+// the node while resources are running there.
 func (c *Cluster) AwaitingUnfencing() []string {
 	var names []string
 	for _, n := range c.Peers.All() {

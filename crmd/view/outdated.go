@@ -14,10 +14,12 @@ import (
 // daemons. A booting node normally starts that daemon within a few seconds of joining the ring.
 const cibWait = 10 * time.Second
 
-// A CIBCheck records whether this node's CIB is known to hold every acknowledged write. Package crmd/local
-// maintains it while the node has quorum and depends on the answer.
+// A CIBCheck records whether this node's CIB is known to hold every acknowledged write. Package crmd/local keeps
+// it up to date while the node has quorum and needs the information, which is the case on the DC and wherever
+// self-fencing records are in use.
 type CIBCheck struct {
-	// Pending is set while the CIB daemon has not answered for the present ring and document.
+	// Pending is set while the CIB daemon has not yet said whether the CIB is current. An answer is valid only for
+	// the ring and the CIB document for which it was given.
 	Pending bool
 	// failedSince is when the CIB daemon first failed to confirm that the CIB is current. A confirmation clears it.
 	failedSince nodes.Mark

@@ -9,7 +9,9 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// The DC's wait for a current CIB has a time limit only if the cluster can have quorum without a majority.
+// This test checks how long the DC waits if its CIB might be outdated. If quorum requires a majority of the nodes,
+// the DC must wait indefinitely. If the cluster can have quorum without a majority, the wait must end after
+// cibWait.
 func TestWaitForCurrentCIBDependsOnQuorumRules(t *testing.T) {
 	in, out := messaging.Node{Member: true}, messaging.Node{}
 	for name, tc := range map[string]struct {

@@ -17,9 +17,10 @@ import (
 // MinLossDetection is the minimum time that the ring is given to notice that a machine was switched off.
 const MinLossDetection = 10 * time.Second
 
-// LossDetectionLimit returns how long the ring may take to notice that a machine was switched off. That takes a token
-// timeout and a consensus timeout; the factor allows for a second round if another node fails meanwhile. The new ring
-// may then wait for quorum before it reports the loss.
+// LossDetectionLimit returns how long the ring might take to notice that a machine was switched off. Noticing the
+// loss takes one token timeout and one consensus timeout. That sum is doubled to allow for a second round, in case
+// another node fails meanwhile. The result also includes the time for which the new ring might wait for quorum
+// before it reports the loss.
 func (c *Cluster) LossDetectionLimit() time.Duration {
 	t := c.Timeouts
 	return max(MinLossDetection, 2*(t.Token+t.Consensus)+t.Hold)
@@ -49,11 +50,11 @@ func (c *Cluster) VetFencing(e fencing.Event) fencing.Event {
 // because that partition may have unfenced the target. Otherwise it is safe in four cases:
 //   - The target was fenced by watchdog. The wait for a watchdog restarts with each new ring, so the result is current.
 //   - A poison pill keeps the rebooted target from starting its controller.
-//   - This partition is known to lack quorum. It recovers no resources, and marks what it knows about other nodes as
-//     unverified when quorum returns.
+//   - This partition is known to lack quorum. Such a partition recovers no resources. When quorum returns, the
+//     partition marks its information about other nodes as unverified.
 //   - This node had quorum when the fencing was ordered, and watchdog fencing is not configured. Another partition must
-//     fence this node before it starts anything, and this controller is still running, so that has not happened. The
-//     argument fails with watchdog fencing, which an idle node survives.
+//     fence this node before that partition starts any resource. This controller is still running, so this node has
+//     not been fenced. This reasoning does not hold with watchdog fencing, because an idle node survives such a fencing.
 func (c *Cluster) holdsDespiteMissedQuorum(e fencing.Event) bool {
 	devices := c.Devices("")
 	switch {
@@ -69,8 +70,9 @@ func (c *Cluster) holdsDespiteMissedQuorum(e fencing.Event) bool {
 // isHeldByPill reports whether the target of an SBD fencing has rebooted into the ring but has no controller yet. A
 // poison pill keeps a booting node in that state; see [nodes.Report.CoversReturn].
 //
-// The caller must accept such a fencing, although the target's return can look like a merge with a partition that had
-// quorum. A retry would not help: the new pill would keep the target in the same state, so the retry would fail too.
+// The caller must accept such a fencing as successful, although the target's return can look like a merge with a
+// partition that had quorum. Rejecting the result and retrying would not help: the new poison pill would keep the
+// target in the same state, so the result of the retry would be rejected too.
 func (c *Cluster) isHeldByPill(e fencing.Event) bool {
 	n := c.Peers.ByName(e.Target)
 	orderedAt, ordered := c.Fences.OrderedAt(e.ID)

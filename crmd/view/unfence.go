@@ -13,8 +13,8 @@ import (
 	"github.com/quorate/quorate/crmd/peer"
 )
 
-// MayUnfence reports whether this partition may unfence nodes on its own initiative. It may not if another
-// partition could have fenced those nodes and taken over their resources.
+// MayUnfence reports whether this partition may unfence nodes on its own initiative. Unfencing is not allowed if
+// another partition could have fenced those nodes and taken over their resources.
 func (c *Cluster) MayUnfence() bool {
 	return c.HaveQuorum && (c.Quorum.Quorate || c.ignoresQuorum()) && c.Rival() == ""
 }
@@ -46,9 +46,9 @@ func (c *Cluster) WasLastCutOff(name string) bool {
 	return last >= 0 && c.HasCutOff(events[last])
 }
 
-// EndsCutOff reports whether a fencing result proves that all unfencing devices have restored the target's access. A
-// successful "on" is not enough if a client requested it for an absent node. Such a request ends after the first
-// fencing level that succeeds, and that level may only have switched on the power.
+// EndsCutOff reports whether a fencing result proves that all unfencing devices have restored the target's access.
+// A successful "on" action is not proof if a client requested the action for an absent node. Such a request ends
+// after the first fencing level that succeeds, and that level might have done nothing but switch on the power.
 func (c *Cluster) EndsCutOff(e fencing.Event) bool {
 	return e.Action == "on" && e.State == fencing.StateSuccess && !e.Back &&
 		(strings.HasPrefix(e.Client, fencing.Controller) || c.CutsOff(e.Device) && c.isPresent(e.Target))
@@ -101,9 +101,10 @@ func (c *Cluster) Rival() string {
 	return ""
 }
 
-// isOutOfAction reports whether an absent node is known not to be using the shared disks. A node that was shut down or
-// switched off qualifies, even though it may since have booted into another partition. Such a node cannot unfence
-// itself, because it must assume that this partition is running resources; see [Cluster.Rival].
+// isOutOfAction reports whether an absent node is known not to be using the shared disks. A node that was shut
+// down or switched off qualifies, even though the node might have booted again and joined another partition. Such
+// a node does not unfence itself, because it has to assume that this partition is running resources; see
+// [Cluster.Rival].
 func (c *Cluster) isOutOfAction(n *peer.Node) bool {
 	switch r := c.Record(n); {
 	case !r.ExpectedDown():
@@ -123,8 +124,9 @@ func (c *Cluster) isOutOfAction(n *peer.Node) bool {
 // First, the fence device must use disk reservations, because a node that has lost its reservation cannot revoke
 // another node's. Any device whose unfencing must run on the target is assumed to use reservations.
 //
-// Second, all current members must have seen the fenced node leave. If a member started later, the fenced node may
-// believe that this member is still shut down, and conclude that it may safely unfence itself.
+// Second, all current members must have seen the fenced node leave. If a member started after the fenced node had
+// left, the fenced node might believe that the member is still shut down. The fenced node could then conclude that
+// it can safely unfence itself.
 func (c *Cluster) wonRaceAgainst(r *nodes.Record) bool {
 	cameLater := func(n *peer.Node) bool { return n.Online() && !c.Record(n).SawLeave(r) }
 	return c.usedReservation(r.Report().Event) && !slices.ContainsFunc(c.Peers.All(), cameLater)
@@ -139,9 +141,9 @@ func (c *Cluster) usedReservation(e fencing.Event) bool {
 	return len(levels) > 0 && !slices.ContainsFunc(levels, lacksReservation)
 }
 
-// MayHaveLostRace reports whether this partition may itself have been cut off from the disks by the node that it has
-// just tried to fence. That can happen if the quorum rules let two partitions fence each other. It cannot happen if this
-// partition's fencing revoked a disk reservation; see [Cluster.wonRaceAgainst].
+// MayHaveLostRace reports whether the target of this partition's fencing attempt e might have cut this partition
+// off from the disks. That can happen if the quorum rules let two partitions fence each other. It cannot happen if
+// the attempt has revoked the target's disk reservation; see [Cluster.wonRaceAgainst].
 func (c *Cluster) MayHaveLostRace(e fencing.Event) bool {
 	return e.Action != "on" && c.MayHaveRivals() &&
 		(e.State == fencing.StateFailed || e.State == fencing.StateSuccess && !c.usedReservation(e))

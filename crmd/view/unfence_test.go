@@ -43,6 +43,8 @@ func twoNodes(t *testing.T, flags ...string) *Cluster {
 	return c
 }
 
+// This test checks when node1 may unfence nodes after it has lost node2. With two_node, both nodes can have quorum
+// at the same time, so quorum is not enough: node2 must also be known not to be using the shared disks.
 func TestTwoNodeQuorumAloneDoesNotAllowUnfencing(t *testing.T) {
 	for name, tc := range map[string]struct {
 		flag      string

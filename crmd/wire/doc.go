@@ -17,10 +17,13 @@
 //	if group.Version() >= 2 { … }         // before using a feature of version 2
 //	why := request.Speaks.Refusal(name)   // the DC refuses a node without a common version
 //
-// Give a new message type or field the tag since:"N", where N is Newest. If the last release already supports Newest,
-// increment Newest first. While any member supports only versions below N, Encode omits such a field and refuses such a
-// message with [ErrLater], so the sender needs a fallback. If the other members can act on a message without the older
-// ones, the sender may set V to N instead. The older members then drop it. [Outage] and [Management] are sent that way.
+// To add a message type or a field, give it the tag since:"N", where N is the value of Newest. If the latest
+// published release already supports that version, increment Newest first.
+//
+// As long as any member does not support version N, Encode omits the new field, and returns [ErrLater] for the new
+// message type. The sender therefore needs a fallback. Alternatively, the sender may set the message's V field to
+// N, if the newer members can act on the message without the older members. The older members then drop the
+// message. [Outage] and [Management] are sent that way.
 //
 // Vote, NewRound, Force, Offer, Announce, JoinRequest and JoinAck are exchanged before a version is agreed. They
 // always have version 1, regardless of V, so that every release can read them. Their fields are never removed, and

@@ -20,8 +20,9 @@ type JoinConfirm struct {
 	// version after that write.
 	Written bool
 	Version string
-	// Unfenced holds the attributes of the member's last unfencing, so that the DC can restore them if the CIB has
-	// lost them. It is set only if the member can ask all unfencing devices whether it has been cut off since.
+	// Unfenced holds the transient attributes that record the member's last unfencing, so that the DC can restore
+	// the attributes if the CIB has lost them. The field is set only if the member can query each of its unfencing
+	// devices to find out whether it has been cut off again.
 	Unfenced *Unfencing `codec:",omitempty"`
 }
 

@@ -49,9 +49,9 @@ func (s Speaks) span() protocol.Range {
 	return protocol.Range{Oldest: version(s.Min), Newest: version(s.Max)}
 }
 
-// Refusal checks whether the version range s overlaps with the range of this release. If so, it
-// returns "". Otherwise it returns a message that says which side has to be upgraded. The caller
-// puts the node's name in front of the message.
+// Refusal checks whether the version range s of the named node overlaps with the range of this release. If the
+// ranges overlap, Refusal returns "". Otherwise it returns a message that says which of the two nodes has to be
+// upgraded. The message lacks a subject, so the caller has to prefix it with the node's name.
 func (s Speaks) Refusal(name string) string {
 	return Spoken().span().RefusalOf("controller protocol", name, s.span())
 }

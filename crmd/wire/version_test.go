@@ -46,7 +46,8 @@ func TestOnlyHandshakeMessagesBypassVersionCheck(t *testing.T) {
 	}
 }
 
-// The messages of the first release carry no version range.
+// This test checks compatibility with the first release, whose votes carry no version range. Such a vote must be
+// decoded as supporting only version 1.
 func TestVoteWithoutVersionRangeMeansVersionOne(t *testing.T) {
 	type vote struct {
 		Round, Name, FeatureSet string
@@ -77,7 +78,8 @@ func TestVoteWithoutVersionRangeMeansVersionOne(t *testing.T) {
 	}
 }
 
-// A later version can add both message types and fields.
+// This test checks how a message is prepared for members with an older protocol version. A field that a later
+// version added must be removed, and a message type that a later version added must be rejected.
 func TestOlderMembersReceiveNoNewFields(t *testing.T) {
 	type grown struct {
 		Old int

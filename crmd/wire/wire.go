@@ -60,8 +60,8 @@ type Message struct {
 	FenceConfig  *FenceConfig  `codec:"fence_config,omitempty" since:"3"`
 }
 
-// CurrentNameSince is the first protocol version in which a vote carries the sender's node name from its current
-// nodelist.
+// CurrentNameSince is the first protocol version in which the node name in a vote is up to date: the sender takes
+// the name from its current nodelist.
 const CurrentNameSince = 3
 
 // RecallSince is the first version that has [FenceRecall].
@@ -184,11 +184,13 @@ type Shutdown struct{ To messaging.NodeID }
 type FenceRequest struct {
 	ID, Target, Action, Client, Origin string
 	Timeout, Delay                     time.Duration
-	// AdminEpoch and Epoch give the version of the sender's CIB. Releases up to 70c3bf3 neither set nor read them.
+	// AdminEpoch and Epoch give the version of the sender's CIB. Releases up to commit 70c3bf3 neither set nor
+	// read these fields.
 	AdminEpoch uint64 `codec:",omitempty"`
 	Epoch      uint64 `codec:",omitempty"`
-	// BootID is the target's boot at the time of a client's request, if the target was a member then. The request may
-	// reach the DC only after the target has rebooted. Releases up to 70c3bf3 neither set nor read it.
+	// BootID is the boot ID that the target had when a client requested the fencing. It is set only if the target
+	// was a member at that time. The field is needed because the target might reboot before the request reaches
+	// the DC. Releases up to commit 70c3bf3 neither set nor read the field.
 	BootID string `codec:",omitempty"`
 }
 
@@ -211,22 +213,23 @@ type FenceRun struct {
 	// If IfNoQuorum is set, the order is withdrawn when the target is a member of a partition
 	// with quorum. Earlier releases ignore it.
 	IfNoQuorum bool `codec:",omitempty"`
-	// Ring is the sequence number of the DC's ring when it sent the order, which can be delivered in a later ring.
-	// Earlier releases neither set nor read it.
+	// Ring is the sequence number of the ring that the DC was in when it sent the order. The order itself can be
+	// delivered in a later ring. Earlier releases neither set nor read this field.
 	Ring uint64 `codec:",omitempty"`
 	// Digest identifies the device's agent and parameters in the DC's CIB. Earlier releases neither set nor read it.
 	Digest string `codec:",omitempty"`
 }
 
-// A FenceRecall asks the node that received a FenceRun not to start the fence agent. The run still ends only with a
-// FenceRan, because the agent may have started already.
+// A FenceRecall withdraws a [FenceRun]: it asks the node that received the FenceRun not to start the fence agent.
+// The agent might have started already, so the run counts as finished only when the node sends a [FenceRan].
 type FenceRecall struct {
 	ID  string // the ID of the run
 	Why string
 }
 
-// A FenceConfig announces the CIB version in which the sender has seen the fence devices or levels change. It tells a
-// controller whose CIB daemon is down or hung that its copy is outdated.
+// A FenceConfig announces that the sender has seen a change of the fence devices or fencing levels, and gives the
+// CIB version of that change. If a controller's CIB daemon is down or hung, the controller learns from this
+// message that its copy of the CIB is outdated.
 type FenceConfig struct{ AdminEpoch, Epoch uint64 }
 
 // A FenceRan is the result of a FenceRun.
@@ -234,8 +237,8 @@ type FenceRan struct {
 	ID, Op string
 	OK     bool
 	Why    string
-	// Cause classifies a failure, which decides what is tried next; see fencing.Cause. The first release ignores
-	// it.
+	// Cause classifies a failure, and determines what the DC tries next; see fencing.Cause. The first release
+	// ignores this field.
 	Cause string
 	// CutOff names the target if the device has cut it off from storage or the network. Earlier releases ignore
 	// it.
@@ -295,8 +298,8 @@ type Answer struct {
 	NodeID                               uint32
 	Quorate, Idle                        bool
 	Transition                           int
-	// AdminEpoch and Epoch give the version of the sender's CIB. They are zero if the sender receives no CIB updates.
-	// Releases up to 70c3bf3 neither set nor read them.
+	// AdminEpoch and Epoch give the version of the sender's CIB. They are zero if the sender receives no CIB
+	// updates. Releases up to commit 70c3bf3 neither set nor read these fields.
 	AdminEpoch uint64 `codec:",omitempty"`
 	Epoch      uint64 `codec:",omitempty"`
 }
@@ -304,8 +307,8 @@ type Answer struct {
 // A RemoveNode makes all controllers forget a node.
 type RemoveNode struct {
 	Name string
-	// DeletesEntry is set if the sender deletes the node's configuration entry itself. Releases up to 70c3bf3 neither set
-	// nor read it.
+	// DeletesEntry is set if the sender itself deletes the node's entry from the configuration. Releases up to
+	// commit 70c3bf3 neither set nor read this field.
 	DeletesEntry bool `codec:",omitempty"`
 }
 

@@ -53,7 +53,8 @@ func TestMessagesSurviveEncoding(t *testing.T) {
 	}
 }
 
-// Decoding any input returns a message or an error, and a decoded message can be encoded again.
+// FuzzDecode checks that Decode returns either a message or ErrBad for any input, and that a decoded message can
+// be encoded again.
 func FuzzDecode(f *testing.F) {
 	for _, m := range samples() {
 		b, err := Encode(m)

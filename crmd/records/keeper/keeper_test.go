@@ -47,7 +47,8 @@ func (store) Do(context.Context, cib.Request) (cib.Result, error) {
 	return cib.Result{Output: []byte(cluster)}, nil
 }
 
-// start runs three keepers with one saved input each, and returns the first. Node 2 cannot reach the fence device.
+// start runs three keepers with one saved scheduler input each, and returns the keeper of node1. The fence device
+// is unreachable from node2.
 func start(t *testing.T) (*Keeper, *cibtest.Net) {
 	ring := cibtest.NewNet()
 	var first *Keeper

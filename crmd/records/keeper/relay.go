@@ -130,7 +130,8 @@ func (k *Keeper) onAnswer(from messaging.MemberID, m message) {
 	}
 }
 
-// stopAwaitingLocked stops waiting for answers from the matching members.
+// stopAwaitingLocked makes the request with the given ID stop waiting for the members for which who returns true.
+// If no awaited member remains, the request is complete.
 func (k *Keeper) stopAwaitingLocked(id string, who func(messaging.MemberID) bool) {
 	q := k.open[id]
 	if q.awaited = slices.DeleteFunc(q.awaited, who); len(q.awaited) == 0 {
