@@ -11,9 +11,9 @@ import (
 // Attr is the attribute of an lrm element that holds the node's list of active resources.
 const Attr = "was_active"
 
-// ArrivalsAttr is the attribute of a node_state element that lists the resources that were migrating to the node when
-// it was cut off from its disks. Such a machine keeps running, so a migration can finish there although the node's
-// controller never learns of it. Spaces separate the resource IDs.
+// ArrivalsAttr is an attribute of a node_state element. It lists the resources that were migrating to the node
+// when the node was cut off from its disks. A node that is cut off keeps running, so a migration can finish there
+// without the knowledge of the node's controller. The value is a space-separated list of resource IDs.
 const ArrivalsAttr = "expected_arrivals"
 
 // An Entry describes an active resource. It has enough detail to stop the resource even after the

@@ -50,8 +50,8 @@ func filesOf(t *testing.T, image string) []string {
 	return list
 }
 
-// "make uninstall" removes what "make install" installed. It keeps the configuration files, and any
-// file that another package has since overwritten.
+// This test checks that "make uninstall" removes the files that "make install" installed. The configuration files
+// must be kept, and so must any file that another package has overwritten after the installation.
 func TestUninstallRemovesOnlyQuorateFiles(t *testing.T) {
 	image, run := newInstaller(t)
 	run("install")

@@ -10,8 +10,10 @@ import (
 	"testing"
 )
 
-// Without SBD disks, the cluster may manage the storage services. It could not stop them at shutdown if systemd
-// made them wait for the executor.
+// This test checks that systemd starts the executor after the storage services, such as iSCSI, only if SBD disks
+// are configured. Without SBD disks, the storage services might be cluster resources. The ordering would then
+// deadlock a shutdown: systemd would not stop the services until the executor had exited, and the executor would
+// wait for the services to stop.
 func TestExecutorIsOrderedAfterStorageOnlyWithSBDDisks(t *testing.T) {
 	for settings, want := range map[string]bool{
 		"#SBD_DEVICE=/dev/a":           false,

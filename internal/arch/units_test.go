@@ -113,9 +113,9 @@ func runGenerator(t *testing.T, service, conf, capabilities string) string {
 	return string(all)
 }
 
-// messagingd parses packets from the network, so it gets minimal privileges. It may access
-// block devices only if it has a quorum disk, and it runs as root only if its
-// configuration requires that.
+// This test checks that messagingd gets minimal privileges, because that daemon parses packets from the network.
+// The daemon may access block devices only if a quorum disk is configured, and may run as root only if
+// corosync.conf requires root privileges.
 func TestMessagingDaemonGetsMinimalPrivileges(t *testing.T) {
 	const (
 		every  = "000001ffffffffff"
@@ -156,7 +156,8 @@ var maxExposure = map[string]int{
 	"quorate-transitiond.service": 20, "quorate-messagingd.service": 25, "quorate-console.service": 20,
 }
 
-// All daemons are sandboxed except the executor, which runs agents as root.
+// This test checks that "systemd-analyze security" rates each daemon's unit within the limit in maxExposure. The
+// executor's units are exempt. They are not sandboxed, because the executor runs agents as root.
 func TestSystemdSecurityScoresStayWithinLimits(t *testing.T) {
 	analyze, err := exec.LookPath("systemd-analyze")
 	if err != nil {

@@ -129,8 +129,8 @@ func (c firstLine) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// startMetrics runs a daemon that serves its metrics on a free port until the test ends. It returns their URL once
-// the daemon is listening.
+// startMetrics runs a daemon that serves its metrics on a free port until the test ends. It waits until the daemon
+// is listening, and returns the URL of the metrics.
 func startMetrics(t *testing.T, args ...string) string {
 	t.Helper()
 	log, exited := make(firstLine, 1), make(chan int, 1)
