@@ -5,7 +5,7 @@ package quorate
 
 import "embed"
 
-// Files are the parts of the source tree that dist/install.sh reads, and that script.
+// Files contains the script dist/install.sh and the parts of the source tree that the script reads.
 //
 //go:embed all:dist agents/scripts/ocf agents/scripts/fence_* docs README.md CHANGELOG.md LICENSE LICENSE.GPL-3
 var Files embed.FS
