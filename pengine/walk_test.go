@@ -114,10 +114,10 @@ func (w *walk) checkLiveness() error {
 	if w.aborted {
 		return nil
 	}
-	// Check that the unfired synapses do not wait for each other in a cycle. As in Pacemaker, they may
-	// wait for an unrunnable action that is not in the graph. Cycles through a guest node or a live
-	// migration are tolerated. Pacemaker has them too, for example if a resource inside a guest is
-	// ordered before the guest's own launcher.
+	// Check that the unfired synapses do not wait for each other in a cycle. As in Pacemaker, a synapse is allowed
+	// to wait for an unrunnable action that is not in the graph. Cycles that involve a guest node or a live
+	// migration are tolerated, because Pacemaker's graphs have such cycles too. One example is a resource inside a
+	// guest that is ordered before the guest's own launcher.
 	left := w.unfiredSynapses()
 	for more := true; more; {
 		more = false
@@ -252,8 +252,8 @@ func (w *walk) apply(a *graph.Action, r *status.Resource, bad bool) {
 	case a.Kind == graph.RscOp && r != nil && a.Attr("CRM_meta_interval") == "":
 		w.applyOperation(a, r, bad)
 	case a.Kind == graph.RscOp && r != nil:
-		// The graph may run a monitor on a restarting guest node even though the resource has moved
-		// away, as Pacemaker's graphs do. The resource's state on that node is then uncertain.
+		// Like Pacemaker's graphs, ours might run a resource's monitor on a restarting guest node even though the
+		// resource has moved away. The resource's state on that node is then uncertain.
 		if _, here := w.roles[placement{historyName(r), a.OnNode}]; !here {
 			w.unsure[placement{historyName(r), a.OnNode}] = true
 		}

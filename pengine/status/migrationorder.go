@@ -31,8 +31,8 @@ func (h *entry) changedAfter(node string, op *etree.Element) bool {
 	return false
 }
 
-// hasChangeAfter reports whether the history that contains op has a newer start, stop or migration. It ignores the
-// entry "except", which may be nil.
+// hasChangeAfter reports whether the history that contains op has a start, stop or migration that is newer than
+// op. The except argument is an entry to ignore, and may be nil.
 func hasChangeAfter(op, except *etree.Element) bool {
 	return slices.ContainsFunc(historyEntries(op.Parent()), func(o *etree.Element) bool {
 		return o != op && o != except && changesState(o) && (isPendingEntry(o) || NewerOp(o, op) > 0)
@@ -82,16 +82,19 @@ func (h *entry) findMigrateFrom(source, target string, done ExitCode) *etree.Ele
 	if sameTransition(from, h.xml) || !h.changedAfter(target, from) {
 		return from
 	}
-	// The migrate_from entry belongs to an earlier migration: the resource has left the target
-	// since then, and the source has done nothing since its migrate_to. Treat the current migration
-	// as unfinished. At worst, that causes one extra stop.
+	// The migrate_from entry belongs to an earlier migration: the resource left the target after that
+	// migrate_from, and the source has done nothing since its migrate_to. Treat the current migration as
+	// unfinished. At worst, that causes one extra stop.
 	return nil
 }
 
-// followsMigration reports whether this migrate_to is newer than the given migrate_from entry, which then belongs to
-// an earlier migration. Entries from different DCs are compared by timestamp. Clocks can differ, so the target must in
-// that case also have started, stopped or migrated the resource since its migrate_from. For compatibility, the result
-// is always false for an entry that comes from Pacemaker.
+// followsMigration reports whether this migrate_to is newer than the given migrate_from entry. If so, the
+// migrate_from belongs to an earlier migration.
+//
+// If different DCs initiated the two operations, the entries are compared by timestamp. Because the nodes' clocks
+// can differ, a later timestamp alone is not enough: the target must also have started, stopped or migrated the
+// resource after the migrate_from. For compatibility, the result is always false for an entry that comes from
+// Pacemaker.
 func (h *entry) followsMigration(target string, from *etree.Element) bool {
 	if !h.isRecordedByQuorate() || sameTransition(from, h.xml) || NewerOp(from, h.xml) >= 0 {
 		return false
@@ -118,8 +121,9 @@ func (h *entry) hasTargetActed(source, target string, from *etree.Element) bool 
 	return h.newerStateAfterMigrate(target, h.xml, from)
 }
 
-// changesState reports whether an entry is a start, stop or migration. A promotion or demotion stands for the start
-// whose entry it has replaced. For compatibility, that does not apply to an entry that comes from Pacemaker.
+// changesState reports whether an entry is a start, stop or migration. A promotion or demotion counts as a start,
+// because its entry has overwritten the start's entry. For compatibility, a promotion or demotion that Pacemaker
+// recorded is ignored.
 func changesState(op *etree.Element) bool {
 	switch document.Get(op, "operation") {
 	case "start", "stop", "migrate_to", "migrate_from":
@@ -140,9 +144,10 @@ func (h *entry) isLatest() bool {
 	return true
 }
 
-// MayStillMigrate reports whether a failed migrate_to could still move the resource to its target, because the agent
-// or a hypervisor may still be working on it. That remains possible until a later operation on the source establishes
-// the resource's state. A pending or failed stop is not enough. The migrate_to entry may be nil.
+// MayStillMigrate reports whether a failed migrate_to could still move the resource to the target node. The agent
+// or a hypervisor might continue the migration after the failure. That risk lasts until a later operation on the
+// source shows whether the resource is running there. A pending or failed stop does not show that. The migrate_to
+// entry may be nil.
 //
 // The history argument is the <lrm_resource> element that contains the entry. It must be passed explicitly, because
 // parent pointers are unreliable in the controller's CIB (see [document.Draft]).
@@ -155,7 +160,8 @@ func MayStillMigrate(history, to *etree.Element) bool {
 	})
 }
 
-// endsMigration reports whether an entry on the source of an earlier migration proves that the migration is over.
+// endsMigration reports whether a history entry proves that an earlier migration away from the entry's node is
+// over.
 func endsMigration(op *etree.Element) bool {
 	rc := ExitCode(intAttr(op, "rc-code", 1))
 	switch document.Get(op, "operation") {
@@ -169,9 +175,8 @@ func endsMigration(op *etree.Element) bool {
 	return false
 }
 
-// isImpliedBySource reports whether this migrate_from entry adds nothing to the source node's
-// history. That is the case if the source's history already shows the resource as active on the
-// target.
+// isImpliedBySource reports whether this migrate_from entry is redundant, because the source node's history
+// already shows that the resource is active on the target.
 func (h *entry) isImpliedBySource() bool {
 	source := h.c.FindNode(document.Get(h.xml, "migrate_source"))
 	if source == nil || !source.Online || !h.n.Online {

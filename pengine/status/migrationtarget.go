@@ -15,10 +15,10 @@ import (
 // This file deals with the target of an unfinished migration. The resource may be active there although that node's
 // history does not show it.
 
-// MigrationsTo returns the resources that a live migration may have brought to a node, or may still bring. The
-// arguments are the status section and the node's node_state element. It reads the other nodes' histories, because the
-// target has no record of the migration until migrate_from begins. It returns nothing for a node without a history, such
-// as a fenced one.
+// MigrationsTo returns the resources that might have migrated live to a node, or might still arrive there. The
+// arguments are the status section and the node's node_state element. The function reads the other nodes'
+// histories, because the target has no record of a migration until migrate_from begins. The result is empty for a
+// node that has no history, such as a fenced node.
 func MigrationsTo(section, target *etree.Element) []string {
 	if document.Child(target, "lrm") == nil {
 		return nil
@@ -41,10 +41,13 @@ func MigrationsTo(section, target *etree.Element) []string {
 	return ids
 }
 
-// isUnsettled reports whether a migration may be unfinished. That is the case if migrate_to is still the resource's
-// last operation on the source, or if its last operation on the target is older than the migrate_to. The two nodes'
-// timestamps decide only if different DCs requested the operations, and the recorded transition keys do not give their
-// order; see [NamesMigration] and [PrecedesMigration].
+// isUnsettled reports whether a migration might be unfinished. That is the case if the migrate_to is still the
+// resource's last operation on the source, or if the migrate_to is newer than the resource's last operation on the
+// target.
+//
+// The operations on the two nodes are ordered by their recorded transition keys if possible; see [NamesMigration]
+// and [PrecedesMigration]. Timestamps are compared only if the keys do not give the order and different DCs
+// requested the operations.
 func isUnsettled(onSource, to, target *etree.Element) bool {
 	if LastOp(onSource) == to {
 		return true
@@ -62,10 +65,13 @@ func isUnsettled(onSource, to, target *etree.Element) bool {
 	return NewerOp(last, to) < 0
 }
 
-// unpackUnseenArrivals marks the resources that may have migrated to a remote node while no connection was working. The
-// node's own records cannot show that, because the cluster node that holds the connection writes them, and may have
-// been lost before it learned of the migration. Call it when it is known whether the node is online, and before the
-// node's history is unpacked.
+// unpackUnseenArrivals marks the resources that might have migrated to a remote node while the cluster had no
+// working connection to that node. The remote node's history cannot show such a migration. That history is written
+// by the cluster node that hosts the connection, and the host might have been lost before it learned of the
+// migration.
+//
+// Call this function after determining whether the remote node is online, and before unpacking the remote node's
+// history.
 func (c *Cluster) unpackUnseenArrivals(n *Node, state *etree.Element) {
 	if n.Online || !n.RemoteTracked || n.RemoteAbsent || n.RemoteFenced {
 		return
@@ -88,7 +94,7 @@ func (c *Cluster) unpackUnseenArrivals(n *Node, state *etree.Element) {
 type pendingMigration struct {
 	resource *Resource
 	target   *Node
-	// ifDeparting is set if the resource needs a stop on the target only in case that node is shutting down.
+	// ifDeparting is set if the resource has to be stopped on the target only if the target is shutting down.
 	ifDeparting bool
 }
 
@@ -109,9 +115,12 @@ func (c *Cluster) stopOnMigrationTargets() {
 	}
 }
 
-// recoverFailedMigrations handles the resources whose migrate_to has failed. It marks each as failed until the
-// resource has been stopped on the migration's target. Call it after all histories have been read, because reading a
-// stop on the source would clear the mark. It leaves a resource alone if some node's own history shows it as active.
+// recoverFailedMigrations handles the resources whose migrate_to has failed. It marks each of them as failed until
+// the resource has been stopped on the migration's target. A resource is skipped if any node's history already
+// shows it as active.
+//
+// Call this function after all histories have been read, because reading a stop on the source would clear the
+// failed flag again.
 func (c *Cluster) recoverFailedMigrations() {
 	for _, r := range c.failedMigrations {
 		if r.Role <= RoleStopped && c.IsRunByQuorate() {
@@ -121,9 +130,10 @@ func (c *Cluster) recoverFailedMigrations() {
 	}
 }
 
-// isAbsentTarget reports whether the target of an unfinished migration is a cluster node that has left and may still run
-// the resource. A clean shutdown does not prove that the resource is stopped, because the node did not know about the
-// resource. A node without a history has already been fenced.
+// isAbsentTarget reports whether the target of an unfinished migration is a cluster node that is offline but might
+// still run the resource. Even a clean shutdown does not prove that the resource has stopped, because the target
+// did not know that the resource had arrived. The result is false for a node that has no history, because such a
+// node has already been fenced.
 func (c *Cluster) isAbsentTarget(target *Node) bool {
 	if target == nil || target.Remote || target.Online || !c.Options.FencingEnabled {
 		return false
@@ -131,8 +141,9 @@ func (c *Cluster) isAbsentTarget(target *Node) bool {
 	return document.Child(document.ChildWith(c.statusXML, "node_state", "uname", target.Name), "lrm") != nil
 }
 
-// secureAbsentTarget fences an offline cluster node if a migration may have brought a resource to it. If the node is in
-// maintenance, the resource counts as active there instead, which makes it unmanaged.
+// secureAbsentTarget fences an offline cluster node to which a resource might have migrated. If the node is in
+// maintenance, it is not fenced. Instead, the resource counts as active on that node, and therefore becomes
+// unmanaged.
 func (c *Cluster) secureAbsentTarget(r *Resource, target *Node) {
 	switch {
 	case !c.isAbsentTarget(target):
@@ -144,9 +155,9 @@ func (c *Cluster) secureAbsentTarget(r *Resource, target *Node) {
 	}
 }
 
-// secureUnprobedTargets handles the offline targets of interrupted migrations. It finds them in
-// [UnprobedMigrationsAttr], because the source node's history of the migration has been erased. It also marks the
-// resources in heldMigrations as active, so call it after all histories have been read.
+// secureUnprobedTargets calls [Cluster.secureAbsentTarget] for the targets of interrupted migrations. It reads the
+// targets from [UnprobedMigrationsAttr], because the migration has been erased from the source node's history. It
+// also marks the resources in heldMigrations as active, so it must be called after all histories have been read.
 func (c *Cluster) secureUnprobedTargets() {
 	for state := range document.Children(c.statusXML, "node_state") {
 		for pair := range strings.FieldsSeq(document.Get(state, UnprobedMigrationsAttr)) {
@@ -167,8 +178,9 @@ func (c *Cluster) secureUnprobedTargets() {
 	}
 }
 
-// stopOnDepartingTarget stops the resource on the target of an unfinished migration if that node is shutting down. A probe
-// that finds nothing does not end the migration. Normally a later plan deals with the target, but this node would be gone
+// stopOnDepartingTarget requests a stop of the resource on the target of an unfinished migration, if the target is
+// shutting down. The migration can still complete even if a probe has found the resource stopped on the target.
+// Normally a later transition deals with the target, but a node that is shutting down would have left the cluster
 // by then.
 func (h *entry) stopOnDepartingTarget(target *Node) {
 	switch {

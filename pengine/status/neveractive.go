@@ -34,14 +34,14 @@ func (h *entry) isStopOfNeverActive() bool {
 	return true
 }
 
-// isFaultOfFewNodes reports whether the resource's agent fails on only a few nodes, so that the
-// resource can be recovered elsewhere. A node counts as working if the agent has found the resource
-// stopped there. The result is true if working nodes outnumber broken ones, or if there is exactly one
-// of each.
+// isFaultOfFewNodes reports whether the resource's agent fails on only a few nodes, which means that the resource
+// can be recovered elsewhere. A node counts as working if the agent has confirmed that the resource is stopped
+// there. The result is true if working nodes outnumber broken ones, or if there is exactly one of each.
 //
-// This check matters after a reboot or a cold start, when the history no longer shows that the resource ever ran. A
-// failed stop then does not normally cause fencing. Without the check, one broken node could keep the service down
-// even though the other nodes can run it.
+// This check matters after a reboot or a cold start, when the history does not show that the resource ever ran. A
+// failed stop then normally blocks the resource instead of fencing the node (see [entry.isStopOfNeverActive]).
+// Without this check, one broken node could therefore keep the service down even though the other nodes can run
+// it.
 func (h *entry) isFaultOfFewNodes() bool {
 	id := document.ID(h.xml.Parent())
 	working, broken := 0, 0

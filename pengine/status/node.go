@@ -46,13 +46,14 @@ type Node struct {
 	// RemoteTracked is set if this remote node's node_state has an "absent" attribute. Quorate's
 	// controller maintains that attribute, but Pacemaker never writes it.
 	RemoteTracked bool
-	// RemoteInUse is set if this remote node was connected, and has been neither disconnected nor
-	// fenced since. It stays set if the node that held the connection is lost.
-	// It is also set if the node was disconnected with Unprobed resources.
+	// RemoteInUse is set if this remote node was connected, and has not been disconnected or fenced since then.
+	// The flag stays set if the cluster node that hosted the connection is lost. It is also set for a disconnected
+	// node whose Unprobed list is not empty.
 	RemoteInUse bool
 	// startFailed is the value of a guest node's [StartFailedAttr].
 	startFailed bool
-	// isKnownIdle is set if a remote or guest node is disconnected, and can run no resources other than those in its history.
+	// isKnownIdle is set if a remote or guest node is disconnected, and its history is known to include every
+	// resource that might be running there.
 	isKnownIdle bool
 	// Unprobed lists the history IDs of the resources that may be active on the node even if they
 	// have no history there. See [UnprobedAttr] and [activelist.Attr].
@@ -60,7 +61,8 @@ type Node struct {
 	// removedUnprobed lists the resources that may be active on the node, but have no history there and are no longer
 	// configured.
 	removedUnprobed []activelist.Entry
-	// unseenArrivals lists the resources that may have migrated to this remote node, whatever its history shows.
+	// unseenArrivals lists the resources that might have migrated to this remote node, even though the node's
+	// history does not show them as active.
 	unseenArrivals []string
 	// Reconnecting is set if the connection to a remote or guest node is about to be
 	// started again. Such a node counts as online.
@@ -252,8 +254,8 @@ func (c *Cluster) FenceNode(n *Node, reason string, priorityDelay bool) {
 	}
 }
 
-// fenceAfterFailure fences the node on which a resource has failed. If that is a guest whose container must not be
-// stopped, it blocks the resource instead.
+// fenceAfterFailure fences the node on which a resource has failed. A guest node cannot be fenced while its
+// container is unmanaged, so in that case the resource is blocked instead.
 func (c *Cluster) fenceAfterFailure(r *Resource, n *Node) {
 	c.FenceNode(n, r.ID+" failed there", false)
 	if n.IsGuest() && !n.Connection.Launcher.Is(Managed) && r.Is(Managed) && c.IsRunByQuorate() {

@@ -83,8 +83,9 @@ func (c *Cluster) completeNodeAttrs() {
 	}
 }
 
-// unpackRemoteNodes creates the remote and guest nodes that are defined in the resources section or still in use.
-// It also adds a connection resource for each guest node, unless the nodesOnly argument is true.
+// unpackRemoteNodes creates the remote and guest nodes that the resources section defines, and the remote nodes
+// that have been removed from the configuration but are still in use. It also adds a connection resource for each
+// guest node, unless the nodesOnly argument is true.
 func (c *Cluster) unpackRemoteNodes(nodesOnly bool) {
 	c.unpackRecordedRemotes()
 	connected := sync.OnceValue(c.connectedGuests)
@@ -115,8 +116,8 @@ func (c *Cluster) createRemoteNode(name string) {
 	}
 }
 
-// createGuestNode creates the guest node and the connection that a resource's remote-node
-// meta-attribute defines. The connected function returns the result of [Cluster.connectedGuests].
+// createGuestNode creates a guest node and its connection resource if the resource e has a remote-node
+// meta-attribute. The connected argument is a function that returns the result of [Cluster.connectedGuests].
 func (c *Cluster) createGuestNode(e *etree.Element, nodeOnly bool, connected func() map[string][]string) {
 	meta := map[string]string{"remote-connect-timeout": "60s"}
 	for set := range document.Children(e, "meta_attributes") {

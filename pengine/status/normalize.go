@@ -97,7 +97,8 @@ func splitRules(e *etree.Element) []*etree.Element {
 func foldLifetime(e *etree.Element) *etree.Element {
 	life := document.Child(e, "lifetime")
 	if life == nil {
-		// The upgrade to schema 4.0 folds a lifetime too, but leaves the outer rule without a score.
+		// The upgrade to schema 4.0 also merges a lifetime into the constraint's rule. It leaves the resulting
+		// outer rule without a score, so copy the score from the inner rule.
 		if both := document.Child(e, "rule"); strings.HasSuffix(document.ID(both), "-lifetime-and-rule") {
 			inheritScore(both, document.Child(both, "rule"))
 		}
@@ -129,7 +130,8 @@ func foldLifetime(e *etree.Element) *etree.Element {
 	return e
 }
 
-// inheritScore copies the score and role of an inner location rule to the outer one, unless that has a score already.
+// inheritScore copies the score and role from an inner location rule to the outer rule, unless the outer rule
+// already has a score.
 func inheritScore(outer, inner *etree.Element) {
 	if document.Get(outer, "score") != "" || document.Get(outer, "score-attribute") != "" {
 		return

@@ -19,9 +19,10 @@ func IsDegraded(op *etree.Element) bool {
 	return exit == ExitDegraded && target == ExitOK || exit == ExitDegradedPromoted && target == ExitPromoted
 }
 
-// followsOngoingFailure reports whether another monitor of the resource failed before this entry, and has not succeeded
-// since. The success of one monitor must not cancel the recovery then, because the other does not report its failure again.
-// For compatibility, the result is always false for a CIB that comes from Pacemaker.
+// followsOngoingFailure reports whether a different monitor of the resource failed before this entry was recorded,
+// and has not succeeded since then. In that case, the success of this entry's monitor must not cancel the
+// recovery, because the failing monitor does not report its failure a second time. For compatibility, the result
+// is always false for a CIB that comes from Pacemaker.
 func (h *entry) followsOngoingFailure() bool {
 	if !h.c.IsRunByQuorate() {
 		return false
@@ -37,7 +38,8 @@ func (h *entry) followsOngoingFailure() bool {
 	return false
 }
 
-// isOngoingFailure reports whether the entry is the latest result of a configured monitor, and a failure that is not ignored.
+// isOngoingFailure reports whether the entry is a failure of a configured monitor and is still that monitor's
+// latest result. The result is false if the on-fail policy is to ignore the failure.
 func (h *entry) isOngoingFailure() bool {
 	if h.status == ExecPending || h.status == ExecDone && h.exit == h.target || IsDegraded(h.xml) || h.isSuperseded() {
 		return false

@@ -17,8 +17,9 @@ import (
 // The keys of earlier migrations to the node may follow, separated by spaces. They are needed because a node has only
 // one migrate_from entry for a resource, whereas every former source keeps its migrate_to.
 //
-// The checksum exposes a value that is left over from an earlier migration. [runAttr] cannot do that, because a release
-// that does not know this attribute may still update runAttr when it merges a new entry into the old one.
+// The checksum lets readers detect a value that is left over from an earlier migration. [runAttr] cannot serve
+// that purpose. An older release that does not know migrateToAttr might update runAttr when it merges a new entry
+// into the old one, and yet leave the stale migrateToAttr in place.
 const migrateToAttr = "op-migrate-to"
 
 // SetMigrateToKey records in a migrate_from entry the transition key of the migrate_to that began the migration. The
@@ -28,9 +29,9 @@ func SetMigrateToKey(from *etree.Element, key string) {
 	document.Set(from, migrateToAttr, runChecksum(from)+";"+key)
 }
 
-// BelongsToMigration reports whether a migrate_from entry, whatever its result, belongs to the migrate_to with the
-// given transition key. Both results are false if the entry is nil or does not name its migrate_to, as is the case for
-// entries from older releases and from Pacemaker.
+// BelongsToMigration reports whether a migrate_from entry belongs to the migrate_to with the given transition key.
+// It does not matter whether the migrate_from succeeded. Both belongs and known are false if the entry is nil or
+// does not name its migrate_to. Entries from older releases and from Pacemaker never name it.
 func BelongsToMigration(from *etree.Element, toKey string) (belongs, known bool) {
 	keys := migrateToKeys(from)
 	if len(keys) == 0 {
@@ -39,8 +40,9 @@ func BelongsToMigration(from *etree.Element, toKey string) (belongs, known bool)
 	return keys[0] == toKey, true
 }
 
-// NamesMigration reports whether a migrate_from entry belongs to the migrate_to with the given transition key, or has
-// replaced an entry that did. In both cases the entry is newer than that migrate_to. The entry may be nil.
+// NamesMigration reports whether a migrate_from entry lists the given transition key of a migrate_to. The entry
+// lists the key if it belongs to that migration, or if it has overwritten the migrate_from entry of that
+// migration. In both cases the entry is newer than the migrate_to. The entry may be nil.
 func NamesMigration(from *etree.Element, toKey string) bool {
 	return slices.Contains(migrateToKeys(from), toKey)
 }
@@ -53,8 +55,9 @@ func migrateToKeys(from *etree.Element) []string {
 	return strings.Fields(keys)
 }
 
-// targetLastAttr is an attribute of a migrate_to entry. It names the last operation on the resource that the target had
-// run when the migration was ordered. The value has the form CHECKSUM;KEY, like that of [migrateToAttr].
+// targetLastAttr is an attribute of a migrate_to entry. It identifies the resource's last operation on the target
+// node at the time when the migration was initiated. The value has the form CHECKSUM;KEY, like that of
+// [migrateToAttr].
 const targetLastAttr = "op-target-last"
 
 // SetTargetLastKey records in a migrate_to entry the transition key of the last operation on the migration's target.

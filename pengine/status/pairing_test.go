@@ -10,8 +10,10 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// Three DCs ordered the operations, the resource was stopped on both nodes, and the target has shut down. The target
-// needs fencing only if its migrate_from does not name the source's migrate_to.
+// This test checks that a migrate_from is paired with its migrate_to by transition key, even though the target's
+// slow clock makes the migrate_from look older. Three different DCs initiated the operations in the history. The
+// resource has been stopped on both nodes, and the target has shut down. The target must be fenced only if its
+// migrate_from does not name the source's migrate_to.
 func TestMigrationIsPairedByKeyDespiteSlowClock(t *testing.T) {
 	key := func(dc int) string { return fmt.Sprintf("1:1:0:%08d-0000-0000-0000-000000000000", dc) }
 	op := func(node, id, task string, call, dc, at int) string {

@@ -10,8 +10,8 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// recheckCIB has parameters with a rule whose first condition is true for every node. Only the
-// second condition depends on the time.
+// recheckCIB has a failed resource whose parameters depend on a rule with two conditions. The first condition is
+// true for every node, and only the second condition depends on the time.
 const recheckCIB = `<cib have-quorum="1"><configuration><crm_config/><nodes><node id="1" uname="a"/></nodes><resources>
 <primitive id="r" class="ocf" provider="pacemaker" type="Dummy"><instance_attributes id="p"><rule id="p-r" boolean-op="or">
 <expression id="p-e" attribute="#kind" operation="defined"/><date_expression id="p-d" operation="lt" end="2026-08-01"/></rule>

@@ -12,16 +12,18 @@ import (
 	"github.com/quorate/quorate/internal/value"
 )
 
-// CleanDisconnectAttr is an attribute of a guest's lrm element. It is true if the guest's connection
-// was working when it was stopped, and no connection attempt has finished since. The attribute cannot
-// become stale, because every release replaces the lrm element when it connects to the guest.
+// CleanDisconnectAttr is an attribute of a guest node's lrm element. It is true if the guest's connection was
+// still working when the cluster stopped it, and no connection attempt has finished since then. The attribute
+// cannot become stale, because every release of Quorate replaces the lrm element when it connects to the guest.
 const CleanDisconnectAttr = "clean_disconnect"
 
-// canReconnect reports whether the cluster can reconnect to a disconnected guest node instead of
-// treating it as lost. The connection must have stopped without a failure, and the guest's
-// container must still be running. This happens during a live migration of the container, and if
-// the guest's remote daemon restarts in maintenance mode. See also [Cluster.outlivedHolder], and for
-// a remote node, [Cluster.lostMigrationTarget].
+// canReconnect reports whether the cluster can reconnect to a disconnected guest node instead of treating the node
+// as lost. That is possible if the connection stopped without a failure and the guest's container is still
+// running. This state occurs during a live migration of the container, and when the guest's remote daemon restarts
+// in maintenance mode.
+//
+// [Cluster.outlivedHolder] describes a second case in which a guest can be reconnected. For a remote node, the
+// result is that of [Cluster.lostMigrationTarget].
 func (c *Cluster) canReconnect(n *Node) bool {
 	if n.RemoteFenced || n.RemoteReset || slices.Contains(c.noReconnect, n.Name) {
 		return false
@@ -32,9 +34,10 @@ func (c *Cluster) canReconnect(n *Node) bool {
 	return n.Connection.Is(Managed) && (c.runsAfterCleanDisconnect(n) || c.outlivedHolder(n)) && !n.isOnHostInMaintenance()
 }
 
-// outlivedHolder reports whether a guest's container and resources are still running, and its connection has ended
-// without any node recording that. This happens if the guest was migrated by hand, and its former host was lost
-// while it still held the connection. The result is false once an attempt to connect has failed.
+// outlivedHolder reports whether a guest node is still running although the cluster node that hosted its
+// connection was lost. The guest's container and resources are then active, but no node has recorded the end of
+// the connection. This happens if an administrator migrates the guest by hand, and the former host is lost while
+// it still hosts the connection. The result is false once an attempt to connect has failed.
 func (c *Cluster) outlivedHolder(n *Node) bool {
 	if !c.Options.FencingEnabled || n.Connection.Launcher.Is(ReplicaContainer) || !c.runsOnHealthyHost(n) {
 		return false
@@ -47,8 +50,9 @@ func (c *Cluster) outlivedHolder(n *Node) bool {
 		document.Get(document.Child(state, "lrm"), CleanDisconnectAttr) == ""
 }
 
-// isOnHostInMaintenance reports whether maintenance keeps a guest node's connection from starting. The connection must
-// run on the container's host, unless the guest is a bundle's replica.
+// isOnHostInMaintenance reports whether a guest node's connection cannot start because the container's host is in
+// maintenance. The connection must run on the same host as the container. That rule does not apply to a bundle's
+// replica, so the result is false for a replica.
 func (n *Node) isOnHostInMaintenance() bool {
 	container := n.Connection.Launcher
 	isAvailable := func(host *Node) bool { return !host.Maintenance }
@@ -79,11 +83,13 @@ func (c *Cluster) runsOnHealthyHost(n *Node) bool {
 	return n.hasActiveHistory(c)
 }
 
-// IsLeftDisconnected reports whether a guest node was disconnected cleanly and has to stay
-// disconnected. That happens if its container is healthy but unmanaged, so the cluster can neither
-// reconnect to the guest nor fence it. The guest's resources are not known to have failed, so they are left alone as
-// if the guest were in maintenance. The guest may have crashed or shut down since, so its history does not prove
-// that they are still running.
+// IsLeftDisconnected reports whether a guest node was disconnected cleanly and has to stay disconnected. That
+// happens if the guest's container is healthy but unmanaged, because the cluster can then neither reconnect to the
+// guest nor fence it.
+//
+// The guest's resources are not known to have failed, so the cluster leaves them alone, as if the guest were in
+// maintenance. However, the history does not prove that the resources are still running, because the guest might
+// have crashed or shut down after it was disconnected.
 func (c *Cluster) IsLeftDisconnected(n *Node) bool {
 	if !n.IsGuest() || n.Online || n.RemoteFenced || n.RemoteReset {
 		return false
@@ -104,10 +110,10 @@ func (c *Cluster) keepsResourcesUnconnected(n *Node) bool {
 	return n.RemoteTracked && !n.RemoteAbsent
 }
 
-// markReconnecting makes the cluster reconnect to remote nodes that still run resources although
-// their connection is stopped. This state occurs, for example, while a connection restarts. Without
-// fencing, the scheduler would otherwise ignore such a node's history and start the node's
-// resources a second time. A node is not marked if its connection has already failed to start.
+// markReconnecting makes the cluster reconnect to remote nodes that still run resources although their connection
+// is stopped. This state occurs, for example, while a connection restarts. The function acts only if fencing is
+// disabled, because the scheduler would then ignore such a node's history and start a second copy of the node's
+// resources. A node is not marked if its connection has already failed to start.
 func (c *Cluster) markReconnecting() {
 	if c.Options.FencingEnabled {
 		return
@@ -138,9 +144,9 @@ func (c *Cluster) hasFailed(r *Resource) bool {
 	return false
 }
 
-// isPastConnectionFailure reports whether the entry is an obsolete failure of a remote connection, which has since
-// been restarted on some node. If reconnect_interval is set, the failure must be ignored, or the remote node would be
-// fenced.
+// isPastConnectionFailure reports whether the entry is an obsolete failure of a remote connection. A failure is
+// obsolete if the connection has been restarted on some node after the failure. If reconnect_interval is set, an
+// obsolete failure must be ignored, because it would otherwise cause the remote node to be fenced.
 //
 // An obsolete connection failure can remain in the history for three reasons: reconnect_interval was configured after
 // the failure, a member runs Quorate's first release, or the node recorded the failure while it was isolated.
@@ -155,10 +161,10 @@ func (h *entry) isPastConnectionFailure() bool {
 	return h.wasRestarted() || c.IsRecordedStopped(r, h.n) && c.hasWorkingHolder(r)
 }
 
-// withoutFailuresOfDepartedHolder drops old failures from the sorted history of a remote connection on node n, by
-// removing the entries before the last stop. It does so only if the connection has a reconnect_interval, and n has
-// stopped the connection and shut down. Failures cannot be cleared on a node that is down, so they would keep the
-// connection stopped until n returns.
+// withoutFailuresOfDepartedHolder returns the sorted history of a remote connection on cluster node n without its
+// old failures. It removes all entries before the last stop, but only if the connection has a reconnect_interval,
+// and n has stopped the connection and then shut down. Failures cannot be cleared on a node that is down, so they
+// would otherwise keep the connection stopped until n returns.
 func (c *Cluster) withoutFailuresOfDepartedHolder(r *Resource, n *Node, ops []*etree.Element) []*etree.Element {
 	if r.ReconnectMS == 0 || n.Online && !n.Pending || n.Unclean || !c.IsRunByQuorate() || !c.IsRecordedStopped(r, n) {
 		return ops

@@ -30,8 +30,9 @@ const ContainerAttr = "container"
 const StartFailedAttr = "start_failed"
 
 // unpackRecordedRemotes creates the remote nodes that appear in the status section but are no longer configured.
-// Deleting a node from the configuration does not stop its resources. The cluster therefore tracks the node until its
-// resources have stopped (or it has been fenced) and its connection's history has been deleted.
+// Deleting a node from the configuration does not stop its resources. The cluster therefore tracks the node until
+// two conditions are met: the node's resources have stopped or the node has been fenced, and the history of the
+// node's connection has been deleted.
 func (c *Cluster) unpackRecordedRemotes() {
 	for state := range document.Children(c.statusXML, "node_state") {
 		name := document.Get(state, "uname")
@@ -44,10 +45,10 @@ func (c *Cluster) unpackRecordedRemotes() {
 	}
 }
 
-// unpackRecordedGuests creates the guest nodes that are no longer configured but may still run resources. It handles
-// those whose connection has lost its history, as happens when the cluster software restarts on the host. A guest is
-// considered down, and is skipped, if its container appears in neither the configuration nor any history. Call this
-// function after the containers' histories have been unpacked.
+// unpackRecordedGuests creates the guest nodes that are no longer configured but might still run resources. It is
+// needed if the history of a guest's connection has been lost, which happens when the cluster software restarts on
+// the host. A guest is considered down, and is skipped, if its container is neither configured nor mentioned in
+// any history. Call this function after the containers' histories have been unpacked.
 func (c *Cluster) unpackRecordedGuests() {
 	for state := range document.Children(c.statusXML, "node_state") {
 		name, container := document.Get(state, "uname"), document.Get(state, ContainerAttr)
@@ -62,11 +63,12 @@ func (c *Cluster) unpackRecordedGuests() {
 	c.linkRemovedGuests()
 }
 
-// unprobedOn returns the resources in a node's [UnprobedAttr] that still need a probe. It checks each
-// one against the history, because the list is not updated while an older release hosts the connection.
+// unprobedOn returns the resources in a node's [UnprobedAttr] that still need a probe. It checks each resource
+// against the history, because the attribute is not updated while the connection's host runs an older release.
 //
-// UnprobedAttr is also not updated if a holder that could not reach the node stops the connection. For a disconnected
-// node that is not known to be idle, the resources in [activelist.Attr] are therefore included too.
+// UnprobedAttr is also not updated if the connection's host stops the connection while the remote node is
+// unreachable. For a disconnected node that is not known to be idle, the result therefore also includes the
+// resources in [activelist.Attr].
 func (c *Cluster) unprobedOn(n *Node, state *etree.Element) []string {
 	ids := strings.Fields(document.Get(state, UnprobedAttr))
 	if document.Get(state, "in_ccm") == "false" && document.Get(state, "absent") == "false" {
@@ -106,16 +108,16 @@ func (c *Cluster) IsUntracked(n *Node) bool {
 // assigned resources. If the result is false, the scheduler assigns resources right away,
 // and their starts wait for the connection.
 //
-// Resources are normally assigned to an unconnected node only during the first attempt to reach a new node. If that
-// were done on every attempt and the node were powered off, the resources that prefer it would stay stopped for as
-// long as the cluster keeps trying.
+// The scheduler normally assigns resources to an unconnected node only during the first attempt to reach a new
+// node. If it did so on every attempt and the node were powered off, the resources that prefer the node would stay
+// stopped for as long as the cluster kept trying to connect.
 //
-// A guest is expected to answer when its container starts, so it awaits its connection only after a failed start. It
-// must also be known to be idle or be about to be fenced, because resources could otherwise start elsewhere without a
-// probe in the guest.
+// A guest node is expected to answer as soon as its container starts, so the result is true for a guest only after
+// a failed start. In addition, the guest must either be known to be idle or be about to be fenced. Otherwise,
+// resources could start on other nodes before they have been probed in the guest.
 //
-// A node that already runs resources does not wait for its connection, because those resources would otherwise be
-// moved away. Healthy unmanaged resources are ignored here, since they never move.
+// The result is false for a node that already runs resources, because those resources would otherwise be moved
+// away. Healthy unmanaged resources are ignored here, because they never move.
 func (n *Node) AwaitsConnection() bool {
 	needsNode := func(r *Resource) bool { return r.Any(Managed | Failed) }
 	return n.Connection != nil && n.awaitsConnection(n.Connection) && !slices.ContainsFunc(n.Running, needsNode)
@@ -128,8 +130,9 @@ func (n *Node) awaitsConnection(connection *Resource) bool {
 	return n.RemoteTracked || n.IsRemote() && connection.Is(ConnectFailed) && connection.ReconnectMS > 0
 }
 
-// fenceUnansweredGuest fences a guest node whose connection has failed to start, unless the guest is known to be idle. That
-// restarts the container, as the failure does anyway. The fencing also records that the guest runs nothing.
+// fenceUnansweredGuest fences a guest node whose connection has failed to start, unless the guest is known to be
+// idle. The fencing restarts the guest's container, which the failed start requires anyway. In addition, the
+// fencing leaves a record that no resources run in the guest.
 func (c *Cluster) fenceUnansweredGuest(n *Node) {
 	if n.IsGuest() && n.startFailed && !n.isKnownIdle && n.Connection.Is(Managed) && n.Connection.Is(Failed) {
 		c.FenceNode(n, "its connection failed to start", false)
@@ -171,9 +174,9 @@ func (c *Cluster) IsRecordedStopped(r *Resource, n *Node) bool {
 // the migrations whose target has yet to be probed, as space-separated RESOURCE=TARGET pairs.
 const UnprobedMigrationsAttr = "unprobed_migrations"
 
-// isOutdated reports whether a remote node's history shows a resource as stopped although an interrupted migration
-// may since have brought it there. The DC normally deletes the outdated history, but cannot do so while the node is
-// disconnected.
+// isOutdated reports whether a remote node's history shows a resource as stopped, although a later, interrupted
+// migration might have moved the resource to that node. The DC normally deletes such an outdated history, but
+// cannot do so while the node is disconnected.
 func (c *Cluster) isOutdated(history *etree.Element, n *Node) bool {
 	if !n.RemoteInUse {
 		return false

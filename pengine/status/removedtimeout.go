@@ -10,9 +10,11 @@ import (
 	"github.com/quorate/quorate/cib/rule"
 )
 
-// A resource that is deleted or renamed while it runs has no configured operations. With the default timeout, a slow
-// stop would get its node fenced. The scheduler therefore passes the time that a resource needs to each of its one-shot
-// operations, and the controller stores that time in the history.
+// These constants let the cluster remember a resource's stop timeout after the resource has been removed from the
+// configuration. A resource that is deleted or renamed while it runs has no configured operations. If its stop
+// used the default timeout, a slow stop would time out and the node would be fenced. The scheduler therefore adds
+// the stop timeout as a parameter to each non-recurring operation of the resource, and the controller stores the
+// value in the history.
 const (
 	// StopTimeoutParam is the parameter of an operation that holds the result of [Cluster.StopTimeoutMS].
 	StopTimeoutParam = "CRM_meta_stop_timeout"
@@ -20,8 +22,8 @@ const (
 	StopTimeoutAttr = "op-stop-timeout"
 )
 
-// StopTimeoutMS returns the longer of a resource's own stop and demote timeouts, or 0 if it has neither. For a removed
-// resource, it returns the longest such time in the history.
+// StopTimeoutMS returns the longer of a resource's own stop and demote timeouts, or 0 if it has neither. For a
+// removed resource, it returns the largest value of [StopTimeoutAttr] in the resource's history.
 func (c *Cluster) StopTimeoutMS(r *Resource) (ms uint) {
 	for _, task := range []string{"stop", "demote"} {
 		if op := r.Operation(task, 0, true); op != nil {

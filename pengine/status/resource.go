@@ -103,7 +103,8 @@ type Resource struct {
 	// migrate_to has succeeded, but migrate_from has not. Unlike MigrationSource,
 	// HandedFrom may be an offline node.
 	HandedFrom, HandedTo *Node
-	// FailedSource and FailedTarget are the ends of a failed migration that may still bring the resource to its target.
+	// FailedSource and FailedTarget are the source and target nodes of a migration that has failed but might still
+	// move the resource to the target.
 	FailedSource, FailedTarget *Node
 	LockNode                   *Node // node that holds the resource's shutdown lock
 	LockTime                   time.Time

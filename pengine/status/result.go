@@ -56,7 +56,8 @@ func (c *Cluster) newEntry(r *Resource, n *Node, op *etree.Element) (h entry, ok
 	switch h.task {
 	case "monitor", "start", "stop", "promote", "demote", "migrate_to", "migrate_from", "asyncmon":
 	default:
-		// Any recurring action checks the resource, whatever its name. Pacemaker 3 ignores the others.
+		// Treat every recurring action as a check of the resource's state, whatever the action's name. Pacemaker 3
+		// ignores all actions that are not listed above.
 		if h.intervalMS == 0 || !c.IsRunByQuorate() {
 			return h, false
 		}
@@ -144,8 +145,8 @@ func (c *Cluster) unpackOp(r *Resource, n *Node, op *etree.Element, lastFailure 
 }
 
 // inheritsPromotedRole reports whether the instance was promoted before this entry's operation, and the operation
-// left that role unchanged. A last_failure entry remains in the history after a later demotion, so it counts only
-// if the history has no other result. See [showsFailedDemotion] for stops.
+// left that role unchanged. A last_failure entry stays in the history even after a later demotion, so the role in
+// such an entry is trusted only if the history has no other result. Stops are handled by [showsFailedDemotion].
 func (h *entry) inheritsPromotedRole() bool {
 	if Annotation(h.xml, RoleAttr) != RolePromoted.String() || h.task == "stop" || !h.r.Top(false).Is(Promotable) {
 		return false
@@ -157,17 +158,20 @@ func (h *entry) inheritsPromotedRole() bool {
 	return last == nil || isPendingEntry(last) && isProbeEntry(last)
 }
 
-// beganUnpromoted reports whether this entry overrides a promoted role that older entries show. That role can be
-// outdated, because a monitor's entry remains after the entries of the demotion and the stop have been overwritten. A
-// start, stop, reload or simulated failure overrides it unless its entry has [RoleAttr]. Entries from older releases
-// and from Pacemaker never do.
+// beganUnpromoted reports whether this entry proves that the instance was not promoted when the operation began,
+// even if older entries show the promoted role. The role in older entries can be outdated, because a monitor's
+// entry stays in the history after the entries of the demotion and the stop have been overwritten.
+//
+// The entry of a start, stop, reload or simulated failure is such a proof if it has no [RoleAttr]. An entry from
+// an older release or from Pacemaker is never a proof.
 func (h *entry) beganUnpromoted() bool {
 	if h.intervalMS > 0 || Annotation(h.xml, SequenceAttr) == "" || Annotation(h.xml, RoleAttr) != "" {
 		return false
 	}
 	isReload := h.task == "monitor" && h.target == ExitOK
 	recordsRole := isReload || h.task == "start" || h.task == "stop" || h.task == "asyncmon"
-	// A monitor keeps its call ID, so its later results are replayed before this entry.
+	// A recurring monitor keeps its call ID, so even its newer results are replayed before this entry. Check
+	// whether such a result shows the instance as promoted.
 	return recordsRole && !WasSeenPromotedAfter(h.xml, document.Children(h.xml.Parent(), "lrm_rsc_op"))
 }
 

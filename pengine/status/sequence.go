@@ -23,15 +23,17 @@ const (
 	// SequenceAttr holds a history entry's sequence number, which shows the order in which entries
 	// were written. Each resource has a separate sequence on each node.
 	SequenceAttr = "op-sequence"
-	// RoleAttr records the role that a clone instance may have had during an operation. It is used if the operation's
-	// result does not reveal the role: for a reload, a simulated failure, a failed probe, or a pending or failed stop.
-	// Its absence can show that the instance was not promoted; see [entry.beganUnpromoted].
+	// RoleAttr records the role that a clone instance might have had during an operation. It is used if the
+	// operation's result does not reveal the role: for a reload, a simulated failure, a failed probe, or a pending
+	// or failed stop. If such an entry lacks the attribute, that can prove that the instance was not promoted; see
+	// [entry.beganUnpromoted].
 	RoleAttr = "op-role"
-	// RecoveredAttr holds the ID of a failure that had already been recovered when the entry's operation began. It
-	// has a second use in the failure entry of a canceled monitor. There, the entry's own failure ID means that the
-	// monitor succeeded again before it was canceled.
+	// RecoveredAttr holds the ID of a failure from which the resource had already recovered when the entry's
+	// operation began. The attribute has a second use in the failure entry of a canceled monitor. If it holds the
+	// ID of that same failure, the monitor succeeded again before it was canceled.
 	RecoveredAttr = "op-recovered"
-	// canceledAttr marks the failure of a monitor that no longer runs. It holds the ID of that failure.
+	// canceledAttr is set in the failure entry of a monitor that is no longer running. It holds the ID of that
+	// failure.
 	canceledAttr = "op-canceled"
 	// StartedPrefix marks the attributes that preserve data about a resource's start. A promotion
 	// or demotion overwrites the start's history entry. The new entry therefore keeps the start's
@@ -68,8 +70,8 @@ func hasSequence(status *etree.Element) bool {
 // BindAnnotations ties the annotations of a history entry, such as [SequenceAttr], to the entry's
 // operation. Readers can then detect stale annotations.
 //
-// Annotations can become stale because the CIB merges each new history entry into the previous one.
-// An older release does not write annotations, so its entries keep the annotations of the previous
+// Annotations can become stale because the CIB merges each new history entry into the previous one. An older
+// release of Quorate does not write annotations, so an entry that it writes keeps the annotations of the previous
 // operation.
 func BindAnnotations(op *etree.Element) {
 	document.Set(op, runAttr, runChecksum(op))
@@ -96,9 +98,9 @@ var StartedAttrs = []string{
 	"operation", "op-digest", "op-force-restart", "op-restart-digest", "op-secure-params", "op-secure-digest",
 }
 
-// StartedWith reconstructs the history entry that was replaced by a promotion, a demotion, or the probe after a
-// refresh. That entry, usually a start, records the parameters that the instance runs with. The argument is the
-// later entry. The result is nil if it has no [StartedPrefix] attributes.
+// StartedWith reconstructs the history entry that op has overwritten, where op is the entry of a promotion, a
+// demotion, or the probe after a refresh. The overwritten entry is usually a start, and records the parameters
+// that the instance runs with. The result is nil if op has no [StartedPrefix] attributes.
 func StartedWith(op *etree.Element) *etree.Element {
 	task := document.Get(op, "operation")
 	if !KeepsParameters(task) && task != "monitor" || Annotation(op, StartedPrefix+"operation") == "" {
@@ -112,7 +114,8 @@ func StartedWith(op *etree.Element) *etree.Element {
 		}
 	}
 	if document.Get(start, "op-restart-digest") != "" {
-		// An empty list means that no parameter needs a restart, whereas a missing list means that all do.
+		// Set op-force-restart even if it is empty. An empty list means that no parameter change needs a restart,
+		// whereas a missing list means that every change does.
 		document.Set(start, "op-force-restart", document.Get(start, "op-force-restart"))
 	}
 	return start
@@ -170,8 +173,9 @@ func transitions(a, b *etree.Element) (ta, tb int, sameDC bool) {
 	return ka.TransitionID, kb.TransitionID, sameDC
 }
 
-// KeepsParameters reports whether the record of an action replaces that of the start, although the action applies no
-// new parameters. Such a record carries the digests of the start; see [StartedWith].
+// KeepsParameters reports whether an action leaves the resource's parameters as they were at the start, but
+// overwrites the start's history entry. The history entry of such an action keeps the digests of the start; see
+// [StartedWith].
 func KeepsParameters(action string) bool {
 	return action == "promote" || action == "demote" || action == "asyncmon"
 }

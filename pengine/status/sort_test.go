@@ -32,9 +32,9 @@ func TestSortingIsStable(t *testing.T) {
 	})
 }
 
-// The history has a promotion, a monitor and a pending notification whose ages cannot be ordered
-// consistently: the comparisons form a cycle. The entries must still be sorted in the same order as
-// in Pacemaker's scheduler.
+// This test checks that history entries are sorted in the same order as in Pacemaker's scheduler, even if they
+// have no consistent order. The history includes a promotion, a monitor and a pending notification. Comparing
+// these three entries by age gives a cycle.
 func TestPendingHistoryEntrySortsAsInPacemaker(t *testing.T) {
 	var ops []*etree.Element
 	add := func(id string, call, transition int, controller string) {

@@ -73,9 +73,10 @@ func (c *Cluster) unpackStatus() {
 // isUnknownButUnused reports whether a remote node's state is unknown only because the node has never been connected.
 // Such a node is exempt from startup fencing, even if its connection is disabled or banned.
 //
-// An unused remote node is always exempt from startup fencing once an attempt to connect has failed. Before that, its
-// connection must be managed. With an unmanaged connection, the cluster could have lost its records of the node
-// without stopping the resources there. For a CIB that comes from Pacemaker, only a failed attempt exempts the node.
+// The exemption always applies once an attempt to connect has failed. Before such a failure, it applies only if
+// the node's connection is managed. If the connection is unmanaged, the cluster might have lost its records of the
+// node without stopping the resources there. For a CIB that comes from Pacemaker, only a failed attempt exempts
+// the node.
 func (c *Cluster) isUnknownButUnused(n *Node) bool {
 	if !n.IsRemote() || !c.wasNeverUsed(n) {
 		return false
@@ -175,8 +176,9 @@ func (c *Cluster) unpackNodeState(e *etree.Element) {
 
 const noQuorumReason = "cluster does not have quorum"
 
-// fenceDepartingNodesWithoutQuorum applies no-quorum-policy=fence to the nodes that are shutting down. They are spared if
-// no node is lost, because the last nodes always lose quorum when all stacks stop at once. Pacemaker fences them.
+// fenceDepartingNodesWithoutQuorum applies no-quorum-policy=fence to the nodes that are shutting down. It fences
+// these nodes only if some cluster node is offline and unclean. Otherwise, stopping the whole cluster would cause
+// fencing, because the last nodes to stop always lose quorum. Pacemaker fences them in either case.
 func (c *Cluster) fenceDepartingNodesWithoutQuorum() {
 	if !slices.ContainsFunc(c.Nodes, func(n *Node) bool { return !n.Remote && !n.Online && n.Unclean }) {
 		return
@@ -255,8 +257,9 @@ func (c *Cluster) onlineNoFencing(n *Node) bool {
 
 func (c *Cluster) onlineFencing(e *etree.Element, n *Node) bool {
 	if n.Member == 0 && n.Expected == "" && c.Options.StartupFencing && c.IsRunByQuorate() {
-		// Treat the node as unseen even though it has a node_state. A node gets one by briefly joining
-		// the ring or by having an attribute set, and neither reveals which resources it runs.
+		// Treat the node as unseen even though it has a node_state element. That element is created when a node
+		// briefly joins the ring or when one of its attributes is set. Neither event reveals which resources the
+		// node runs.
 		c.FenceNode(n, "peer has not been seen by the cluster", false)
 		return false
 	}

@@ -45,9 +45,9 @@ type UnfencingDigest struct {
 
 // UnfencingDigest compares a fence device's parameters with those that were used to unfence the node.
 //
-// A disabled device is not used for unfencing, so it never counts as changed. Its digest summaries get a suffix that
-// keeps them from matching later. That way, a node that was unfenced without the device is unfenced again once the
-// device is enabled.
+// A disabled device is not used for unfencing, so it never counts as changed. Its digest summaries get a suffix,
+// so that they do not match the summaries of the enabled device. A node that was unfenced while the device was
+// disabled is therefore unfenced again once the device is enabled.
 func (c *Cluster) UnfencingDigest(r *Resource, n *Node) *UnfencingDigest {
 	d := &UnfencingDigest{Digest: *c.digest(r, n, "stonith-on", 0, nil, true)}
 	agent := r.ID + ":" + r.Meta["type"] + ":"

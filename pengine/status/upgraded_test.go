@@ -18,7 +18,7 @@ import (
 	"github.com/quorate/quorate/cib/schema"
 )
 
-// drawConfiguration returns a CIB whose attribute sets have random scores, duplicate names and references.
+// drawConfiguration returns a random CIB whose attribute sets have various scores, duplicate names and references.
 func drawConfiguration(t *rapid.T) *etree.Element {
 	pick := func(values ...string) string { return rapid.SampledFrom(values).Draw(t, "choice") }
 	root := document.Empty("pacemaker-3.9")
@@ -55,9 +55,11 @@ func drawConfiguration(t *rapid.T) *etree.Element {
 	return root
 }
 
-// The scheduler daemon reads an upgraded copy of the CIB, whereas the controller reads the stored one. The upgrade must
-// succeed, and both must see the same values. They can differ if one set has a name twice, first with
-// the deprecated value "#default", so that value is not drawn.
+// This test checks that the schema upgrade succeeds and does not change any option or parameter. That matters
+// because the scheduler daemon reads an upgraded copy of the CIB, whereas the controller reads the stored CIB.
+//
+// The random configurations never use the deprecated value "#default". The two CIBs can differ if an attribute set
+// has the same name twice and the first occurrence has that value.
 func TestUpgradedCIBHasTheSameSettings(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		settings := func(root *etree.Element) []map[string]string {

@@ -11,8 +11,8 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// The scheduler reads some node attributes regardless of the configuration. watchedAttrs lists
-// those that have fixed names, and watchedPrefixes lists the name prefixes of the others.
+// watchedAttrs and watchedPrefixes describe the node attributes that the scheduler reads regardless of the
+// configuration. watchedAttrs lists complete names, and watchedPrefixes lists name prefixes.
 var (
 	watchedAttrs = []string{
 		"standby",
@@ -29,9 +29,9 @@ var (
 // checks. The full name is the prefix followed by the device's ID.
 const ProofPrefix = "#fence-proof-"
 
-// Watches returns a function that reports whether the named node attribute can affect scheduling
-// under the configuration in this CIB. The function returns false only if no rule, colocation or
-// utilization setting refers to the attribute and the scheduler itself does not read it.
+// Watches returns a function that reports whether the named node attribute can affect scheduling under the
+// configuration in this CIB. An attribute can affect scheduling if a rule, colocation or utilization setting
+// refers to it, or if the scheduler itself reads it.
 func Watches(cib *etree.Element) func(name string) bool {
 	named := map[string]bool{}
 	add := func(name string) { named[strings.ToLower(name)] = true }

@@ -17,8 +17,8 @@ type Options struct {
 	Implicit bool // include implicit resources
 	Brief    bool // show counts of primitives instead of their names
 	ByNode   bool // group resources by node
-	// If Descriptions is true, each resource's description is shown. If Alone is true, the description
-	// is shown too, but the node on which the resource runs is omitted.
+	// Descriptions shows each resource's description. Alone also shows the description, and omits the node on
+	// which the resource runs.
 	Alone, Descriptions bool
 	// Nodes and Resources limit the output to the selected nodes and resources.
 	Nodes, Resources Choice
