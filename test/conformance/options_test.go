@@ -30,9 +30,8 @@ import (
 // pacemakerVariable is the environment variable that names Pacemaker's crm_simulate.
 const pacemakerVariable = "QUORATE_REAL_SIMULATE"
 
-// everyVariable is the environment variable that enables the exhaustive comparison. If it is set,
-// each cluster state is tested with all option sets. By default, each state is tested with one or
-// two.
+// everyVariable is the environment variable that enables the exhaustive comparison. If it is set, each cluster
+// state is tested with every entry of optionSets. By default, each state is tested with one or two entries.
 const everyVariable = "QUORATE_EVERY_OPTION"
 
 // corpusXML is the location of the optional corpus of cluster states, outside the module.
@@ -375,8 +374,8 @@ var (
 
 func maskRequest(s string) string { return requestPattern.ReplaceAllString(s, `request=""`) }
 
-// timestampTolerance determines which timestamps are masked. A timestamp this close to the
-// program's start time is masked, because the program probably generated it.
+// timestampTolerance determines which timestamps are masked. A timestamp is masked if it is within this tolerance
+// of the program's start time, because the program probably generated it.
 const timestampTolerance = 10 * time.Minute
 
 // maskTimes replaces the timestamps that this run produced with "NOW".
@@ -398,9 +397,9 @@ func maskTimes(s string, began time.Time) string {
 	})
 }
 
-// nestLikePacemaker rewrites our XML output so that it can be compared with Pacemaker's. The two
-// differ when events are injected. We put the events inside the modifications element, as the
-// schema requires. Pacemaker puts them after that element, and omits all later output.
+// nestLikePacemaker rewrites our XML output so that it can be compared with Pacemaker's. The two outputs differ
+// when events are injected. Our tool puts the events inside the modifications element, as the schema requires.
+// Pacemaker puts the events after that element, and omits all later output.
 func nestLikePacemaker(t *testing.T, text string) string {
 	t.Helper()
 	root, err := document.Parse([]byte(text))

@@ -11,8 +11,9 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// This test runs the commands of docs/operations/access.md in order. The page also lists
-// commands that are denied, and each of those must fail with the documented message.
+// This test checks that the commands in docs/operations/access.md work, by running them in order. The page also
+// has a table of commands that the cluster must deny. Each of those commands must fail with the documented
+// message.
 func TestDocumentedAccessControlCommandsWork(t *testing.T) {
 	t.Parallel()
 	page, err := os.ReadFile("../../docs/operations/access.md")

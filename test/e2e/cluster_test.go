@@ -26,7 +26,8 @@ const (
 	toolTimeout   = 20 * time.Second
 )
 
-// Each of these parts of the web service must be present on at most one node at a time.
+// These variables describe the parts of the web service that the witness watches. Each part must be present on at
+// most one node at a time.
 var (
 	addressThing = lab.FloatingAddress(floatingIP)
 	mountThing   = lab.MountedOn(lab.WebRoot)

@@ -11,9 +11,10 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// detachedAgent is a resource agent that loses track of its daemon. It starts the daemon through a login shell, which
-// clears the environment and may move the daemon to another cgroup. Its stop action leaves the daemon running, as if
-// the PID file had not been written yet. A repeated start, as after a crash of lrmd, succeeds at once.
+// detachedAgent is a resource agent that loses track of its daemon. It starts the daemon through a login shell,
+// which clears the environment and might move the daemon to another cgroup. The agent's stop action leaves the
+// daemon running, as if the PID file had not been written yet. If the start action runs a second time, as it does
+// after a crash of lrmd, it succeeds at once.
 const detachedAgent = `#!/bin/sh
 state=/run/$OCF_RESOURCE_INSTANCE.state
 case $1 in

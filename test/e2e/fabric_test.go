@@ -56,8 +56,9 @@ property fencing-check-interval=5s`)
 			runsOn("node3")
 			keys("two", "node1 node2 node3")
 
-			// Remove node3's disk reservation keys and restart its controller. The new controller must detect the
-			// loss so that the node is unfenced again. Its only way to find out is the fence agent's status action.
+			// Remove node3's disk reservation keys and restart node3's controller. The new controller must detect
+			// that the keys are gone, so that the cluster unfences node3 again. The controller can detect this
+			// only by running the fence agent's status action.
 			c.awaitIdle()
 			c.run(three, "sh", "-c", "rm $(grep -rl node3 /run/lab/disks/one /run/lab/disks/two)")
 			c.run(three, "systemctl", "kill", "--kill-whom=main", "--signal=KILL", "quorate-crmd")
@@ -115,9 +116,9 @@ reset | off) printf 'action=off\nplug=%s\n' "$2" | fence_lab ;;
 *) exit 1 ;;
 esac`
 
-// The cluster has two cluster-glue fence devices. The first uses a compiled plugin, and its host
-// list has none of the cluster's nodes. The cluster must therefore fence with the second device,
-// which uses an external (script) plugin.
+// This test checks that the cluster can fence a node through a cluster-glue plugin. There are two fence devices.
+// The first uses a compiled plugin, and its host list has none of the cluster's nodes. The cluster must therefore
+// fence with the second device, which uses an external (script) plugin.
 func TestClusterGluePluginFencesNode(t *testing.T) {
 	t.Parallel()
 	c := startedCluster(t, 3)

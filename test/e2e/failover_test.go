@@ -41,7 +41,8 @@ func scaleTimeout(d time.Duration) time.Duration {
 // failoverLimit is the longest acceptable outage after the loss of a node, with default timeouts.
 const failoverLimit = 4 * time.Second
 
-// The active node loses power twice: once while it is the DC, and once while it is not.
+// This test checks that the web group fails over within the time limit when its node loses power. The test cuts
+// the power twice: once while the group runs on the DC, and once while it runs on another node.
 func TestPowerLossCausesFailoverWithinFourSeconds(t *testing.T) {
 	c := startedCluster(t, 3)
 	active := c.startWeb(noFencing)
@@ -68,10 +69,9 @@ func TestPowerLossCausesFailoverWithinFourSeconds(t *testing.T) {
 	}
 }
 
-// slowAgentAllowance returns the extra failover time to allow on a busy machine. It measures how
-// much longer than usual the web group took to start, and returns three times that delay. The delay
-// counts once for the start on the new node, and twice for the time that the disconnected node gets
-// to stop its resources.
+// slowAgentAllowance returns the extra failover time to allow on a busy machine. It measures how much longer than
+// usual the web group took to start, and returns three times that delay. One third of the result covers the start
+// on the new node. The other two thirds cover the time that the cluster gives the lost node to stop its resources.
 func (c *cluster) slowAgentAllowance(n *lab.Node) time.Duration {
 	c.t.Helper()
 	const usual = 300 * time.Millisecond
@@ -209,8 +209,9 @@ func TestRecoveryWaitsForFencingConfirmation(t *testing.T) {
 	}
 }
 
-// A frozen node still holds its IP address, so only fencing makes a takeover safe. The
-// test also checks that a short freeze has no effect.
+// This test checks that a frozen node is fenced before its resources move. A frozen node still holds its IP
+// address, so only fencing makes a takeover safe. The test also checks that a short freeze causes neither fencing
+// nor a move.
 func TestFrozenNodeIsFencedBeforeFailover(t *testing.T) {
 	c := startedCluster(t, 3)
 	active := c.startWeb(options{"stonith-enabled": "true"}, fenceDevice)

@@ -12,8 +12,8 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// A controller exits when it learns that its own node was reported as fenced. It must then stay
-// stopped until an administrator starts it, so systemd must not restart it.
+// This test checks that systemd does not restart a controller that has exited because its own node was reported as
+// fenced. The controller must stay stopped until an administrator starts it.
 func TestControllerStaysStoppedOnFencedNode(t *testing.T) {
 	t.Parallel()
 	c := startedCluster(t, 3)

@@ -26,11 +26,12 @@ const levels = `<fencing-topology>
   <fencing-level id="second" target-pattern="node.*" index="2" devices="fence"/>
 </fencing-topology>`
 
-// This test has two parts. First, a node asks for the DC to be fenced. That node must get
-// the result, and the new DC must not fence the old DC a second time during the reboot.
+// This test checks that fencing is not repeated, in two scenarios. In the first, a node requests the fencing of
+// the DC. The requesting node must get the result, and the new DC must not fence the old DC a second time while
+// the old DC reboots.
 //
-// Second, a node is lost and its first fence device hangs. The cluster must try that
-// device only once and then use the next fencing level.
+// In the second scenario, a node is lost, and the fence device on the first fencing level hangs. The cluster must
+// try that device only once and then use the next level.
 func TestNodeIsFencedOnlyOnce(t *testing.T) {
 	c := startedCluster(t, 3)
 	active := c.startWeb(options{"stonith-enabled": "true"}, fenceDevice)

@@ -13,7 +13,7 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// The cluster forms, and all nodes report the same status.
+// This test checks that three nodes form a cluster and that all of them report the same status.
 func TestClusterFormsAndAllNodesAgree(t *testing.T) {
 	c := newCluster(t, 3)
 	began := time.Now()
@@ -58,8 +58,8 @@ func withoutTimestamp(text string) string {
 	return strings.Join(out, "")
 }
 
-// The web group runs on one node and is reachable from all nodes. crm_mon, the kernel and
-// an HTTP client must agree on which node runs the group.
+// This test checks that the web group runs on one node and is reachable from all nodes. crm_mon, the kernel and an
+// HTTP client must agree on which node runs the group.
 func TestWebGroupIsReachableFromAllNodes(t *testing.T) {
 	c := startedCluster(t, 3)
 	began := time.Now()

@@ -17,7 +17,8 @@ func TestCommandsInGuidesWork(t *testing.T) {
 	c.configure(c.Node(1), options{}, fenceDevice)
 	c.setUpSSH()
 	for i, n := range c.members() {
-		// The lab has only one network, so the second link is a second subnet on it.
+		// The lab has only one network, so add a second subnet on that network to serve as the cluster's second
+		// link.
 		c.run(n, "ip", "address", "add", fmt.Sprintf("203.0.113.%d/24", 11+i), "dev", "eth0")
 	}
 	for _, name := range []string{"prerequisites", "concepts", "maintenance"} {

@@ -182,8 +182,9 @@ func TestClusterPassesHeartbeatAcceptanceTests(t *testing.T) {
 		p.settleWithPings()
 	})
 
-	// Check now that no resource has run on two nodes so far. The next step deliberately causes a split brain, which
-	// this cluster cannot prevent without fencing. The watch for duplicate resources starts over after that step.
+	// Check that no resource has run on two nodes so far. The next step deliberately causes a split brain, which
+	// this cluster cannot prevent without fencing. After that step, the test starts a new witness to watch for
+	// duplicate resources.
 	if twice := p.witness.Doubles(); len(twice) > 0 {
 		t.Errorf("these resources were active on more than one node: %v", twice)
 	}
@@ -226,8 +227,8 @@ func TestHeartbeatServicesStayWhenFailbackIsOff(t *testing.T) {
 	p.run(p.one, "quorate", "convert", "heartbeat", "--apply")
 	p.awaitText(p.two, "crm_resource -r flag-green --locate", "is running on")
 
-	// Stop one node, change its haresources and convert the file again. When the node rejoins, its
-	// new configuration must replace the CIB of the node that kept running.
+	// Stop node1, change its haresources and convert the file again. When node1 rejoins, its new configuration
+	// must replace the CIB of node2, which kept running.
 	p.service("heartbeat", "stop", p.one)
 	p.run(p.one, "sed", "-i", "s/flag::green/flag::red/", "/etc/ha.d/haresources")
 	p.run(p.one, "quorate", "convert", "heartbeat", "--apply")

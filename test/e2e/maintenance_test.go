@@ -26,8 +26,9 @@ const maintained = `<resources>
 <primitive id="byhand" class="ocf" provider="quorate" type="Dummy"/>
 </resources>`
 
-// TestAllResourcesAreProbedAfterRestartInMaintenanceMode restarts all daemons on all nodes while
-// resources are running. One resource is stopped manually while the daemons are down.
+// This test checks that all resources are probed again after the daemons restart on all nodes in maintenance mode.
+// While the daemons are down, the test stops one resource by hand. The probes must find that resource stopped, and
+// the other resources still running.
 func TestAllResourcesAreProbedAfterRestartInMaintenanceMode(t *testing.T) {
 	requireSafetySuite(t)
 	b := startBare(t)
@@ -102,8 +103,9 @@ func TestAllResourcesAreProbedAfterRestartInMaintenanceMode(t *testing.T) {
 	untouched()
 }
 
-// TestRestartedControllerProbesResourcesInMaintenanceMode stops a service manually, and then restarts one controller
-// while its executor keeps running.
+// This test checks that a restarted controller probes its node's resources in maintenance mode. The test stops a
+// service by hand, and then restarts the controller on that node while the executor keeps running. The cluster
+// must then report the service as stopped.
 func TestRestartedControllerProbesResourcesInMaintenanceMode(t *testing.T) {
 	t.Parallel()
 	b := startBare(t)

@@ -14,9 +14,10 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// In a three-node cluster, the node that runs the web group is disconnected. That node
-// must stop the group, and the majority must start the group. After the network is
-// repaired, the nodes must form one cluster again, and only one node may run the group.
+// This test checks that the majority of a three-node cluster takes over from an isolated node. The test
+// disconnects the node that runs the web group. That node must stop the group, and one of the other two nodes must
+// start it. After the network is repaired, the nodes must form one cluster again, and only one node may run the
+// group.
 func TestMajorityTakesOverFromIsolatedNode(t *testing.T) {
 	t.Parallel()
 	for _, cut := range []struct {
@@ -110,8 +111,8 @@ func firstDifference(a, b string) string {
 	return fmt.Sprintf("the lengths differ: %d and %d lines", len(la), len(lb))
 }
 
-// This test covers partial network failures: 20% packet loss on all nodes, and a node that can send but not
-// receive.
+// This test checks that the web group stays on its node during two partial network failures. First, all nodes lose
+// 20% of their incoming packets. Then a node that does not run the group can send packets but cannot receive any.
 func TestPartialNetworkFailuresDoNotDuplicateService(t *testing.T) {
 	c := startedCluster(t, 3)
 	active := c.startWeb(noFencing)

@@ -83,8 +83,8 @@ func (c *cluster) awaitVotes(total int, nodes ...*lab.Node) {
 	})
 }
 
-// This test uses two nodes and a quorum server. If the nodes are partitioned, exactly one keeps quorum and runs the
-// service. If the server fails, both nodes keep quorum.
+// This test checks that a quorum server keeps a two-node cluster available. If the nodes are partitioned, exactly
+// one node must keep quorum and run the service. If the quorum server fails, both nodes must keep quorum.
 func TestQuorumServerPicksOneOfTwoNodes(t *testing.T) {
 	c := newCluster(t, 2)
 	server := c.Nodes()[2]
@@ -165,9 +165,9 @@ func sharedDisk(t *testing.T) (major, minor uint32) {
 	return unix.Major(st.Rdev), unix.Minor(st.Rdev)
 }
 
-// This test uses two nodes and a quorum disk on a block device. When the nodes are partitioned,
-// exactly one must keep quorum. Once the network is repaired, both must have quorum. The test then
-// kills the winner of the partition, and the other node must keep quorum.
+// This test checks that a quorum disk on a block device keeps a two-node cluster available. When the nodes are
+// partitioned, exactly one node must keep quorum. Once the network is repaired, both must have quorum. The test
+// then kills the node that kept quorum during the partition, and the surviving node must keep quorum.
 func TestQuorumDiskPicksOneNodeAfterPartition(t *testing.T) {
 	c := newCluster(t, 2)
 	major, minor := sharedDisk(t)
@@ -224,7 +224,8 @@ func TestQuorumDiskPicksOneNodeAfterPartition(t *testing.T) {
 	}
 }
 
-// This test uses two nodes and a quorum disk in a shared file. If one node dies, the other keeps quorum.
+// This test checks that the surviving node of a two-node cluster keeps quorum when its peer dies. The quorum disk
+// is a shared file.
 func TestQuorumDiskLetsSurvivingNodeKeepQuorum(t *testing.T) {
 	if testing.Short() {
 		t.Skip("cluster tests do not run with -short")

@@ -93,8 +93,8 @@ func TestCommandsInFirstClusterGuideWork(t *testing.T) {
 	newUnconfiguredCluster(t).runManualPage("first-cluster")
 }
 
-// The test kernel has no DRBD, so Stateful replaces the DRBD agent and the shared disk replaces the mirrored
-// device.
+// This test checks that the commands of the manual's DRBD recipe work. The test machine's kernel has no DRBD, so
+// the Stateful agent stands in for the DRBD agent, and the shared disk stands in for the mirrored device.
 func TestDRBDRecipeWorksWithSimulatedDRBD(t *testing.T) {
 	needServers(t)
 	c := recipeCluster(t)

@@ -13,9 +13,10 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// A reload must apply to all nodes or to none, without interrupting the service. First, an invalid file on one node
-// is rejected with its name and line number. Then a node is added together with a new key, and finally that node is
-// removed again.
+// This test checks that a reload of corosync.conf applies to all nodes or to none, and does not interrupt the
+// service. First, the file is invalid on one node, and the reload must fail with the file's name and the line
+// number. A second reload adds a node and changes the authentication key. Finally, the added node is removed
+// again.
 func TestReloadChangesAllNodesOrNone(t *testing.T) {
 	c := startedCluster(t, 2)
 	active := c.startWeb(noFencing)

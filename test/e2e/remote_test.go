@@ -143,7 +143,8 @@ func needLongRemoteTests(t *testing.T) {
 	}
 }
 
-// All the remote daemons run on one machine, each with its own root directory and key.
+// This test checks that the resources on 50 remote nodes keep running when one of the two cluster nodes is lost.
+// All the remote daemons run on one machine, and each daemon has its own root directory and key.
 func TestFiftyRemoteNodesSurviveLossOfClusterNode(t *testing.T) {
 	needLongRemoteTests(t)
 	const count = 50

@@ -11,8 +11,8 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// A machine rejoins with the same name but a new node ID. It must be listed only once, and commands that use its
-// name must apply to the new node.
+// This test checks that a node is listed only once after it rejoins with the same name but a new node ID. Commands
+// that use the name must apply to the node with the new ID.
 func TestNodeIsListedOnceAfterIDChange(t *testing.T) {
 	c := startedCluster(t, 3)
 	c.configure(c.Node(1), noFencing, dummy("solo"))

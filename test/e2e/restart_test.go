@@ -37,10 +37,10 @@ const databaseConstraints = `<constraints>
   <rsc_order id="db-then-ip" first="db" first-action="promote" then="dbip" then-action="start"/>
 </constraints>`
 
-// The daemons on all nodes are restarted, as during an upgrade, while a database is
-// promoted. While the daemons are down, another service is stopped manually. The cluster
-// must not touch the database or its address, and the first probe must detect the stopped
-// service.
+// This test checks that a promoted database is not disturbed when the daemons on all nodes restart in maintenance
+// mode, as they do during an upgrade. While the daemons are down, the test stops an unrelated service by hand. The
+// cluster must not touch the database or its address, and the first probe must detect that the unrelated service
+// has stopped.
 func TestDatabaseStaysPromotedWhileAllDaemonsRestart(t *testing.T) {
 	c := startedCluster(t, 3)
 	one := c.Node(1)

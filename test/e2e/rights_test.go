@@ -15,8 +15,8 @@ import (
 	"github.com/quorate/quorate/test/release"
 )
 
-// The executors on all nodes are killed while a lost node is being fenced. The restarted executors must complete
-// the fencing, and the service must move.
+// This test checks that fencing survives a crash of the executors. It kills the executors on all surviving nodes
+// while a lost node is being fenced. The restarted executors must complete the fencing, and the service must move.
 func TestFencingSurvivesExecutorRestart(t *testing.T) {
 	c := startedCluster(t, 3)
 	active := c.startWeb(options{"stonith-enabled": "true"}, fenceDevice)
@@ -42,8 +42,8 @@ func TestFencingSurvivesExecutorRestart(t *testing.T) {
 	}
 }
 
-// The daemons run without root privileges, but settings that seem to need root must still work. One
-// example is a log file in an arbitrary directory.
+// This test checks that the daemons run without root privileges, and that settings that seem to need root still
+// work. One example is a log file in an arbitrary directory.
 func TestDaemonsWorkWithoutRoot(t *testing.T) {
 	c := newCluster(t, 2)
 	const log = "/srv/cluster/log/corosync.log"
@@ -95,7 +95,7 @@ const rootOnlyHeuristic = `#!/bin/sh
 [ "$(id -u)" = 0 ] && exec dd if=/dev/qdisk of=/dev/null bs=4096 count=1
 `
 
-// Quorum heuristics run as root and can access disks.
+// This test checks that quorum heuristics run as root and can access disks.
 func TestHeuristicsRunAsRoot(t *testing.T) {
 	c := newCluster(t, 2)
 	major, minor := sharedDisk(t)
@@ -118,9 +118,9 @@ func TestHeuristicsRunAsRoot(t *testing.T) {
 	}
 }
 
-// This test covers a half-finished upgrade: the new release is installed, but the old daemons still
-// run. The controllers then die and restart as the new release. The old executors cannot run fence
-// agents, so the new controllers must run the agents themselves, without root privileges.
+// This test checks that fencing works during a half-finished upgrade. The new release is installed while the old
+// daemons still run. The test then kills the controllers, which restart with the new release. The old executors
+// cannot run fence agents, so the new controllers must run the agents themselves, without root privileges.
 func TestFencingWorksDuringUnfinishedUpgrade(t *testing.T) {
 	requireSafetySuite(t)
 	old, present := installBuilds(t, release.First)

@@ -45,9 +45,8 @@ func (p safePair) placeServiceOn(n *lab.Node) {
 	p.awaitLine(n, "stonith_admin --readiness", "able to fence "+n.Name)
 }
 
-// checkWatchdogFailover moves the web group to a node, makes the web server's stop action hang,
-// and injects a fault. The node then cannot stop the service, so its watchdog must reset it
-// before the other node takes over.
+// checkWatchdogFailover moves the web group to node n, makes the web server's stop action hang, and injects a
+// fault. Node n then cannot stop the service, so the watchdog must reset n before the other node takes over.
 func (p safePair) checkWatchdogFailover(n *lab.Node, what string, fault func(*lab.Node)) {
 	p.t.Helper()
 	p.placeServiceOn(n)
@@ -69,8 +68,8 @@ func (p safePair) cut(n *lab.Node) {
 
 func stall(n *lab.Node) { n.Signal("messagingd", syscall.SIGSTOP) }
 
-// The quorum disk is a file. Each node accesses it through its own bindfs mount, which the test can suspend to
-// simulate a hung NFS mount.
+// This test checks that a two-node cluster with watchdogs fails over when its quorum disk is a shared file. Each
+// node accesses the file through its own bindfs mount, which the test can suspend to simulate a hung NFS mount.
 func TestSafeModeFailsOverWithQuorumFile(t *testing.T) {
 	needSBDPackages(t)
 	p := newSafePair(t, "truncate -s 2M /run/lab/witness && mkdir -p /srv/server && { [ -e /dev/fuse ] || mknod /dev/fuse c 10 229; } && bindfs /run/lab /srv/server",

@@ -5,6 +5,6 @@
 // two programs alternately on the same file. It looks for Pacemaker's program in
 // $QUORATE_REAL_SIMULATE and then in $PATH, and skips all benchmarks if the program is not found.
 //
-// The measurements come from the kernel's resource accounting. The benchmark process must stay
-// small, because the kernel never reports a lower peak memory use for a child than for its parent.
+// The measurements come from the kernel's resource accounting. The benchmark process itself must use little
+// memory, because the kernel never reports a lower peak memory use for a child process than for its parent.
 package peer

@@ -94,8 +94,8 @@ func (h *comparison) runSeed(seed uint64, worker int) {
 	}
 }
 
-// run compares both implementations of crm_simulate. It returns the cluster state that
-// Pacemaker's transition produced, or nil if Pacemaker produced no state.
+// run compares both implementations of crm_simulate. It returns the cluster state after Pacemaker's transition, or
+// nil if Pacemaker did not produce a state.
 func (t *trial) run() []byte {
 	h := t.h
 	root, changes := t.mutatedState(nil)
@@ -155,8 +155,8 @@ type outcome struct {
 
 func (o *outcome) crashed() bool { return o.code < 0 || o.code >= 128 }
 
-// compare runs both programs and returns the outputs that differ. It reports no differences for a
-// state that Pacemaker rejects or crashes on.
+// compare runs both programs and returns the outputs that differ. It reports no differences if Pacemaker rejects
+// the state or crashes.
 func (t *trial) compare(root *etree.Element) (want, got outcome, wrong []string) {
 	want = t.runReal(root)
 	if want.crashed() {

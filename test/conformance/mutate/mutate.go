@@ -68,8 +68,8 @@ func Mutate(root *etree.Element, seed uint64, maxSteps int, now time.Time, keep 
 	return out
 }
 
-// One is a function that applies a single change of the named kind to a CIB. It returns false if the CIB allows no
-// such change.
+// One makes a single change of the named kind to a CIB. It returns false if no such change is applicable to the
+// CIB.
 func One(root *etree.Element, kind string, seed uint64, now time.Time) (Change, bool) {
 	s := newState(root, rand.New(rand.NewPCG(seed, 1)), now, 0) //nolint:gosec // repeatable on purpose
 	for _, k := range Kinds() {

@@ -52,9 +52,9 @@ func TestRingFormsOnEveryTransport(t *testing.T) {
 	}
 }
 
-// The cluster has two links. While one link is down or lossy, messages must keep flowing and the
-// membership must not change. The same applies if one pair of nodes loses the first link and
-// another pair loses the second.
+// This test checks that a cluster with two links survives the failure of one link. While one link is down or
+// lossy, messages must keep flowing and the membership must not change. The same must hold if one pair of nodes
+// loses the first link and another pair loses the second link.
 func TestRedundantLinkPreventsMembershipChange(t *testing.T) {
 	modes := []string{"rr", "active", "passive"}
 	if !isLongRun() {
@@ -126,8 +126,9 @@ func loseLinks(t *testing.T, mode string, six bool) {
 	step("an address back")
 }
 
-// With one link, a node that loses its interface (ifdown) or its address is isolated but keeps its node ID and
-// address. It rejoins without a restart when the fault is repaired.
+// This test checks that a node rejoins without a restart after an outage of its only link. The test takes the
+// node's interface down (as ifdown does), and in a second round removes the interface's IP address. During each
+// outage, the isolated node must still report its usual node ID and address.
 func TestNodeRejoinsAfterInterfaceOutage(t *testing.T) {
 	for _, six := range []bool{true, false} {
 		if !six && !isLongRun() {

@@ -10,10 +10,9 @@ import (
 	"time"
 )
 
-// The network stops forwarding multicast to node 3. (A real switch does this if it uses IGMP
-// snooping and the network has no querier.) Messages must keep flowing without a membership change.
-// The other nodes must report that multicast does not reach node 3, and node 3 must be able to
-// rejoin after a restart.
+// This test checks that messages keep flowing without a membership change when the network stops forwarding
+// multicast to node 3. (A real switch does this if it uses IGMP snooping and the network has no querier.) Node 1
+// must report that multicast does not reach node 3, and node 3 must be able to rejoin after a restart.
 func TestMulticastOutageCausesNoMembershipChange(t *testing.T) {
 	c := startCluster(t, Options{Nodes: 3, Links: 1, Totem: "\ttransport: udp\n"})
 	one, three := c.Nodes[0], c.Nodes[2]

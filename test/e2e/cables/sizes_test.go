@@ -19,9 +19,9 @@ func awaitSize(t *testing.T, n *Node, peer, want int) {
 	})
 }
 
-// This test lowers the path MTU to a node in four ways. It simulates a switch without jumbo frames,
-// a tunnel and an MTU black hole, and it lowers the MTU of the local interface. Each time, large
-// messages must keep flowing without a membership change.
+// This test checks that large messages keep flowing without a membership change when the path MTU to a node
+// shrinks. The test lowers the MTU in four ways: it simulates a switch without jumbo frames, a tunnel and an MTU
+// black hole, and it changes the MTU of the local interface.
 func TestLargeMessagesFlowWhenThePathMTUShrinks(t *testing.T) {
 	if !isLongRun() {
 		t.Skip("QUORATE_CABLES_LONG is not set")
@@ -66,8 +66,8 @@ func TestLargeMessagesFlowWhenThePathMTUShrinks(t *testing.T) {
 	}
 }
 
-// The network silently drops packets above a certain size. The test sends messages of many sizes
-// around that limit, and none of them may stall the ring.
+// This test checks that no message size stalls the ring when the network silently drops packets above a size
+// limit. It sends messages of many sizes around that limit.
 func TestRingDeliversAllMessageSizesNearMTU(t *testing.T) {
 	c := startCluster(t, Options{Nodes: 2, Links: 1})
 	two := c.Nodes[1]

@@ -17,8 +17,9 @@ import (
 )
 
 func powerCut(b *tab) {
-	// The test needs a saved scheduler input in which the resource "shop" is already running. Each
-	// input shows the state before the scheduler's actions, so trigger one more scheduler run.
+	// The test needs a saved scheduler input in which the resource "shop" is already running. A saved input shows
+	// the state before the resulting actions ran, so trigger one more scheduler run by restarting another
+	// resource.
 	b.sh(2, "crm_resource --restart -r report")
 	b.visit(2, "/")
 	// Block the fence agent until the test has read the page, so that the result does not

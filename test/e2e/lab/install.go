@@ -14,9 +14,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// layerDir returns the directory that every node overlays on the host's root. This directory is on
-// its own file system. Otherwise it would be inside the host's root, and overlayfs rejects nested
-// lower layers.
+// layerDir returns the directory that every node overlays on the host's root. The directory has a file system of
+// its own, because it would otherwise be part of the host's root, and overlayfs rejects a lower layer that lies
+// inside another lower layer.
 func (l *Lab) layerDir() string { return filepath.Join(l.dir, "layer") }
 
 func (l *Lab) install(ctx context.Context) error {

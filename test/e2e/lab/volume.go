@@ -13,8 +13,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// ioctlShutdown is the ioctl that shuts down an ext4 or xfs file system, and its flag noLogFlush
-// discards unwritten data. loopMajor is the major device number of loop devices.
+// ioctlShutdown is the ioctl that shuts down an ext4 or xfs file system. noLogFlush is the flag that makes this
+// ioctl discard unwritten data. loopMajor is the major device number of loop devices.
 const (
 	ioctlShutdown = 0x8004587d
 	noLogFlush    = 2

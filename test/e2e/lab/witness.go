@@ -70,8 +70,8 @@ type Witness struct {
 	gap  time.Duration // the longest time between two samples; guarded by mu
 }
 
-// The Watch method starts a [Witness] for the given addresses, mounts and ports. The witness
-// records which nodes have each of them.
+// Watch starts a [Witness] for the given addresses, mounts and ports. The witness records which nodes have each of
+// them.
 func (l *Lab) Watch(things ...Thing) *Witness {
 	w := &Witness{lab: l, things: things, quit: make(chan struct{}), done: make(chan struct{}), seen: make([][]Sighting, len(things))}
 	go w.run()

@@ -8,8 +8,10 @@ import (
 	"testing"
 )
 
-// The service needs either of two resources. One runs beside it, and the other on node2, which is in maintenance. The
-// service fails after the stack of node2 has stopped. In the control, that stack keeps running.
+// This test checks that a service is recovered as long as one of its two alternative prerequisites is available.
+// The service "svc" runs on node1 and is ordered after either "near" (on node1) or "far" (on node2). The test puts
+// node2 in maintenance, stops the cluster daemons on node2, and then makes svc fail. The cluster must restart svc.
+// In the control case, the daemons on node2 keep running.
 func TestServiceRecoversWhileOneAlternativeIsOnNodeStoppedInMaintenance(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := newHookedCluster(t, hookedService+"\nlocation home svc inf: node1\n"+

@@ -13,7 +13,8 @@ import (
 	"time"
 )
 
-// versionedAgent supports reloads. Its second version adds the parameter "port", which needs a restart.
+// versionedAgent is a resource agent that supports reloads. A test can install a second version that adds the
+// parameter "port". A change of that parameter needs a restart.
 const versionedAgent = `#!/bin/sh
 cd @DIR@
 file=active-${QUORATE_ROOT##*/}$OCF_RESKEY_port
@@ -58,7 +59,10 @@ func TestNewParameterOfUpgradedAgentRestartsService(t *testing.T) {
 	}
 }
 
-// The service is identified by one secret. Only its other secret, a password, is lost.
+// This test checks that a service does not run twice after one of its two secret parameters is lost. The secret
+// "mark" identifies the running service, and the secret "password" does not. The test deletes the password on
+// node3, where the service runs. The stop action must still get the value of "mark", because it would otherwise
+// miss the service and leave it running.
 func TestLostPasswordDoesNotHideServiceFromStop(t *testing.T) {
 	for title, mark := range map[string]string{"control": "active", "two secrets": "lrm://"} {
 		t.Run(title, func(t *testing.T) {
@@ -79,6 +83,8 @@ func TestLostPasswordDoesNotHideServiceFromStop(t *testing.T) {
 	}
 }
 
+// This test checks that node3 is not fenced if its executor crashes during a slow stop. Between the beginning of
+// the stop and the crash, each case runs a different administrative command.
 func TestSlowStopSurvivesExecutorCrashAfterAnotherCommand(t *testing.T) {
 	for title, line := range map[string]string{
 		"control": "crm_mon -1",
@@ -103,7 +109,10 @@ func TestSlowStopSurvivesExecutorCrashAfterAnotherCommand(t *testing.T) {
 	}
 }
 
-// The executor works again three seconds before the node withdraws because of its CIB daemon.
+// This test checks that a node that withdraws from the cluster uses its executor to stop its resources, even if
+// the executor was down shortly before. The test kills the CIB daemon on node3, which makes node3 withdraw 18 s
+// later. In the meantime, the test kills the executor and restarts it, about 3 s before the withdrawal. The
+// service must move without running twice. In the control case, the executor's outage ends earlier.
 func TestWithdrawalUsesExecutorThatHasReturned(t *testing.T) {
 	for title, before := range map[string]time.Duration{"control": time.Second, "recent outage": 8 * time.Second} {
 		t.Run(title, func(t *testing.T) {

@@ -13,8 +13,10 @@ import (
 	"time"
 )
 
-// sizedAgent runs a service that is identified by "path" and can reload "size". A promoted instance holds "address".
-// The file slow-ACTION delays one action, and the file exit-ACTION holds the exit code of one action.
+// sizedAgent is the resource agent of a fake service. The parameter "path" identifies the service, and the
+// parameter "size" is reloadable. A promoted instance holds the address in the parameter "address". If the file
+// slow-ACTION exists, the next run of that action is delayed. If the file exit-ACTION exists, the next run of that
+// action exits with the code in the file.
 const sizedAgent = `#!/bin/sh
 cd @DIR@
 id=$OCF_RESOURCE_INSTANCE node=${QUORATE_ROOT##*/}
@@ -111,7 +113,10 @@ func (c *cluster) runSizedStep(line string) string {
 	return ""
 }
 
-// A probe with the new address finds the promoted instance running, but does not see that it holds the old address.
+// This test checks that two instances are never promoted at once after a parameter has changed in maintenance
+// mode. The test changes "address", triggers a probe, and raises the promotion score of node2. The probe uses the
+// new address, so it reports the promoted instance on node3 as merely running, although that instance still holds
+// the old address. The cluster must still treat the instance as promoted.
 func TestProbeWithNewParameterKeepsPromotedRole(t *testing.T) {
 	during := func(step string) string {
 		return "CLONE; MAINTENANCE true; SET address -v B;" + step + "; SWITCH; MAINTENANCE false"
@@ -125,7 +130,7 @@ func TestProbeWithNewParameterKeepsPromotedRole(t *testing.T) {
 	})
 }
 
-// A resource that was degraded when it was probed must still get later parameter changes.
+// This test checks that a parameter change is applied to a resource whose earlier probe reported it as degraded.
 func TestChangeIsAppliedAfterDegradedProbe(t *testing.T) {
 	const plain = "; REFRESH -N node3; SET mode -v B; want 1 stop"
 	clone := "; REFRESH -N node2; SET address -v B; SWITCH;" + promotionScore("node3", "900") + "pause 1"
@@ -137,7 +142,8 @@ func TestChangeIsAppliedAfterDegradedProbe(t *testing.T) {
 	})
 }
 
-// A simulated failure must not erase the record of the parameters that an instance runs with.
+// This test checks that a parameter change is applied to an instance after a simulated failure (crm_resource
+// --fail). The failure must not erase the record of the parameters that the instance runs with.
 func TestChangeIsAppliedAfterSimulatedFailure(t *testing.T) {
 	const fail, promoting = "crm_resource --fail -r db -N node2;", "CLONE; write slow-promote; SWITCH &; pause 2 &;"
 	switches := promotionScore("node3", "90") + "SET address -v B;" + promotionScore("node2", "200") +
@@ -149,7 +155,8 @@ func TestChangeIsAppliedAfterSimulatedFailure(t *testing.T) {
 	})
 }
 
-// An instance that once arrived by live migration must restart only once for a parameter change.
+// This test checks that a parameter change restarts a promoted instance only once, even if the instance came to
+// its node by live migration.
 func TestMigratedPromotedInstanceRestartsOnce(t *testing.T) {
 	steps := " | clone dbs db meta promotable=true clone-max=2 | location l dbs -inf: node1; load location l dbs -inf: node2;" +
 		promotionScore("node1", "90") + "SET address -v B; crm_attribute -N node2 -n unrelated -v 1;" +

@@ -11,8 +11,9 @@ import (
 	"time"
 )
 
-// Two nodes use an arbitration server and watchdog fencing, and each runs a resource. The cluster then splits. Only node2 may
-// be reset, and node1 must take the service over.
+// This test checks that exactly one node survives the split of a two-node cluster that uses an arbitration server
+// and watchdog fencing. Before the split, node2 runs the service and node1 runs another resource. Only node2 may
+// be reset, and node1 must take over the service.
 func TestWatchdogsWithArbiterLeaveOneSurvivor(t *testing.T) {
 	bins := map[rune]string{'n': fakeWatchdogPrograms(t), 'o': olderFakeWatchdogPrograms(t)}
 	server := releasePrograms(t)
@@ -37,7 +38,8 @@ func TestWatchdogsWithArbiterLeaveOneSurvivor(t *testing.T) {
 	}
 }
 
-// checkOneSurvivor waits until the service runs on node1. It powers off node2 when the watchdog of that node is due.
+// checkOneSurvivor waits until the service runs on node1. It powers off node2 as soon as node2's log shows that
+// the watchdog would reset the node. The test fails if node1 is reset or if the service runs twice.
 func (c *cluster) checkOneSurvivor() {
 	wasReset := false
 	for began := time.Now(); c.runsOn(1)() != nil; c.pause(50 * time.Millisecond) {
@@ -59,8 +61,9 @@ func (c *cluster) runsOther() error {
 	return err
 }
 
-// Two nodes with an arbitration server and watchdog fencing change their release in maintenance mode. No node may be reset and
-// nothing may stop. Afterward, the watchdog must still be able to fence the node that was replaced last.
+// This test checks that nodes can be upgraded or downgraded in maintenance mode in a two-node cluster that uses an
+// arbitration server and watchdog fencing. No node may be reset, and no resource may stop. Afterward, the test
+// isolates node2 to check that watchdog fencing still works.
 func TestReplacementInMaintenanceWithArbiterAndWatchdogs(t *testing.T) {
 	present, old, server := fakeWatchdogPrograms(t), olderFakeWatchdogPrograms(t), releasePrograms(t)
 	for title, tc := range map[string]struct {
@@ -99,8 +102,10 @@ func TestReplacementInMaintenanceWithArbiterAndWatchdogs(t *testing.T) {
 	}
 }
 
-// Two sites have two nodes each, an arbitration server and watchdog fencing. The link between the sites fails in one direction.
-// The server cannot vote until both sites have formed their rings, and the winning site must not be reset meanwhile.
+// This test checks that the winning site is not reset when the link between two sites fails in one direction. Each
+// site has two nodes, and the cluster uses an arbitration server and watchdog fencing. The server cannot vote
+// until both sites have formed new rings. While the winning site waits for that vote, its watchdogs must not
+// expire.
 func TestOneWayFailureBetweenSitesWithArbiterAndWatchdogs(t *testing.T) {
 	bin := fakeWatchdogPrograms(t)
 	const first, second = "{ 127.0.0.11, 127.0.0.12 }", "{ 127.0.0.13, 127.0.0.14 }"

@@ -17,9 +17,10 @@ import (
 	"github.com/quorate/quorate/test/e2e/bare"
 )
 
-// One administrator removes the entry of a retired remote node while another sets a new attribute on it. In either
-// order the entry ends up deleted, because crm_attribute refuses an unknown node. The control runs the commands one
-// after the other, in both orders.
+// This test checks that an attribute update does not recreate a node that is being removed. One command removes
+// the CIB entry of a retired remote node while a second command sets a new attribute on that node. Whichever
+// command takes effect first, the entry must be gone afterward, because crm_attribute rejects an unknown node. The
+// control case runs the commands one after the other, in both orders.
 func TestAttributeUpdateDoesNotRecreateRemovedNode(t *testing.T) {
 	t.Parallel()
 	for title, removal := range map[string]string{
@@ -44,7 +45,8 @@ func removeNodeDuringUpdate(t *testing.T, removal string, simultaneous bool) {
 		case simultaneous:
 			var both sync.WaitGroup
 			both.Go(update)
-			// The delay waits for nothing. It shifts the removal across the update's run, so that some round hits the race.
+			// This sleep does not wait for an event. It starts the removal at a different moment of the update in
+			// each round, so that some round hits the race.
 			both.Go(func() { time.Sleep(time.Duration(round%20) * 2 * time.Millisecond); remove() })
 			both.Wait()
 		case round%2 == 0:
@@ -66,7 +68,8 @@ func removeNodeDuringUpdate(t *testing.T, removal string, simultaneous bool) {
 	}
 }
 
-// Deleting an option returns it to its default, whichever of its names is stored.
+// This test checks that deleting an option restores its default, whichever of the option's two names
+// (stonith-enabled or fencing-enabled) is stored in the CIB.
 func TestDeletedOptionReturnsToDefaultUnderEitherName(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := clusterWithService(t)
@@ -81,8 +84,9 @@ func TestDeletedOptionReturnsToDefaultUnderEitherName(t *testing.T) {
 	})
 }
 
-// Every node increments a permanent attribute while a cibd is killed. All nodes then lose power. No acknowledged
-// increment may be lost, and the count must not exceed the number of attempts.
+// This test checks that increments of a permanent attribute survive daemon crashes and a power loss. All nodes
+// keep incrementing the attribute while the test kills cibd on each node in turn. All nodes then lose power. After
+// the restart, the count must include every acknowledged increment, and must not exceed the number of attempts.
 func TestIncrementsSurviveCrashAndPowerLoss(t *testing.T) {
 	c := newCluster(t, 3, "token: 3000")
 	c.start(1, 2, 3)
@@ -99,7 +103,8 @@ func TestIncrementsSurviveCrashAndPowerLoss(t *testing.T) {
 				if _, err := c.try(n, "crm_attribute --node node1 --name count --update value++"); err == nil {
 					acknowledged.Add(1)
 				} else {
-					// Back off while cibd is down. Each failed attempt loosens the upper bound of the count.
+					// Back off while cibd is down. Each failed attempt raises the highest count that the test
+					// accepts, and so makes the check weaker.
 					time.Sleep(200 * time.Millisecond)
 				}
 			}
@@ -124,8 +129,9 @@ func TestIncrementsSurviveCrashAndPowerLoss(t *testing.T) {
 	}
 }
 
-// The new crm_attribute updates an attribute exactly once, through a new or an older cibd. The older cibd is the case
-// of a node whose package has been upgraded, but whose stack has not been restarted yet.
+// This test checks that the current crm_attribute applies each update exactly once, whether the local cibd is from
+// the current release or an older one. A node has the current tool and an older cibd if its package has been
+// upgraded but its daemons have not been restarted yet.
 func TestNewToolUpdatesAttributeInMixedCluster(t *testing.T) {
 	old, present := releasePrograms(t), os.Getenv("QUORATE_SAFETY")
 	for title, first := range map[string]string{"one new node": present, "only older nodes": old} {
@@ -153,7 +159,8 @@ func TestNewToolUpdatesAttributeInMixedCluster(t *testing.T) {
 	}
 }
 
-// Unusual content must be restored from the change log after a power loss.
+// This test checks that unusual XML content, such as comments and special characters, is restored from the CIB's
+// change log after a power loss.
 func TestUnusualContentSurvivesPowerLoss(t *testing.T) {
 	c := newCluster(t, 3)
 	c.start(1, 2, 3)

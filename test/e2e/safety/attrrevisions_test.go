@@ -10,8 +10,10 @@ import (
 	"time"
 )
 
-// A node changes an attribute during a network outage, and its CIB daemon then stays down until its snapshot has expired.
-// The merge must not bring back the value from before the outage, whichever node had set that value.
+// This test checks that an attribute change that a node makes during a network outage survives when the partitions
+// merge. While all nodes are isolated, node3 turns its standby attribute off. Its CIB daemon is then stopped until
+// the daemon's saved snapshot has expired. The merge must not restore the value from before the outage, whether
+// node3 or a peer had set that value.
 func TestMergeKeepsOwnUpdateAfterSnapshotHasExpired(t *testing.T) {
 	t.Parallel()
 	for title, setter := range map[string]int{"first set by the node": 3, "first set by a peer": 1} {
@@ -36,8 +38,9 @@ func TestMergeKeepsOwnUpdateAfterSnapshotHasExpired(t *testing.T) {
 	}
 }
 
-// During a network outage, a standby is requested from a peer and later canceled on the node itself. Repeating the
-// request must not make it outweigh the cancellation.
+// This test checks that a node's own later update of an attribute wins over repeated updates by its peers. While
+// all nodes are isolated, node1 and node2 put node3 in standby, once or twice. Then node3 turns its standby off.
+// After the partitions merge, node3 must not be in standby, however often the peers made their request.
 func TestRepeatedPeerUpdateDoesNotOutweighLaterOwnUpdate(t *testing.T) {
 	t.Parallel()
 	for title, requests := range map[string]int{"once": 1, "twice": 2} {
@@ -47,7 +50,7 @@ func TestRepeatedPeerUpdateDoesNotOutweighLaterOwnUpdate(t *testing.T) {
 			c.splitAll()
 			c.pause(4 * time.Second)
 			for range requests {
-				// The merge may choose the status section of either peer.
+				// Make the request on both peers, because the merge might choose the status section of either one.
 				c.run(1, "crm_attribute -N node3 -l reboot -n standby -v on")
 				c.run(2, "crm_attribute -N node3 -l reboot -n standby -v on")
 			}
@@ -59,7 +62,9 @@ func TestRepeatedPeerUpdateDoesNotOutweighLaterOwnUpdate(t *testing.T) {
 	}
 }
 
-// A cleanup deletes fail counts by pattern. A replica that has missed the cleanup must not bring them back.
+// This test checks that a CIB replica that has missed a cleanup does not restore the deleted fail counts. A
+// cleanup deletes fail counts by name pattern. The test suspends cibd on node3 during the cleanup, and resumes it
+// afterward.
 func TestLaggingReplicaDoesNotRestoreClearedFailCount(t *testing.T) {
 	t.Parallel()
 	for _, fault := range []string{"control", "messagingd"} {
@@ -89,8 +94,10 @@ func TestLaggingReplicaDoesNotRestoreClearedFailCount(t *testing.T) {
 	}
 }
 
-// A restarted cibd has no status section until it has synchronized. Its controller must not take that for a loss of the
-// section, and write back the values that it saw last. Agents must not find their attributes unset either.
+// This test checks that a slow restart of cibd does not restore an old attribute value. A restarted cibd has no
+// status section until it has synchronized with its peers. The node's controller must not conclude that the
+// section was lost, because it would then write back the outdated values that it saw last. In the meantime,
+// attribute queries on that node, such as those of agents, must return the current value.
 func TestSlowRestartOfReplicaRestoresNoOldValue(t *testing.T) {
 	c := clusterWithAttributes(t, 0, "")
 	c.run(1, "attrd_updater -N node3 -n lag -U old")

@@ -12,13 +12,16 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// blockedClone has one instance, whose promotion waits for a stopped resource.
+// blockedClone is a promotable clone with one instance. The promotion is blocked, because it is ordered after the
+// start of a disabled resource.
 const blockedClone = hookedService + "op monitor interval=3s role=Promoted\n" +
 	"clone db svc meta promotable=true clone-max=1\n" +
 	"primitive gate ocf:test:service params mark=gate meta target-role=Stopped\n" +
 	"order gated Mandatory: gate:start db:promote\n"
 
-// An instance fails twice while its promotion is blocked. In the control, the instance has no promotion score.
+// This test checks that an instance is still monitored after it has been recovered, even though its promotion is
+// blocked. The test makes the instance fail twice, and the cluster must restart it both times. In the control
+// case, the instance has no promotion score.
 func TestRecoveredInstanceIsMonitoredWhileItsPromotionIsBlocked(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := newHookedCluster(t, blockedClone+"location home db 100: node3")
@@ -35,7 +38,10 @@ func TestRecoveredInstanceIsMonitoredWhileItsPromotionIsBlocked(t *testing.T) {
 	})
 }
 
-// The prerequisite of an instance restarts while the promotion of the instance is blocked. The instance fails afterward.
+// This test checks that an instance is still monitored after a restart, even though its promotion is blocked. The
+// test first makes the resource "fs" fail. The instance is ordered after fs, so both restart. The test then makes
+// the instance fail, and the cluster must restart it again. In the control case, the instance has no promotion
+// score.
 func TestRestartedInstanceIsMonitoredWhileItsPromotionIsBlocked(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := newHookedCluster(t, blockedClone+"location home db 100: node3\n"+
@@ -54,9 +60,11 @@ func TestRestartedInstanceIsMonitoredWhileItsPromotionIsBlocked(t *testing.T) {
 	})
 }
 
-// A remote node cannot be connected again, because a prerequisite of its connection runs only on the lost node1. The
-// instance on the remote node was recovered just before. In the control, it has not failed.
-// The DC must not keep sending a monitor to that node, and must recover an unrelated group without delay.
+// This test checks that the DC does not keep sending a monitor to an unreachable remote node. An instance whose
+// promotion is blocked runs on the remote node, node4. The test makes the instance fail, waits for its recovery,
+// and then powers off node1. The cluster cannot reconnect to node4, because the connection depends on a resource
+// that can run only on node1. The DC must still recover an unrelated group without delay. In the control case, the
+// instance does not fail.
 func TestMonitorIsNotRepeatedOnUnreachableRemoteNode(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := newHookedCluster(t, "")

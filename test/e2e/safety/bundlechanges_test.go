@@ -5,7 +5,7 @@ package safety
 
 import "testing"
 
-// Parts of the scripts in this file.
+// These constants are building blocks for the test scripts in this file.
 const (
 	beginMaintenance = "|load property maintenance-mode=true|idle"
 	endMaintenance   = "|load property maintenance-mode=false|idle"
@@ -15,8 +15,9 @@ const (
 	bundleAndApp     = serviceAndApp + serviceBundle + "order o Mandatory: box app|sh echo 4 >slow.stop.app"
 )
 
-// A running service is put into a bundle in maintenance mode. A refresh or cleanup must not make the cluster forget
-// the copy on the host.
+// This test checks that a service does not run twice after it has been put into a bundle in maintenance mode. The
+// original copy of the service is then still running directly on the host. The cluster must keep track of that
+// copy even after a refresh or cleanup.
 func TestBundledServiceIsNotForgottenOnItsHost(t *testing.T) {
 	const wrap = beginMaintenance + "|load " + serviceBundle
 	runNestedCases(t, map[string]string{
@@ -28,7 +29,8 @@ func TestBundledServiceIsNotForgottenOnItsHost(t *testing.T) {
 	})
 }
 
-// A bundle is renamed in maintenance mode. Its service must not start in the new container while it runs in the old one.
+// This test checks that a service does not run twice after its bundle has been renamed in maintenance mode. The
+// service must not start in the new container while it still runs in the old container.
 func TestBundledServiceWaitsForItsFormerContainer(t *testing.T) {
 	const rename = tracedService + serviceBundle + "|sh echo 6 >slow.stop.box-podman-0" + beginMaintenance + renameBundle
 	runNestedCases(t, map[string]string{
@@ -37,7 +39,8 @@ func TestBundledServiceWaitsForItsFormerContainer(t *testing.T) {
 	})
 }
 
-// A service stops because it moves into a bundle, or into another one. Its dependent must stop first.
+// This test checks that ordering is respected when a service has to stop because it is put into a bundle, or
+// because its bundle is renamed. The resource "app", which depends on the service, must stop first.
 func TestBundledServiceStopsAfterItsDependent(t *testing.T) {
 	runNestedCases(t, map[string]string{
 		"control": bundleAndApp + `|edit image="i" image="j"|idle|event stop svc`,
@@ -46,8 +49,10 @@ func TestBundledServiceStopsAfterItsDependent(t *testing.T) {
 	})
 }
 
-// The node that holds a remote node's connection dies, so a replica on the remote node is restarted. The cluster must
-// not monitor the container that it has just stopped. With on-fail=fence, that gets the healthy remote node fenced.
+// This test checks that the cluster does not monitor a bundle's container after it has stopped the container. A
+// replica runs on the remote node node4, and node3 hosts the connection to node4. The test powers off node3, which
+// makes the cluster restart the replica. A monitor of the stopped container would fail, and on-fail=fence would
+// then cause the healthy remote node to be fenced.
 func TestBundledServiceIsNotMonitoredAfterItsStop(t *testing.T) {
 	const bundle = tracedRemote + tracedDatabase +
 		"bundle box podman image=i replicas=2 promoted-max=1 network ip-range-start=127.0.0.21 primitive db\n" +
@@ -60,8 +65,9 @@ func TestBundledServiceIsNotMonitoredAfterItsStop(t *testing.T) {
 	})
 }
 
-// An ordinary service leaves a remote node in the transition in which the node's connection moves. Its monitor must
-// not run there after its stop.
+// This test checks that a primitive is not monitored on a remote node after it has been stopped there. The
+// primitive leaves the remote node in the same transition that moves the node's connection to another cluster
+// node. A monitor after the stop would fail, and on-fail=fence would then cause the remote node to be fenced.
 func TestServiceIsNotMonitoredOnTheRemoteNodeThatItLeft(t *testing.T) {
 	const config = tracedRemote + "primitive svc ocf:test:traced op monitor interval=10s on-fail=fence\nlocation far svc 200: node4\n"
 	const base = "primitive base ocf:test:traced\nlocation only base rule -inf: #uname ne node3\norder o Mandatory: base svc"

@@ -27,7 +27,8 @@ func reservationCluster(t *testing.T, params, meta string) *cluster {
 	return c
 }
 
-// checkTakeoverFollowsRevocation fails if the service starts on node1 while node3 runs it and can write to the disk.
+// checkTakeoverFollowsRevocation fails the test if another node has started the service while node3 still runs the
+// service and can write to the disk.
 func (c *cluster) checkTakeoverFollowsRevocation() {
 	c.t.Helper()
 	c.pause(20 * time.Second)
@@ -38,8 +39,10 @@ func (c *cluster) checkTakeoverFollowsRevocation() {
 	}
 }
 
-// An administrator sets key_value=hash while every node is online. A node that keeps its former key cannot be cut
-// off afterward, because the agent does not find the new key and reports success.
+// This test checks that fencing stays safe after a change of the reservation keys. It sets key_value=hash on the
+// fence_scsi device while all nodes are online, which gives each node a different key than before. It then freezes
+// node3. A node that still used its old key could not be cut off from the disk: the agent would look for the new
+// key, find that it is not registered, and report success.
 func TestChangedKeyReachesEveryNode(t *testing.T) {
 	for title, tc := range map[string]struct{ meta, before, after string }{
 		"control":          {},
@@ -69,7 +72,9 @@ func TestChangedKeyReachesEveryNode(t *testing.T) {
 	}
 }
 
-// A node gets its new key only after its resources have stopped. If it is lost before then, its fencing must fail.
+// This test checks that fencing stays safe if a node is lost while the reservation keys are being changed. A node
+// registers its new key only after its resources have stopped. If the node is lost before then, it still has
+// access through the old key, so the fencing must fail rather than report success.
 func TestDeviceChangeDoesNotDefeatFencing(t *testing.T) {
 	const change = "crm resource param disk set key_value hash"
 	hangInStop := func(c *cluster, command string) {
@@ -112,7 +117,9 @@ func TestDeviceChangeDoesNotDefeatFencing(t *testing.T) {
 	}
 }
 
-// The keys also depend on the cluster's name, so a reload must not change the name that the agent reads.
+// This test checks that fencing stays safe after an attempt to rename the cluster with a reload of corosync.conf.
+// The fence agent derives the reservation keys partly from the cluster name, so the reload must not change the
+// name that the agent reads.
 func TestReloadKeepsNameInKeys(t *testing.T) {
 	c := reservationCluster(t, "key_value=hash", "")
 	for n := 1; n <= 3; n++ {

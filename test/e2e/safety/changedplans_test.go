@@ -8,7 +8,8 @@ import (
 	"testing"
 )
 
-// A bundle that allows two replicas on a host must keep running, even if its instances have no numbers.
+// This test checks that the service in a bundle with replicas-per-host=2 keeps running, even if its instances are
+// anonymous (globally-unique=false).
 func TestBundleWithAnonymousInstancesKeepsRunning(t *testing.T) {
 	script := func(meta, network string) string {
 		return "primitive other ocf:test:traced|load primitive svc ocf:test:traced " + meta +
@@ -21,7 +22,10 @@ func TestBundleWithAnonymousInstancesKeepsRunning(t *testing.T) {
 	})
 }
 
-// A service is about to leave a remote node whose connection moves, but then stays. It must still be monitored.
+// This test checks that a service on a remote node is still monitored after its planned stop is called off. The
+// service is waiting to stop or move when the remote node's connection moves to another cluster node. The test
+// then removes the reason for the stop, so the service stays. Finally, the test makes the service fail, and the
+// cluster must restart it.
 func TestServiceThatStaysOnRemoteNodeIsMonitored(t *testing.T) {
 	const config = tracedRemote + tracedService + "location far svc 200: node4\nprimitive app ocf:test:traced\n" +
 		"location near app inf: node2\norder o Mandatory: svc app"
@@ -42,7 +46,10 @@ func TestServiceThatStaysOnRemoteNodeIsMonitored(t *testing.T) {
 	})
 }
 
-// These changes of replicas-per-host must not disturb the service. Raising it without a refresh is a known limit.
+// This test checks that a change of replicas-per-host does not stop a bundle's service while a dependent resource
+// is still running. One case raises the value in maintenance mode and then refreshes the resources. The other case
+// lowers the value. Raising the value without a refresh is not tested, because it is a known limit (see
+// docs/operations/limits.md).
 func TestChangedReplicasPerHostKeepsOrder(t *testing.T) {
 	bundle := func(count string) string {
 		return "bundle box podman image=i replicas-per-host=" + count + " network ip-range-start=127.0.0.21 primitive svc"
@@ -54,7 +61,10 @@ func TestChangedReplicasPerHostKeepsOrder(t *testing.T) {
 	})
 }
 
-// Two upgraded nodes out of five are cut off and written to. They rejoin only after all nodes have been upgraded.
+// This test checks that a CIB write in the majority partition survives a partition during a rolling upgrade. Of
+// five nodes, only node4 and node5 run the new release. The test isolates these two nodes, adds a resource in the
+// majority partition, and makes several writes on node4. It then stops all nodes and starts them with the new
+// release. Every node must still have the resource. In the control case, node5 is stopped before the partition.
 func TestWriteSurvivesTwoIsolatedUpgradedNodes(t *testing.T) {
 	old := releasePrograms(t)
 	withControl(t, func(t *testing.T, faulty bool) {
@@ -73,7 +83,7 @@ func TestWriteSurvivesTwoIsolatedUpgradedNodes(t *testing.T) {
 		c.awaitOutput(4, "crm_mon -1", "WITHOUT quorum")
 		c.loadConfig(1, "primitive kept ocf:test:service meta target-role=Stopped")
 		for i := range 5 {
-			// A write gets an error if it arrives while cibd is still handling the loss of quorum.
+			// Retry the write, because it fails if it arrives while cibd is still handling the loss of quorum.
 			c.awaitOutput(4, fmt.Sprintf("crm_attribute -N node4 -n note -v %d", i), "")
 		}
 		if faulty {
@@ -88,7 +98,9 @@ func TestWriteSurvivesTwoIsolatedUpgradedNodes(t *testing.T) {
 	})
 }
 
-// The container of an explicit connection is renamed in maintenance mode. Its service must keep its order and one copy.
+// This test checks that a guest node's container can be renamed safely in maintenance mode. The guest has an
+// explicitly configured connection resource, whose "container" meta-attribute names the container. The service in
+// the guest must never run twice, and must not stop before the resource that depends on it.
 func TestContainerRenamedInMaintenanceKeepsOneCopy(t *testing.T) {
 	const rename = serviceAndApp + "primitive vm ocf:test:traced params guest=127.0.0.15\nlocation host vm 100: node3\n" +
 		"primitive g ocf:pacemaker:remote params server=127.0.0.15 meta container=vm op monitor interval=2s\n" +
