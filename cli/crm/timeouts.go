@@ -86,8 +86,9 @@ func defaultTimeouts(ctx context.Context, sh *shell, args []string) error {
 	return errors.Join(wrong...)
 }
 
-// setTimeouts sets the timeouts of a primitive's operations to the advised values, and adds start
-// and stop operations if they are missing. An inherited start or stop operation keeps its other settings.
+// setTimeouts sets the timeouts of a primitive's operations to the values that the agent advises. It adds start
+// and stop operations if the primitive has none of its own. If the primitive inherits a start or stop operation,
+// for example from a template, the added operation keeps all inherited settings except the timeout.
 func setTimeouts(conf *config.Config, o grammar.Object, m *metadata.Agent) {
 	var have []string
 	for op := range document.All(o.Element, "op") {

@@ -36,10 +36,9 @@ func (sh *shell) pushUndo(done *config.Config) {
 	sh.undos = append(sh.undos[max(0, len(sh.undos)-maxUndos+1):], config.Between(done.Root(), done.Base()))
 }
 
-// withRollbackRecord returns the CIB that a commit should write. A positive duration means that the
-// user must confirm the commit within that time. The CIB then includes a record of how to roll the
-// commit back. With a zero duration, the CIB keeps the rollback record of an earlier commit, if there
-// is one.
+// withRollbackRecord returns the CIB that a commit should write. If span is positive, the user must confirm the
+// commit within that time, and the returned CIB includes a rollback record, which describes how to revert the
+// commit. If span is zero, no record is added, but the record of an earlier unconfirmed commit is kept.
 func (sh *shell) withRollbackRecord(now *etree.Element, merged *config.Config, span time.Duration) (*etree.Element, error) {
 	_, pending := trial.Pending(now)
 	switch {
@@ -78,8 +77,9 @@ func (sh *shell) warnUnconfirmed(root *etree.Element) {
 		"or run `crm configure undo` to do so now", t.Epoch)
 }
 
-// withLatestCIB calls a function that computes a patchset from the latest CIB and sends it. It calls the function
-// again if the patchset is refused because another client has changed the configuration.
+// withLatestCIB loads the latest CIB and passes it to the callback, which must compute a patchset and send the
+// patchset to the cluster. If the cluster refuses the patchset because another client has changed the
+// configuration, withLatestCIB reloads the CIB and tries again.
 func (sh *shell) withLatestCIB(ctx context.Context, send func(now *etree.Element) error) error {
 	for range commitTries {
 		now, err := sh.loadLatestCIB(ctx)
@@ -110,8 +110,9 @@ func (sh *shell) confirmPending(ctx context.Context, now *etree.Element) error {
 	return nil
 }
 
-// undo reverts the unconfirmed commit if there is one. Otherwise it reverts this session's last
-// commit or, failing that, the last change that any user made to the cluster.
+// undo reverts the commit that is waiting for confirmation, if there is one. Otherwise it reverts the last commit
+// of this shell session. If the session has no commit to undo, it reverts the last change that any user made to
+// the cluster.
 func undo(ctx context.Context, sh *shell, args []string) error {
 	if sh.session.conf.Changed() {
 		return errors.New("configure.undo: there are uncommitted changes; use 'refresh' to drop them")

@@ -54,8 +54,9 @@ func TestNonNumericCodeIsRejected(t *testing.T) {
 	}
 }
 
-// Each list must contain every named code once, in order, with the same text that the tool prints
-// for that code alone.
+// This test checks the output of --list for each family of codes. The list must be sorted and must contain every
+// named code exactly once. Each entry must have the same text that the tool prints when it is asked about that one
+// code.
 func TestCodeListsContainEveryNamedCode(t *testing.T) {
 	for _, c := range []struct {
 		option  string

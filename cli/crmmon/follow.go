@@ -129,8 +129,8 @@ func (o *options) startInBackground(io *cli.IO) error {
 	return cmd.Process.Release()
 }
 
-// writePID writes a process ID to a newly created file. It first removes any existing file or symbolic
-// link, because the default path is in /tmp, where another user could have put one.
+// writePID writes a process ID to a newly created file. It first removes any file or symbolic link that already
+// exists at the path. The default path is in /tmp, so another user could have created a file or link there.
 func writePID(path string, pid int) error {
 	flags := os.O_WRONLY | os.O_CREATE | os.O_EXCL
 	switch st, err := os.Lstat(path); {

@@ -113,9 +113,12 @@ func (o *nodeOptions) run(ctx context.Context, io *cli.IO) error {
 	})
 }
 
-// removeNode makes the controllers forget a node, and then deletes the node's entry from the
-// configuration. The controller normally deletes the entry too, but the tool cannot rely on that. A controller
-// of an older release leaves the deletion to the DC, and no controller waits until its write is on disk.
+// removeNode asks the local controller to remove a node from the cluster, and then deletes the node's entry from
+// the CIB configuration.
+//
+// The local controller normally deletes the entry too, but the tool cannot rely on that deletion, for two reasons.
+// A controller from an older Quorate release leaves the deletion to the DC. In addition, a controller replies
+// without waiting for the deletion to be written to disk.
 func removeNode(ctx context.Context, io *cli.IO, c crmd.Controller, name string) error {
 	store, err := cibsource.Open(io)
 	if err == nil {
@@ -135,8 +138,9 @@ func removeNode(ctx context.Context, io *cli.IO, c crmd.Controller, name string)
 	return nil
 }
 
-// spellingInCIB returns a node's name as the nodes section spells it. Node names are case-insensitive, but the XPath
-// expressions that delete a node are not. The name is returned unchanged if no entry is found.
+// spellingInCIB returns a node's name with the capitalization that the nodes section of the CIB uses. This matters
+// because node names are case-insensitive, whereas the XPath expressions that delete a node are case-sensitive. If
+// the CIB has no entry for the node, spellingInCIB returns the name unchanged.
 func spellingInCIB(ctx context.Context, store cib.Store, name string) string {
 	root, err := cibsource.Read(ctx, store)
 	if err != nil {

@@ -115,8 +115,9 @@ func (k *invocation) printMatches(r *status.Resource) {
 // resourcesToChange returns the resources on which to set or delete an attribute. With --force, that is only the
 // given resource.
 //
-// Otherwise, an attribute of a cloned resource is changed on the clone, unless the clone's child already has the
-// attribute. Descendants that have their own value are included too, because that value would take precedence.
+// Without --force, an attribute of a cloned resource is changed on the clone. However, if the clone's child
+// already has the attribute, it is changed on the child. The result also includes every descendant that has its
+// own value for the attribute, because a descendant's value would override the new value.
 func (k *invocation) resourcesToChange(r *status.Resource, verb string) []*status.Resource {
 	tag := k.setTag()
 	hasValue := func(child *status.Resource) bool { // an inherited value can be overridden, but not deleted
@@ -144,8 +145,9 @@ func (k *invocation) resourcesToChange(r *status.Resource, verb string) []*statu
 	return list
 }
 
-// descendantsWithAttribute returns the descendants of r that have their own value for the attribute
-// named on the command line. A meta attribute also counts if it comes from a template or a reference.
+// descendantsWithAttribute returns the descendants of r that have their own value for the attribute that is named
+// on the command line. For a meta attribute, a value that a descendant gets from a template or through an id-ref
+// also counts as the descendant's own.
 func (k *invocation) descendantsWithAttribute(r *status.Resource, tag string) []*status.Resource {
 	var out []*status.Resource
 	for _, c := range r.Children {
@@ -322,8 +324,9 @@ func (c *attributeUpdate) setOn(r *status.Resource) error {
 	return nil
 }
 
-// writeValue merges data into the resource's element. With --if-value, it fails unless the parameter has that value and the
-// configuration is still the one that was read.
+// writeValue merges data into the resource's XML element. With --if-value, the write is conditional. The parameter
+// must currently have the value that --if-value gives, and the configuration must not have changed after the tool
+// read it.
 func (k *invocation) writeValue(r *status.Resource, data *etree.Element) error {
 	req := cib.Request{Op: cib.OpModify, Section: "resources", Data: document.Compact(data)}
 	if k.o.ifValue == "" {
@@ -357,8 +360,8 @@ func (k *invocation) deleteParameter() error {
 			return exit.Errorf(exit.Multiple, "Error performing operation: %s", exit.Multiple)
 		}
 		for _, nv := range found {
-			// Add the nvpair's name to the XPath. An nvpair with an id-ref has no ID, so its path alone would also
-			// match its siblings.
+			// Add the nvpair's name to the XPath expression. An nvpair with an id-ref has no ID, so without the
+			// name the expression would also match the other nvpairs in the same set.
 			path := document.Path(nv) + "[@name=" + xpath.Literal(k.o.arg) + "]"
 			if err := k.write(cib.Request{Op: cib.OpDelete, XPath: path}); err != nil {
 				return err

@@ -8,7 +8,8 @@ import (
 	"testing"
 )
 
-// The controller skips offline nodes. An administrator who refreshes a resource must not be told that it was probed there.
+// This test checks that a cleanup or refresh prints "Cleaned up" only for online nodes. The controller skips
+// offline nodes, so the tool must not tell the administrator that the resource was probed on an offline node.
 func TestCleanupReportsOnlyOnlineNodes(t *testing.T) {
 	b := newFixture(t)
 	k := b.invocationFor("db", "")
@@ -16,7 +17,8 @@ func TestCleanupReportsOnlyOnlineNodes(t *testing.T) {
 	if got, want := k.cleanupMessages(k.r), []string{"Cleaned up db on alpha"}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
-	// A refresh that names an offline node removes its shutdown locks.
+	// An offline node is reported if the command names it explicitly, because the controller then removes the
+	// shutdown locks on that node.
 	k.n = k.c.FindNode("beta")
 	if got, want := k.cleanupMessages(k.r), []string{"Cleaned up db on beta"}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)

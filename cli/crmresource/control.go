@@ -95,9 +95,9 @@ func (k *invocation) cleanup() error {
 	return nil
 }
 
-// cleanupName returns the resource name to use in a cleanup request. The controller accepts only names
-// that appear in the configuration. The clone that the scheduler creates inside a bundle does not
-// appear there, so it is replaced by the name of the bundle's primitive.
+// cleanupName returns the resource name to use in a cleanup request. The controller accepts only names that appear
+// in the configuration. The scheduler creates an implicit clone inside a bundle, and that clone is not in the
+// configuration. For such a clone, cleanupName returns the name of the bundle's primitive.
 func cleanupName(r *status.Resource) string {
 	if isImplicitClone(r) && len(r.Children) > 0 {
 		return r.Children[0].XMLID()
@@ -109,9 +109,9 @@ func cleanupName(r *status.Resource) string {
 // bundle's primitive.
 func isImplicitClone(r *status.Resource) bool { return r.Variant == status.Clone && r.Parent != nil }
 
-// canHaveHistoryOn reports whether a primitive can have operation history on a node. Each container of
-// a bundle is a node of its own. A primitive inside a bundle runs only on its container's node, and no
-// other primitive runs there.
+// canHaveHistoryOn reports whether primitive p can have operation history on node n. The cluster treats each
+// container of a bundle as a separate node. A primitive inside a bundle runs only on the node that represents its
+// container, and no other primitive runs on that node.
 func canHaveHistoryOn(p *status.Resource, n *status.Node) bool {
 	if n.Connection == nil || n.Connection.Parent == nil || n.Connection.Parent.Bundle == nil {
 		return !isImplicitClone(p.Top(false))
@@ -120,9 +120,9 @@ func canHaveHistoryOn(p *status.Resource, n *status.Node) bool {
 		func(rep *status.BundleReplica) bool { return rep.Node == n && rep.Child == p })
 }
 
-// cleanupMessages returns the lines to print after cleaning up r. There is one line, such as
-// "Cleaned up web on node1", for each affected primitive and node. The controller skips an offline node
-// unless the request names it.
+// cleanupMessages returns the lines to print after a cleanup of r. There is one line, such as "Cleaned up web on
+// node1", for each affected primitive and node. An offline node gets a line only if the command names that node,
+// because the controller otherwise skips offline nodes.
 func (k *invocation) cleanupMessages(r *status.Resource) []string {
 	var out []string
 	for _, p := range primitivesOf(r) {
@@ -215,7 +215,8 @@ func (k *invocation) awaitIdle(ctx context.Context, c crmd.Controller, done func
 	}
 }
 
-// isSettled reports whether the DC is idle, as far as this node knows, and no operation is pending.
+// isSettled reports whether the DC is idle and no operation is pending. It relies on what the local controller
+// knows about the DC.
 func (k *invocation) isSettled(st crmd.Status) bool {
 	return st.DC != "" && st.Idle && (st.State == "S_IDLE" || st.State == "S_NOT_DC") && len(k.pendingOps()) == 0
 }

@@ -138,9 +138,10 @@ func (k *invocation) runAgentAction() error {
 	return err
 }
 
-// probeIfUnmanaged has the cluster probe an unmanaged resource on this node, after it was started or promoted by hand.
-// Without the probe, the cluster would not know of that service or of its parameters, and could start a second copy when
-// it manages the resource again.
+// probeIfUnmanaged asks the cluster to probe a resource on this node if the resource is unmanaged here. It is
+// called after the user has started or promoted the resource by hand. Without the probe, the cluster would not
+// know that the service is running, or with which parameters. The cluster could then start a second copy of the
+// service when the resource becomes managed again.
 func (k *invocation) probeIfUnmanaged(id string) {
 	r := k.c.FindResource(id, status.MatchExact)
 	isUnmanagedOn := func(n *status.Node) bool { return n != nil && (n.Maintenance || !r.Is(status.Managed)) }

@@ -209,10 +209,10 @@ func (k *invocation) removeCLIConstraints(n *status.Node, tell bool) error {
 	return nil
 }
 
-// pathIfUnchanged returns an XPath expression that selects a constraint created by --move or --ban.
-// The expression matches only while the constraint's node and expiry time are unchanged. The caller
-// chose to delete the constraint based on those values, and another client may since have reused
-// the ID for a new move or ban.
+// pathIfUnchanged returns an XPath expression for deleting a constraint that --move or --ban created. The
+// expression matches only as long as the constraint still has the same node and expiry time. The caller used these
+// two values to decide on the deletion. In the meantime, another client might have reused the constraint's ID for
+// a new move or ban, which must not be deleted.
 func pathIfUnchanged(loc *etree.Element) string {
 	var path strings.Builder
 	path.WriteString(document.Path(loc))
@@ -227,9 +227,9 @@ func pathIfUnchanged(loc *etree.Element) string {
 	return path.String()
 }
 
-// isCLIConstraint reports whether a location constraint was created by --move or --ban for the selected resource. If
-// n is not nil, only constraints for that node match. For the --move command, the cli-prefer constraint never
-// matches, because that command overwrites it instead of deleting it.
+// isCLIConstraint reports whether --move or --ban created the given location constraint for the selected resource.
+// If n is not nil, only constraints for node n match. While the tool is running --move, the cli-prefer constraint
+// never matches, because --move overwrites that constraint instead of deleting it.
 func (k *invocation) isCLIConstraint(loc *etree.Element, n *status.Node) bool {
 	id := document.ID(loc)
 	if k.r == nil { // the user gave --clear --expired and named no resource

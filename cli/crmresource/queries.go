@@ -78,8 +78,8 @@ func primitivesOf(r *status.Resource) []*status.Resource {
 	return out
 }
 
-// listOperations prints the operation history. For --list-operations, it prints only the operations
-// since each resource last started.
+// listOperations prints the operation history. For --list-operations, it omits the operations that ran before a
+// resource's most recent start.
 func (k *invocation) listOperations() error {
 	list := document.New("operations")
 	for state := range document.Children(document.Child(k.c.Root, "status"), "node_state") {

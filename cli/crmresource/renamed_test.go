@@ -8,8 +8,9 @@ import (
 	"testing"
 )
 
-// A new parameter must not overwrite an unrelated nvpair that happens to have the new parameter's default ID. Such a
-// collision occurs when an nvpair is renamed but keeps its ID.
+// This test checks that a new parameter does not overwrite an unrelated nvpair whose ID equals the ID that the
+// tool would generate for the new parameter. Such a collision can occur after someone changes the name of an
+// nvpair but keeps its ID.
 func TestNewParameterDoesNotOverwriteNvpairOnIDCollision(t *testing.T) {
 	b := newFixture(t)
 	b.must("-r db -p fake -v first -i db-instance_attributes-state")

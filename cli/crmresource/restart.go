@@ -22,8 +22,9 @@ import (
 // writeTimeout limits the duration of a CIB write that Ctrl-C cannot interrupt.
 const writeTimeout = 30 * time.Second
 
-// restartTarget returns the resource to stop and start for a restart, which may be the clone or bundle
-// that contains the named resource. If the restart is limited to one node, it also returns that node.
+// restartTarget returns the resource that a restart must stop and start. This is either the resource that the user
+// named, or the clone or bundle that contains it. If the restart is limited to one node, restartTarget also
+// returns that node.
 func (k *invocation) restartTarget() (*status.Resource, *status.Node, error) {
 	top := k.r
 	if top.Parent != nil && (top.Parent.Variant == status.Clone || k.n != nil && top.Top(false).Variant == status.Clone) {
@@ -91,11 +92,12 @@ func (k *invocation) restart() error {
 	})
 }
 
-// restartAll stops a resource by setting its target-role, waits for it to stop, and restores the previous
-// target-role. It does the same for each member whose own target-role would keep it running.
+// restartAll restarts a resource on all nodes. It sets the resource's target-role to Stopped, waits for the
+// resource to stop, and then restores the previous target-role. If a member of the resource has its own
+// target-role that would keep the member running, restartAll changes and restores that target-role too.
 //
-// If a target-role is already Stopped, restartAll does not touch it, because an administrator or another restart has
-// set it.
+// A target-role that is already Stopped is left unchanged, because an administrator or a concurrent restart has
+// set that value.
 func (k *invocation) restartAll(ctx context.Context, c crmd.Controller, top *status.Resource) error {
 	id := top.ID
 	k.o.arg = "target-role"
@@ -132,9 +134,9 @@ func (k *invocation) restartAll(ctx context.Context, c crmd.Controller, top *sta
 	return k.awaitIdle(ctx, c, func() bool { r := k.find(id); return r != nil && r.Active(false) })
 }
 
-// restartOn restarts a clone or bundle on one node. It bans the resource from the node, waits for it
-// to stop there, and removes the ban. The ban has a special ID, so that it does not overwrite one that
-// an administrator created. If the tool fails to remove the ban, crm_resource --clear does so.
+// restartOn restarts a clone or bundle on one node. It bans the resource from the node, waits for the resource to
+// stop there, and removes the ban. The ban's ID ends in "-restart", to avoid overwriting a ban that an
+// administrator created. If the tool fails to remove the ban, the user can remove it with crm_resource --clear.
 func (k *invocation) restartOn(ctx context.Context, c crmd.Controller, id, node string) error {
 	ban := document.Compact(document.New("rsc_location", "id", "cli-ban-"+id+"-on-"+node+"-restart", "rsc", id,
 		"node", node, "score", "-INFINITY"))

@@ -81,9 +81,10 @@ func TestRestartFailsIfResourceIsNotRunningOnTheGivenNode(t *testing.T) {
 	}
 }
 
-// One instance of a clone runs on a node in maintenance mode. Restarting the whole clone must be refused: that
-// instance would never stop, so the others would stay stopped until the timeout. A restart that is limited to another
-// node is allowed.
+// This test checks which restarts of a clone are allowed while one instance is unmanaged, because its node beta is
+// in maintenance mode. A restart of the whole clone or of the instance on beta must be refused, because that
+// instance would never stop. In a restart of the whole clone, the other instances would then stay stopped until
+// the timeout. A restart that is limited to node alpha must be allowed.
 func TestCloneWithAnUnmanagedInstanceIsRestartedOnlyOnOtherNodes(t *testing.T) {
 	b := newRunningFixture(t)
 	root := b.root()

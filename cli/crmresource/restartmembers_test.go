@@ -13,7 +13,9 @@ import (
 	"github.com/quorate/quorate/cli"
 )
 
-// A member's own target-role overrides that of its group, so a restart must change and restore it too.
+// This test checks that restarting a group also stops a member that has its own target-role=Started. A member's
+// target-role overrides the group's target-role, so the restart must change the member's value too, and restore
+// that value afterward.
 func TestRestartStopsMembersWithTheirOwnTargetRole(t *testing.T) {
 	member := func(id, role string) string {
 		return `<primitive id="` + id + `" class="lsb" type="x"><meta_attributes id="` + id + `-m">` +

@@ -15,9 +15,10 @@ import (
 	"github.com/quorate/quorate/cli/exit"
 )
 
-// A restart must be refused if the resource is still active but already has target-role=Stopped. If an administrator
-// set that role, the restart would undo the stop. If another restart set it, that restart could no longer restore the
-// original role.
+// This test checks that a restart is refused if the resource is still active but already has target-role=Stopped.
+// If an administrator set that value, the restart would undo the administrator's stop. If an earlier restart set
+// the value and is still in progress, a second restart would prevent the earlier one from restoring the original
+// target-role.
 func TestRestartLeavesAStoppingResourceAlone(t *testing.T) {
 	for _, role := range []string{"Stopped", attrs.StoppedForRestart} {
 		b := newFixture(t)

@@ -28,7 +28,9 @@ func (c failingController) Status(context.Context) (crmd.Status, error) {
 	return crmd.Status{}, context.Canceled
 }
 
-// A restart must remove only its own target-role, and restore only the value that it replaced.
+// This test checks the target-role values that a resource has after a restart. The restart must remove the
+// temporary value that it set, and restore the value that it replaced, if any. It must not touch a value in an
+// attribute set with a rule, or a value that another client sets during the restart.
 func TestRestartKeepsTargetRoles(t *testing.T) {
 	const (
 		ruled = `<meta_attributes id="ruled"><rule id="nr" score="0"><date_expression id="ne" operation="gt" start="2100-01-01"/></rule>` +
@@ -79,8 +81,9 @@ func TestRestartKeepsTargetRoles(t *testing.T) {
 	}
 }
 
-// A restart restores the target-role that it read earlier, so the restart must not read an outdated
-// CIB.
+// This test checks that --restart waits for an up-to-date CIB before reading it. A restart reads the target-role
+// at the beginning and writes it back at the end, so an outdated CIB would make the restart write back an outdated
+// value.
 func TestRestartWaitsForLatestCIB(t *testing.T) {
 	if !verbs["restart"].edits {
 		t.Error("--restart does not synchronize before it reads the CIB")

@@ -64,7 +64,8 @@ type invocation struct {
 
 // options holds the parsed command line.
 type options struct {
-	// ifValue is the value that a parameter must still have for -p to replace it, or "". It is meant for cibsecret.
+	// ifValue is the argument of --if-value, or "" if the option is not given. With this option, -p replaces a
+	// parameter only if the parameter still has this value. The option is intended for cibsecret.
 	ifValue string
 
 	verb                              string
@@ -316,8 +317,8 @@ func (k *invocation) do(v verb) error {
 	return k.runAndConfirm(v)
 }
 
-// runAndConfirm runs a command. If an editing command finds nothing to change, runAndConfirm sends an
-// empty write in its place. [cibsource.Confirm] explains why.
+// runAndConfirm runs a command. If a command that edits the configuration succeeds without writing anything,
+// runAndConfirm sends an empty write to the CIB. [cibsource.Confirm] explains why that write is needed.
 func (k *invocation) runAndConfirm(v verb) error {
 	if err := v.run(k); err != nil || !v.edits || k.written {
 		return err

@@ -178,8 +178,8 @@ func TestUniqueCloneChildCanBeNamedWithoutInstanceNumber(t *testing.T) {
 	}
 }
 
-// A ban with --promoted and --lifetime must have role=Promoted on its rule. Otherwise the ban would stop the instance
-// instead of demoting it.
+// This test checks that --ban with --promoted and --lifetime puts role=Promoted on the rule inside the constraint.
+// Without the role on the rule, the ban would stop the promoted instance instead of demoting it.
 func TestTemporaryBanOfPromotedRoleNamesTheRoleInItsRule(t *testing.T) {
 	b := newRunningFixture(t)
 	b.must("-r stores -B -N beta --promoted --lifetime=PT1H")

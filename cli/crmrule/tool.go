@@ -116,8 +116,8 @@ func (o *options) show(id string, v verdict) {
 	o.out.Printf("Rule %s %s\n", id, v.text)
 }
 
-// A verdict is the result of checking one rule. If the rule could not be checked, the field problem
-// says why.
+// A verdict is the result of checking one rule. If the rule could not be checked, the "problem" field holds the
+// reason.
 type verdict struct {
 	code          exit.Code
 	text, problem string

@@ -114,8 +114,9 @@ func (c *invocation) loadClusterCIB(ctx context.Context) (*etree.Element, error)
 	return root, nil
 }
 
-// loadLatestCIB returns the real CIB once it contains every acknowledged write. A shadow copy must not be made from
-// an outdated CIB, because committing it would undo the newer writes.
+// loadLatestCIB waits until this node's copy of the real CIB contains every acknowledged write, and then returns
+// that CIB. A shadow copy must not be made from an outdated CIB, because committing the shadow copy would undo the
+// newer writes.
 func (c *invocation) loadLatestCIB(ctx context.Context) (*etree.Element, error) {
 	store, err := cibsource.Open(c.real)
 	if err != nil {

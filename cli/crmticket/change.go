@@ -112,9 +112,10 @@ func (c *invocation) modifyTicket(ctx context.Context) error {
 // replaceTries limits how often a replacement is repeated because of concurrent changes.
 const replaceTries = 20
 
-// replaceTicket deletes attributes of a ticket, which can only be done by replacing the whole
-// ticket_state element. The write fails if the element has changed since it was read, and is then
-// recomputed. Otherwise the write could undo a concurrent revocation.
+// replaceTicket deletes attributes of a ticket. The only way to do so is to replace the whole ticket_state
+// element. The replacement is conditional: if the element has changed after it was read, the write fails, and
+// replaceTicket reads the element again and retries. An unconditional write could undo a concurrent revocation of
+// the ticket.
 func (c *invocation) replaceTicket(ctx context.Context) error {
 	for range replaceTries {
 		recorded := c.storedStates()

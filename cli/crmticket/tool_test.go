@@ -123,8 +123,8 @@ func TestGrantAndRevokeRequireForce(t *testing.T) {
 	}
 }
 
-// A ticket manager such as booth grants a ticket and sets its own attributes in a single
-// call.
+// This test checks that a single call can both grant a ticket and set custom attributes on the ticket. Ticket
+// managers such as booth call the tool in this way.
 func TestTicketIsGrantedWithAttributes(t *testing.T) {
 	b := newFixture(t)
 	before := time.Now().Unix()

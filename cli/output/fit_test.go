@@ -11,7 +11,8 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// The output omits attributes that the installed schemas do not know.
+// This test checks that the XML output omits the attributes that the schemas installed on the machine do not
+// define.
 func TestOutputMatchesInstalledSchemas(t *testing.T) {
 	const full = `<resources><clone id="c" maintenance="false"><resource id="r" orphaned="false" removed="false" description="d"/></clone></resources>`
 	for files, want := range map[string]string{

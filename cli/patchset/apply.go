@@ -71,9 +71,9 @@ func Apply(root, diff *etree.Element) (*etree.Element, error) {
 	return result, nil
 }
 
-// isNativeFormat reports whether a patchset is in the format of package cib/patch instead of
-// Pacemaker's format. Earlier versions of our crm_diff wrote such patchsets. They are recognized by a
-// deletion that follows another kind of change, because Pacemaker always lists deletions first.
+// isNativeFormat reports whether a patchset is in the format of package cib/patch instead of Pacemaker's format.
+// Users might have saved such patchsets with the crm_diff of an older Quorate release. Pacemaker always lists
+// deletions first, so a deletion that follows another kind of change identifies the cib/patch format.
 func isNativeFormat(diff *etree.Element) bool {
 	other := false
 	for change := range document.Children(diff, "change") {
@@ -93,11 +93,13 @@ type placement struct {
 	what     etree.Token
 }
 
-// movedComments maps each "move" change in a patchset to the XML comment that it moves, if any. Call it before
-// applying any change, because comments have no ID and can be found only by their index.
+// movedComments finds the XML comments that a patchset moves. The result maps each "move" change to its comment,
+// or to nil if the change does not move a comment. Call movedComments before applying any change, because comments
+// have no ID and can be found only by their index.
 //
-// The change's target index is also the comment's index in the old document. A comment counts as moved only because
-// its siblings have moved around it.
+// A "move" change gives only the index in the new document. For a comment, the index in the old document is the
+// same: a patchset lists a comment as moved only when the comment has kept its index while its siblings have
+// moved.
 func movedComments(top, diff *etree.Element) map[*etree.Element]*etree.Comment {
 	comments := map[*etree.Element]*etree.Comment{}
 	for change := range document.Children(diff, "change") {
@@ -158,8 +160,9 @@ func applyChange(top, change *etree.Element, comment *etree.Comment) (placement,
 	return placement{}, ErrMismatch
 }
 
-// modify copies the attributes of result to e. If the change has a list of attributes, the others keep their present values.
-// Pacemaker replaces them too, which reverts any change that was made after the patchset was created.
+// modify copies the attributes of result to e. If list names the attributes that have changed, all other
+// attributes of e keep their current values. This differs from Pacemaker, which overwrites all attributes and
+// thereby reverts any change that was made after the patchset was created.
 func modify(e, result, list *etree.Element) {
 	isListed := func(name string) bool {
 		return document.Child(list, "change-attr") == nil || document.ChildWith(list, "change-attr", "name", name) != nil
@@ -167,7 +170,8 @@ func modify(e, result, list *etree.Element) {
 	former := e.Attr
 	e.Attr = nil
 	for _, a := range result.Attr {
-		// Set the unlisted attributes too, so that the order is that of the result. They are corrected below.
+		// Also set the attributes that are not listed as changed, so that e gets the same attribute order as
+		// result. The loop below restores their previous values.
 		if isListed(a.FullKey()) || slices.ContainsFunc(former, func(o etree.Attr) bool { return o.FullKey() == a.FullKey() }) {
 			document.Set(e, a.FullKey(), a.Value)
 		}
@@ -179,8 +183,9 @@ func modify(e, result, list *etree.Element) {
 	}
 }
 
-// find returns the first XML node at a path such as /cib/configuration/nodes/node[@id='1'].
-// Comments have no ID, so commentAt, if not negative, selects a comment by its position.
+// find returns the first XML node at a path such as /cib/configuration/nodes/node[@id='1']. Comments have no ID,
+// so a path cannot select a particular comment. If commentAt is not negative, find therefore selects the comment
+// at that position.
 func find(top *etree.Element, path string, commentAt int) etree.Token {
 	var found etree.Token = top
 	for rest := strings.TrimPrefix(path, "/"); ; {

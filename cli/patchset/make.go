@@ -92,10 +92,10 @@ func position[T any](list []item[T], i int) int {
 	return n
 }
 
-// detectMove reports whether an item's position differs between the old list, where it has index i,
-// and the new list, where it has index j. If so, it sets the item's skip flag in the list where its
-// position is higher. Later comparisons then ignore the item, so that its siblings do not appear to
-// have moved too.
+// detectMove reports whether an item has a different position in the old list and in the new list. The item has
+// index i in the old list and index j in the new list. If the positions differ, detectMove sets the item's skip
+// flag in the list in which the item has the higher position. Later comparisons then ignore the item, which
+// prevents its siblings from appearing to have moved too.
 func detectMove[O, N any](old []item[O], i int, now []item[N], j int) bool {
 	from, to := position(old, i), position(now, j)
 	if from > to {
@@ -155,8 +155,10 @@ func (m *maker) compare(a, b *etree.Element, path string) {
 	}
 }
 
-// matchChildren matches old children to new ones and returns the indexes in both directions, with -1 for no
-// match. Elements match by tag and ID, references by tag and target, and comments by position and text.
+// matchChildren pairs the old children of an element with its new children. The first result gives the new index
+// of each old child, and the second gives the old index of each new child. An index of -1 means that there is no
+// match. An ordinary element is matched by its tag and ID, an element with an id-ref by its tag and the target of
+// the reference, and a comment by its position and text.
 func matchChildren(old, now []item[etree.Token]) (partner, back []int) {
 	free := map[string][]int{}
 	back = make([]int, len(now))

@@ -12,9 +12,9 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// referenceAttrs lists the attributes that identify an element that has an id-ref instead of an id. They cannot be
-// part of a change's path, because Pacemaker supports only id there. They are copied to the <change> element instead,
-// where Pacemaker ignores them.
+// referenceAttrs lists the attributes that identify a reference, which is an element with an id-ref instead of an
+// id. These attributes cannot be part of a change's path, because the only attribute that Pacemaker supports in a
+// path is id. They are copied to the <change> element instead, where Pacemaker ignores them.
 var referenceAttrs = []string{"id-ref", "name"}
 
 // isReference reports whether an XML node is an empty element that has an id-ref instead of an id.
@@ -66,9 +66,9 @@ func unmatchRepeatedReferences(old []item[etree.Token], partner, back []int) {
 
 // findTarget returns the XML node to which a change applies, or nil.
 //
-// An element without an id is normally identified by the id-ref and name attributes of the <change> element. Other
-// tools do not write these attributes. In that case findTarget looks for an id-ref element with the right tag, and
-// returns an error if there are several.
+// An element without an id is normally identified by the id-ref and name attributes of the <change> element.
+// Patchsets from other tools lack these attributes. For such a patchset, findTarget looks for an element that has
+// an id-ref and the tag that the path names. It returns an error if there are several such elements.
 func findTarget(top, change *etree.Element, commentAt int) (etree.Token, error) {
 	path := document.Get(change, "path")
 	first := find(top, path, commentAt)

@@ -26,7 +26,7 @@ import (
 	"github.com/quorate/quorate/cli/stonith"
 )
 
-// Tools lists the tools.
+// Tools returns the tools that scripts and agents call frequently.
 func Tools() []cli.Tool {
 	return slices.Concat(
 		cibtool.Tools(cibtool.Options{Schedule: simulate.Verify}),

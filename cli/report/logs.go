@@ -68,7 +68,8 @@ func (c *collector) addChanges() {
 	c.addMasked("changes.log", []byte(strings.Join(lines, "")), c.now)
 }
 
-// logFiles returns the log files named in corosync.conf and Pacemaker's default log files.
+// logFiles returns the paths of the log files to collect. These are the files in Pacemaker's default log
+// directory, and any log files that corosync.conf names.
 func (c *collector) logFiles() []string {
 	found, _ := filepath.Glob(filepath.Join(c.io.Paths.LogDir(), "*.log")) // fails only for a bad pattern
 	text, err := os.ReadFile(c.io.Paths.CorosyncConf())

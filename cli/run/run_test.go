@@ -25,8 +25,8 @@ import (
 	"github.com/quorate/quorate/cli"
 )
 
-// The test binary also serves as a fake daemon. It records its start, reports readiness, and records its
-// stop on SIGTERM.
+// TestMain runs the tests or, if RUN_TEST_DAEMON is set, makes the test binary act as a fake daemon. The fake
+// daemon records a "start" event, reports readiness, waits for SIGTERM, and then records a "stop" event.
 func TestMain(m *testing.M) {
 	if os.Getenv("RUN_TEST_DAEMON") == "" {
 		os.Exit(m.Run())

@@ -115,8 +115,9 @@ func (c *child) awaitReady(ctx context.Context) bool {
 // the daemon. A daemon that exits with daemon.ExitFinal is not restarted.
 func (c *child) supervise() {
 	defer close(c.done)
-	// Keep this OS thread alive by locking the goroutine to it. Linux sends a child its parent-death
-	// signal when the forking thread exits, even if the parent process is still running.
+	// Lock this goroutine to its OS thread, to keep the thread alive. Linux sends the parent-death signal to a
+	// child process as soon as the thread that forked the child exits, even if the parent process is still
+	// running.
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
 	wait := firstBackoff

@@ -18,14 +18,17 @@ import (
 const (
 	// diskTimeout is how long to wait for the first disk to appear. By default, sbd waits just as long.
 	diskTimeout = 2 * time.Minute
-	// senderGrace is the time that a sender gets after msgwait to see that its poison pill is still there.
+	// senderGrace is extra waiting time after msgwait has passed. It lets the node that wrote a poison pill check
+	// that the pill is still on the disk.
 	senderGrace = 2 * time.Second
 )
 
-// awaitFencing waits until a fencing of this node can have completed, and returns a line that says what it did.
+// awaitFencing checks whether this node's slot holds a poison pill. If so, it waits long enough for the node that
+// wrote the pill to complete the fencing. It returns a message that describes what it did.
 //
-// It runs before the sbd daemon, which clears the node's slot when it starts. If sbd did that within msgwait,
-// fence_quorate_sbd would write the poison pill again, and the node would be reset after every boot.
+// awaitFencing must run before the sbd daemon starts, because sbd clears the node's slot at startup. If sbd
+// cleared the slot before msgwait had passed, fence_quorate_sbd would write the poison pill again, and the node
+// would be reset after every boot.
 func awaitFencing(ctx context.Context, s sbd.Settings) string {
 	if s.CleanStart || s.Delay < 0 {
 		return "sbd is configured not to clear a poison pill early"

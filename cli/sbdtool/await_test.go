@@ -31,7 +31,10 @@ func diskWithSlot(t *testing.T) sbd.Settings {
 	return sbd.Settings{Devices: []string{path}, Node: "one"}
 }
 
-// The target boots in less than msgwait. Its stand-in for sbd clears the slot at each start, as the real one does.
+// This test checks that a node that reboots in less than msgwait is reset only once. A sender writes a poison pill
+// to the node's slot. On each simulated boot, the node calls awaitFencing and then clears the slot, as the sbd
+// daemon does at startup. The sender must complete the fencing before the slot is cleared, or it would write the
+// pill again.
 func TestFencingCompletesBeforeFakeSBDClearsPill(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, sent := diskWithSlot(t), make(chan error, 1)

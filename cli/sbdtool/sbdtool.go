@@ -23,8 +23,8 @@ import (
 const (
 	short = "manage the shared disks that SBD uses to fence nodes"
 	verbs = "create | dump | list | allocate NODE | message NODE MESSAGE | beside | await"
-	// exitFailUnit is the exit code that makes systemd mark a unit as failed when this tool runs as
-	// the unit's ExecCondition. With exit code 1, systemd would just skip the unit.
+	// exitFailUnit is the exit code for a failure when this tool runs as the ExecCondition of a systemd unit. It
+	// makes systemd mark the unit as failed. With exit code 1, systemd would just skip the unit.
 	exitFailUnit = 255
 )
 

@@ -101,8 +101,8 @@ func describeValuesAndDefault(o *options.Option) string {
 	return strings.Join(words, ", ")
 }
 
-// extraNotes returns sentences to append to an option's description. One gives the option's name in
-// Pacemaker 3, if that differs. The other explains why the option has no effect, if that is the case.
+// extraNotes returns up to two sentences to append to an option's description. If the option has a different name
+// in Pacemaker 3, one sentence gives that name. If the option has no effect, one sentence explains why.
 func extraNotes(o *options.Option) string {
 	var list []string
 	if o.Newer != "" {

@@ -22,8 +22,8 @@ import (
 	"github.com/quorate/quorate/pengine/simulate"
 )
 
-// apiVersion is the version of the XML output. It is the API version of Pacemaker as of
-// July 2026, whose behavior the scheduler follows.
+// apiVersion is the version of the XML output. It equals the API version that Pacemaker had in July 2026, because
+// the scheduler follows the behavior of that Pacemaker version.
 const apiVersion = "2.42"
 
 // Tools returns the crm_simulate tool.

@@ -35,9 +35,9 @@ type textOutput struct {
 	out, err io.Writer
 }
 
-// Error implements [simulate.Output]. It flushes the buffered output and then prints the error. The
-// header of a list that has no items yet is not flushed, so it appears after the error, as in
-// Pacemaker's crm_simulate.
+// Error implements [simulate.Output]. It flushes the buffered output and then prints the error. If a list has been
+// started but has no items yet, its header stays in the buffer. That header then appears after the error, as it
+// does in Pacemaker's crm_simulate.
 func (t *textOutput) Error(line string) {
 	_, _ = io.WriteString(t.out, t.TakeItems())
 	_, _ = io.WriteString(t.err, quote.Line(line)+"\n")
@@ -141,9 +141,9 @@ func writeCIB(path string, root *etree.Element) error {
 	return cibsource.Overwrite(path, text)
 }
 
-// withOriginalSchema returns a simulated CIB in the form in which it should be saved. The simulation
-// upgrades the configuration to the newest schema, which older tools and nodes cannot read. The result
-// therefore combines the original configuration with the simulated status.
+// withOriginalSchema returns the CIB to save after a simulation. The simulation upgrades the configuration to the
+// newest schema, which older tools and nodes cannot read. The returned CIB therefore combines the original
+// configuration with the simulated status.
 func (f *flags) withOriginalSchema(root *etree.Element) *etree.Element {
 	if f.original == nil || document.Get(f.original, "validate-with") == document.Get(root, "validate-with") || f.o.Inject.Watchdog != "" {
 		return root

@@ -25,8 +25,9 @@ func Verify(root *etree.Element) (errors, warnings []string) {
 	if err != nil {
 		return []string{err.Error()}, nil
 	}
-	// Drop the schema upgrade's warning about ACLs, which would make crmsh refuse to commit. The
-	// warning concerns only the upgraded copy, and the cluster enforces ACLs on the stored CIB.
+	// Drop the warning about ACLs that the schema upgrade produces, because crmsh would refuse to commit if it saw
+	// the warning. The warning applies only to the upgraded copy of the CIB. It is irrelevant to the cluster,
+	// which enforces ACLs on the stored CIB.
 	notes := slices.DeleteFunc(up.Notes, func(note string) bool { return note == schema.ACLNote })
 	return r.Errors, slices.Concat(notes, r.Warnings, fencing.Problems(up.CIB, now))
 }

@@ -24,9 +24,9 @@ func (v *View) shownFailures() []*status.FailedOp {
 	return v.filterSelected(show.ShownFailures(v.Cluster))
 }
 
-// probesMissingAgentEverywhere returns the failed probes of resources whose agent or service is
-// missing on every online node. Other probes with a "not installed" result are not shown as failures,
-// because the resource can still run on another node.
+// probesMissingAgentEverywhere returns the failed probes of each resource whose agent or service is missing on
+// every online node. If the agent or service is missing on only some nodes, the "not installed" probe results are
+// not shown as failures, because the resource can still run on another node.
 func (v *View) probesMissingAgentEverywhere() []*status.FailedOp {
 	reported := show.ShownFailures(v.Cluster)
 	type place struct {

@@ -56,9 +56,10 @@ func (v *View) shutdownBlockersText(n *status.Node) string {
 	return "waiting for " + strings.Join(list, "; ")
 }
 
-// whyRunning describes a resource that is delaying a node's shutdown. If the resource failed to stop, it returns the
-// reason and advice. If not, it returns the resource's ID, or "" for an unmanaged resource, which does not delay a
-// shutdown.
+// whyRunning describes a resource that is still active on a node that is shutting down. If the resource failed to
+// stop, the description includes the cause of the failure and advice. Otherwise the description is just the
+// resource's ID. It is "" for an unmanaged resource without a failed stop, because such a resource does not delay
+// the shutdown.
 func (v *View) whyRunning(r *status.Resource, n *status.Node) string {
 	for _, f := range v.Cluster.Failed {
 		if f.Rsc == r && f.Node == n && f.Task == "stop" {

@@ -51,7 +51,8 @@ type View struct {
 	Fencing []crmd.FenceEvent
 	// FencingUnknown is set if the fencing history could not be fetched.
 	FencingUnknown bool
-	// Blocks, if set, returns the scheduler's warnings about blocked actions. It is called only if they are shown.
+	// Blocks is an optional function that returns the scheduler's warnings about blocked actions. It is called
+	// only if the output includes those warnings.
 	Blocks func() []string
 }
 

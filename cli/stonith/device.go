@@ -93,8 +93,9 @@ func (o *options) query(ctx context.Context, io *cli.IO) error {
 // maxConcurrentQueries is the maximum number of devices that are queried at once.
 const maxConcurrentQueries = 8
 
-// confirmTargets returns those of the named devices that can fence a node. If a device has no
-// static target list, confirmTargets runs its fence agent to find out.
+// confirmTargets filters a list of device names, and keeps the devices that can fence the given node. If a device
+// has no static target list, confirmTargets runs the device's fence agent to find out whether the device can fence
+// the node.
 func (o *options) confirmTargets(ctx context.Context, io *cli.IO, names []string, node string) ([]string, error) {
 	devices, err := localDevices(ctx, io)
 	f, faults := localFencer(io), make([]error, len(devices))

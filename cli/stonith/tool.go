@@ -206,8 +206,10 @@ func (o *options) askController(ctx context.Context, io *cli.IO, c crmd.Controll
 	return o.showHistory(ctx, io, c)
 }
 
-// warnIfNoQuorum warns that a partition without quorum fences with its own copy of the configuration. It cannot know
-// whether the majority has changed an outlet since. The request is not refused, because an administrator may need it.
+// warnIfNoQuorum prints a warning if the local partition has no quorum. Such a partition fences with its own copy
+// of the configuration, which might be outdated. For example, the majority partition might have assigned a
+// different power outlet to the target after the split. The tool still sends the fencing request, because an
+// administrator might need to fence without quorum.
 func (o *options) warnIfNoQuorum(ctx context.Context, io *cli.IO, c crmd.Controller) {
 	if st, err := c.Status(ctx); err == nil && !st.Quorate && !o.quiet && o.as != "xml" {
 		_, _ = fmt.Fprintf(io.Stderr, "stonith_admin: warning: this partition has no quorum, so its fence devices "+
@@ -237,7 +239,8 @@ func (o *options) fence(ctx context.Context, c crmd.Controller, action string) e
 		why, code = "Timer expired", exit.Timeout
 	case ok && failed.Cause != "":
 		code = codeOf(fencing.Cause(failed.Cause))
-	// A DC of an older release sends no cause code, so match its error text.
+	// A DC that runs an older Quorate release does not send a code for the cause, so recognize the cause by the
+	// error text.
 	case ok && strings.Contains(why, "no fence device"):
 		code = exit.NoSuch
 	}

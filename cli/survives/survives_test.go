@@ -20,7 +20,7 @@ import (
 	"github.com/quorate/quorate/internal/paths"
 )
 
-// The scripts support these commands:
+// TestScripts runs the data-driven test scripts in testdata. The scripts support these commands:
 //
 //	cluster nodes=N [online=N]  a CIB with the input as its configuration; armed=N nodes have a watchdog
 //	ring nodes=N [links=N]      a corosync.conf with the input as its quorum section

@@ -116,8 +116,8 @@ func (t *Transition) number() int {
 	return n
 }
 
-// Members returns the given resource IDs, plus the IDs of the primitives inside any groups and clones
-// among them. It takes the configuration from the last scheduler input.
+// Members returns the given resource IDs. For each ID that names a group or a clone, the result also includes the
+// IDs of the primitives inside that group or clone. Members reads the configuration from the last scheduler input.
 func (t *Timeline) Members(ids []string) []string {
 	all := slices.Clone(ids)
 	if len(t.Transitions) == 0 {

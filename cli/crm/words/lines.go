@@ -62,9 +62,10 @@ func (j *Joiner) Begun() string { return j.cmd.Text }
 
 // Add adds the next line and returns the commands that the line completes.
 //
-// If a comment line follows a trailing backslash, it is unclear whether the command has ended. The
-// user may have commented out a clause in the middle of the command, or its last clause. The command
-// is taken to continue only if the line after the comment is indented.
+// A comment line after a trailing backslash is ambiguous. The user might have commented out a clause in the middle
+// of the command, so that the command continues below. Or the user might have commented out the last clause, so
+// that the command has ended. Add assumes that the command continues only if the line after the comment is
+// indented.
 func (j *Joiner) Add(line string) []Command {
 	j.line++
 	text := strings.TrimSpace(line)
