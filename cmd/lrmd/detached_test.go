@@ -138,9 +138,9 @@ func TestStopEndsDetachedProcessAfterACrash(t *testing.T) {
 	}
 }
 
-// When a migration fails, lrmd must kill the processes that it left on the source node. The cluster stops the
-// resource on the target node right after the failure. A leftover process could complete the migration later, and the
-// resource would then be running on the target again.
+// This test checks that lrmd kills the processes that a failed migrate_to action leaves behind on the source node.
+// Right after the failure, the cluster stops the resource on the target node. If a leftover process completed the
+// migration later, the resource would be running on the target node again.
 func TestFailedMigrationLeavesNoProcesses(t *testing.T) {
 	for name, then := range map[string]string{"timeout": "sleep 1000", "error": "exit 1"} {
 		t.Run(name, func(t *testing.T) {
@@ -173,7 +173,9 @@ func TestHarmlessDetachedProcessesAreNotKilled(t *testing.T) {
 			n, call := detach(t, action, then, 2*time.Second)
 			n.result(call)
 			path, _ := n.fifo()
-			// The reload reports an invalid parameter, so that no further stop runs with its parameters.
+			// Run a reload that starts a second detached process and then fails with exit code 2 (invalid
+			// parameter). Because of that exit code, lrmd does not run an additional stop with the parameters of
+			// the reload.
 			n.result(n.execute(lrmd.Op{
 				Resource: "db", Action: "reload", Timeout: time.Minute,
 				Params: map[string]string{"dir": n.root, "fifo": path, "in": "reload", "then": "exit 2"},

@@ -17,7 +17,8 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// onceSlowAgent waits for an exit code on its first call. Like many real agents, it succeeds at once on later calls.
+// onceSlowAgent is a resource agent that blocks on its first call, until the test sends it an exit code through a
+// FIFO. Like many real agents, it succeeds immediately on later calls.
 const onceSlowAgent = `#!/bin/sh
 mkdir "$OCF_RESKEY_began.once" || exit 0
 echo $PPID >"$OCF_RESKEY_began"

@@ -200,7 +200,8 @@ func TestDaemonRecoversAfterSIGKILL(t *testing.T) {
 			t.Error("the monitor did not resume")
 		}
 	}
-	// A monitor that outlived the test would wait forever to open the FIFO.
+	// Stop the daemon cleanly, to end the recurring monitor. If a monitor process outlived the test, it would
+	// block forever while opening the FIFO.
 	if err := n.cmd.Process.Signal(syscall.SIGTERM); err != nil {
 		t.Fatal(err)
 	}
@@ -216,8 +217,8 @@ func died(fd, ms int) bool {
 	}
 }
 
-// An administrator may start or stop resources while the cluster is down for maintenance. After
-// a clean restart, lrmd must therefore have no operation history.
+// This test checks that lrmd has no operation history after a clean stop and restart. The old history could be
+// wrong, because an administrator might start or stop resources by hand while the cluster is down for maintenance.
 func TestCleanRestartClearsOperationHistory(t *testing.T) {
 	n := newNode(t)
 	w := n.startWatch()
@@ -310,8 +311,9 @@ func BenchmarkOperation(b *testing.B) {
 	}
 }
 
-// A running fence agent must not outlive lrmd. On a clean stop, lrmd kills the agent. After a
-// crash, the restarted lrmd kills it. In both cases the controller then runs the agent again.
+// This test checks that a fence agent is killed if lrmd exits while the agent is running. If lrmd stops cleanly,
+// it kills the agent before exiting. If lrmd crashes, the restarted lrmd kills the agent. In both cases, the
+// controller then runs the agent again.
 func TestFenceAgentIsKilledAfterStopOrCrash(t *testing.T) {
 	for _, sig := range []syscall.Signal{syscall.SIGKILL, syscall.SIGTERM} {
 		n := newNode(t)

@@ -15,8 +15,9 @@ import (
 	"github.com/quorate/quorate/cli/quick"
 )
 
-// The shell completion scripts run a tool to get its completions. They must do so only for tools
-// that support completion, because any other tool might execute the request as a real command.
+// This test checks that the shell completion scripts list only tools that support completion. The scripts get
+// their suggestions by running the tool with a completion request. A tool without completion support might execute
+// that request as a real command.
 func TestCompletionScriptsListOnlySupportedTools(t *testing.T) {
 	zsh, err := os.ReadFile("../../dist/completions/_quorate")
 	if err != nil {

@@ -32,7 +32,8 @@ func setup(fs *flag.FlagSet) func(ctx context.Context, env *daemon.Env) error {
 		if err := os.MkdirAll(env.Paths.RunDir(), 0o755); err != nil {
 			return err
 		}
-		// The controller stops feeding the watchdog if this daemon stays unresponsive, as it does when it is paged out.
+		// Lock this daemon's memory while the watchdog is in use. If the daemon were paged out, it could stay
+		// unresponsive for so long that the controller would stop feeding the watchdog.
 		stop := realtime.LockWhileExists(env.Log, env.Paths.Abs(paths.WatchdogDeadline))
 		defer stop()
 		bus, err := client.Dial(env.Paths.Socket("messagingd"))

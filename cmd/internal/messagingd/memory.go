@@ -31,7 +31,8 @@ const (
 // lockMemory locks the daemon's pages in memory, because swapping them in could block on a hung
 // disk. It reports whether it succeeded.
 func lockMemory(log *slog.Logger) bool {
-	// If the limit cannot be raised, the daemon may still be exempt from it.
+	// Ignore a failure to raise the limit on locked memory. Locking can still succeed, because the daemon might be
+	// exempt from the limit.
 	_ = unix.Setrlimit(unix.RLIMIT_MEMLOCK, &unix.Rlimit{Cur: unix.RLIM_INFINITY, Max: unix.RLIM_INFINITY})
 	err := realtime.LockMemory()
 	if err != nil {
@@ -42,8 +43,8 @@ func lockMemory(log *slog.Logger) bool {
 	return err == nil
 }
 
-// releaseMemory returns memory to the operating system after a burst of messages. The
-// runtime cannot do that by itself while the pages are locked.
+// releaseMemory returns unused memory to the operating system after a burst of messages. The Go runtime cannot
+// release memory by itself while the daemon's pages are locked.
 func releaseMemory(ctx context.Context, log *slog.Logger, locked bool) {
 	if os.Getenv("GOGC") == "" {
 		debug.SetGCPercent(gcPercent)
