@@ -50,9 +50,9 @@ type Keeper struct {
 	checked time.Time
 }
 
-// Get implements [tls.Config.GetCertificate]. While the administrator replaces the
-// certificate and the key, the two files may not match. Until they do, Get returns the
-// last valid pair.
+// Get implements [tls.Config.GetCertificate]. While the administrator is replacing the certificate file and the
+// key file, the two files might not match each other. Until they match again, Get returns the last valid
+// certificate and key.
 func (k *Keeper) Get(*tls.ClientHelloInfo) (*tls.Certificate, error) {
 	k.mu.Lock()
 	defer k.mu.Unlock()

@@ -124,9 +124,9 @@ func (p *past) lookUp(inputs []records.Input) (list []*view.Moment, wanted []rec
 	return list, wanted
 }
 
-// loadInputsInBackground loads the saved scheduler inputs that pages have requested, newest first.
-// It works on each request for only a short time, and an open page asks again for whatever is still
-// missing. Loading therefore stops soon after the user leaves the page.
+// loadInputsInBackground loads the saved scheduler inputs that pages have requested, newest first. It spends only
+// a short time on each request, and then drops the rest of the request. A page that is still open repeats its
+// request for the inputs that are missing. As a result, loading stops soon after the user leaves the page.
 func (f *Feed) loadInputsInBackground(ctx context.Context) {
 	for {
 		select {

@@ -39,8 +39,8 @@ func (p *poller) poll(ctx context.Context) {
 	defer cancel()
 	wg.Go(func() { errRing = storeOnSuccess(&p.Ring)(p.Bus.Status(ctx)) })
 	wg.Go(func() { errController = p.askController(ctx, epoch) })
-	// Query the CIB daemon now and then to detect a hang. The watch alone would not reveal one,
-	// because it stays open.
+	// Query the CIB daemon periodically to detect whether it is hung. The watch on the CIB cannot detect that,
+	// because the watch stays open even if the daemon hangs.
 	if errCIB == nil && p.round%slowPolls == 0 {
 		_, errCIB = p.Store.Do(ctx, cib.Request{Op: cib.OpQuery, NoChildren: true})
 	}

@@ -19,8 +19,8 @@ import (
 	"github.com/quorate/quorate/internal/value"
 )
 
-// newValidator turns the predicate ok into a validation function. The error for an invalid value is
-// "This must be WHAT."
+// newValidator turns the predicate ok into a validation function. The argument "what" describes the valid values
+// for the error message. For example, "a whole number" yields the message "This must be a whole number."
 func newValidator(what string, ok func(string) bool) func(string) error {
 	return func(v string) error {
 		if ok(v) || v == secret.Placeholder {

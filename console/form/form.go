@@ -200,8 +200,8 @@ func plainSets(owner *etree.Element, tag string) []*etree.Element {
 	})
 }
 
-// addRemainingFields appends a form field for each of the owner element's nvpairs that has no field
-// yet. It returns the extended list of fields.
+// addRemainingFields appends a form field for each nvpair of the owner element, unless the list already has a
+// field for that nvpair. It returns the extended list.
 func (f *Form) addRemainingFields(known []*Field, prefix string, owner *etree.Element, tag string) []*Field {
 	for _, set := range plainSets(owner, tag) {
 		for nv := range document.Children(set, "nvpair") {

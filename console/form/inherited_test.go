@@ -67,8 +67,9 @@ func TestEditedValueTakesEffect(t *testing.T) {
 	}
 }
 
-// When the user adds a monitor to a resource, the monitor that the resource inherits from its template must stay in
-// effect. This is not automatic, because the scheduler ignores a template's monitors once the resource has its own.
+// This test checks that a monitor that a resource inherits from its template stays in effect when the user adds
+// another monitor to the resource. The form must handle this case explicitly, because the scheduler ignores the
+// template's monitors as soon as the resource has a monitor of its own.
 func TestAddedMonitorKeepsTheMonitorOfTheTemplate(t *testing.T) {
 	web := editWeb(t, `<template id="base" class="ocf" provider="pacemaker" type="Dummy">`+
 		`<operations><op id="base-monitor" name="monitor" interval="10s"/></operations></template>`+

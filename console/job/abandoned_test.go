@@ -16,9 +16,13 @@ import (
 	"github.com/quorate/quorate/console/plan"
 )
 
-// The console stops a resource and then dies, so the controllers must deal with the unconfirmed change at its
-// deadline. If the stop was part of a restart, they must roll it back only if that overwrites no later change. If the
-// stop was waiting for the user's confirmation, they must roll it back in any case.
+// This test checks what happens to a pending change if the console dies before finishing it. The console sets a
+// resource's target-role to Stopped with an automatic rollback. In most cases, another client then changes the
+// configuration. Finally, the test does what the controllers do when the rollback deadline passes.
+//
+// If the stop was the first half of a restart, it must be rolled back unless the rollback would overwrite the
+// other client's change. If the stop was an ordinary change that awaited the user's confirmation, it must always
+// be rolled back.
 func TestAbandonedRestartKeepsLaterChanges(t *testing.T) {
 	const stop = `<nvpair id="role" value="Stopped"/>`
 	for name, tc := range map[string]struct {

@@ -59,7 +59,8 @@ func Keep(ctx context.Context, store cib.Store, id string) error {
 	return errors.New("The change was not confirmed, because the configuration keeps changing. Try again.")
 }
 
-// isOutdated reports whether the CIB has refused a patchset because it was computed from an earlier version.
+// isOutdated reports whether err means that the CIB daemon refused a patchset because the patchset was computed
+// from an earlier CIB version.
 func isOutdated(err error) bool {
 	refusal, ok := errors.AsType[*cib.Error](err)
 	return ok && refusal.Code == cib.CodeOld
@@ -110,16 +111,16 @@ func sendWithRetry(ctx context.Context, store cib.Store, req cib.Request) (res c
 	return res, fmt.Errorf("the change may or may not have been applied; check the History page: %w", err)
 }
 
-// compareAndSwap replaces the old configuration with the new one, unless someone else has
-// changed the configuration. It sends a patchset, which applies to exactly one CIB version.
-// Status updates also change the version, so if only the status has changed, it retries with the
-// new version.
+// compareAndSwap replaces the configuration in root with the configuration in next, unless another client has
+// changed the configuration in the meantime. It sends a patchset, which applies to exactly one CIB version. Status
+// updates also change the CIB version, so they too can cause the patchset to be refused. If only the status has
+// changed, compareAndSwap retries with the new version.
 func compareAndSwap(ctx context.Context, store cib.Store, root, next *etree.Element) (epoch uint64, err error) {
 	was := operation.VersionOf(root)
 	diff := patch.Make(root, next)
 	if diff == nil {
-		// The CIB already has the change, but it may come from an earlier write that was never
-		// acknowledged. Send an empty patch to get an acknowledgment.
+		// The CIB already contains the change. However, the change might come from an earlier write that was never
+		// acknowledged, so send an empty patch to get an acknowledgment.
 		empty := document.Compact(document.New("diff", "format", "2"))
 		_, err := sendWithRetry(ctx, store, cib.Request{Op: cib.OpApplyPatch, Data: empty})
 		return was.Epoch, err
@@ -144,9 +145,9 @@ func compareAndSwap(ctx context.Context, store cib.Store, root, next *etree.Elem
 	return 0, errors.New("the change was not applied because the cluster status keeps changing; try again")
 }
 
-// write applies a plan step's change to the CIB. It fails if someone else has changed the
-// configuration in the meantime. That check is skipped for a step that reverts a temporary change,
-// and after the job has fenced a node.
+// write applies the change of one plan step to the CIB. It fails if another client has changed the configuration
+// in the meantime. This check is skipped in two cases: if the step reverts a temporary change, and if the job has
+// already fenced a node.
 func (j *Job) write(ctx context.Context, step plan.Step, span time.Duration) error {
 	root, err := read(ctx, j.feed.Store, false)
 	if err != nil {
@@ -183,10 +184,10 @@ func (j *Job) write(ctx context.Context, step plan.Step, span time.Duration) err
 	return err
 }
 
-// endTrial is called when the job cannot revert a temporary change as planned, because another client has made a
-// conflicting change. It rolls the temporary change back now if no later change would be lost, and otherwise makes it
-// permanent. Either way, the automatic rollback is no longer pending, so it cannot overwrite the other client's
-// change later.
+// endTrial ends a temporary change that the job cannot revert as planned, because another client has made a
+// conflicting change. If rolling the temporary change back would lose no later change, endTrial rolls it back
+// immediately. Otherwise endTrial makes the temporary change permanent. In both cases the automatic rollback is
+// canceled, so it cannot overwrite the other client's change later.
 func endTrial(ctx context.Context, store cib.Store, root *etree.Element) error {
 	diff, lost, err := trial.TakeBack(root)
 	if err != nil || len(lost) > 0 {

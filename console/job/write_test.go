@@ -26,8 +26,9 @@ func (s *scriptedStore) Do(context.Context, cib.Request) (cib.Result, error) {
 	return cib.Result{}, s.answers[min(s.requests, len(s.answers))-1]
 }
 
-// The daemon dies during a write and then refuses connections for a while. The refused retries must
-// not be reported as a failed write, because the first attempt may have been applied.
+// This test checks how a write is reported if the CIB daemon dies during the first attempt and then refuses
+// connections. If a later retry gets through, the write succeeds. If every retry is refused, the error must say
+// that the outcome is unknown, because the daemon might have applied the first attempt.
 func TestWriteOutcomeStaysUnknownIfRetriesAreRefused(t *testing.T) {
 	unsent := cib.NotSent(errors.New("connection refused"))
 	synctest.Test(t, func(t *testing.T) {
@@ -41,8 +42,8 @@ func TestWriteOutcomeStaysUnknownIfRetriesAreRefused(t *testing.T) {
 	})
 }
 
-// A step must get an acknowledgment even if the CIB already contains the step's change. That change
-// may come from an earlier write that was never acknowledged.
+// This test checks that a plan step waits for an acknowledgment from the CIB daemon even if the CIB already
+// contains the step's change. The change might come from an earlier write that was never acknowledged.
 func TestStepWithoutChangeWaitsForAcknowledgement(t *testing.T) {
 	root, failure := document.Empty(""), &cib.Error{Code: cib.CodeError, What: cib.OutcomeMade}
 	if _, err := compareAndSwap(t.Context(), &scriptedStore{answers: []error{failure}}, root, root); !errors.Is(err, failure) {

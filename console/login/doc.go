@@ -3,10 +3,11 @@
 
 // Package login implements both ends of the socket between consoled and its login helper.
 //
-// A helper process starts as root for each connection. It checks one password and permanently
-// becomes that user. It then connects to the daemons on request and passes the sockets to consoled.
-// The daemons therefore see the real user, and consoled has only the permissions of the users who
-// are logged in.
+// For each connection, a helper process starts as root. The helper checks one user's password and then permanently
+// switches to that user. After that, it connects to the daemons on request and passes the connected sockets to
+// consoled. The daemons therefore see the real user, and consoled has only the permissions of the users who are
+// logged in.
 //
-// One helper runs for each user, so this package avoids large imports.
+// Each logged-in user has a separate helper process. To keep these processes small, this package avoids importing
+// large packages.
 package login

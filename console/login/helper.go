@@ -20,15 +20,17 @@ import (
 	"github.com/quorate/quorate/internal/paths"
 )
 
-// A Helper is the login helper's server. It serves one connection from consoled.
+// A Helper is the server side of the login protocol, which runs in the login helper process. It serves one
+// connection from consoled.
 type Helper struct {
 	Paths   paths.Tree
 	Libexec string // the directory that contains consoled
 	Log     io.Writer
 	// Verify checks a password; see [Shadow] and [Saslauthd].
 	Verify func(ctx context.Context, name string, password []byte) error
-	// The Become function switches this process to the named user. It returns a string that
-	// identifies the user and the user's groups. The real implementation is [Become].
+	// The Become field holds the function that switches this process to the named user. The function returns a
+	// string that identifies the user and the user's groups. Outside of tests, it is the package-level function
+	// [Become].
 	Become func(ctx context.Context, name string) (string, error)
 }
 

@@ -26,9 +26,10 @@ import (
 	"github.com/quorate/quorate/pengine/simulate"
 )
 
-// TestPlansMatchGoldenFiles runs the files in testdata. The command "cluster" creates a cluster from
-// consoletest.Shop, adds objects, lost nodes and failed operations, and prints the status.
-// The command "plan" takes a request with one name-value pair per line.
+// TestPlansMatchGoldenFiles runs the data-driven test files in testdata, which use two commands. The command
+// "cluster" creates a cluster from consoletest.Shop and prints its status. Its input and arguments can add
+// configuration objects, lost nodes and failed operations. The command "plan" makes and prints the plan for a
+// request. Its input is the request, with one name-value pair per line.
 func TestPlansMatchGoldenFiles(t *testing.T) {
 	datadriven.Walk(t, "testdata", func(t *testing.T, path string) {
 		var root *etree.Element

@@ -177,9 +177,9 @@ func (b *builder) form() error {
 	return b.addWriteStep(Write, next)
 }
 
-// remove plans the deletion of an object. If the object is a running resource, a separate step
-// stops it first, while its ordering constraints still exist. Deleting the resource also deletes
-// those constraints, so a later stop would ignore them.
+// remove plans the deletion of an object. If the object is a running resource, the plan first stops the resource
+// in a separate step, so that the stop follows the resource's ordering constraints. Deleting the resource also
+// deletes those constraints, so a stop after the deletion would not be ordered.
 func (b *builder) remove() error {
 	id := b.q.Get("id")
 	o, ok := config.View(b.conf).Find(id)

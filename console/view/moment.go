@@ -136,9 +136,9 @@ type Chapter struct {
 // Story converts summaries of scheduler runs into entries for the History page. The runs must be
 // sorted oldest first. The entries are returned newest first.
 //
-// Runs with nothing new to report are omitted, except for the run that the user has selected. A
-// configuration change that caused no action gets a separate entry. If toNow is true, the result
-// also includes the changes that were made after the last run.
+// A scheduler run with nothing new to report is omitted, unless the user has selected that run. A configuration
+// change that caused no action gets a separate entry. If toNow is true, the result also includes the configuration
+// changes that were made after the last scheduler run.
 func (s *Scene) Story(moments []*Moment, chosen string, toNow bool) []Chapter {
 	var story []Chapter
 	changes := s.Recent(len(s.Changes))
@@ -149,8 +149,8 @@ func (s *Scene) Story(moments []*Moment, chosen string, toNow bool) []Chapter {
 	for i, m := range moments {
 		before := moments[max(0, i-1)]
 		c := Chapter{Moment: m, Tone: Good, Undoable: undoable}
-		// The first run has no predecessor to compare with. For example, the earlier scheduler
-		// inputs may be on a DC that has died.
+		// The first scheduler run in the list has no earlier run to compare with. Earlier runs might exist but be
+		// unavailable, for example because their inputs are stored on a former DC that has died.
 		if i == 0 {
 			before = &Moment{Epoch: m.Epoch, Quorate: m.Quorate, Failures: m.Failures, Nodes: maps.Clone(m.Nodes)}
 			maps.DeleteFunc(before.Nodes, func(_, state string) bool { return state == "lost" && m.Quorate })

@@ -40,9 +40,8 @@ func (s *Service) Parts() []*Service {
 	return []*Service{s}
 }
 
-// Subject returns the resource whose state the console should explain. If the service is
-// partly running, that is the first member that is down. Otherwise it is the service
-// itself.
+// Subject returns the ID of the resource whose state the console should explain. If only part of the service is
+// running, Subject returns the first member that is down. Otherwise it returns the service itself.
 func (s *Service) Subject() string {
 	if i := slices.IndexFunc(s.Members, func(m *Service) bool { return !m.Up }); i > 0 {
 		return s.Members[i].ID
@@ -253,8 +252,8 @@ func (s *Service) deriveState(nodes []*Node) {
 	case busy != "":
 		s.Tone, s.Word = Busy, busy
 	case broken:
-		// Show a failed service as down, not as stopped. Also clear its timestamp, which may belong
-		// to an earlier stop.
+		// Show a failed service as "down" instead of "stopped". Also clear the service's timestamp, which might be
+		// the time of an earlier stop.
 		s.Mark, s.Stopped = Mark{Tone: Bad, Word: "down"}, false
 	case s.Stopped && len(s.On) > 0:
 		s.Tone, s.Word = Off, "partly stopped"

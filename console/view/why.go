@@ -63,8 +63,8 @@ func (s *Scene) Why(a *explain.Answer) *Why {
 		case c.Kind == explain.KindAction:
 			w.Waits = cmp.Or(w.Waits, status.StripInstance(c.With))
 		}
-		// Move the cause "the clone has all its instances" to the collapsed list. It is true of
-		// nearly every clone, so it is rarely the interesting one.
+		// Move the cause "the clone has all its instances" to the list of causes that the page initially
+		// collapses. This cause applies to nearly every clone, so it is rarely what the user wants to know.
 		if len(w.Causes) == 0 || len(w.Causes) < leadingCauses && c.Kind != string(sched.CauseInstances) ||
 			c.Kind == string(sched.CauseTargetRole) {
 			w.Causes = append(w.Causes, cause)

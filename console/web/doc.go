@@ -9,8 +9,10 @@
 // parts marked data-live. An updated page is therefore always identical to a freshly
 // loaded one.
 //
-// The session cookie allows only reading, because browsers send it to every port of the
-// host. Actions require a second secret, the action key, which the page keeps in its
-// origin's storage and sends as a header. The daemons enforce the user's permissions. A
-// disabled button is only a hint that they would refuse the action.
+// The session cookie allows only reading, because browsers send cookies to every port of the host, not just to the
+// console. Actions require a second secret, called the action key. The page keeps the action key in the browser's
+// per-origin storage and sends it in a request header.
+//
+// The daemons, not the console, enforce the user's permissions. A disabled button is only a hint that the daemons
+// would refuse the action.
 package web

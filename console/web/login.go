@@ -35,8 +35,8 @@ type attempt struct {
 // A loginLimiter limits the rate of password guesses. It counts them per address, so an attacker
 // cannot lock out a user who logs in from another address.
 //
-// The limiter's memory use is bounded, because it forgets each attempt after failureWindow, and only a limited number
-// of passwords can be checked in that time.
+// The limiter's memory use is bounded. It discards the record of each attempt after failureWindow, and only a
+// limited number of passwords can be checked within that window.
 type loginLimiter struct {
 	mu      sync.Mutex
 	tries   map[attempt][]time.Time // the fields tries and running are guarded by mu

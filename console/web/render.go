@@ -100,9 +100,9 @@ func (c *call) page(title string, data any) *page {
 	return p
 }
 
-// consoles returns links to the other nodes' consoles. If the browser reached this node by
-// IP address, the links use IP addresses. Otherwise they use host names in the same
-// domain.
+// consoles returns links to the consoles of the other nodes. If the browser reached this node by IP address, the
+// links use IP addresses. Otherwise the links use host names, with the same domain as the name by which the
+// browser reached this node.
 func (c *call) consoles() []link {
 	here := url.URL{Host: c.r.Host}
 	_, errAddress := netip.ParseAddr(here.Hostname())
