@@ -10,8 +10,9 @@ import (
 	"github.com/quorate/quorate/cib"
 )
 
-// The cluster reports a discarded configuration as an attribute event. An alert must receive that event even if it
-// selects only node events.
+// This test checks that an alert that selects only node events is still triggered when the cluster discards a
+// configuration. This is a special case, because the cluster reports a discarded configuration as an attribute
+// event.
 func TestDiscardedConfigurationTriggersAlerts(t *testing.T) {
 	c := Config{{id: "a", kinds: map[Kind]bool{Node: true}}}
 	for name, want := range map[string]int{cib.AttrDiscarded: 1, "other": 0} {

@@ -115,8 +115,9 @@ func (c Config) Calls(e Event, at time.Time, sequence uint64) []Call {
 
 // isTriggeredBy reports whether an event triggers the alert.
 //
-// When the cluster discards a configuration, it reports an attribute event. Alerts do not receive
-// attribute events by default, so this event also goes to the alerts that select node events.
+// There is one special case. The cluster reports a discarded configuration as an attribute event, but alerts do
+// not receive attribute events by default. The event for a discarded configuration therefore also triggers the
+// alerts that select node events.
 func (a *alert) isTriggeredBy(e Event) bool {
 	if e.Kind != Attribute {
 		return a.kinds[e.Kind]

@@ -17,8 +17,9 @@ import (
 	"github.com/quorate/quorate/crmd"
 )
 
-// Rights determine which controller calls the ACLs allow a user to make. The user needs write permission on every
-// CIB element that the call changes, including its descendants. The zero value allows everything.
+// A Rights value describes which controller calls the ACLs allow a user to make. For a call to be allowed, the
+// user needs write permission on every CIB element that the call changes, and on all descendants of those
+// elements. The zero value allows everything.
 type Rights struct {
 	root       *etree.Element
 	access     acl.Access
@@ -71,9 +72,9 @@ func (r Rights) ToFail() error {
 
 // ToCleanup returns an error unless the user may clear a resource's history and failures.
 //
-// The user needs write permission on a node's whole state if the cleanup covers all
-// resources. The same is true if the node has no history for the resource, because the
-// cleanup still causes a probe there.
+// If the cleanup covers all resources, the user needs write permission on the whole node_state element of each
+// affected node. That permission is also needed for a node that has no history for the resource, because the
+// cleanup still causes a probe on that node.
 func (r Rights) ToCleanup(req crmd.CleanupRequest) error {
 	if !r.restricted {
 		return nil
@@ -161,8 +162,9 @@ func (r Rights) Devices(ids []string) []string {
 	return slices.DeleteFunc(ids, func(id string) bool { return !r.canRead("resources", "primitive", "id", id) })
 }
 
-// History returns the fencing operations whose target node the user may read. If the user may not read an
-// operation's device, the device and the failure reason are omitted.
+// History filters the fencing history for the user. It returns only the operations whose target node the user is
+// allowed to read. If the user is not allowed to read the fence device of an operation, History omits the device
+// and the failure reason from that operation.
 func (r Rights) History(events []crmd.FenceEvent) []crmd.FenceEvent {
 	if !r.restricted {
 		return events

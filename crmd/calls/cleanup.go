@@ -66,8 +66,8 @@ func (b *Book) cleanup(ev step.Cleanup) error {
 	return nil
 }
 
-// A cleanupTarget is a node on which a cleanup runs. If that is a remote node, the remote field is its name, and the
-// embedded Node is the cluster node that holds its connection.
+// A cleanupTarget is a node on which a cleanup runs. For a remote node, the remote field holds the remote node's
+// name, and the embedded Node is the cluster node that runs the connection to the remote node.
 type cleanupTarget struct {
 	*peer.Node
 	remote string
@@ -187,13 +187,14 @@ func primitiveIDs(root *etree.Element, name string) ([]string, error) {
 // OnForgotten handles a node's answer to a cleanup or to an injected failure.
 func (b *Book) OnForgotten(f *wire.Forgotten) { b.recordAnswer(f.ID, f.Why) }
 
-// NodeUnusable fails the cleanups that are waiting for a node whose executor or CIB daemon is unusable. Such a node may stay
-// in the cluster indefinitely without answering.
+// NodeUnusable fails the cleanups that are waiting for an answer from node n. Call it when the executor or the CIB
+// daemon of n is unusable, because n might then stay in the cluster indefinitely without answering.
 func (b *Book) NodeUnusable(n *peer.Node, daemons string) {
 	b.failCleanups(n, "these daemons are unusable on "+n.Name+": "+daemons+"; repair them, and repeat the command")
 }
 
-// failCleanups records an error in place of every answer that a node still owes.
+// failCleanups fails every cleanup request that node n has not answered yet. It records the given error text as
+// the node's answer.
 func (b *Book) failCleanups(n *peer.Node, why string) {
 	for _, id := range slices.Sorted(maps.Keys(b.forgets)) {
 		for _, mid := range slices.Sorted(maps.Keys(b.forgets[id].waiting)) {

@@ -12,9 +12,10 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// A client that asks for a fencing needs more than the cluster does. The cluster can recover once the target runs no
-// resources, but a client such as a lock manager protects programs that the cluster does not control. It is therefore
-// told of a device's success only when the target has left the ring.
+// A client that requests a fencing needs a stronger guarantee than the cluster itself does. The cluster can start
+// recovery as soon as the target runs no cluster resources. But a client such as a lock manager protects programs
+// that the cluster does not control, and those programs might still be running. Therefore, even after a device has
+// reported success, the client gets a successful reply only when the target has left the ring.
 
 const timerDeparture = "departure"
 
@@ -54,10 +55,12 @@ func (b *Book) CheckDepartures() {
 	}
 }
 
-// observeRing marks the calls whose targets may have rebooted when the ring changed.
+// observeRing checks whether a new ring has formed. If so, it sets mayHaveRebooted on each pending fencing call
+// whose target might have rebooted.
 //
-// A machine that reboots within the token timeout is never missing from the ring. Its return only causes a new ring with the
-// same members, so such a ring counts for every target.
+// A machine that reboots within the token timeout is never seen to leave the ring. The only sign of the reboot is
+// a new ring with the same members as the previous ring. Such a ring does not show which machine rebooted, so
+// observeRing then marks all pending calls.
 func (b *Book) observeRing() {
 	if b.ring == b.Quorum.Ring {
 		return
@@ -84,7 +87,8 @@ func (b *Book) observeRing() {
 	}
 }
 
-// hasDeparted reports whether the target of a call has left the ring since the call, as far as this node can tell.
+// hasDeparted reports whether the target of a fencing call has left the ring at some point after the call was
+// made, as far as this node can tell.
 func (b *Book) hasDeparted(call fenceCall) bool {
 	n := b.Peers.ByName(call.req.Target)
 	if n == nil || !n.Ring || b.Record(n).Outlived(call.boot) {

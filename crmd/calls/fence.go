@@ -20,11 +20,14 @@ import (
 // maxTag limits the length of a caller's tag, which is stored in the fencing history on every node.
 const maxTag = 64
 
-// errAwaitDC rejects a request that must not wait for the election, because the target's state may change meanwhile.
+// errAwaitDC is the error for a request that arrives while there is no DC and that cannot be postponed. Postponing
+// such a request until the election ends would be unsafe, because the state of the target might change in the
+// meantime.
 var errAwaitDC = fmt.Errorf("%w: wait until crm_mon shows a DC, check the state of the node, and repeat the command", crmd.ErrNoDC)
 
-// requestFencing asks the DC to fence a node. If there is no DC, the request is sent after the
-// election. An unfencing fails instead, because by then it could undo a later fencing.
+// requestFencing asks the DC to fence a node. If there is no DC, an "off" or "reboot" request is postponed until a
+// DC has been elected. An unfencing request ("on") fails immediately instead, because a postponed unfencing could
+// undo a fencing that happens in the meantime.
 func (b *Book) requestFencing(ev step.Fence) error {
 	if !slices.Contains([]string{"off", "reboot", "on"}, ev.Action) {
 		return fmt.Errorf("%w: unknown fencing action %q; expected off, reboot or on", crmd.ErrInvalid, ev.Action)
@@ -53,12 +56,13 @@ func (b *Book) requestFencing(ev step.Fence) error {
 	return nil
 }
 
-// DCChanged resends the pending fencing requests to the new DC. It fails a reboot request instead if the target has
-// rebooted since the request was made. The new DC would otherwise reboot the target a second time.
+// DCChanged resends the pending fencing requests to the new DC. The exception is a reboot request whose target has
+// already rebooted after the request was made. DCChanged fails such a request, because the new DC would reboot the
+// target a second time.
 //
 // DCChanged also fails any pending manual confirmation (stonith_admin --confirm) instead of resending it, because
-// only the administrator knows whether the node is still down. The same goes for an unfencing, whose target may have been
-// cut off since.
+// only the administrator knows whether the node is still down. It fails a pending unfencing request too, because
+// the target might have been fenced after the request was made.
 func (b *Book) DCChanged() {
 	for _, target := range slices.Sorted(maps.Keys(b.manuals)) {
 		b.Fenced(fencing.Event{Target: target, Action: "off", Device: "manual_ack"}.Lapsed())

@@ -19,16 +19,18 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// A removal is a call that removes a node. This controller deletes the node's configuration entry before it replies. If it
-// left that to the DC, a late deletion could hit an entry that the caller has created since.
+// A removal is a pending call to remove a node. The controller that received the call deletes the node's entry
+// from the configuration before it replies. If the DC did the deletion instead, the deletion could happen after
+// the reply, and could remove a new entry that the caller has created in the meantime.
 type removal struct {
 	node         string
 	deletesEntry bool       // false if the local CIB lacks the entry, which is then left to the DC
 	write        step.Token // the deletion, or 0 if it has not begun
 }
 
-// removeNode tells all controllers to forget a node that has permanently left the cluster. The reply is sent only after
-// the group has delivered that message. Until then, this node cannot know whether the others can hear it.
+// removeNode sends all controllers a message that tells them to discard their state for a node that has
+// permanently left the cluster. The caller gets its reply only after the messaging layer has delivered that
+// message. Until then, this controller cannot know whether the other controllers are receiving its messages.
 func (b *Book) removeNode(ev step.RemoveNode) error {
 	if err := b.checkOutsideRing(ev.Node); err != nil {
 		return err
@@ -43,8 +45,9 @@ func (b *Book) removeNode(ev step.RemoveNode) error {
 		return fmt.Errorf("%w: remote node %s may still run resources: fence it, or turn it off and run stonith_admin --confirm %[2]s",
 			crmd.ErrInvalid, ev.Node)
 	case b.DefinesRemote(remote) && b.Options.Bool("stonith-enabled"):
-		// The connection resource would keep the remote node in the cluster, but the removal would delete the record
-		// that the node is idle. The cluster would then fence the node.
+		// The connection resource is still configured, so the remote node would remain part of the cluster. But
+		// the removal would delete the status that shows that the node runs no resources, and the cluster would
+		// then fence the node.
 		return fmt.Errorf("%w: remote node %s is still configured: delete its resource first", crmd.ErrInvalid, ev.Node)
 	}
 	if b.Member == (messaging.MemberID{}) {
@@ -56,7 +59,8 @@ func (b *Book) removeNode(ev step.RemoveNode) error {
 	return nil
 }
 
-// mayRunResources reports whether a remote node has active resources, or was in use when its history was lost.
+// mayRunResources reports whether resources might be running on a remote node. That is the case if the node's
+// history shows active resources, or if the history has been lost and the node was in use at that time.
 func (b *Book) mayRunResources(remote string) bool {
 	return b.Runs(remote) || status.IsMarkedInUse(b.Root, remote) && !b.IsRemoteIdle(remote)
 }
@@ -69,8 +73,10 @@ func (b *Book) checkOutsideRing(node string) error {
 	return nil
 }
 
-// RemovalDelivered continues the calls that asked to remove a node, once the removal message has been delivered. The
-// calls fail if the node has rejoined the ring in the meantime, because the controllers then ignore the message.
+// RemovalDelivered is called when the message that removes a node has been delivered. For each pending call to
+// remove that node, it starts the deletion of the node's CIB entry, or replies at once if the local CIB had no
+// such entry. If the node has rejoined the ring in the meantime, the calls fail, because the controllers ignore
+// the message in that case.
 func (b *Book) RemovalDelivered(node string) {
 	for _, t := range slices.Sorted(maps.Keys(b.removals)) {
 		r := b.removals[t]
@@ -84,7 +90,8 @@ func (b *Book) RemovalDelivered(node string) {
 		}
 		r.write = b.NextToken()
 		b.removals[t] = r
-		// Delete the node's state in the same write. An entry without a state would be subject to startup fencing.
+		// Delete the node's configuration entry and its node_state element in the same write. If the entry existed
+		// without a node_state element, the node would be subject to startup fencing.
 		path := fmt.Sprintf("/cib/configuration/nodes/node[@uname=%s] | /cib/status/node_state[@uname=%[1]s]", xpath.Literal(node))
 		b.Emit(step.Write{Token: r.write, Req: cib.Request{Op: cib.OpDeleteAll, XPath: path, Client: "crmd"}})
 	}
@@ -104,8 +111,8 @@ func (b *Book) WriteDone(write step.Token, err error) {
 	}
 }
 
-// failRemovals fails all pending calls to remove a node. Call it when a controller leaves the group, because that
-// controller has missed the removal messages.
+// failRemovals fails all pending calls to remove a node. Call it when another controller leaves the controllers'
+// process group, because that controller has missed the messages that announce the removals.
 func (b *Book) failRemovals(gone *peer.Node) {
 	for _, t := range slices.Sorted(maps.Keys(b.removals)) {
 		b.reply(t, fmt.Errorf("%w: %s left the cluster during the removal of %s; repeat the command on a node with quorum",

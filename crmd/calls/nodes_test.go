@@ -13,7 +13,8 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// The removal of a node succeeds only after its message has been delivered to all controllers.
+// This test checks that a call to remove a node gets its reply only after the removal message has been delivered
+// to the controllers. The call must fail if a controller leaves or the removed node returns before the delivery.
 func TestNodeRemovalWaitsForMessageDelivery(t *testing.T) {
 	for name, tc := range map[string]struct {
 		meanwhile func(*Book)

@@ -8,9 +8,11 @@ import (
 	"time"
 )
 
-// abandonFencing returns a cluster in which a fence device has just switched off the DC's node. The fencing began
-// while a partition isolated that node. The partition healed while the device was running, so the node became the DC
-// again and the fencing was abandoned. The device reports its result 20 s after it has acted.
+// abandonFencing returns a cluster in which a fence device has just switched off the target node, although the
+// cluster has abandoned that fencing operation. The steps are as follows. A network partition isolates the target,
+// which is the DC, and the other nodes start to fence it. The partition heals while the fence agent is running.
+// The target becomes the DC again, and the operation is abandoned. The device then switches the target off, and
+// will report its result 20 s later.
 func abandonFencing(t *testing.T) (c *cluster, target *simNode) {
 	t.Helper()
 	c = newCluster(t, 2, 3, fencedConfig())
@@ -31,6 +33,8 @@ func abandonFencing(t *testing.T) (c *cluster, target *simNode) {
 	return c, target
 }
 
+// This test checks that the DC accepts a successful result that arrives for an abandoned fencing operation. The
+// cluster must recover the resources without fencing the target a second time.
 func TestDCAcceptsTheSuccessOfAnAbandonedFencing(t *testing.T) {
 	c, target := abandonFencing(t)
 	c.runFor(time.Minute)
@@ -39,6 +43,9 @@ func TestDCAcceptsTheSuccessOfAnAbandonedFencing(t *testing.T) {
 	c.checkNoPendingFencing()
 }
 
+// This test checks that the late result of an abandoned fencing operation does not count for the target's next
+// boot. Before the device reports its result, the target boots again and is then isolated by another partition.
+// The target must be fenced a second time.
 func TestAbandonedFencingDoesNotApplyAfterTheNodeReboots(t *testing.T) {
 	c, target := abandonFencing(t)
 	c.runFor(3 * time.Second)

@@ -29,8 +29,10 @@ func (c *cluster) bootWithoutController(i int) {
 	c.membership()
 }
 
-// The scheduler starts nothing until every node in the ring has joined and been probed. A node whose controller
-// never starts must not block the cluster forever.
+// This test checks that a node without a controller does not block resource starts forever. A node crashes and
+// then rejoins the ring without starting its controller. The test adds a resource, which must start within 30
+// seconds. The risk is that the scheduler normally starts nothing until the controller of every node in the ring
+// has joined and the node has been probed.
 func TestNodeWithoutAControllerDoesNotBlockStarts(t *testing.T) {
 	for _, config := range []string{unfencedConfig(), fencedConfig()} {
 		c := formedCluster(t, 2400, config)
@@ -46,8 +48,9 @@ func TestNodeWithoutAControllerDoesNotBlockStarts(t *testing.T) {
 	}
 }
 
-// A machine keeps running after its fencing if the device only cuts it off or reports a false success. The node
-// then stops its resources and leaves, and the other nodes start them.
+// This test checks that a fenced node stops its own resources if its machine is still running. A machine survives
+// its fencing if the device only cuts off its access or, as in this test, falsely reports success. The fenced node
+// must stop its resources and leave the cluster. The other nodes then start those resources.
 func TestFencedNodeStopsItsResourcesIfStillRunning(t *testing.T) {
 	for seed := range uint64(6) {
 		c := formedCluster(t, 2300+seed, fencedConfig())
@@ -61,8 +64,9 @@ func TestFencedNodeStopsItsResourcesIfStillRunning(t *testing.T) {
 	}
 }
 
-// The whole cluster starts, except for one controller. The resources on that machine are unknown, so it is fenced
-// before anything starts, as if it were not in the ring.
+// This test checks that startup fencing applies to a node that is in the ring but has no controller. All three
+// machines boot, but node3 does not start its controller. The cluster cannot know which resources run on node3. It
+// must therefore fence node3 before starting any resource, as if node3 were not in the ring.
 func TestNodeWithoutAControllerIsFencedAtStartup(t *testing.T) {
 	config := strings.Replace(fencedConfig(), "<nodes/>", `<nodes><node id="1" uname="node1"/><node id="2" uname="node2"/><node id="3" uname="node3"/></nodes>`, 1)
 	c := newCluster(t, 2410, 3, config)
@@ -77,7 +81,8 @@ func TestNodeWithoutAControllerIsFencedAtStartup(t *testing.T) {
 	}
 }
 
-// A fenced node that cannot stop a resource resets its machine.
+// This test checks that a fenced node resets its own machine if it cannot stop a resource. The fence device
+// falsely reports success, so the node keeps running and tries to stop r0. The stop either fails or hangs.
 func TestFencedNodeResetsItselfAfterAFailedStop(t *testing.T) {
 	for seed := range uint64(4) {
 		c := formedCluster(t, 2420+seed, fencedConfig())
@@ -96,8 +101,10 @@ func TestFencedNodeResetsItselfAfterAFailedStop(t *testing.T) {
 	}
 }
 
-// A node without a controller cannot stop its own resources. If a fence device reports success for such a node, the
-// cluster must not consider the node fenced until it has left the ring.
+// This test checks that the cluster does not trust a successful fencing while the target is still in the ring and
+// has no controller. The test kills the controller on the node that runs r0, and the fence device falsely reports
+// success. A node without a controller cannot stop its own resources, so the cluster must not recover r0 until the
+// node has left the ring.
 func TestFencingIsUnconfirmedWhileTheNodeIsInTheRing(t *testing.T) {
 	c := formedCluster(t, 2430, fencedConfig())
 	c.devicesLie = true
@@ -114,15 +121,15 @@ func TestFencingIsUnconfirmedWhileTheNodeIsInTheRing(t *testing.T) {
 	}
 }
 
-// withStorageFencing configures the fence device to cut nodes off from their disks and to
-// unfence them.
+// withStorageFencing returns the configuration with provides=unfencing set on the fence device. Such a device
+// fences a node by cutting off the node's access to its disks, and unfences the node by restoring that access.
 func withStorageFencing(config string) string {
 	return strings.Replace(config, `type="fence_sim">`, `type="fence_sim"><meta_attributes id="fm"><nvpair id="fm1" name="provides" value="unfencing"/></meta_attributes>`, 1)
 }
 
-// A device that cuts a node off from its disks has fenced the node, although the machine
-// keeps running. The test covers three cases: the node's controller stops all resources,
-// fails to stop them, or is not running.
+// This test checks that resources fail over after storage fencing, which cuts a node off from its disks but leaves
+// the machine running. There are three cases. In the first, the controller of the fenced node stops all its
+// resources. In the second, a stop hangs. In the third, the fenced node has no controller.
 func TestResourcesRecoverAfterStorageFencing(t *testing.T) {
 	config := withStorageFencing(fencedConfig())
 	for _, how := range []string{"stops", "hangs", "has no controller"} {
@@ -152,8 +159,8 @@ func TestResourcesRecoverAfterStorageFencing(t *testing.T) {
 	}
 }
 
-// An administrator can set node-pending-timeout to have a node fenced if its controller
-// does not start.
+// This test checks that a node is fenced if it joins the ring but its controller does not start within
+// node-pending-timeout.
 func TestPendingNodeIsFencedAfterTheTimeout(t *testing.T) {
 	c := formedCluster(t, 2460, strings.Replace(fencedConfig(), `<nvpair id="o1"`, `<nvpair id="o9" name="node-pending-timeout" value="1min"/><nvpair id="o1"`, 1))
 	n := c.nodes[(c.dc().i+1)%3]

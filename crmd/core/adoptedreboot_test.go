@@ -9,11 +9,14 @@ import (
 	"time"
 )
 
-// A rebooted node must stay in the cluster if it becomes the DC and takes over its own unfinished fencing.
+// This test checks that a rebooted node stays in the cluster if it becomes the DC while the fencing operation that
+// rebooted it is still unfinished. As the new DC, the node takes over that operation, whose target is the node
+// itself.
 //
-// This can happen to a node with two power supplies, which boots as soon as the first supply is switched on again.
-// The node sees only the last step of the fencing, so it cannot tell whether the fencing applies to its current boot
-// or an earlier one.
+// This can happen to a node with two power supplies, because the node boots as soon as the first supply is
+// switched on again. In the test, the old DC's controller is killed while the second supply is being switched on.
+// The rebooted node has seen only this last step of the fencing, so it cannot tell whether the fencing applies to
+// its current boot or to an earlier boot.
 func TestRebootedNodeSurvivesTakingOverItsOwnFencingAsDC(t *testing.T) {
 	config := strings.NewReplacer(
 		"</resources>", `<primitive id="second" class="stonith" type="`+harmlessAgent+`"/></resources>`,

@@ -12,8 +12,9 @@ import (
 	"github.com/quorate/quorate/cib"
 )
 
-// Every node sends alerts for membership changes and fencing. The alert for a resource
-// operation comes from the node that ran it, and attribute alerts come from the DC.
+// This test checks which nodes send each kind of alert. Every node sends alerts for membership changes and for
+// fencing. An alert for a resource operation is sent by the node that ran the operation. An alert for an attribute
+// change is sent by the DC.
 func TestAlertsAreSentForClusterEvents(t *testing.T) {
 	c := formedCluster(t, 2500, fencedConfig())
 	c.configure("configuration", `<configuration><alerts><alert id="a" path="/a"/><alert id="b" path="/b"><select><select_attributes><attribute id="b1" name="load"/></select_attributes></select></alert></alerts></configuration>`)

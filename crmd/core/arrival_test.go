@@ -10,9 +10,9 @@ import (
 	"time"
 )
 
-// clusterMidMigration returns a cluster in which r0 is migrating from node3 to the target. Like
-// a virtual machine, it already runs on the target, although its migrate_to takes another two
-// seconds.
+// clusterMidMigration returns a cluster in which r0 is migrating from node3 to the target node. The migrate_to
+// action on node3 will take another two seconds, but r0 is already running on the target node, as can happen with
+// a virtual machine.
 func clusterMidMigration(t *testing.T, target string) *cluster {
 	t.Helper()
 	const meta = `<meta_attributes id="r0a"><nvpair id="r0a1" name="allow-migrate" value="true"/></meta_attributes>`

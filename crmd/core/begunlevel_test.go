@@ -11,8 +11,9 @@ import (
 	"github.com/quorate/quorate/crmd"
 )
 
-// levelCluster returns a cluster with one fencing level. The device "fence" switches a node off, and the device
-// "first" has the given agent and leaves the node running.
+// levelCluster returns a cluster with two fence devices and one fencing level. The device named "fence" switches
+// its target off. The device named "first" uses the given agent and leaves its target running. If hasFirst is
+// true, the level consists of "first" followed by "fence". Otherwise the level contains only "fence".
 func levelCluster(t *testing.T, agent string, hasFirst bool) *cluster {
 	t.Helper()
 	level := "fence"
@@ -41,6 +42,8 @@ func (c *cluster) wantNoFencings() {
 	}
 }
 
+// This test checks that an isolated node is not fenced if it rejoins during the fence device's delay, even if a
+// heuristic device in the same fencing level has already succeeded.
 func TestNodeThatReturnsDuringTheDelayAfterAHeuristicIsSpared(t *testing.T) {
 	withControl(t, "heuristic", func(t *testing.T, hasHeuristic bool) {
 		c := heuristicCluster(t, hasHeuristic)
@@ -56,6 +59,8 @@ func TestNodeThatReturnsDuringTheDelayAfterAHeuristicIsSpared(t *testing.T) {
 	})
 }
 
+// This test checks that a node with a failed stop is not fenced if an administrator cleans up the failure during
+// the fence device's delay, even if a heuristic device in the same fencing level has already succeeded.
 func TestCleanupDuringTheDelayAfterAHeuristicSparesTheNode(t *testing.T) {
 	withControl(t, "heuristic", func(t *testing.T, hasHeuristic bool) {
 		c := heuristicCluster(t, hasHeuristic)
@@ -67,7 +72,10 @@ func TestCleanupDuringTheDelayAfterAHeuristicSparesTheNode(t *testing.T) {
 	})
 }
 
-// The node that waits for the delay is isolated, and its target forms the majority with the third node.
+// This test checks that a node cancels a delayed fencing when the node loses quorum. A partition isolates the
+// target, and the DC starts to fence it with a device that has a 30-second delay. During the delay the partition
+// changes: the DC is isolated, and the target forms the majority with the third node. The target must not be
+// fenced, even if a heuristic device in the same fencing level has already succeeded.
 func TestMinorityDropsTheDelayedFencingAfterAHeuristic(t *testing.T) {
 	withControl(t, "heuristic", func(t *testing.T, hasHeuristic bool) {
 		c := heuristicCluster(t, hasHeuristic)
@@ -83,7 +91,10 @@ func TestMinorityDropsTheDelayedFencingAfterAHeuristic(t *testing.T) {
 	})
 }
 
-// The switch fails at first. The node has long been a member again when another node repeats the attempt.
+// This test checks that a failed fencing attempt is not retried after the target has rejoined the cluster. A
+// partition isolates the target, and the cluster tries to fence it, but the power switch does not respond. The
+// partition heals long before that attempt times out. No other node may then repeat the attempt, even if a
+// heuristic device in the same fencing level has already succeeded.
 func TestTimedOutSwitchIsNotRetriedAgainstANodeThatHasReturned(t *testing.T) {
 	withControl(t, "heuristic", func(t *testing.T, hasFirst bool) {
 		c := levelCluster(t, "fence_heuristics_ping", hasFirst)
@@ -100,7 +111,11 @@ func TestTimedOutSwitchIsNotRetriedAgainstANodeThatHasReturned(t *testing.T) {
 	})
 }
 
-// The result of a fencing arrives just as the new boot of its target joins the group.
+// This test checks that a node that has rebooted after its fencing stays in the cluster, even if the fencing
+// result arrives just as the node rejoins. The fence device reports its result 10 seconds after acting, and the
+// test boots the node at various times within a few milliseconds of that report. The result refers to the node's
+// previous boot, so the node must ignore it. The control case boots the node one second before or after the
+// report.
 func TestRebootedNodeIgnoresTheResultThatArrivesAsItJoins(t *testing.T) {
 	const answerDelay = 10 * time.Second
 	run := func(t *testing.T, lead time.Duration) {

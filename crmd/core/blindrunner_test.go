@@ -8,8 +8,9 @@ import (
 	"time"
 )
 
-// A node that is waiting to run a fence device must cancel the fencing if its messaging daemon dies. Without that
-// daemon, the node would not notice if the target returned or the ring lost quorum.
+// This test checks that a node cancels a fencing if its messaging daemon dies while the node is waiting for the
+// fence device's delay to pass. Without its messaging daemon, the node would not notice if the target rejoined or
+// if quorum were lost.
 func TestNodeCancelsDelayedFencingWhenItsMessagingDaemonDies(t *testing.T) {
 	c := newCluster(t, 1, 5, fencedConfig()).bootAndSettle()
 	c.configure("resources", deviceParameter("pcmk_delay_base", "20s"))

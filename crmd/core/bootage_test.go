@@ -9,8 +9,12 @@ import (
 	"time"
 )
 
-// A node joins while its startup fencing is in progress, and is lost again before it has been probed. The node must
-// be fenced a second time, unless it is known to have booted before the fence agent started.
+// This test checks whether a startup fencing still counts after its target has joined and then crashed. The
+// cluster starts without node3 and fences it. Before the device reports its result, node3 joins the cluster. Then
+// node3 crashes before its probes have finished.
+//
+// If node3 is known to have booted before the fence agent started, the first fencing is sufficient. If node3
+// booted later, or if its boot time is unknown, it must be fenced a second time.
 func TestStartupFencingDoesNotApplyToLaterBoot(t *testing.T) {
 	for name, tc := range map[string]struct {
 		bootAge  time.Duration

@@ -11,9 +11,10 @@ import (
 	"github.com/quorate/quorate/lrmd/queue"
 )
 
-// An executor that has lost its journal restarts its call IDs at 1. A failure that an administrator then injects must
-// get a call ID from the new sequence. With a higher ID, the failure would look newer than the operations that
-// recover the resource.
+// This test checks that the cluster recovers a resource exactly once if an administrator injects a failure after
+// the executor has lost its journal. Without the journal, the executor numbers its calls from 1 again. The
+// injected failure must get a call ID from this new sequence. With a high ID from the old sequence, the failure
+// would look newer than the operations that recover the resource.
 func TestSyntheticFailureIsRecoveredAfterJournalLoss(t *testing.T) {
 	c := newCluster(t, 2, 3, onlyR0OnNode3(fencedConfig())).bootAndSettle()
 	n := c.nodes[2]

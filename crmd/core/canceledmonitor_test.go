@@ -16,8 +16,10 @@ func (c *twoMonitors) editMonitor(id, attributes string) {
 	c.modify("resources", `<primitive id="r0"><operations><op id="`+id+`" `+attributes+`/></operations></primitive>`)
 }
 
-// Monitor A keeps failing while r0 is unmanaged. Monitor B fails once and succeeds again, and an administrator then disables
-// B for a while. When r0 is managed again, the failure of A must still cause a recovery.
+// This test checks that disabling one monitor of a resource does not clear the failure of another monitor. While
+// r0 is unmanaged, monitor A starts to fail and keeps failing. Monitor B fails once and then succeeds again. An
+// administrator disables monitor B for 30 seconds, and later makes r0 managed again. The cluster must then recover
+// r0, because monitor A is still failing.
 func TestPauseOfOneMonitorDoesNotClearFailureOfAnother(t *testing.T) {
 	for _, name := range []string{"control without the pause", "control without the failure of B", "scenario"} {
 		withTwoMonitors(t, name, "restart", "restart", func(t *testing.T, c *twoMonitors) {
@@ -42,8 +44,10 @@ func TestPauseOfOneMonitorDoesNotClearFailureOfAnother(t *testing.T) {
 	}
 }
 
-// Monitor A fails once while r0 is unmanaged, and succeeds again, so no recovery is due. Later, A reports "degraded", and an
-// administrator turns maintenance mode on and off. That must not revive the past failure.
+// This test checks that a "degraded" monitor result does not make the cluster act on an old failure. While r0 is
+// unmanaged, monitor A fails once and then succeeds again, so r0 needs no recovery when it becomes managed again.
+// Later, monitor A reports "degraded", and an administrator turns maintenance mode on and off. The cluster must
+// not restart r0.
 func TestDegradedResultDoesNotRevivePastFailure(t *testing.T) {
 	for name, rc := range map[string]int{"control": 0, "degraded": 190} {
 		withTwoMonitors(t, name, "restart", "restart", func(t *testing.T, c *twoMonitors) {
@@ -68,8 +72,11 @@ func TestDegradedResultDoesNotRevivePastFailure(t *testing.T) {
 	}
 }
 
-// Monitor A has on-fail=fence and fails once while r0 is unmanaged. An administrator raises the timeout of A or pauses the
-// monitors, and the ignored monitor B fails later. The node must still be fenced when r0 is managed again.
+// This test checks that a monitor failure with on-fail=fence still causes fencing after that monitor has been
+// canceled and started again. While r0 is unmanaged, monitor A, which has on-fail=fence, fails once. An
+// administrator then causes monitor A to be restarted, either by changing its timeout or by turning maintenance
+// mode on and off. Next, monitor B, which has on-fail=ignore, fails. When r0 becomes managed again, node1 must be
+// fenced for the failure of monitor A.
 func TestFencingSurvivesReplacementOfTheFailedMonitor(t *testing.T) {
 	replacements := map[string]func(c *twoMonitors){
 		"control without a replacement": func(*twoMonitors) {},
@@ -103,7 +110,9 @@ func TestFencingSurvivesReplacementOfTheFailedMonitor(t *testing.T) {
 	}
 }
 
-// Monitor A has on-fail=fence and fails once on a remote node. Monitor B fails during the fencing delay.
+// This test checks that the failure of a second monitor does not cancel the fencing of a remote node. The resource
+// r0 runs on the remote node "far". Monitor A, which has on-fail=fence, fails once and then succeeds again. While
+// the fence device waits for its delay to pass, monitor B fails too. The remote node must still be fenced.
 func TestFencingOfRemoteNodeSurvivesWhenBothMonitorsFail(t *testing.T) {
 	const ops = `<op id="r0a" name="monitor" interval="4s" on-fail="fence"/><op id="r0b" name="monitor" interval="5s"/>`
 	for name, rc := range map[string]int{"control": 0, "scenario": 1} {
