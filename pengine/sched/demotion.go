@@ -57,9 +57,10 @@ func (a *action) removesRole() bool {
 	return (a.task == taskStop || a.task == taskDemote) && a.is(runnable) && a.rsc.losesRole(a.task)
 }
 
-// restartsBelow reports whether a promoted resource temporarily loses its prerequisite, which is a clone or bundle.
-// The receiver is the prerequisite's stop or demotion. Two conditions must hold: the prerequisite's instance on the
-// same host is stopped or demoted, and the dependent resource will be promoted again afterward.
+// restartsBelow reports whether a promoted resource temporarily loses its prerequisite. The receiver is the stop
+// or demotion of the prerequisite, which must be a clone or bundle. The result is true if two conditions hold: the
+// prerequisite's instance on the dependent's host is stopped or demoted, and the dependent will be promoted again
+// afterward.
 func (a *action) restartsBelow(dependent *rsc) bool {
 	n := dependent.soleActiveNode()
 	if a.task != taskStop && a.task != taskDemote || !a.is(runnable) || a.rsc.Variant < status.Clone || n == nil {
@@ -73,8 +74,8 @@ func (a *action) restartsBelow(dependent *rsc) bool {
 	return slices.ContainsFunc(a.rsc.roleHolders(), func(instance *rsc) bool {
 		_, ends := instance.roleChange(a.task)
 		// Also check whether the prerequisite regains its role, because the dependent's promotion is not always
-		// marked as required. It stays optional if the prerequisite restarts inside its container, or if the
-		// dependent runs in a container.
+		// marked as required. The promotion stays optional if the prerequisite restarts inside its container, or
+		// if the dependent runs in a container.
 		return ends && instance.sharesHostWith(dependent) && (required || instance.regainsRole(a.task))
 	})
 }
@@ -124,11 +125,12 @@ func (r *rsc) roleChangeThrough(task string, counts func(*action) bool) (keeps, 
 }
 
 // restoresRoleFor reports whether the action starts a clone or bundle after all its instances have stopped, or
-// promotes it after all have been demoted. The argument "then" is an action that is ordered after this one. The
-// result is false if both actions belong to the same resource.
+// promotes a clone or bundle after all its instances have been demoted. The argument "then" is an action that is
+// ordered after the receiver. The result is false if both actions belong to the same resource.
 //
-// Pacemaker looks only at the instance on the dependent resource's node. It therefore leaves the
-// dependent resource running while the only promoted instance moves between two other nodes.
+// Pacemaker looks only at the instance on the dependent resource's node. Pacemaker therefore leaves the dependent
+// resource running while the Promoted role moves between two other nodes, even if no instance is promoted in
+// between.
 func (a *action) restoresRoleFor(then *action) bool {
 	if a.rsc == nil || a.rsc.Variant < status.Clone || then.rsc == nil || then.rsc.Top(true) == a.rsc.Top(true) ||
 		!a.s.c.IsRunByQuorate() {
@@ -143,9 +145,10 @@ func (a *action) restoresRoleFor(then *action) bool {
 	return false
 }
 
-// isSpareFor reports whether the action, which starts or promotes instances of a prerequisite, does not have to repeat a
-// dependent's promotion. That is the case if enough instances keep their role to satisfy the order. For compatibility,
-// the result is always false for a CIB that comes from Pacemaker.
+// isSpareFor reports whether a promoted dependent can stay promoted while the receiver runs. The receiver starts
+// or promotes instances of the dependent's prerequisite, which normally forces the dependent to be promoted again.
+// That is unnecessary if enough instances of the prerequisite keep their role to satisfy the order constraint. For
+// compatibility, the result is always false for a CIB that comes from Pacemaker.
 func (a *action) isSpareFor(promotion *action) bool {
 	if promotion.task != taskPromote || promotion.rsc == nil || a.rsc == nil || a.rsc.Variant < status.Clone ||
 		promotion.rsc.Top(true) == a.rsc.Top(true) || !a.s.c.IsRunByQuorate() {
@@ -167,8 +170,9 @@ func (r *rsc) keepsRoleBeside(task string, p *rsc) bool {
 	return slices.ContainsFunc(r.roleHolders(), func(instance *rsc) bool { return instance.keepsRole(task) && instance.sharesHostWith(p) })
 }
 
-// needsLocalInstanceOf reports whether the action needs the instance of a prerequisite that runs on its own node. The
-// argument is the prerequisite's action.
+// needsLocalInstanceOf reports whether the action requires an instance of a prerequisite on the node where the
+// action runs. That is the case if the two resources are interleaved or have a mandatory colocation. The argument
+// is the prerequisite's action.
 func (a *action) needsLocalInstanceOf(first *action) bool {
 	return canInterleave(first, a) || a.rsc.mustRunWith(first.rsc)
 }
@@ -287,9 +291,9 @@ func (s *scheduler) awaitStopsAfterFailedDemotions() {
 		}
 		for _, o := range s.orderings {
 			for _, then := range o.actionsAfterDemotionOf(stop.rsc) {
-				// Do not add the ordering if the stop already waits for the other action, because the cycle would
-				// block the recovery forever. That can happen with constraints such as "start B, then start A, then
-				// promote B".
+				// Do not add the ordering if the stop already waits for the action "then", because the resulting
+				// cycle would block the recovery forever. Such a cycle can arise from constraints such as "start
+				// B, then start A, then promote B".
 				s.walk++
 				if !s.comesAfter(stop, then) {
 					order(stop, then, o.rel&(relOrdered|relThenImpliesFirst))
@@ -324,8 +328,9 @@ func (o *ordering) actionsAfterDemotionOf(instance *rsc) []*action {
 	return nil
 }
 
-// comesAfter reports whether an action directly or indirectly waits for another one in the graph.
-// Unlike [scheduler.waitsFor], it follows migrations too. The caller has to increment s.walk first.
+// comesAfter reports whether one action in the graph waits for another, directly or indirectly. Unlike
+// [scheduler.waitsFor], it also considers paths through migration actions. The caller has to increment s.walk
+// first.
 func (s *scheduler) comesAfter(a, other *action) bool {
 	if a == other || a.walk == s.walk {
 		return a == other

@@ -9,17 +9,18 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// probeBeforeStoppingDependents delays the stops and demotions of healthy resources while a remote or guest node is
-// being connected. They wait until the resources that are related to them by constraints have been probed on that
-// node. [scheduler.awaitRelatedProbes] does the same for other probes.
+// probeBeforeStoppingDependents delays the stops and demotions of healthy resources while the cluster connects to
+// a remote or guest node. Each stop or demotion waits until all related resources have been probed on that node.
+// Two resources are related if constraints link them. [scheduler.awaitRelatedProbes] adds the same wait for other
+// probes.
 //
 // The wait avoids needless stops. An unprobed node may be running a promoted instance, for example after the whole
 // cluster was restarted in maintenance mode. Until a probe finds that instance, the scheduler assumes that nothing is
 // promoted and plans to stop the instance's dependents.
 //
-// Stops that are caused by the loss of quorum or of a ticket are never delayed. Call this function after all
-// safety-critical orderings have been added. Its own orderings are only a precaution, and are skipped if they would
-// create a cycle.
+// A stop is never delayed if it is caused by the loss of quorum or of a ticket. Call this function after all
+// safety-critical orderings have been added. The orderings that this function adds are only a precaution, and are
+// skipped if they would create a cycle.
 func (s *scheduler) probeBeforeStoppingDependents() {
 	probes := s.probesOfUnseenResources()
 	if len(probes) == 0 {

@@ -16,9 +16,9 @@ import (
 // Pacemaker stops the resources that depend on a resource on a disconnected node. For compatibility, this scheduler
 // does the same for a CIB that comes from Pacemaker.
 
-// runsUnattended reports whether n is a healthy remote or guest node that is left without a connection. That is the
-// case if the connection is stopped or about to stop. It is also the case if the connection is unmanaged and its host
-// is lost.
+// runsUnattended reports whether n is a healthy remote or guest node that has no connection or is about to lose
+// it. There are two cases. In the first, the connection resource is inactive or about to stop. In the second, the
+// connection resource is unmanaged, and the cluster node that hosts it is lost.
 func (s *scheduler) runsUnattended(n *node) bool {
 	conn := n.Connection
 	if conn == nil || conn.Is(status.Failed) || n.Reconnecting || n.Unclean || n.RemoteReset || n.RemoteFenced {
@@ -52,12 +52,13 @@ func (a *action) keepsRoleUnattended() bool {
 	return !r.Any(status.Managed|status.Failed) && r.PendingAction == "" && r.activeOn(a.node) && r.s.runsUnattended(a.node)
 }
 
-// mayLoseUnmanaged reports whether the unmanaged resources on n may have ended by the time that a dependent starts, because
-// n is disconnected or is a guest that stops. A clean disconnection is not an exception, because a node is also
-// disconnected cleanly if it crashes or shuts down during maintenance.
+// mayLoseUnmanaged reports whether the unmanaged resources on node n might be down by the time a dependent starts.
+// That is the case if n is disconnected, or if n is a guest node whose container stops. Even a clean disconnection
+// counts, because a node that crashes or shuts down during maintenance is also recorded as cleanly disconnected.
 func (s *scheduler) mayLoseUnmanaged(n *node) bool { return s.lacksConnection(n) || s.endsGuest(n) }
 
-// withholdDependentsOfUnattended blocks the starts and promotions that depend on an unmanaged resource that may have ended.
+// withholdDependentsOfUnattended blocks each start or promotion that depends on an unmanaged resource, if that
+// resource might have stopped running. See [scheduler.mayLoseUnmanaged].
 func (s *scheduler) withholdDependentsOfUnattended() {
 	for _, n := range s.nodes {
 		if len(n.Running) == 0 || !s.mayLoseUnmanaged(n) {
@@ -83,8 +84,10 @@ func endingGuestWarning(n *node) string {
 	return "resources that depend on an unmanaged resource on " + n.Name + " are not started or promoted, because it ends with that guest"
 }
 
-// avoidEndingGuests bans a resource from a guest if an earlier scheduling round has withheld its start there because the
-// guest ends. The resource can then start at once beside another instance of the clone that it needs.
+// avoidEndingGuests bans certain resources from a guest node whose container stops. A resource is banned if an
+// earlier scheduling round blocked its start on that guest, because an unmanaged prerequisite stops together with
+// the container. If the prerequisite is a clone, the ban lets the resource start at once on a node that runs
+// another instance.
 func (s *scheduler) avoidEndingGuests() {
 	for _, n := range s.nodes {
 		if len(s.withheld) == 0 || !n.IsGuest() {
@@ -102,8 +105,8 @@ func (s *scheduler) avoidEndingGuests() {
 	}
 }
 
-// joinsUnmanagedOn reports whether the action is a start or promotion on node n that a mandatory colocation allows only
-// beside an unmanaged resource there.
+// joinsUnmanagedOn reports whether the action starts or promotes a resource on node n, and that resource has a
+// mandatory colocation with an unmanaged resource that is active on n.
 func (a *action) joinsUnmanagedOn(n *node) bool {
 	isUnmanagedHere := func(p *rsc) bool { return !p.Is(status.Managed) && p.activeOn(n) }
 	return a.node == n && slices.ContainsFunc(a.rsc.thisWithColocations(), func(c *colocation) bool {
@@ -112,9 +115,9 @@ func (a *action) joinsUnmanagedOn(n *node) bool {
 	})
 }
 
-// pinWithheldResources keeps a healthy resource on its node if an earlier scheduling round has withheld its start on
-// another node. The move would otherwise stop the resource and leave it stopped. Clone instances are left out, because
-// their numbers can change between rounds.
+// pinWithheldResources keeps a healthy resource on its current node if an earlier scheduling round has blocked the
+// resource's start on another node. Otherwise, the attempt to move the resource would stop it without starting it
+// again. Clone instances are skipped, because their instance numbers can change between rounds.
 func (s *scheduler) pinWithheldResources() {
 	if len(s.withheld) == 0 {
 		return

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// guestEndings lists the ways in which the guest g on n1 can end.
+// guestEndings lists the scenarios in which the guest node g, which runs on n1, stops or has already stopped.
 var guestEndings = map[string]string{
 	"fails":        "primitive vm meta.remote-node=g op.monitor=10s\nran n1 vm monitor interval=10s rc=1\n",
 	"is disabled":  "primitive vm meta.remote-node=g meta.target-role=Stopped\n",
@@ -33,7 +33,8 @@ var unmanagedPrerequisites = map[string]string{
 
 const onlyInGuest = "location a1 a n1 -INFINITY\nlocation a2 a n2 -INFINITY\n"
 
-// withGuestPrerequisite returns a cluster in which the given prerequisite runs in a guest that ends as described.
+// withGuestPrerequisite returns a CIB in terse notation in which the given prerequisite runs on the guest node g.
+// The argument "ending" defines the guest's container, and is usually a value from guestEndings.
 func withGuestPrerequisite(ending, prerequisite string) string {
 	id := "a"
 	if strings.Contains(prerequisite, "member") {
@@ -43,7 +44,8 @@ func withGuestPrerequisite(ending, prerequisite string) string {
 	return runningGuest + "ran n2 vm monitor rc=7\n" + ending + prerequisite + history
 }
 
-// An unmanaged resource ends with its guest, and nothing starts it again. Its dependent must therefore not start.
+// This test checks that a dependent does not start if its unmanaged prerequisite runs on a guest node that stops.
+// The prerequisite stops together with the guest, and the cluster never starts an unmanaged resource.
 func TestDependentDoesNotStartAfterUnmanagedPrerequisiteEnds(t *testing.T) {
 	const probed = "primitive p\nran n1 p monitor rc=7\nran n2 p monitor rc=7\n"
 	dependents := map[string]string{
@@ -76,7 +78,8 @@ func TestDependentStopsAfterUnmanagedPrerequisiteHasEnded(t *testing.T) {
 	}
 }
 
-// The guest keeps running, so the unmanaged resource in it satisfies the constraints of its dependents.
+// This test checks that a dependent starts if its unmanaged prerequisite is on a guest node that keeps running.
+// The prerequisite then satisfies both order and colocation constraints.
 func TestDependentStartsBesideUnmanagedPrerequisiteInRunningGuest(t *testing.T) {
 	const dependent = "primitive p\nran n1 p monitor rc=7\nran n2 p monitor rc=7\nran g p monitor rc=7\n"
 	for _, constraint := range []string{"order o a p\nlocation l p g 100", "colocation c p a INFINITY"} {

@@ -13,7 +13,7 @@ func expiring(options string) string {
 	return "primitive p meta.failure-timeout=60s " + options + "\nlocation l p n2 100\nran n2 p monitor rc=7\n"
 }
 
-// failedAt returns the history entry of an operation that began on n1 the given number of seconds ago, and failed.
+// failedAt returns the history entry of a failed operation on n1. The operation began age seconds before testTime.
 func failedAt(operation string, age int64) string {
 	return fmt.Sprintf("ran n1 p %s rc=1 last-rc-change=%d", operation, testTime.Unix()-age)
 }

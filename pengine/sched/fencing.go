@@ -136,8 +136,9 @@ func (s *scheduler) unfence(r *rsc, n *node, reason string) {
 	}
 }
 
-// unfenceAfterDeviceChange unfences each member that was unfenced with other device parameters, even if none of its
-// resources requires unfencing. The member would otherwise keep a key that a later fencing does not revoke.
+// unfenceAfterDeviceChange unfences a node again if the parameters of an unfencing device have changed since the
+// node was last unfenced. It does so even if no resource on the node requires unfencing. Otherwise, the node would
+// keep its old key, and a later fencing would not revoke that key.
 func (s *scheduler) unfenceAfterDeviceChange() {
 	if !s.c.EnableUnfencing || !s.c.IsRunByQuorate() {
 		return
@@ -225,9 +226,9 @@ func (s *scheduler) fenceAndShutDown() {
 // holdMigrationTargets postpones the shutdown of a migration's target node if this plan fences the
 // migration's source.
 //
-// A migrating resource can still arrive on the target node until the source node has been fenced. If the target left
-// the cluster before then, it would have to be fenced too, which watchdog fencing cannot do once the node has shut
-// down.
+// A migrating resource can still arrive on the target node until the source node has been fenced. If the target
+// left the cluster before then, the target would have to be fenced too. Watchdog fencing cannot fence a node that
+// has already shut down.
 func (s *scheduler) holdMigrationTargets(managed bool) {
 	for _, n := range s.nodes {
 		for _, target := range n.MigratingTo {
@@ -266,8 +267,8 @@ func (s *scheduler) shutdownOp(n *node) *action {
 		})
 	}
 	if n.MigrationPending {
-		// A resource is migrating to this node, so the shutdown has to wait. The result of
-		// the migrate_to action, or the fencing of its node, will trigger another transition.
+		// A resource is migrating to this node, so the shutdown has to wait. Another transition will follow when
+		// the migrate_to action completes or the migration's source node has been fenced.
 		a.clear(runnable)
 	}
 	a.meta.set("op_no_wait", "true")

@@ -5,7 +5,9 @@ package sched_test
 
 import "testing"
 
-// The guest is disconnected, and its state is known, fenced or deleted. No plan may contain a cycle and each must start p or connect.
+// This test checks that the scheduler makes progress while the guest node g is disconnected. It tries many
+// configurations, in which the guest's node_state shows an idle guest, shows a fenced guest, or has been deleted.
+// Each graph must be free of cycles, and must either start the resource p or connect to the guest.
 func TestPlansWithForgottenGuestMakeProgress(t *testing.T) {
 	const state = `xml status <node_state id="g" uname="g" remote_node="true" in_ccm="false" `
 	const history = `><lrm id="g"><lrm_resources/></lrm></node_state>` + "\nran g p stop\n"
@@ -43,7 +45,9 @@ func TestPlansWithForgottenGuestMakeProgress(t *testing.T) {
 	}
 }
 
-// The container of a disconnected guest runs on a host that it has to leave, and p is waiting to start.
+// This test checks that the cluster connects to a disconnected guest node whose node_state was deleted, even
+// though the guest's container has to migrate from n1 to n2. The resource p is waiting to start on the guest. In
+// the control case, the node_state still exists.
 func TestMigratingGuestWithoutStateIsConnected(t *testing.T) {
 	const config = `primitive vm meta.remote-node=g meta.allow-migrate=true
 primitive p
@@ -70,8 +74,9 @@ ran n2 vm monitor rc=7
 	}
 }
 
-// The container has not been probed on the lost node. A start has to wait for that node's fencing, but maintenance mode
-// must still prevent the fencing.
+// This test checks that maintenance mode prevents the fencing of the lost node n1, even if a guest's container has
+// not been probed on n1. Outside maintenance mode, n1 is fenced, and the start of the resource p has to wait for
+// that fencing.
 func TestUnprobedContainerCausesNoFencingInMaintenanceMode(t *testing.T) {
 	const config = "primitive p meta.requires=quorum\nlocation l p n2 100\nprimitive vm meta.remote-node=g\nran n2 vm monitor rc=7\n"
 	for _, state := range []string{"", `xml status <node_state id="g" uname="g" remote_node="true" in_ccm="false" absent="true" node_fenced="1"/>`} {

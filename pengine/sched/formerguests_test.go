@@ -8,8 +8,8 @@ import (
 	"testing"
 )
 
-// In this configuration, the resource p runs on node g, but the name g has since been given to the
-// guest node of vm2. The resource prefers n2.
+// reassignedName is a CIB fragment in which the resource p runs on the guest node g and prefers n2. After p
+// started, the configuration assigned the node name g to a different container, vm2.
 const reassignedName = `primitive vm2 meta.remote-node=g
 ran n1 vm2 monitor rc=7
 ran n2 vm2 monitor rc=7

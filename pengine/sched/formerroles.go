@@ -9,9 +9,10 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// This file handles a clone or bundle that is no longer promotable, but still has a promoted instance. That instance is
-// demoted. Order constraints refer to the pseudo actions of the whole clone or bundle, so the demotion needs those actions too.
-// There are none for a promotion, because they would let the resources that are ordered after a promotion keep running.
+// This file handles a clone or bundle that still has a promoted instance although it is no longer configured as
+// promotable. The scheduler demotes that instance. Order constraints refer to the pseudo actions of the whole
+// clone or bundle, so this file creates the pseudo actions for the demotion. It creates no pseudo actions for a
+// promotion. If those existed, resources that are ordered after the promotion would keep running.
 
 // hasFormerRole reports whether a clone or bundle that is not promotable has a promoted instance.
 func (r *rsc) hasFormerRole() bool { return r.cannotBePromoted() && len(r.promotedParts()) > 0 }

@@ -35,10 +35,10 @@ func (s *scheduler) breakGuestFencingCycles() {
 	}
 }
 
-// connectBeforeFencingGuest breaks cycles between f, the fencing of a guest node, and the starts and promotions that
-// f needs. For example, the fencing may need a remote connection, while the start of that connection or its
-// prerequisites waits for all fencing. The start or promotion is allowed to run first if its resource is known not to
-// run in the guest.
+// connectBeforeFencingGuest breaks cycles between f, which fences a guest node, and the starts and promotions that
+// f waits for. For example, f might need a remote connection, while the start of that connection (or of one of its
+// prerequisites) waits for all fencing actions. Such a start or promotion is allowed to run before f if its
+// resource is known not to run in the guest.
 func (s *scheduler) connectBeforeFencingGuest(f *action) {
 	mayBeInGuest := func(r *rsc) bool { return r.activeOn(f.node) || r.mayBeActiveOn(f.node) }
 	for a := range s.predecessors(f) { // any order: the orderings are independent of each other
@@ -53,9 +53,10 @@ func (s *scheduler) connectBeforeFencingGuest(f *action) {
 	}
 }
 
-// stopOutsideGuestFirst breaks a cycle in f, the fencing of a guest node. The fencing waits for some stops outside
-// the guest, those wait for stops inside the guest, and those wait for the fencing. This function lets the outside
-// stops run without waiting for the inside ones. The outside stops keep their order among themselves.
+// stopOutsideGuestFirst breaks a cycle that passes through f, which fences a guest node. In this cycle, f waits
+// for stops outside the guest, the outside stops wait for stops inside the guest, and the inside stops wait for f.
+// This function lets the outside stops run without waiting for the inside stops. The outside stops keep their
+// order among themselves.
 func (s *scheduler) stopOutsideGuestFirst(f *action) {
 	for a := range s.predecessors(f) { // any order: the orderings are independent of each other
 		if a.node == f.node || a.activates() {
@@ -77,9 +78,10 @@ func (s *scheduler) stopOutsideGuestFirst(f *action) {
 	}
 }
 
-// warnOfOrdersAroundGuests warns if a resource outside a guest node is ordered after the guest's container and before a
-// resource in the guest. No plan can keep both orders once the guest is unreachable, because only the container's stop
-// can then end the resource inside. See [scheduler.stopOutsideGuestFirst].
+// warnOfOrdersAroundGuests warns about constraints of the form "start the container, then A, then B", where A runs
+// outside the container's guest node and B runs inside. If the guest becomes unreachable, the only way to stop B
+// is to stop the container. A would then have to stop both after B and before the container, which is impossible.
+// See [scheduler.stopOutsideGuestFirst].
 func (s *scheduler) warnOfOrdersAroundGuests() {
 	if !s.c.HaveRemoteNodes || !s.c.IsRunByQuorate() {
 		return

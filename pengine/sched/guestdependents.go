@@ -9,10 +9,11 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// stopDependentsBeforeContainers makes the container of a disconnected guest node stop only after the dependents of the
-// guest's resources have been stopped or demoted. Those resources cannot be stopped individually, so they end with the
-// container, and the orderings of their own stops do not protect the dependents. Nothing waits for the guest itself,
-// so a dead guest cannot block the container's stop.
+// stopDependentsBeforeContainers delays the stop of a container whose guest node is disconnected. The stop waits
+// until all resources that depend on a resource in the guest have been stopped or demoted. The resources in a
+// disconnected guest cannot be stopped individually and go down with the container, so the usual orderings of
+// their stops do not protect the dependents. None of these actions waits for the guest itself, so a dead guest
+// cannot block the container's stop.
 //
 // Pacemaker stops the container at once. For compatibility, the orderings are omitted for a CIB that comes from
 // Pacemaker.
@@ -42,9 +43,10 @@ func (s *scheduler) stopDependentsBeforeContainers() {
 	}
 }
 
-// isDisconnectedGuest reports whether n is a guest node whose connection is neither established nor failed. A guest
-// with a failed connection is left out because it is fenced without delay, like any other failed node. A replica is left
-// out because the stop of its container already follows the orderings of the bundle.
+// isDisconnectedGuest reports whether n is a guest node whose connection is not established but has not failed
+// either. A guest with a failed connection is excluded, because it is fenced without delay, like any other failed
+// node. The guest node of a bundle replica is excluded too, because the stop of the replica's container already
+// follows the orderings of the bundle.
 func isDisconnectedGuest(n *node) bool {
 	conn := n.Connection
 	if !n.IsGuest() || conn.Is(status.Failed) || conn.InBundle() {
@@ -54,9 +56,12 @@ func isDisconnectedGuest(n *node) bool {
 	return conn.Is(status.StartPending) || !slices.ContainsFunc(conn.ActiveOn, isHealthy)
 }
 
-// stopsOfGuestDependents returns the planned stops and demotions outside a guest node whose resources depend on a
-// resource that may be running in the guest. It omits the prerequisites of resources that may run there unprobed, because
-// [scheduler.awaitHiddenDependents] makes those wait for the container instead.
+// stopsOfGuestDependents returns the planned stops and demotions of a guest node's dependents. A dependent is a
+// resource that runs outside the guest and depends on a resource that might be running inside.
+//
+// A dependent is omitted if it is also a prerequisite of an unprobed resource that might be running in the guest.
+// [scheduler.awaitHiddenDependents] orders such a resource the other way round, so that it stops after the
+// container.
 func (s *scheduler) stopsOfGuestDependents(guest *node, needs requirements) (ends []*action) {
 	isInGuest := func(r *rsc) bool { return r.mayProvideServiceIn(guest) }
 	var outlasting []*rsc
@@ -78,8 +83,9 @@ func (s *scheduler) stopsOfGuestDependents(guest *node, needs requirements) (end
 	return ends
 }
 
-// mayProvideServiceIn reports whether r is a primitive on which dependents may be relying while it runs in a guest
-// node. If the guest's history is missing or was not unpacked, that holds for any resource that runs nowhere else.
+// mayProvideServiceIn reports whether r is a primitive that might be running in a guest node and serving its
+// dependents from there. If the guest's history is missing or was not unpacked, the result is true for any
+// resource that is not active on another node.
 func (r *rsc) mayProvideServiceIn(guest *node) bool {
 	switch {
 	case r.Variant != status.Primitive:
@@ -93,10 +99,10 @@ func (r *rsc) mayProvideServiceIn(guest *node) bool {
 	return !slices.ContainsFunc(r.top().primitives(), isActiveCopy)
 }
 
-// skipWaitsForGuest removes the waits of a stop or demotion for a guest node's connection and for the probes in that
-// guest. It does the same for the stops and demotions that precede the action. The guest is connected only after its
-// container has restarted, so the probes cannot find anything. The wait for the connection is only a precaution; see
-// [scheduler.breakConnectionCycles].
+// skipWaitsForGuest lets a stop or demotion run without waiting for a guest node's connection or for the probes in
+// that guest. It does the same for the stops and demotions that precede the action. The cluster connects to the
+// guest only after the container has restarted, so the probes would find no running resources. Waiting for the
+// connection is only a precaution; see [scheduler.breakConnectionCycles].
 func (a *action) skipWaitsForGuest(guest *node, seen map[*action]bool) {
 	if seen[a] {
 		return

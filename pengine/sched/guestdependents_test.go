@@ -8,7 +8,8 @@ import (
 	"testing"
 )
 
-// The guest g was disconnected without a failure. Each test adds the guest's history.
+// CIB fragments for the tests in this file. In disconnectedGuest, the guest node g was disconnected without a
+// failure. Each test adds the operation history of g.
 const (
 	disconnectedGuest = `node n3
 primitive vm meta.remote-node=g
@@ -110,8 +111,10 @@ func TestRecoveryOfGuestIsNotDelayedByDependents(t *testing.T) {
 	}
 }
 
-// A resource that runs outside the guest says nothing about the guest, even if it has not been probed there. Its
-// dependent must therefore still outlast a resource that may be hidden in the guest.
+// This test checks that app stops only after the container of the disconnected guest g has stopped. The resources
+// are ordered base, app, p, and none of them has been probed on g. The resource p might be running on g, so its
+// prerequisite app has to keep running until g is down. The resource base is known to run outside the guest, so
+// the dependency of app on base must not make app stop before the container.
 func TestPrerequisiteOfHiddenResourceOutlastsDisconnectedGuest(t *testing.T) {
 	text := strings.Replace(disconnectedGuest, `absent="false"`, `absent="false" unprobed="base app p"`, 1) +
 		stoppingBase + appOnN2 + "primitive p\norder o1 base app\norder o2 app p"

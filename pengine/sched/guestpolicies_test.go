@@ -8,7 +8,8 @@ import (
 	"testing"
 )
 
-// The service p runs in the guest g on n1, and prefers n2.
+// serviceLeavingGuest is a CIB fragment in which the resource p runs on the guest node g but prefers n2. The guest
+// runs on n1.
 const serviceLeavingGuest = `primitive p
 location l p n2 100
 location lv vm n1 100
@@ -17,7 +18,9 @@ ran n2 p monitor rc=7
 ran g p start
 `
 
-// The container's probe has failed on n2. Whatever the multiple-active policy is, a stop on n2 does not fence the guest.
+// This test checks that a guest node counts as fenced only once its container has stopped on the real host, n1.
+// The container's probe has failed on n2, so the container appears to be active there too. A stop on n2 must not
+// count as fencing the guest, whatever the multiple-active policy is.
 func TestGuestIsFencedOnlyByStopOnItsHost(t *testing.T) {
 	plan := func(policy string) string {
 		return runningGuest + "primitive vm meta.remote-node=g meta.multiple-active=" + policy + "\n" +
@@ -35,7 +38,8 @@ func TestGuestIsFencedOnlyByStopOnItsHost(t *testing.T) {
 	})
 }
 
-// A failed stop calls for the guest's fencing, which is impossible while its container is unmanaged.
+// This test checks that the resource p is blocked after it has failed to stop on a guest node. The failure
+// requires the guest to be fenced, which is impossible while the guest's container is unmanaged.
 func TestFailedStopIsBlockedInGuestWithUnmanagedContainer(t *testing.T) {
 	w := scheduleOnTwoNodes(t, "", runningGuest+"primitive vm meta.remote-node=g meta.maintenance=true\n"+
 		serviceLeavingGuest+"ran g p stop rc=1\n")
@@ -43,7 +47,8 @@ func TestFailedStopIsBlockedInGuestWithUnmanagedContainer(t *testing.T) {
 	w.checkNeverRuns(t, "p_start")
 }
 
-// A container that cannot stop leaves its guest running. Nothing in that guest may count as stopped or demoted.
+// This test checks that the resources on a guest node do not count as stopped or demoted if the guest's container
+// cannot be stopped. The guest keeps running in that case.
 func TestGuestWhoseContainerCannotStopKeepsItsResources(t *testing.T) {
 	const failure = "ran n1 vm monitor interval=10s rc=1\n"
 	for cause, container := range map[string]string{
@@ -74,8 +79,9 @@ func TestReplicaWhoseContainerCannotStopStaysPromoted(t *testing.T) {
 	w.checkNeverRuns(t, "p_start_0@b-1")
 }
 
-// A guest restarts, which ends an unmanaged resource in it. Nothing starts that resource again, so its dependent must not
-// start either. The guest itself must still be recovered.
+// This test checks that the resource p does not start after the guest node of its unmanaged prerequisite has
+// failed. The guest must be restarted, which stops the prerequisite, and the cluster never starts an unmanaged
+// resource.
 func TestDependentDoesNotStartAfterUnmanagedPrerequisiteEndsWithGuest(t *testing.T) {
 	const guest = runningGuest + "primitive vm meta.remote-node=g op.monitor=10s\nran n1 vm monitor interval=10s rc=1\n"
 	for _, prerequisite := range []string{
@@ -96,7 +102,8 @@ func TestDependentDoesNotStartAfterUnmanagedPrerequisiteEndsWithGuest(t *testing
 	}
 }
 
-// checkNeverRuns checks that the actions with a prefix are absent, or wait for an action that is not in the graph.
+// checkNeverRuns checks that no action whose name has the given prefix can run. Each such action must be absent
+// from the graph, or must wait for an action that is absent.
 func (w waitingGraph) checkNeverRuns(t *testing.T, prefix string) {
 	t.Helper()
 	for name := range w {

@@ -27,8 +27,9 @@ defaults resource-stickiness=100
 `
 )
 
-// A lost guest node that hosts a bundle replica must be fenced only by stopping its own container. The graph must not
-// ask a fence device to do it. No device can fence a guest node, so that request would fail forever.
+// This test checks that a lost guest node is fenced only by stopping its container, even if the guest hosts a
+// bundle replica. The graph must not ask a fence device to fence the guest. No device can fence a guest node, so
+// that request would fail forever.
 func TestGuestIsFencedOnlyThroughItsContainer(t *testing.T) {
 	text := "primitive vm meta.remote-node=g\n" + webBundle + runningGuest + replicaOn("0", "g", "n1")
 	for name, c := range map[string]struct{ text, want, other string }{
@@ -105,8 +106,10 @@ func TestPromotionWaitsForPromotedReplicaThatCannotBeFenced(t *testing.T) {
 	}
 }
 
-// The whole cluster was restarted in maintenance mode, and only the cluster nodes have been probed so far. A resource
-// that needs a promoted instance must not stop until the remote and guest nodes have been probed for that instance.
+// This test checks that the resource app, which needs a promoted instance of a clone or bundle, does not stop
+// until the remote and guest nodes have been probed. The whole cluster was restarted in maintenance mode, and only
+// the cluster nodes have been probed so far. The promoted instance might therefore be running on a remote or guest
+// node.
 func TestDependentKeepsRunningUntilItsPrerequisiteIsProbed(t *testing.T) {
 	const (
 		app        = "primitive app\nran n2 app start\nran n1 app monitor rc=7\n"
@@ -156,7 +159,9 @@ func TestAddressOfReplicaIsNotProbedInsideReplica(t *testing.T) {
 	scheduleBundle(t, "", text).checkAbsent(t, "web-ip-192.0.2.1_monitor_0@web-0")
 }
 
-// The guest was migrated to n2 by hand. Its former host n1 still held the connection, and has been fenced since.
+// This test checks that the cluster reconnects to a guest node, instead of restarting it, after the host of its
+// connection was fenced. An administrator migrated the guest from n1 to n2 by hand. The connection stayed on n1,
+// and n1 was then fenced. The guest must be fenced only if its connection or its container has failed.
 func TestGuestIsReconnectedAfterLossOfFormerHost(t *testing.T) {
 	const text = `primitive vm meta.remote-node=g
 primitive p

@@ -49,8 +49,8 @@ func (s *scheduler) awaitContainer(l *rsc, f *action) {
 	}
 }
 
-// endsGuest reports whether n is a guest node whose container stops in the finished graph, or has already stopped. That
-// also ends the unmanaged resources on n, although its history still shows them as active.
+// endsGuest reports whether n is a guest node whose container stops in the finished graph or has already stopped.
+// The unmanaged resources on n go down with the container, although the history of n still shows them as active.
 func (s *scheduler) endsGuest(n *node) bool {
 	if !n.IsGuest() {
 		return false
@@ -62,8 +62,8 @@ func (s *scheduler) endsGuest(n *node) bool {
 	return slices.ContainsFunc(container.interruptions(), func(stop *action) bool { return stop.is(inGraph) })
 }
 
-// guestToReset returns the guest node of a container if that guest has to be fenced, which requires the container's stop.
-// Otherwise it returns nil.
+// guestToReset returns the guest node that the container r runs, if that guest has to be fenced. Otherwise it
+// returns nil. A guest node is fenced by stopping its container.
 func (r *rsc) guestToReset() *node {
 	if conn := r.guestConnection(); conn != nil {
 		if guest := r.s.findNode(conn.ID); guest != nil && guest.RemoteReset {
@@ -141,8 +141,9 @@ func (s *scheduler) awaitUnknownGuests() {
 		if !n.IsGuest() || n.Connection.Launcher.Is(status.ReplicaContainer) || !s.c.IsRunByQuorate() {
 			continue
 		}
-		// The container may have been started by hand on a host where it is unprobed. The guest's history and fencing
-		// then describe an earlier run. The DC deletes them if a probe finds the container.
+		// An administrator might have started the container by hand on a host where the container has not been
+		// probed. In that case, the guest's history and the record of its fencing are out of date. The DC deletes
+		// both if a probe finds the container running.
 		probes, _ := s.of[n.Connection.Launcher].actionsProvingStopped()
 		mayBeOutdated := slices.ContainsFunc(probes, (*action).isProbe)
 		if n.RemoteFenced && !mayBeOutdated {
@@ -232,8 +233,8 @@ func (s *scheduler) actionsProvingGuestDown(n *node) []*action {
 	return proofs
 }
 
-// activationsOfUnprobed collects the start and promote actions of resources that might already be
-// running in a guest node. It ignores the guest's history if that may be outdated.
+// activationsOfUnprobed collects the start and promote actions of resources that might already be running in a
+// guest node. If mayBeOutdated is true, the guest's history is ignored.
 func activationsOfUnprobed(list []*rsc, guest *node, mayBeOutdated bool, actions []*action) []*action {
 	for _, r := range list {
 		if len(r.children) > 0 {

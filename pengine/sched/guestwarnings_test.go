@@ -11,7 +11,8 @@ import (
 	"github.com/quorate/quorate/pengine/sched"
 )
 
-// The resource mid runs outside the guest g, and svc runs inside.
+// serviceNeedsOutside is a CIB fragment in which the resource svc runs on the guest node g. Its prerequisite, the
+// resource mid, runs outside the guest.
 const serviceNeedsOutside = `primitive vm meta.remote-node=g
 primitive mid
 primitive svc
@@ -43,7 +44,8 @@ func TestWarningAboutResourceOrderedBetweenContainerAndGuest(t *testing.T) {
 	}
 }
 
-// The remedy that the warning suggests must work.
+// The warning in the previous test suggests adding symmetrical=false to the order "vm, then mid". This test checks
+// that the suggestion works: when the guest has to be fenced, mid does not stop before the fencing is complete.
 func TestAsymmetricalOrderAfterContainerKeepsPrerequisiteUntilFencing(t *testing.T) {
 	w := scheduleOnTwoNodes(t, "", serviceNeedsOutside+`order o2 vm mid symmetrical=false
 ran n1 g monitor interval=30s rc=1 type=remote container=vm`)

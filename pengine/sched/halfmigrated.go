@@ -144,8 +144,10 @@ func (a *action) flagsBefore(then *action, flags actionFlags) actionFlags {
 	return flags
 }
 
-// awaitSourceStops delays the migration of a clone instance to a node on which an earlier migration of the same clone
-// still needs its final stop. The agent cannot tell anonymous instances apart, so that stop would end the new instance.
+// awaitSourceStops delays the migration of an anonymous clone's instance if the target node is also the source of
+// an earlier migration of the same clone. The new migration waits for the cleanup stop of the earlier migration.
+// The agent cannot tell anonymous instances apart, so a later cleanup stop would stop the instance that has just
+// arrived.
 func (s *scheduler) awaitSourceStops() {
 	for _, stop := range s.actions {
 		if !stop.is(migrationAbort) || stop.rsc == nil || !stop.rsc.top().isAnonymousClone() || !s.c.IsRunByQuorate() {

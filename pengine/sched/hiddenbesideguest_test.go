@@ -8,8 +8,10 @@ import (
 	"testing"
 )
 
-// The resource top may run unprobed in the disconnected guest, and needs app, which runs outside. The prerequisite of app
-// is a clone that also runs outside. The guest's container must stop before app does.
+// This test checks that the container of a disconnected guest node stops before the resource app does. The
+// resources are ordered c (a clone), app, top. The resource top has not been probed on the guest and might be
+// running there, so its prerequisite app, which runs on n2, must keep running until the guest is down. That holds
+// even if the guest also runs an instance of c, because app can rely on the instance on n2.
 func TestPrerequisiteOfHiddenResourceOutlastsGuestWithUnrelatedInstance(t *testing.T) {
 	hidden := strings.Replace(disconnectedGuest, `absent="false"`, `absent="false" unprobed="top"`, 1)
 	const chain = "primitive app meta.target-role=Stopped\nran n2 app start\nprimitive top\nlocation inside top g 100\n" +
@@ -25,7 +27,8 @@ func TestPrerequisiteOfHiddenResourceOutlastsGuestWithUnrelatedInstance(t *testi
 	}
 }
 
-// One outage has disconnected two guests. The service in the second needs the service in the first.
+// This test checks the order in which two guest nodes stop after one outage has disconnected both. The resource
+// app on guest h needs the resource p on guest g, so the container of h must stop before the container of g.
 func TestDisconnectedGuestOutlastsDependentInAnotherDisconnectedGuest(t *testing.T) {
 	const (
 		second = "primitive vm2 meta.remote-node=h\nran n1 vm2 start\nprimitive p\nprimitive app\norder o p app\nran g p start\n"

@@ -13,8 +13,9 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// In this bundle, a refresh has erased the history of the instance in replica b-1, so that instance may
-// be promoted. Each test adds the history of that replica's container and connection.
+// unprobedReplica is a CIB fragment with a promotable bundle. A refresh has erased the history of the clone
+// instance in replica b-1, so that instance might be promoted already. Each test adds the histories of the
+// container and connection of b-1.
 const unprobedReplica = `bundle b podman.image=i podman.replicas=2 podman.promoted-max=1 network.ip-range-start=192.0.2.1
   primitive p
 defaults resource-stickiness=100
@@ -38,8 +39,8 @@ const (
 	replicaConnection = "ran n1 b-1 start type=remote container=b-podman-1\n"
 )
 
-// scheduleBundle is like [scheduleOnTwoNodes], but records the parameters that the bundle generates, so
-// that its parts are not restarted.
+// scheduleBundle is like [scheduleOnTwoNodes], but also writes the digests of a bundle's generated parameters into
+// the history. Without those digests, the scheduler would restart the bundle's resources.
 func scheduleBundle(t *testing.T, firstNode, text string) waitingGraph {
 	t.Helper()
 	root, err := terse.CIB("option dc-version=2.1.5-quorate\nnode n2\nnode n1 " + firstNode +

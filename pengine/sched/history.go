@@ -55,16 +55,16 @@ func (s *scheduler) checkHistory() {
 	}
 }
 
-// staysUnmanagedOn reports whether the resource is active on n and unmanaged, but not blocked, in maintenance or removed.
-// Such a resource keeps running even if n is in standby or disconnected. The result is always false for a CIB that comes
-// from Pacemaker.
+// staysUnmanagedOn reports whether the resource is unmanaged and active on node n. Such a resource keeps running
+// even if n is in standby or disconnected. The result is false if the resource is blocked, is in maintenance or
+// has been removed from the configuration. It is always false for a CIB that comes from Pacemaker.
 func (r *rsc) staysUnmanagedOn(n *node) bool {
 	return !r.Any(status.Managed|status.Blocked|status.InMaintenance|status.Removed) && r.activeOn(n) && r.s.c.IsRunByQuorate()
 }
 
-// cancelForMaintenance cancels the recurring operations that [rsc.checkHistory] does not look at, if the resource is in
-// maintenance. Those are the operations on a node in standby, and the monitors for the Stopped role. Pacemaker leaves them
-// running, so nothing is canceled for a CIB that comes from Pacemaker.
+// cancelForMaintenance cancels certain recurring operations of a resource that is in maintenance: the operations
+// on a node in standby, and the monitors for the Stopped role. [rsc.checkHistory] handles the other operations.
+// Pacemaker leaves these two kinds running, so nothing is canceled for a CIB that comes from Pacemaker.
 func (r *rsc) cancelForMaintenance(e *etree.Element, n *node) {
 	isMonitored := r.activeOn(n) || r.Is(status.Unique) // Anonymous clones have no monitors for the Stopped role.
 	if !r.Is(status.InMaintenance) && !n.Maintenance || !isMonitored || r.Is(status.Removed) || !r.s.c.IsRunByQuorate() {
@@ -115,7 +115,8 @@ func (r *rsc) checkHistory(e *etree.Element, n *node) {
 	if r.agentChanged(e, n, active) {
 		r.cleanUp(n, false)
 		if active && s.c.IsRunByQuorate() {
-			// Keep the history while the stop is blocked. A probe with the new agent would make the node forget the old one.
+			// Do not delete the history while the stop is blocked. The deletion would lead to a probe with the new
+			// agent, and the node would then lose its record of the old agent.
 			for _, deletion := range r.findTask(taskDelete, n, true) {
 				order(r.taskAction(taskStop, n, false), deletion, relUnrunnableFirstBlocks)
 			}
@@ -162,12 +163,13 @@ func (r *rsc) checkHistory(e *etree.Element, n *node) {
 	}
 }
 
-// hasUnknownDefinition reports whether the resource is unmanaged and has been redefined since its start. The service may
-// run with either definition, depending on whether the administrator has restarted it by hand. A monitor with the wrong
-// one would report a failure, so the resource is not monitored until it is managed or probed again.
+// hasUnknownDefinition reports whether the resource is unmanaged and its definition has changed after it started.
+// The service might be running with the old or the new definition, depending on whether the administrator has
+// restarted it by hand. A monitor that used the wrong definition would report a failure, so monitoring is
+// suspended until the resource becomes managed or is probed again.
 //
-// The monitor of a connection keeps running, because it reports the loss of the node. For compatibility, the result is
-// always false for a CIB that comes from Pacemaker.
+// The result is false for a remote connection, whose monitor has to keep running to detect the loss of the node.
+// For compatibility, the result is always false for a CIB that comes from Pacemaker.
 func (r *rsc) hasUnknownDefinition() bool {
 	return r.has(redefined) && !r.Any(status.Managed|status.Blocked|status.IsConnection) && r.s.c.IsRunByQuorate()
 }
@@ -242,8 +244,9 @@ func (r *rsc) reload(n *node) {
 		return
 	}
 	if r.Is(status.Failed) {
-		// A failed resource gets the new parameters from its restart. If its policy asks only for a demotion, Pacemaker
-		// leaves it running with the old ones.
+		// A failed resource is normally restarted, which applies the new parameters. If the on-fail policy asks
+		// only for a demotion, force a restart. Pacemaker would leave the resource running with the old
+		// parameters.
 		if !r.Is(status.StopIfFailed) && r.s.c.IsRunByQuorate() {
 			r.forceRestart(taskStart, 0, n)
 		}
@@ -261,8 +264,9 @@ func (r *rsc) reload(n *node) {
 		beforeStop |= relIfOnSameNode // The final stop on the source of a finished migration leaves the resource running.
 	}
 	r.s.addOrdering(ordering{firstAction: a, then: r, thenKey: r.key(taskStop), rel: beforeStop})
-	// Pacemaker also lets a demotion cancel the reload, and does not order a promotion after it. A monitor or promotion can
-	// then get the new parameters while the instance still runs with the old ones, and fail.
+	// In Pacemaker, a demotion also cancels the reload, and a promotion does not wait for the reload. A monitor or
+	// promotion can then fail, because it gets the new parameters while the instance still runs with the old
+	// parameters.
 	if !r.s.c.IsRunByQuorate() {
 		r.s.addOrdering(ordering{firstAction: a, then: r, thenKey: r.key(taskDemote), rel: relOrdered | relThenCancelsFirst})
 		return

@@ -10,9 +10,10 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// monitorKeptRoles keeps an instance monitored if its promotion or demotion cannot run. The recurring actions were
-// created for the next role, so the instance would lose the monitor of its present role and get no other. Pacemaker
-// leaves such an instance unmonitored, and so does this scheduler for a CIB that comes from Pacemaker.
+// monitorKeptRoles keeps an instance monitored if its promotion or demotion cannot run. The scheduler has created
+// the recurring actions for the role that the instance was meant to get. Without this step, the monitor for the
+// current role would be canceled, and the monitor for the new role would never start. Pacemaker leaves such an
+// instance unmonitored, and so does this scheduler for a CIB that comes from Pacemaker.
 func (s *scheduler) monitorKeptRoles() {
 	if !s.c.IsRunByQuorate() {
 		return
@@ -70,8 +71,9 @@ func (r *rsc) plannedAction(task string, n *node) *action {
 	return nil
 }
 
-// retryFailedPromotions requests another scheduler run after the recovery from a failed promotion, unless other instances
-// take the role. The recovery ends in the Unpromoted role, and no other event may follow that causes a new plan.
+// retryFailedPromotions requests another scheduler run after an instance has recovered from a failed promotion.
+// The recovery leaves the instance unpromoted, and there might be no later event to trigger the scheduler. No run
+// is requested if promoted-max instances are going to be promoted anyway.
 func (s *scheduler) retryFailedPromotions() {
 	if !s.c.IsRunByQuorate() {
 		return

@@ -10,9 +10,12 @@ import (
 )
 
 // stopDependentsOfLostPrerequisites makes the start or promotion of a prerequisite wait until its dependents have
-// stopped or been demoted. Normally the prerequisite's own stop or demotion comes in between. That action is missing if
-// a fencing or a cleanup has erased the prerequisite's history. Without the ordering, a plan that is made after the
-// prerequisite is back would find nothing wrong, and would never restart the remaining dependents.
+// stopped or been demoted. Normally this order is implied: the dependents stop, then the prerequisite stops, and
+// then the prerequisite starts. The middle step is missing if a fencing or a cleanup has erased the prerequisite's
+// history.
+//
+// Without the explicit ordering, the prerequisite could start first. If the transition were then aborted, the next
+// scheduler run would see all constraints satisfied, and would never restart the remaining dependents.
 //
 // For compatibility, the ordering is omitted for a CIB that comes from Pacemaker.
 func (s *scheduler) stopDependentsOfLostPrerequisites() {
@@ -36,8 +39,9 @@ func (s *scheduler) stopDependentsOfLostPrerequisites() {
 	}
 }
 
-// holdGains orders the given starts or promotions after a dependent's stops or demotions. If the prerequisite stays
-// available elsewhere, only the actions on the same host are ordered, which covers interleaved clones.
+// holdGains orders a prerequisite's starts or promotions (gains) after a dependent's stops or demotions. If
+// staysAvailable is true, the prerequisite keeps running on other nodes. In that case, only actions on the same
+// host are ordered, which is enough for interleaved clones.
 func (s *scheduler) holdGains(dependent *rsc, task string, gains []*action, staysAvailable bool) {
 	for _, p := range dependent.primitives() {
 		for _, end := range p.findTask(task, nil, false) {
@@ -60,7 +64,8 @@ func (a *action) isOnHostOf(gain *action) bool {
 	return a.node != nil && gain.node != nil && bundleHost(a.node) == a.s.plannedBundleHost(gain.node)
 }
 
-// endingTask returns taskStop or taskDemote for those tasks and their completions, and "" for any other task.
+// endingTask maps taskStop and taskStopped to taskStop, and maps taskDemote and taskDemoted to taskDemote. It
+// returns "" for any other task.
 func endingTask(task string) string {
 	switch task {
 	case taskStop, taskStopped:
@@ -71,8 +76,8 @@ func endingTask(task string) string {
 	return ""
 }
 
-// gainsOfRole returns the planned actions that give a role to the primitives that do not have it. The role is Started if
-// the task is a stop, and Promoted if it is a demotion.
+// gainsOfRole returns the planned starts of the resource's inactive primitives if task is taskStop. If task is
+// taskDemote, it returns the planned promotions of the primitives that are not promoted.
 func (r *rsc) gainsOfRole(task string) (gains []*action) {
 	for _, instance := range r.roleHolders() {
 		for _, p := range instance.primitives() {
@@ -84,8 +89,9 @@ func (r *rsc) gainsOfRole(task string) (gains []*action) {
 	return slices.DeleteFunc(gains, func(a *action) bool { return !a.isRequired() || a.isFutile() })
 }
 
-// lacksRole reports whether the resource is without a role on all nodes at some point of the transition. Unlike
-// [rsc.losesRole], it needs no history of the instance that had the role.
+// lacksRole reports whether no instance of the resource keeps its role throughout the transition. The role is
+// Started if the task is a stop, and Promoted if it is a demotion. Unlike [rsc.losesRole], lacksRole also works if
+// the history of the instance that had the role has been erased.
 func (r *rsc) lacksRole(task string) bool {
 	return !slices.ContainsFunc(r.roleHolders(), func(instance *rsc) bool {
 		keeps, _ := instance.roleChange(task)
@@ -93,14 +99,14 @@ func (r *rsc) lacksRole(task string) bool {
 	})
 }
 
-// regainsLostRole reports whether no instance of the resource keeps a role, and one that lacks the role is going to get
-// it.
+// regainsLostRole reports whether the resource lacks a role on all nodes (see [rsc.lacksRole]), and the transition
+// gives that role to an instance that does not have it yet.
 func (r *rsc) regainsLostRole(task string) bool {
 	return r.lacksRole(task) && len(r.gainsOfRole(task)) > 0
 }
 
-// regainsRoleBelow reports whether the resource gains a role on the host of a promoted instance, and an order therefore
-// repeats that instance's promotion.
+// regainsRoleBelow reports whether the prerequisite r is started or promoted on the host of a promoted dependent,
+// and an order constraint therefore requires the dependent to be promoted again.
 func (r *rsc) regainsRoleBelow(task string, dependent *rsc) bool {
 	n := dependent.soleActiveNode()
 	if n == nil || !slices.ContainsFunc(dependent.findTask(taskPromote, n, true), (*action).isRequired) {
@@ -111,9 +117,10 @@ func (r *rsc) regainsRoleBelow(task string, dependent *rsc) bool {
 	})
 }
 
-// demoteAfterLossOfPrerequisite enforces a mandatory order such as "start A, then promote B" if A has been lost,
-// either everywhere or on the node of B's instance. The latter matters only if the two are interleaved or colocated. The
-// receiver is B's promotion. Normally the stop of A requires the demotion of B; see [scheduler.demoteBeforeStop].
+// demoteAfterLossOfPrerequisite enforces a mandatory order such as "start A, then promote B" by demoting B if A
+// has been lost. The receiver is B's promotion. A counts as lost if it is down on all nodes. If A and B are
+// interleaved or colocated, it is enough that A is down on the node of B's instance. In the normal case, A has a
+// stop action, and that stop triggers the demotion of B; see [scheduler.demoteBeforeStop].
 func (a *action) demoteAfterLossOfPrerequisite() {
 	if a.task != taskPromote || a.rsc == nil {
 		return

@@ -21,7 +21,8 @@ func (r *rsc) canMigrate(current *node) bool {
 		return false // The instance would arrive promoted, but the history of a migration does not record a role.
 	}
 	if r.Is(status.Migratable) && r.isInClonedGroup() && r.s.c.IsRunByQuorate() {
-		// An interrupted migration would split the group's instance across two nodes, and its members would lose their order.
+		// An interrupted migration would split one instance of the cloned group across two nodes, and the order of
+		// the group's members could not be enforced.
 		r.s.c.Warnings = appendNew(r.s.c.Warnings, "ignoring allow-migrate for "+r.XMLID()+
 			", because the members of a cloned group are stopped and started instead")
 		return false
@@ -31,15 +32,15 @@ func (r *rsc) canMigrate(current *node) bool {
 		!slices.Contains(r.s.noMigration, r.ID)
 }
 
-// isInClonedGroup reports whether a primitive shares a cloned group with other members.
+// isInClonedGroup reports whether a primitive is a member of a cloned group that has more than one member.
 func (r *rsc) isInClonedGroup() bool {
 	return r.parent.isVariant(status.Group) && len(r.parent.children) > 1 && r.parent.parent != nil
 }
 
 // forbidOutdatedMigrations forbids the live migration of each resource that needs a restart because its agent or
-// parameters have changed. A migration would carry the old parameters to the target, but record the new
-// ones there, so the change would never take effect. Remote connections are exempt, because their
-// migration makes a new connection.
+// parameters have changed. After a migration, the resource would still run with the old parameters, but the
+// target's history would show the new parameters. The change would thus never take effect. Remote connections are
+// exempt, because migrating a connection opens a new connection.
 func (s *scheduler) forbidOutdatedMigrations() {
 	for _, top := range s.rscs {
 		for _, r := range top.primitives() {
@@ -51,8 +52,9 @@ func (s *scheduler) forbidOutdatedMigrations() {
 	}
 }
 
-// needsRestartOn reports whether the agent or parameters with which the resource became active on node n differ
-// from the configured ones in a way that a reload cannot apply. The node may be nil.
+// needsRestartOn reports whether the resource has to be restarted on node n because its definition has changed
+// after it became active there. That is the case if the agent has changed, or if a parameter has changed that a
+// reload cannot apply. The node may be nil.
 func (r *rsc) needsRestartOn(n *node) bool {
 	if n == nil {
 		return false
@@ -182,9 +184,12 @@ func (r *rsc) createMigrationActions(current *node) {
 }
 
 // stopSourceBeforeTarget makes a resource stop on the source of a failed migration before it stops on the target.
-// Until the source has stopped, an external service such as a hypervisor could still complete the migration. No
-// ordering is added if the source node is lost, because the DC probes the target after it has fenced the source. A
-// remote target that is shutting down cannot be probed later, so its stop does wait for that fencing.
+// Until the resource has stopped on the source, an external service such as a hypervisor could still complete the
+// migration.
+//
+// No ordering is added if the source node is lost, because the DC probes the target after fencing the source. The
+// exception is a target that is a remote node and is shutting down. Such a target cannot be probed later, so the
+// stop on the target has to wait until the source has been fenced.
 func (r *rsc) stopSourceBeforeTarget() {
 	source, target := r.FailedSource, r.FailedTarget
 	if source == nil || target == nil || r.Is(status.IsConnection) || !r.s.c.IsRunByQuorate() {

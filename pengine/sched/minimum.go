@@ -105,7 +105,8 @@ func (a *action) delayMigrations() {
 // primitives of the instance must keep the role. An instance whose start or promotion is pending does not have it yet.
 func (r *rsc) keepsRole(task string) bool {
 	isPending := func(p *rsc) bool {
-		// A change of agent also marks a start as pending, although an unmanaged resource is not restarted.
+		// StartPending is also set if the resource's agent has changed. Ignore the flag for such a resource if it
+		// is unmanaged, because an unmanaged resource is not restarted.
 		return p.Is(status.StartPending) && !p.hasUnknownDefinition() || task == taskDemote && p.Is(status.PromotePending)
 	}
 	return slices.ContainsFunc(r.roleHolders(), func(instance *rsc) bool {

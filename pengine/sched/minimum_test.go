@@ -10,7 +10,8 @@ import (
 
 const promotableDB = "clone c meta.promotable=true\n  primitive db op.monitor=10s op.monitor=11s,role=Promoted\n"
 
-// An instance is demoted before its prerequisite clone falls below clone-min.
+// This test checks that a promoted instance is demoted before its prerequisite, a clone, drops below clone-min
+// running instances.
 func TestDemotionPrecedesDropBelowCloneMin(t *testing.T) {
 	const config = promotableDB + "clone a meta.clone-min=2\n  primitive ap op.monitor=10s\norder o a c then-action=promote"
 	t.Run("restart", func(t *testing.T) {
@@ -29,8 +30,8 @@ func TestDemotionPrecedesDropBelowCloneMin(t *testing.T) {
 	})
 }
 
-// A promotion is ordered after a resource set with require-all=false. The instance must stay promoted while any
-// member of the set runs, and must be demoted before the last member stops.
+// This test checks a promotion that is ordered after a resource set with require-all=false. The promoted instance
+// must keep its role while any member of the set runs, and must be demoted before the last member stops.
 func TestInstanceStaysPromotedWhileAnyPrerequisiteRuns(t *testing.T) {
 	root := settledStack(t, promotableDB+`primitive x
 group y

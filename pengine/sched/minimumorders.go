@@ -13,10 +13,12 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// This file creates the orderings for clone-min and require-all=false. Such an order runs through a pseudo action that is
-// runnable if enough prerequisites are.
+// This file creates the orderings for clone-min and require-all=false. Such a constraint is implemented with a
+// pseudo action between the prerequisites and the dependent. The pseudo action is runnable if enough of the
+// prerequisites' actions are runnable.
 
-// A minimumOrder is an order constraint without sets that needs only some instances of its first resource.
+// A minimumOrder is an order constraint that requires only a minimum number of instances of its "first" resource.
+// It does not represent constraints that use resource sets.
 type minimumOrder struct {
 	first, then         *rsc
 	firstTask, thenTask string
@@ -58,8 +60,8 @@ func (s *scheduler) orderAfterMinInstances(
 	met.orderBefore(then, thenTask, rel)
 }
 
-// orderBefore orders the pseudo action of a minimum before a task of a resource, and before the live migrations that replace
-// that task.
+// orderBefore orders the receiver, which is the pseudo action for clone-min or require-all=false, before a task of
+// the resource "then". It also orders the receiver before any live migration that replaces that task.
 func (a *action) orderBefore(then *rsc, task string, rel relation) {
 	if !rel.is(relAsymmetric) || !a.s.c.IsRunByQuorate() {
 		rel |= relUnrunnableFirstBlocks // This also stops a running resource, which an asymmetrical order must not do.
@@ -73,9 +75,10 @@ func (a *action) orderBefore(then *rsc, task string, rel relation) {
 	}
 }
 
-// interleaveMinimumOrders pairs the instances of two clones although the first has a clone-min, provided that the second is
-// interleaved and one must run beside the other. Without such a colocation, clone-min replaces the pairing, because its usual
-// purpose is to let the second clone run on other nodes. Call the method after all constraints have been parsed.
+// interleaveMinimumOrders handles orders between two clones in which the "first" clone has a clone-min and the
+// "then" clone has interleave=true. Normally clone-min disables interleaving, because its usual purpose is to let
+// the "then" clone run on other nodes. If mandatory colocations keep the two clones on the same nodes, this method
+// interleaves their instances as well. Call it after all constraints have been parsed.
 func (s *scheduler) interleaveMinimumOrders() {
 	for _, o := range s.minimumOrders {
 		if s.c.IsRunByQuorate() && o.first.cloneMin() > 0 && o.then.Variant >= status.Clone && value.True(o.then.Meta["interleave"]) &&
@@ -85,8 +88,8 @@ func (s *scheduler) interleaveMinimumOrders() {
 	}
 }
 
-// followsNodesOf reports whether a chain of mandatory colocations ties a resource to the nodes of another. The chain does not
-// pass through the visited resources.
+// followsNodesOf reports whether r must run on the same nodes as the resource "other", because of a mandatory
+// colocation or a chain of them. The search skips the resources in visited.
 func (r *rsc) followsNodesOf(other *rsc, visited map[*rsc]bool) bool {
 	visited[r] = true
 	return slices.ContainsFunc(r.thisWithColocations(), func(c *colocation) bool {
@@ -106,7 +109,9 @@ func (s *scheduler) orderSetMembers(first *rsc, firstTask string, then *rsc, the
 	}
 }
 
-// needsMinimumFor reports whether an order after a task of a set's member needs more than one running instance of that member.
+// needsMinimumFor reports whether an ordering must enforce the clone-min of r, which is a member of a resource
+// set. The task is r's task in the ordering. The result is true only if the ordering needs more than one running
+// instance of r.
 func (r *rsc) needsMinimumFor(task string, rel relation) bool {
 	return r.cloneMin() > 1 && task == taskStart && rel&(relUnrunnableFirstBlocks|relAsymmetric) != 0 && r.s.c.IsRunByQuorate()
 }

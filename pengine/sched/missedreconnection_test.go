@@ -11,8 +11,9 @@ import (
 	"github.com/quorate/quorate/cib/opdigest"
 )
 
-// The connection to an unprobed remote node fails to start. The node must be fenced if the cluster could retry the
-// connection forever. With the default settings, the other nodes try first.
+// This test checks when an unprobed remote node is fenced after its connection has failed to start on n1. If the
+// settings let the cluster retry the connection forever, the remote node must be fenced at once. With the default
+// settings, it must not be fenced yet, because the other cluster nodes first try to connect.
 func TestUnprobedRemoteNodeIsFencedIfRetriesMayNotEnd(t *testing.T) {
 	const failedStart = `primitive p
 location l p n2 100
@@ -35,8 +36,10 @@ ran n1 far start rc=1 last-rc-change=1800000000`
 	})
 }
 
-// A guest is idle, and its container is about to start again. A resource waits for the guest only if the guest answered
-// the last time. The connection's history cannot show that, because its failures may have expired.
+// This test checks where the resource p starts if it prefers an idle guest node whose container is about to start
+// again. If the last attempt to connect to the guest succeeded, p waits and starts on the guest. Otherwise, p
+// starts on n2. The scheduler reads the result of that attempt from the start_failed attribute, because failures
+// in the connection's history might have expired.
 func TestResourceDoesNotWaitForGuestThatFailedToConnect(t *testing.T) {
 	for state, start := range map[string]string{
 		`absent="true" node_fenced="1" start_failed="false"`: "p_start_0@g",
@@ -54,7 +57,8 @@ xml status <node_state id="g" uname="g" remote_node="true" in_ccm="false" `+stat
 	}
 }
 
-// The failure of a guest's connection was cleaned up before the guest was fenced, so the guest may still run the resource.
+// This test checks that the resource p is probed on a guest node before it starts on n2. The guest's connection
+// failed, and the failure was cleaned up before the guest was fenced, so p might still be running on the guest.
 func TestGuestThatMayRunResourceIsProbedAfterFailedConnection(t *testing.T) {
 	for _, state := range []string{"", `absent="false" in_ccm="true"`, `absent="false" in_ccm="false" unprobed="p"`} {
 		w := scheduleOnTwoNodes(t, "", `primitive vm meta.remote-node=g
@@ -68,7 +72,9 @@ ran n2 vm monitor rc=7
 	}
 }
 
-// Only a fencing records that a guest without history runs nothing. Until then, every plan would wait for the guest.
+// This test checks that a guest node is fenced if it has no history and its connection has failed to start. Only a
+// fencing can establish that no resources run on such a guest. Without the fencing, every transition would wait
+// for the guest.
 func TestGuestThatHasNeverAnsweredIsFenced(t *testing.T) {
 	w := scheduleOnTwoNodes(t, "", `primitive vm meta.remote-node=g
 primitive p
@@ -83,7 +89,8 @@ ran n1 g start type=remote container=vm rc=1
 	w.checkOrder(t, "stonith-g-reboot@g", "p_start_0@n2")
 }
 
-// The container of b-1 is about to start again after a failed attempt. The promotion on b-0 must not depend on that.
+// This test checks that the promotion in replica b-0 does not wait for the connection to replica b-1. The last
+// attempt to connect to b-1 failed, and its container is about to start again.
 func TestPromotionDoesNotWaitForFailingReplica(t *testing.T) {
 	w := scheduleOnTwoNodes(t, "", `bundle b podman.image=i podman.replicas=2 podman.promoted-max=1 network.control-port=9999
   primitive p
@@ -97,7 +104,9 @@ ran n1 b-podman-1 stop
 	}
 }
 
-// The guest was fenced, but its container has not been probed on n1 since a refresh. It may have been started there by hand.
+// This test checks that the start of the resource p waits until a guest's container has been probed on n1. The
+// guest node was fenced, but a refresh has erased the container's history on n1. An administrator might have
+// started the container there by hand.
 func TestStartWaitsForProbeOfFencedGuestsContainer(t *testing.T) {
 	const rest = `
 primitive p

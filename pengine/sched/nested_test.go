@@ -5,8 +5,8 @@ package sched_test
 
 import "testing"
 
-// A bundle's container may be running on a guest node, but a refresh has erased its history. The container must be
-// probed on that guest node before it starts elsewhere.
+// This test checks that a bundle's container is probed on a guest node before the container starts elsewhere. A
+// refresh has erased the container's history, so the container might be running on that guest node.
 func TestContainerOfAReplicaIsProbedOnAGuestNode(t *testing.T) {
 	w := scheduleOnTwoNodes(t, "", `bundle b podman.image=i network.control-port=9999
   primitive p

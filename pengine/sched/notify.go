@@ -345,9 +345,10 @@ func (n *notification) notifyOn(r *rsc, on *node, op, done *action) *action {
 	return a
 }
 
-// isHeldOutOfReach reports whether n is a remote or guest node whose connection runs on a lost node that this partition
-// cannot fence. Such a node still appears online, but a notification to it would never be delivered, and would keep the
-// other instances from stopping. For compatibility, the result is always false for a CIB that comes from Pacemaker.
+// isHeldOutOfReach reports whether n is a remote or guest node whose connection is hosted by a lost cluster node,
+// and this partition cannot fence that cluster node. Node n then still appears online, but a notification to n
+// would never be delivered. The undelivered notification would keep the clone's other instances from stopping. For
+// compatibility, the result is always false for a CIB that comes from Pacemaker.
 func (s *scheduler) isHeldOutOfReach(n *node) bool {
 	if n.Connection == nil {
 		return false

@@ -5,11 +5,13 @@ package sched
 
 import "github.com/quorate/quorate/pengine/status"
 
-// This file applies order constraints to live migrations in the cases that Pacemaker leaves out. A migration ends the
-// resource on one node and activates it on another, so it must wait for everything that the stop or the start waits for.
-// The cases that Pacemaker has too are in [scheduler.orderMigrations].
+// This file applies order constraints to live migrations in the cases that Pacemaker does not handle. A migration
+// deactivates a resource on one node and activates it on another, so the migration must wait for everything that
+// the resource's stop or start would wait for. [scheduler.orderMigrations] covers the cases that Pacemaker does
+// handle.
 
-// orderByConstraint orders two tasks because of an order constraint, including the live migrations of the second resource.
+// orderByConstraint applies an order constraint between the tasks of two resources. It also applies the constraint
+// to the live migrations of the resource "then".
 func orderByConstraint(first *rsc, firstTask string, then *rsc, thenTask string, rel relation) {
 	orderTasks(first, firstTask, then, thenTask, rel)
 	isRelated := first == then || first.hasAncestor(then) || then.hasAncestor(first)
@@ -27,8 +29,8 @@ func orderByConstraint(first *rsc, firstTask string, then *rsc, thenTask string,
 	}
 }
 
-// migratingPrimitives returns the primitives of a resource that may migrate live. It omits remote connections, because their
-// migration does not move a service, and the parts of a bundle.
+// migratingPrimitives returns those primitives of a resource that are allowed to migrate live. It omits the parts
+// of a bundle. It also omits remote connections, because migrating a connection does not move a service.
 func (r *rsc) migratingPrimitives() []*rsc {
 	var list []*rsc
 	for _, p := range r.primitives() {
@@ -45,8 +47,8 @@ func (r *rsc) migrateAfter(first *rsc, task string) {
 	if task != taskStop {
 		return
 	}
-	// If the first resource also migrates, the graph omits the ordering after its stop, so wait for its migrate_from
-	// instead.
+	// If the resource "first" also migrates, the graph omits the ordering between its stop and r's migration.
+	// Therefore make r's migration wait for the migrate_from of "first" as well.
 	for _, p := range first.migratingPrimitives() {
 		orderTasks(p, taskMigrateFrom, r, taskMigrateTo, relOrdered)
 	}

@@ -46,7 +46,8 @@ func setTargetRole(root *etree.Element, id, role string) {
 	document.Add(document.Add(r, "meta_attributes", "id", id+"-role"), "nvpair", "id", id+"-target", "name", "target-role", "value", role)
 }
 
-// requireBlocked checks that no runnable step begins with the given text, and that the scheduler warns.
+// requireBlocked checks that the next transition has no runnable step that begins with the given text, and that
+// the scheduler warns about blocked actions.
 func requireBlocked(t *testing.T, root *etree.Element, step string, results ...string) {
 	t.Helper()
 	res := afterResults(t, root, results...).Result
@@ -96,8 +97,9 @@ func TestPromotionWaitsForProbeOnPendingNode(t *testing.T) {
 	requireBlocked(t, root, "promote db")
 }
 
-// The node with the promoted instance is lost. Another instance must be promoted without waiting for a probe on a
-// pending node, because the scheduler already knows where the promoted instance ran.
+// This test checks that failover of the Promoted role does not wait for a probe on the pending node n3. Node n1,
+// which ran the promoted instance, is lost. The instance on n2 can be promoted without that probe, because the
+// scheduler already knows where the promoted instance ran.
 func TestPendingNodeDoesNotDelayPromotionFailover(t *testing.T) {
 	root := settledStack(t, "node n3\nclone c meta.promotable=true\n  primitive db")
 	awaitFirstJoin(root, "n3")
@@ -146,8 +148,9 @@ order o a b first-action=demote then-action=promote`)
 	requireBlocked(t, root, "promote db", "drbd_demote_0@n1=1")
 }
 
-// The demotion must wait for a dependent that may be running on a pending node. No other instance may be promoted in
-// the meantime.
+// This test checks that the Promoted role does not move while a dependent of that role might be running on the
+// pending node n3. The demotion must wait for the dependent, and no other instance may be promoted in the
+// meantime.
 func TestDependentOnPendingNodeBlocksRoleChange(t *testing.T) {
 	for name, cutOff := range map[string]func(*etree.Element, string){"pending": awaitController, "unprobed": awaitFirstJoin} {
 		t.Run(name, func(t *testing.T) {

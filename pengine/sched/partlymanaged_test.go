@@ -10,7 +10,9 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// The cluster does not start an unmanaged primitive, so its new container is empty.
+// This test checks that the resource app stays stopped after the container of its prerequisite, a bundle, has
+// moved, if the bundle's primitive is unmanaged. The cluster does not start an unmanaged primitive, so no service
+// runs in the new container.
 func TestDependentDoesNotStartAfterUnmanagedPrimitiveLosesItsContainer(t *testing.T) {
 	for isManaged, wantStart := range map[string]bool{"true": true, "false": false} {
 		root := settledStack(t, dbBundle("", "meta.is-managed=true")+"primitive app\nlocation near app n2 10\norder o box app")
@@ -26,8 +28,9 @@ func TestDependentDoesNotStartAfterUnmanagedPrimitiveLosesItsContainer(t *testin
 	}
 }
 
-// The container is unmanaged because its host is in maintenance. Its primitive is still managed, because the connection
-// to the container is on another node.
+// This test checks that the resource app, which depends on a bundle, stops before the bundle's primitive db
+// restarts, and starts again afterward. The bundle's container is unmanaged because its host is in maintenance.
+// The primitive is still managed, because another node hosts the connection to the container.
 func TestDependentStopsBeforePrimitiveInUnmanagedContainer(t *testing.T) {
 	root := settledStack(t, `primitive far ocf:pacemaker:remote
 xml nodes <node id="far" uname="far" type="remote"><instance_attributes id="a"><nvpair id="m" name="maintenance" value="false"/></instance_attributes></node>

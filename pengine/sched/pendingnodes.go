@@ -31,10 +31,10 @@ func (s *scheduler) awaitDemotionsOnPendingNodes() {
 	}
 }
 
-// withholdForPendingNodes handles resources that may be running on a pending node, where they cannot be probed yet.
-// It checks the finished graph, and blocks the promotions and stops that would be unsafe if they were running there.
-// Starts need no handling, because they already wait for the probe. It reports whether it blocked anything, in which
-// case the scheduler must run another round.
+// withholdForPendingNodes handles resources that might be running on a pending node, where they cannot be probed
+// yet. It checks the finished graph, and blocks the promotions and stops that would be unsafe if such a resource
+// were running on that node. Starts need no handling, because they already wait for the probe. The result is true
+// if any action was newly blocked, in which case the scheduler must run another round.
 func (s *scheduler) withholdForPendingNodes() bool {
 	before := len(s.withheld)
 	var needs requirements

@@ -58,7 +58,8 @@ type orderSide struct {
 // active before it can start.
 type requirements map[orderSide][]orderSide
 
-// relRequired has the relations that make the first action of an ordering a prerequisite of the second.
+// relRequired contains the relation flags that make the "first" action of an ordering a prerequisite of the "then"
+// action.
 const relRequired = relUnrunnableFirstBlocks | relAsymmetric | relMinRunnable
 
 func (s *scheduler) startRequirements() requirements { return s.requirementsWith(relRequired) }
@@ -86,8 +87,8 @@ func (s *scheduler) requirementsWith(rel relation) requirements {
 	return needs
 }
 
-// of returns the resources that must be active before r can start, directly or indirectly. The
-// result includes the descendants of each group, clone or bundle in it.
+// The "of" method returns the direct and indirect prerequisites of r, which are the resources that must be active
+// before r can start. If a prerequisite is a group, clone or bundle, the result also includes its descendants.
 func (needs requirements) of(r *rsc) []*rsc {
 	var list []*rsc
 	seen := map[orderSide]bool{}
@@ -127,7 +128,8 @@ func (s *scheduler) connectBeforeProbing() {
 		return
 	}
 	stuck := slices.Clone(s.nodes)
-	// Each step runs for all nodes before the next one does, because one cycle can pass through several connections.
+	// Apply each step to all nodes before going on to the next step, because one cycle can pass through several
+	// connections.
 	forEachStuck := func(step func(start *action, n *node)) {
 		stuck = slices.DeleteFunc(stuck, func(n *node) bool {
 			if n.Connection == nil {
@@ -150,7 +152,8 @@ func (s *scheduler) connectBeforeProbing() {
 		s.skipProbes(start, n, func(r *rsc) bool { return avoids(r, n) && (isIdle(n) || !r.mayHaveBeenAllowedOn(n)) })
 	})
 	forEachStuck(func(start *action, _ *node) { s.skipOptionalOrders(start) })
-	// A negative score does not prove that a resource is absent, unless it comes from banPrerequisites.
+	// A resource might be running on the node even if its score there is negative. Unless the node is idle, skip a
+	// probe only if the negative score comes from banPrerequisites.
 	forEachStuck(func(start *action, n *node) {
 		banned := s.startRequirements().of(start.rsc)
 		s.skipProbes(start, n, func(r *rsc) bool { return isIdle(n) || avoids(r, n) && slices.Contains(banned, r) })
@@ -194,8 +197,9 @@ func (s *scheduler) skipProbes(start *action, n *node, isAbsent func(*rsc) bool)
 	}
 }
 
-// skipOptionalOrders removes an optional or serializing ordering if it is part of a cycle, and delays a connection, its
-// container or one of their prerequisites. Two serialized actions still do not overlap, because the cycle orders them
+// skipOptionalOrders breaks cycles that pass through the start of a connection. It removes each optional or
+// serializing ordering in such a cycle that delays the connection, the connection's container or one of their
+// prerequisites. Two serialized actions still cannot overlap afterward, because the rest of the cycle orders them
 // the other way round.
 func (s *scheduler) skipOptionalOrders(start *action) {
 	needs := s.startRequirements()

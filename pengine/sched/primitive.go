@@ -140,7 +140,8 @@ func (p primitive) createActions() {
 	}
 	r.unmark(stopUnexpected)
 	if multiple {
-		// The certificate of a migration requires a single copy, so the migration would be planned and refused forever.
+		// Do not migrate a resource that is active on several nodes. The migration would need a certificate (the
+		// DC's evidence that no other copy runs), so it would be planned and refused again and again.
 		migrate = migrate && !r.s.c.IsRunByQuorate()
 		needStop = needStop || r.MultipleActive == status.MultipleRestart || r.MultipleActive == status.MultipleUnexpected
 		if r.MultipleActive == status.MultipleUnexpected && r.mayKeepExpectedCopy() {

@@ -104,8 +104,9 @@ func (r *rsc) mayNestIn(n *node) bool {
 // isDiscoverable reports whether a primitive may be probed on a node. The configuration decides that,
 // unless the node has reported that the resource may be active there.
 //
-// A surplus instance of an anonymous clone also has the Removed flag, but it must be probed. No other instance is
-// probed on its node, and some members of a cloned group may run there without a history.
+// A resource that was removed from the configuration is not probed. A surplus instance of an anonymous clone also
+// has the Removed flag, but must be probed. The reason is that no other instance is probed on the same node, and
+// some members of a cloned group might be running there without a history.
 func (r *rsc) isDiscoverable(n *node) bool {
 	isDeleted := r.Is(status.Removed) && (!r.top().IsAnonymousClone() || r.top().Is(status.Removed) || !r.s.c.IsRunByQuorate())
 	switch {

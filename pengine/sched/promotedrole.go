@@ -9,9 +9,9 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// keepMemberRolesInOrder handles the demotion of a member of an ordered group. No later member may stay
-// promoted once this member is demoted, so all later members are demoted first. That holds even if a
-// member between them needs no demotion.
+// keepMemberRolesInOrder handles the demotion of a member of an ordered group. No later member may stay promoted
+// once this member is demoted, so all later members are demoted first. The search for later members continues past
+// any member that needs no demotion.
 func (a *action) keepMemberRolesInOrder() {
 	if a.task != taskDemote || !a.rsc.isVariant(status.Primitive) || !a.interruptsResource() {
 		return

@@ -145,15 +145,15 @@ ran n1 vm stop op-sequence=2 last-rc-change=1799999991
 			}
 		})
 	}
-	// The resource has been recovered on the migration's target, and a refresh has since replaced its history there
-	// with a probe. It must be left running.
+	// In this last case, vm has been recovered on the migration's target, n2. A refresh has then replaced the
+	// history of vm on n2 with a probe result. The scheduler must leave vm running.
 	if steps := runnableSteps(graphFor(t, history+"location l vm n2 10\nran n2 vm monitor rc=0")); len(steps) > 0 {
 		t.Errorf("vm is healthy on n2, but the graph has %q", steps)
 	}
 }
 
-// A resource has failed to stop on a lost node that cannot be fenced. It may still be running there, so its
-// prerequisite must not stop.
+// This test checks that the resource "a" keeps running while its dependent b might still be active. The dependent
+// has failed to stop on n2, which is lost and cannot be fenced.
 func TestDependentOnUnfencedNodeKeepsPrerequisiteRunning(t *testing.T) {
 	root, err := terse.CIB(`option dc-version=2.1.5-quorate
 quorum 0

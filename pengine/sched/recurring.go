@@ -58,8 +58,9 @@ func (r *rsc) parseRecurringOp(e *etree.Element) (op recurringOp, ok bool) {
 	return op, id != "" && r.Operation(op.name, op.interval, false) != nil
 }
 
-// createRecurringActions creates the recurring actions of the resource. An unmanaged resource gets none while it is being
-// probed, because an administrator may have moved it. The monitor would then record a failure.
+// createRecurringActions creates the recurring actions of the resource. It creates none for an unmanaged resource
+// that is being probed. An administrator might have moved such a resource, and a monitor on the old node would
+// then record a failure.
 func (r *rsc) createRecurringActions() {
 	if r.Any(status.Blocked|status.InMaintenance) || r.hasUnknownDefinition() || r.Is(status.ProbePending) && !r.Is(status.Managed) {
 		return
@@ -95,8 +96,9 @@ func (r *rsc) isRecurringOpActive(n *node, key string, start *action) bool {
 	return len(list) > 0
 }
 
-// isLeftBehind reports whether the action is a monitor from the history of a node that its resource is leaving. Such
-// a monitor would fail if an ordering started it again. The result is always false for a CIB that comes from Pacemaker.
+// isLeftBehind reports whether the action is an existing monitor on a node from which the resource is being moved
+// or stopped. Such a monitor would fail if an ordering caused it to be restarted. The result is always false for a
+// CIB that comes from Pacemaker.
 func (a *action) isLeftBehind() bool {
 	if !a.is(optional) || a.task == taskCancel || a.intervalMS() == 0 || !a.rsc.s.c.IsRunByQuorate() {
 		return false
@@ -234,9 +236,10 @@ func (r *rsc) recurInactive(n *node, op recurringOp) {
 	}
 }
 
-// mayLackSoftwareOn reports whether a probe has shown that the resource cannot run on a node, or a constraint forbids
-// probes there. A monitor for the Stopped role would fail on such a node, and so would the stop that follows. Pacemaker
-// runs that monitor anyway, so the result is always false for a CIB that comes from Pacemaker.
+// mayLackSoftwareOn reports whether the resource's software might be missing on a node. That is the case if a
+// probe has shown that the resource cannot run there, or if a constraint forbids probes there. A monitor for the
+// Stopped role would fail on such a node, and the stop that recovers from that failure would fail too. Pacemaker
+// runs the monitor anyway, so the result is always false for a CIB that comes from Pacemaker.
 func (r *rsc) mayLackSoftwareOn(n *node) bool {
 	if !r.s.c.IsRunByQuorate() {
 		return false

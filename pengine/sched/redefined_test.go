@@ -35,8 +35,9 @@ func TestParameterChangeTurnsMigrationIntoRestart(t *testing.T) {
 	}
 }
 
-// A resource was restarted with new parameters and is now half migrated. The migration must continue, even though the
-// target's history still has a probe with the old parameters. That probe says nothing about the migrating instance.
+// This test checks that an interrupted migration continues if the resource was restarted with new parameters
+// before the migration began. The target's history still contains a probe with the old parameters. That probe must
+// not cause a restart, because it says nothing about the migrating resource.
 func TestMigrationContinuesAfterEarlierParameterChange(t *testing.T) {
 	root := settledStack(t, migratableVM)
 	setValue(root, "vm-params-size", "2")

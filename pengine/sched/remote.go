@@ -48,10 +48,10 @@ func (s *scheduler) failedRemote(n *node) bool {
 	return n.IsRemote() && n.Connection != nil && s.remoteState(n) == remoteFailed
 }
 
-// freezePlacement implements no-quorum-policy=freeze by keeping active resources on their nodes while the partition
-// has no quorum. Trying to move a resource would leave it stopped. The controller refuses to start it on a new node,
-// because the other partition could not learn that it runs there. If fencing is disabled, only moves to remote and
-// guest nodes are prevented.
+// freezePlacement implements no-quorum-policy=freeze by keeping active resources on their nodes while the
+// partition has no quorum. An attempt to move a resource would leave the resource stopped. The controller would
+// refuse to start the resource on a new node, because the partition that has quorum could not learn of the new
+// location. If fencing is disabled, only moves to remote and guest nodes are prevented.
 func (s *scheduler) freezePlacement() {
 	if s.c.Quorate || s.c.Options.NoQuorum != status.NoQuorumFreeze || !s.c.IsRunByQuorate() {
 		return

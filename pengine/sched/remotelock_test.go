@@ -5,7 +5,8 @@ package sched_test
 
 import "testing"
 
-// The node n3 joined after the remote node, so its entry in the status section comes last.
+// remoteBeforeItsHolder is a CIB fragment whose status section lists the remote node "far" before the cluster node
+// n3. That order arises if n3 joins the cluster after the remote node.
 const remoteBeforeItsHolder = `option shutdown-lock=true
 xml nodes <node id="far" uname="far" type="remote"/>
 xml status <node_state id="far" uname="far" remote_node="true" in_ccm="true" absent="false"/>

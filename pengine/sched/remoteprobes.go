@@ -73,8 +73,8 @@ func isStranded(n *node) bool {
 	return !n.Connection.Is(status.Managed) && !slices.ContainsFunc(n.Connection.ActiveOn, works)
 }
 
-// mayBeActiveOn reports whether any part of r might be running on a remote node. That is the case if
-// the part can be probed there and the node's history does not show it as stopped.
+// mayBeActiveOn reports whether r or one of its descendants might be running on the remote node n. That is the
+// case if the resource can be probed on n, and the history of n does not show the resource as stopped.
 func (r *rsc) mayBeActiveOn(n *node) bool {
 	switch {
 	case r.isExcludedFromRemote(n):
@@ -130,9 +130,9 @@ func (s *scheduler) probeBeforeDisconnecting() {
 	}
 }
 
-// demoteBeforeDisconnecting makes the stop of a remote node's connection wait for the demotions on that node. A
-// demotion that lost its connection would count as failed while its agent still runs. The ordering is omitted for a
-// demotion that itself waits for the connection to restart.
+// demoteBeforeDisconnecting makes the stop of a remote node's connection wait for the demotions on that node. If
+// the connection stopped during a demotion, the demotion would count as failed although the agent would still be
+// running. The ordering is omitted if the demotion itself waits for the connection to restart.
 func (s *scheduler) demoteBeforeDisconnecting() {
 	if !s.c.HaveRemoteNodes || !s.c.IsRunByQuorate() {
 		return

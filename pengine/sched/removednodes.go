@@ -43,8 +43,8 @@ func (s *scheduler) keepRemovedNodesKnown() {
 	}
 }
 
-// actionsEmptying returns the actions after which nothing runs on a remote or guest node. The second
-// result is false if the graph lacks some of these actions.
+// actionsEmptying returns the stop and fencing actions that must complete before a remote or guest node is known
+// to run no resources. The second result is false if any of these actions is missing from the graph.
 func (s *scheduler) actionsEmptying(n *node) (steps []*action, complete bool) {
 	for _, r := range n.Running {
 		stops := s.of[r].findTask(taskStop, n, true)
@@ -131,9 +131,10 @@ func (s *scheduler) awaitRemovedReplicas() {
 	}
 }
 
-// keepRemovedAddressesForContainers makes the stop of a bundle's former IP address wait for the stops of that bundle's
-// containers on the same node. The cluster reaches a replica through its address, and needs it to stop the replica's
-// service. A removed address no longer belongs to a replica, so only its ID names the bundle.
+// keepRemovedAddressesForContainers delays the stop of an IP address resource that was removed from a bundle. The
+// stop waits until the bundle's containers on the same node have stopped. The cluster connects to a replica
+// through this address, and needs the connection to stop the replica's service. A removed address resource is not
+// linked to any replica, so the bundle's name is taken from the resource's ID.
 func (s *scheduler) keepRemovedAddressesForContainers() {
 	for _, address := range s.rscs {
 		at := strings.LastIndex(address.ID, "-ip-")

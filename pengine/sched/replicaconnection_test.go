@@ -5,7 +5,8 @@ package sched_test
 
 import "testing"
 
-// If a node reports that it held a replica's connection, the connection must be probed together with the container.
+// This test checks that the connection to a bundle replica is probed at once if a node lists that connection as
+// possibly active. The probe of the connection must not wait for the probe of the container.
 func TestReportedConnectionOfReplicaIsProbedAtOnce(t *testing.T) {
 	w := scheduleWithActiveList(t, "", "web-podman-0/ocf/heartbeat/podman web-0/ocf/pacemaker/remote/web-podman-0", webBundle)
 	if inputs, isProbed := w["web-0_monitor_0@n1"]; !isProbed || len(inputs) > 0 {

@@ -9,11 +9,13 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// After the status section is lost, a remote or guest node reports its active resources when it is connected. This file
-// decides which resources have to wait for that report.
+// When the cluster connects to a remote or guest node, the node sends a report that lists its active resources. If
+// the status section was lost, that report is how the cluster learns what runs on the node. This file decides
+// which resources have to wait for the report.
 
-// mayHaveBeenAllowedOn reports whether r could run on a node before the status section was lost. Its present score
-// does not tell, because that also depends on transient attributes and on the placement of other resources.
+// mayHaveBeenAllowedOn reports whether r might have been allowed on a node before the status section was lost. The
+// current score of r cannot answer that question, because the score also depends on transient attributes and on
+// the placement of other resources.
 func (r *rsc) mayHaveBeenAllowedOn(n *node) bool {
 	place, isExclusive := r.allowed.get(n), r.Is(status.ExclusiveProbes) || r.top().Is(status.ExclusiveProbes)
 	isAdmitted := place != nil && (!isExclusive || place.probe == status.ProbeExclusive)
@@ -33,8 +35,8 @@ func (l *location) alwaysBans(n *node) bool {
 	return !l.usesAttributes && l.role == status.RoleUnknown && slices.Contains(l.nodes, place{n, -infinity})
 }
 
-// neededToConnect returns the resources that must not wait for a node's report, because its connection cannot start
-// without them.
+// neededToConnect returns the resources that the connection to node n needs in order to start, including the
+// connection itself. These resources must not wait for the node's report of active resources.
 func (s *scheduler) neededToConnect(n *node, needs requirements) map[*rsc]bool {
 	needed := map[*rsc]bool{}
 	for _, r := range needs.of(s.of[n.Connection]) {
@@ -46,8 +48,9 @@ func (s *scheduler) neededToConnect(n *node, needs requirements) map[*rsc]bool {
 	return needed
 }
 
-// besideConnections returns the resources with which any remote connection must be colocated. Their starts need not wait
-// for a report, because they run on cluster nodes.
+// besideConnections returns the connections of all remote nodes, and the resources with which those connections
+// must be colocated. These resources run on cluster nodes, so their starts need not wait for a remote node's
+// report of active resources.
 func (s *scheduler) besideConnections() map[*rsc]bool {
 	beside := map[*rsc]bool{}
 	for _, n := range s.nodes {
@@ -58,15 +61,17 @@ func (s *scheduler) besideConnections() map[*rsc]bool {
 	return beside
 }
 
-// bringsAwaitedReport reports whether r is the connection of a remote node whose report other actions may be waiting
-// for. Such a connection starts even if it is colocated with a resource that has to wait.
+// bringsAwaitedReport reports whether r is the connection to a remote node, and other actions might be waiting for
+// that node's report of active resources. Such a connection is started even if it is colocated with one of the
+// waiting resources.
 func (r *rsc) bringsAwaitedReport() bool {
 	return len(r.s.withheld) > 0 && r.Is(status.IsConnection) && slices.ContainsFunc(r.s.nodes, func(n *node) bool {
 		return n.Connection == r.Resource && !n.IsGuest() && r.s.mayRunUnseen(n)
 	})
 }
 
-// addDependencies adds r to a set, with all that it depends on through mandatory colocations and the given orders.
+// addDependencies adds r and its descendants to a set. It recursively adds the resources that they depend on,
+// either through mandatory colocations or through the orderings in needs.
 func (r *rsc) addDependencies(set map[*rsc]bool, needs requirements) {
 	if set[r] {
 		return
@@ -89,7 +94,8 @@ func (r *rsc) isPromotionNeededBy(set map[*rsc]bool, needs requirements) bool {
 	followsPromoted := func(c *colocation) bool {
 		return c.score >= infinity && c.primaryRole == status.RolePromoted && c.primary.top() == r.top()
 	}
-	// The map holds the set's resources, their ancestors, and the pseudo actions that any of them wait for.
+	// The awaited map contains the resources in the set and their ancestors. It also contains the pseudo actions
+	// that those resources and ancestors wait for.
 	awaited := map[orderSide]bool{}
 	for other := range set { // any order: one match is enough
 		for x := other; x != nil; x = x.parent {

@@ -40,7 +40,8 @@ var connectionStates = map[string]struct{ history, holder, lost string }{
 	"cleanup runs":            {history: takenOver + "ran n1 far stop" + stillRuns, holder: "n2"},
 }
 
-// connectionGoals lists the reasons for which the connection ends up on one node or another.
+// connectionGoals lists configurations that determine the final node of the migrating connection, or that make the
+// connection stop.
 var connectionGoals = map[string]string{
 	"target":     "location goal far n2 INFINITY",
 	"source":     "location goal far n1 INFINITY\nlocation ban far n2 -INFINITY",

@@ -149,8 +149,8 @@ colocation c g drbd-clone INFINITY with-rsc-role=Promoted`)
 	}
 }
 
-// Two ordered resources are migrating when the transition is interrupted. Completing the first resource's migration
-// must not restart the second resource.
+// This test checks that completing the migration of vm1 does not restart vm2, which is ordered after vm1. Both
+// resources are migrating when the transition is interrupted.
 func TestInterruptedMigrationDoesNotRestartDependent(t *testing.T) {
 	root := settledStack(t, `primitive vm1 meta.allow-migrate=true
 primitive vm2 meta.allow-migrate=true

@@ -88,7 +88,8 @@ func (a *action) describe() string {
 	return a.task + " of " + a.rsc.PrintableID() + " on " + a.node.Name
 }
 
-// actionsWaitingForever returns the actions in the graph that do not run even if all others succeed.
+// actionsWaitingForever returns the actions that are in the graph but can never run, even if every action that
+// does run succeeds.
 func (s *scheduler) actionsWaitingForever() map[*action]bool {
 	const visiting, runs, waits = 1, 2, 3
 	state := make([]uint8, len(s.actions)+1)
@@ -189,8 +190,8 @@ func (s *scheduler) isFencedInGraph(n *node) bool {
 	return f != nil && f.is(inGraph)
 }
 
-// hasFailedEverywhere reports whether a resource has failed and has no instance left to run. The result
-// is false for a disabled resource.
+// hasFailedEverywhere reports whether a resource has a recorded failure and, if the resource is cloned, no
+// instance of the clone is assigned to a node. The result is false for a disabled resource.
 func (r *rsc) hasFailedEverywhere() bool {
 	if r.Disabled() || r.top().isVariant(status.Clone) && len(r.top().assignedNodes()) > 0 {
 		return false
@@ -198,7 +199,7 @@ func (r *rsc) hasFailedEverywhere() bool {
 	return slices.ContainsFunc(r.s.c.Failed, func(op *status.FailedOp) bool { return op.Rsc != nil && op.Rsc.XMLID() == r.XMLID() })
 }
 
-// obstacles returns the unrunnable actions that may have made an action unrunnable.
+// obstacles returns the unrunnable actions that might be the reason why the receiver is unrunnable.
 func (a *action) obstacles() []*action {
 	if a.blockedBy != nil {
 		return []*action{a.blockedBy}

@@ -27,10 +27,11 @@ func (s *scheduler) probeBeforeStartupFencing() {
 	}
 }
 
-// postponeStartupFencing postpones the fencing of a remote node whose history was lost. It does so if no cluster node
-// is available to connect to the remote node, and no resource action waits for the fencing. For example, the cluster
-// may have started with all nodes in standby, or may be stopping right after its start. Nothing then suggests that
-// the remote node is faulty, so it just stays unclean until it can be connected and probed.
+// postponeStartupFencing postpones the fencing of a remote node whose history was lost. Two conditions must hold:
+// no cluster node is available to connect to the remote node, and no resource action waits for the fencing. For
+// example, the cluster might have started with all nodes in standby, or might be shutting down right after
+// startup. In these cases nothing suggests that the remote node is faulty, so the node just stays unclean until
+// the cluster can connect to it and probe it.
 func (s *scheduler) postponeStartupFencing() {
 	if slices.ContainsFunc(s.nodes, func(n *node) bool { return !n.Remote && isAvailable(n) }) {
 		return

@@ -10,7 +10,8 @@ import (
 	"github.com/quorate/quorate/pengine/internal/terse"
 )
 
-// afterColdStart schedules a cluster that has lost its status section, and has not yet connected the remote node "far".
+// afterColdStart runs the scheduler for a cluster that has lost its status section and has not yet connected to
+// the remote node "far".
 func afterColdStart(t *testing.T, nodeState, more string) waitingGraph {
 	t.Helper()
 	root, err := terse.CIB(strings.ReplaceAll(`option dc-version=2.1.5-quorate

@@ -5,8 +5,9 @@ package sched_test
 
 import "testing"
 
-// The healthy service p prefers a guest, but an unmanaged resource keeps it out. The guest's container fails and cannot be
-// stopped, so p cannot start in the guest and must keep running where it is. In the control, the container has not failed.
+// This test checks that the healthy resource p keeps running on n2 if it cannot start on the guest node g, which
+// it prefers. An anti-colocation with an unmanaged resource on g keeps p away from g. The container of g then
+// fails, but cannot be stopped, so p still cannot start on g. In the control case, the container has not failed.
 func TestServiceDoesNotStopForGuestThatCannotBeFenced(t *testing.T) {
 	const text = runningGuest + `primitive vm meta.remote-node=g op.monitor=10s
 location lv vm n1 100

@@ -39,8 +39,9 @@ func TestUnreachableNodeDoesNotDelayTicketLoss(t *testing.T) {
 	}
 }
 
-// A dependent resource may be running in a guest that cannot be probed. That must not keep the resource of a revoked
-// ticket running, because another site is about to start it.
+// This test checks that the resource base stops when its ticket is revoked, even though a dependent of base might
+// be running on a guest node that cannot be probed. The stop must not wait, because another site is about to start
+// base.
 func TestUnreachableGuestDoesNotDelayTicketLoss(t *testing.T) {
 	w := scheduleOnTwoNodes(t, "", `primitive base
 ran n2 base start

@@ -5,7 +5,9 @@ package sched_test
 
 import "testing"
 
-// The resource w depends on the unmanaged resource p, which runs on the remote or guest node "far".
+// This test checks that the resource w keeps running when the remote or guest node "far" is disconnected. The
+// resource w depends on the unmanaged resource p, which runs on "far" and is not affected by the disconnection.
+// Only if the guest's container stops must w stop too.
 func TestDependentOfUnmanagedResourceSurvivesDisconnection(t *testing.T) {
 	const (
 		remote = "primitive far ocf:pacemaker:remote"
@@ -45,8 +47,9 @@ ran n2 w start
 	}
 }
 
-// The disconnected remote node "far" runs only an unmanaged resource, and is about to be reconnected. A resource that
-// prefers "far" must not move there yet, so its dependent must keep running.
+// This test checks that the resource q does not move to the disconnected remote node "far" yet, although q prefers
+// that node. The node runs only an unmanaged resource, and is about to be reconnected. The test verifies that w,
+// which depends on q, is not stopped.
 func TestNothingMovesToDisconnectedNodeWithUnmanagedResource(t *testing.T) {
 	const config = `primitive far ocf:pacemaker:remote
 primitive p meta.is-managed=false

@@ -15,8 +15,8 @@ import (
 
 const storageDevice = "primitive disk stonith:fence_scsi meta.provides=unfencing params.devices=a op.monitor=60s"
 
-// unfencedNode returns a settled cluster whose only node has been unfenced. It runs the resource "app", a power
-// switch and the given storage device.
+// unfencedNode returns the CIB of a settled cluster whose only node has been unfenced. The node runs the resource
+// "app", a power fence device and the given storage fence device.
 func unfencedNode(t *testing.T, storage string) *etree.Element {
 	t.Helper()
 	root, err := terse.CIB(`option dc-version=2.1.5-quorate
@@ -72,8 +72,8 @@ func TestFenceDeviceChangeRestartsResourcesOnlyIfItAffectsUnfencing(t *testing.T
 	}
 }
 
-// A node was unfenced by a power switch alone, while the storage fence device was disabled. Once the storage device
-// is enabled, the node must be unfenced again.
+// This test checks that a node is unfenced again when a storage fence device is enabled. The storage device was
+// disabled during the first unfencing, so only the power fence device took part.
 func TestEnablingUnfencingDeviceUnfencesNodeAgain(t *testing.T) {
 	root := unfencedNode(t, storageDevice+" meta.target-role=Stopped")
 	setValue(root, "disk-meta-target-role", "Started")
@@ -101,8 +101,8 @@ node n2 transient.unfenced=` + unfenced + " transient.master-db=100\n" + storage
 	}
 }
 
-// A node's unfencing waits for a resource to stop, and that stop waits for the probe of a dependent resource. The
-// probe must not in turn wait for the unfencing, or the transition would deadlock.
+// This test checks that a probe does not wait for unfencing if that would deadlock the transition. The node's
+// unfencing waits for the stop of base, and that stop waits for the probe of app, which depends on base.
 func TestUnprobedDependentDoesNotBlockUnfencing(t *testing.T) {
 	root, err := terse.CIB(`option dc-version=2.1.5-quorate
 node n1

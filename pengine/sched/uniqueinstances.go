@@ -9,9 +9,10 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// keepUnevenInstances keeps instances of a globally unique clone on their current node if that node is going to run more
-// than an equal share of the instances anyway. Otherwise they could swap nodes in every transition. The method assigns at
-// most the given number of instances, and returns how many it has assigned.
+// keepUnevenInstances keeps instances of a globally unique clone on their current node if that node is going to
+// run more than an equal share of the instances anyway. Otherwise, the instances could swap nodes in every
+// transition. The method assigns no more instances than the argument "left" allows, and returns the number of
+// instances that it has assigned.
 func (r *rsc) keepUnevenInstances(perNode, left int) (kept int) {
 	mayStay := func(k *rsc) bool { return k.nodeToKeep(perNode) != nil }
 	if r.Variant != status.Clone || !r.Is(status.Unique) || !r.s.c.IsRunByQuorate() || !slices.ContainsFunc(r.children, mayStay) {

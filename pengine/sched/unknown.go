@@ -8,13 +8,13 @@ import "github.com/quorate/quorate/pengine/status"
 // awaitRelatedProbes makes the stops, demotions, promotions and migrations of a resource
 // wait for the probes of all resources that are connected to it by constraints.
 //
-// The scheduler assumes that an unprobed resource is stopped. If that resource is in fact running,
-// the transition might stop a resource that it depends on, or needlessly stop a resource that
-// depends on it. Waiting for the probes prevents this, because an unexpected probe result aborts
-// the transition.
+// The scheduler assumes that an unprobed resource is stopped. If that resource is in fact running, the transition
+// might stop one of its prerequisites, or needlessly stop one of its dependents. Waiting for the probes prevents
+// both mistakes, because an unexpected probe result aborts the transition.
 //
-// A start waits only for the probes of resources that a node lists as possibly active, so that a cold start is not
-// delayed. Without that wait, a prerequisite could return under a running dependent, which would never be restarted.
+// A start waits only for the probes of resources that a node lists as possibly active, so that a cold start of the
+// cluster is not delayed. Without this wait, a prerequisite could start again while an unprobed dependent is still
+// running, and the dependent would then never be restarted.
 //
 // Pacemaker does not wait for these probes. For compatibility, this step is skipped for a CIB that
 // comes from Pacemaker.
@@ -40,8 +40,9 @@ func (s *scheduler) awaitRelatedProbes() {
 	s.orderAfterRelatedProbes("probed-active-", probesOfActive, starts)
 }
 
-// orderAfterRelatedProbes makes each waiting action wait for those of the probes whose resources are related to its
-// own. The prefix names the pseudo actions that it creates for that purpose.
+// orderAfterRelatedProbes orders each action in the list "waiting" after the probes of related resources. Two
+// resources are related if constraints link them. The orderings pass through new pseudo actions, whose names begin
+// with the prefix.
 func (s *scheduler) orderAfterRelatedProbes(prefix string, probes, waiting []*action) {
 	if len(probes) == 0 || len(waiting) == 0 || !s.c.IsRunByQuorate() {
 		return

@@ -5,7 +5,8 @@ package sched_test
 
 import "testing"
 
-// The unfencing device has changed since the lost node n1 was unfenced. Maintenance mode must still prevent its fencing.
+// This test checks that maintenance mode prevents the fencing of the lost node n1, even if the parameters of the
+// unfencing device have changed after n1 was unfenced.
 func TestChangedUnfencingDeviceCausesNoFencingInMaintenanceMode(t *testing.T) {
 	const config = `option maintenance-mode=true
 primitive disks stonith:fence_scsi meta.provides=unfencing
@@ -18,7 +19,9 @@ primitive p
 	}
 }
 
-// The state of the guest g was deleted. Its container runs, and is ordered after another machine that has to migrate.
+// This test checks that the cluster connects to the guest node g after the guest's node_state was deleted. The
+// guest's container is running. Either the container or a resource that prefers g is ordered after the resource
+// base, which has to migrate. In the control case, the node_state still exists.
 func TestGuestWithoutStateIsConnectedIfItsPrerequisiteMigrates(t *testing.T) {
 	const config = `primitive vm meta.remote-node=g
 primitive base meta.allow-migrate=true
@@ -48,8 +51,9 @@ ran n2 base monitor rc=7
 	}
 }
 
-// The replica b-0 was down. An administrator may have started and promoted it by hand on n1, and has refreshed its
-// container, whose probe is outstanding. The promotion of the other replica must wait for that probe.
+// This test checks that the promotion in replica b-1 waits until the container of replica b-0 has been probed on
+// n1. Replica b-0 was down, and an administrator has refreshed its container. Before the refresh, the
+// administrator might have started the container on n1 by hand and promoted the instance in it.
 func TestPromotionWaitsForProbeOfReplicaThatWasDown(t *testing.T) {
 	const config = `bundle b podman.image=i podman.replicas=2 podman.promoted-max=1 network.control-port=9999
   primitive p

@@ -40,7 +40,8 @@ func (s *scheduler) awaitFencingOfPromotedReplicas() {
 		}
 		for _, o := range s.orderings {
 			for _, then := range o.actionsAfterDemotionOf(demotion.rsc) {
-				// Other constraints may make the container's stop wait for this action.
+				// Skip the ordering if it would form a cycle. Other constraints might already make the container's
+				// stop, and thus the fencing, wait for the action "then".
 				s.walk++
 				if !s.comesAfter(f, then) {
 					order(f, then, relOrdered|relUnrunnableFirstBlocks)
@@ -51,10 +52,10 @@ func (s *scheduler) awaitFencingOfPromotedReplicas() {
 	}
 }
 
-// awaitHiddenDependents protects an unprobed resource that may be running on a lost or disconnected node. The
-// resource's prerequisites are not stopped or demoted until the node has been probed or fenced. If the
-// node is a guest that goes down unprobed, the resource's starts and promotions elsewhere also wait
-// until the guest is down.
+// awaitHiddenDependents protects an unprobed resource that might be running on a lost or disconnected node. The
+// resource's prerequisites are not stopped or demoted until the node has been probed or fenced. If the node is a
+// guest that is going to be stopped without being probed, one more rule applies: the resource is not started or
+// promoted elsewhere until the guest is down.
 func (s *scheduler) awaitHiddenDependents() {
 	var needs requirements
 	for _, n := range s.nodes {

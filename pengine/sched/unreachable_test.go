@@ -87,7 +87,8 @@ xml status <node_state id="far" uname="far" remote_node="true" in_ccm="true" abs
 ran n1 far start
 `
 	promotableClone = "clone c meta.promotable=true\n  primitive p\nlocation l c n2 100 role=Promoted\n"
-	// The replica b-1 runs on n1. Its history is left to each test.
+	// runningReplicas describes two running replicas: b-0 on n2 and b-1 on n1. Each test adds the history of the
+	// resource inside b-1.
 	runningReplicas = `xml status <node_state id="b-0" uname="b-0" remote_node="true" in_ccm="true" absent="false"/>
 xml status <node_state id="b-1" uname="b-1" remote_node="true" in_ccm="true" absent="false"/>
 xml b-0 <transient_attributes id="t"><instance_attributes id="i"><nvpair id="v" name="master-p" value="5"/></instance_attributes></transient_attributes>
@@ -108,8 +109,8 @@ order o base b then-action=promote
 	scheduleOnTwoNodes(t, "", config+"ran n1 b-1 monitor interval=30s rc=1").checkOrder(t, "b-podman-1_stop_0@n1", "base_stop_0@n2")
 }
 
-// An unprobed resource may be running on an unreachable remote or guest node. Its prerequisite stops only after that
-// node has been fenced or reconnected.
+// This test checks that the resource base stops only after an unreachable remote or guest node has been fenced or
+// reconnected. A dependent of base has not been probed on that node and might be running there.
 func TestPrerequisiteStopWaitsForUnreachableNode(t *testing.T) {
 	const (
 		primitive = stoppingBase + "primitive p\norder o base p\n"
@@ -146,8 +147,9 @@ func TestUnprobedResourceWaitsForRemovedGuest(t *testing.T) {
 
 const oneReplica = "bundle b podman.image=i podman.promoted-max=1 network.control-port=9999\n  primitive p\nlocation l b n2 100\n"
 
-// A guest node is removed from the configuration while its host is in maintenance. The promoted instance on that guest
-// keeps its role, so no other instance is promoted.
+// This test checks that no instance is promoted if the promoted instance is on a guest node that was removed from
+// the configuration while its host is in maintenance. The maintenance lets the instance on the guest keep its
+// role.
 func TestRemovedGuestInMaintenanceBlocksPromotion(t *testing.T) {
 	const maintenance = "attr.maintenance=true"
 	scheduleOnTwoNodes(t, maintenance, promotableClone+"ran n2 p start\n"+runningGuest+"ran g p promote").checkAbsent(t, "p_promote")

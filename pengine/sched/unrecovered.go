@@ -12,10 +12,11 @@ import (
 // This file handles failures that the plan does not repair by starting the resource again. For compatibility, it
 // changes nothing for a CIB that comes from Pacemaker.
 
-// withholdDependentsOfUnrecovered blocks the starts and promotions that depend on an unmanaged resource whose start, probe,
-// promotion or demotion has failed, or whose monitor has found it demoted. The scheduler assumes that such a resource is
-// started or promoted, which prevents a second copy, but the resource may not really be in that role. The method reports
-// whether it has blocked a new action, in which case the scheduler must run another round.
+// withholdDependentsOfUnrecovered blocks the starts and promotions that depend on a failed unmanaged resource. Two
+// kinds of failure count: a failed start, probe, promotion or demotion, and a monitor that has found the resource
+// demoted. To prevent a second copy, the scheduler assumes that such a resource is started or promoted, but the
+// resource might not really have that role. The result is true if any action was newly blocked, in which case the
+// scheduler must run another round.
 func (s *scheduler) withholdDependentsOfUnrecovered() bool {
 	before := len(s.withheld)
 	for _, failure := range s.c.Failed {
@@ -32,7 +33,8 @@ func (s *scheduler) withholdDependentsOfUnrecovered() bool {
 
 func (r *rsc) isUnrecovered() bool { return r.Is(status.Failed) && !r.Is(status.Managed) }
 
-// roleInDoubt returns the role that r's dependents need, if a failure leaves it open whether r has that role.
+// roleInDoubt determines whether a failure makes it uncertain that r has the role that its dependents need. If so,
+// it returns that role and true.
 func (r *rsc) roleInDoubt(failure *status.FailedOp) (status.Role, bool) {
 	isProbe := status.IsProbe(failure.Task, failure.IntervalMS)
 	changesRole := failure.Task == taskPromote || failure.Task == taskDemote
@@ -43,7 +45,8 @@ func (r *rsc) roleInDoubt(failure *status.FailedOp) (status.Role, bool) {
 	return status.RoleStarted, failure.Task == taskStart || isProbe
 }
 
-// hasStandIns reports whether enough other instances of r will have a role to satisfy an order without r.
+// hasStandIns reports whether an order constraint can be satisfied without the failed instance r, because enough
+// other instances of the same clone will have the given role.
 func (r *rsc) hasStandIns(role status.Role) bool {
 	standIns := 0
 	for _, k := range r.top().primitives() {
@@ -70,9 +73,9 @@ func (s *scheduler) withholdDependentsOf(r *rsc, failure *status.FailedOp, hasSt
 	}
 }
 
-// replanAfterStopOfFailed requests another scheduler run after the stop of a failed resource that the plan does not
-// restart. If the failure is cleared meanwhile, the stop's result replaces the last record of the failure, and the next
-// run can start the resource.
+// replanAfterStopOfFailed requests another scheduler run after a failed resource has stopped, if the transition
+// does not start the resource again. The failure might be cleared while the transition runs. In that case, the
+// result of the stop overwrites the last record of the failure, and the next scheduler run can start the resource.
 func (s *scheduler) replanAfterStopOfFailed() {
 	for _, failure := range s.c.Failed {
 		r := s.of[failure.Rsc]

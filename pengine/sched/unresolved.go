@@ -122,8 +122,8 @@ func (r *rsc) promotionsOfClone() (promotions []*action) {
 	return promotions
 }
 
-// mayRunUnseen reports whether n is a remote or guest node that cannot be probed at once, and may run
-// resources that its history does not show.
+// mayRunUnseen reports whether n is a remote or guest node that cannot be probed right away and might be running
+// resources that are missing from its history.
 func (s *scheduler) mayRunUnseen(n *node) bool {
 	switch {
 	case n.Connection == nil:
@@ -138,9 +138,10 @@ func (s *scheduler) mayRunUnseen(n *node) bool {
 	return s.c.Options.StartupFencing && n.HistoryLost(s.c)
 }
 
-// hiddenOn returns the primitives that may be running on the unprobed node n, and so must not become
-// active elsewhere. It omits the prerequisites of the node's connection, because blocking them would
-// keep the node unreachable forever. The second result lists the omitted primitives whose promotions can still wait.
+// hiddenOn returns the primitives that might be running on the unprobed node n, and so must not become active
+// elsewhere. The prerequisites of the node's connection are left out of this list, because blocking their starts
+// would keep the node unreachable forever. The second result lists those prerequisites whose promotion the
+// connection does not need. They may start, but their promotion can be blocked.
 func (s *scheduler) hiddenOn(n *node, needs requirements) (hidden, startOnly []*rsc) {
 	if n.IsGuest() && len(n.Connection.Launcher.ActiveOn) == 0 {
 		return nil, nil // see awaitUnknownGuests
@@ -150,8 +151,8 @@ func (s *scheduler) hiddenOn(n *node, needs requirements) (hidden, startOnly []*
 	// resources that are never probed on the node. Block those that are banned from it too, because a ban does not
 	// stop a resource during maintenance.
 	unfenced := s.c.IsUnknownInMaintenance(n)
-	// When a node is connected, it reports even the resources that are never probed there. Wait for that report,
-	// unless the node is being fenced.
+	// When the cluster connects to a node, the node reports its active resources, including those that are never
+	// probed there. Wait for that report, unless the node is being fenced.
 	fencing := s.fencingOf(n)
 	awaitsReport := (n.HistoryLost(s.c) || n.IsGuest() && s.c.IsUntracked(n)) && (fencing == nil || !fencing.belongsInGraph())
 	needed, beside := s.neededToConnect(n, needs), s.besideConnections()
@@ -186,9 +187,9 @@ func (r *rsc) conflictsOfHidden() []*action {
 	return r.activations()
 }
 
-// withholdWhileHiddenOn blocks the actions that would be unsafe if r were running on node n. Normally it also keeps
-// r's prerequisites from stopping. It lets them stop if the cluster has no quorum, or if r or the node is unmanaged.
-// In those cases, they would stop even if r were known to be active.
+// withholdWhileHiddenOn blocks the actions that would be unsafe if r were running on node n. Normally these
+// include the stops of r's prerequisites. The prerequisites are allowed to stop if the cluster has no quorum, or
+// if r or the node is unmanaged. In those cases, the prerequisites would stop even if r were known to be active.
 func (r *rsc) withholdWhileHiddenOn(n *node, needs requirements) {
 	s, warning := r.s, r.s.hiddenWarning(n)
 	s.withhold(r.conflictsOfHidden(), warning)
@@ -200,7 +201,8 @@ func (r *rsc) withholdWhileHiddenOn(n *node, needs requirements) {
 		return
 	}
 	if prerequisites := needs.of(r); !anyYieldsTicket(prerequisites) {
-		// A guest's container may still migrate. Otherwise the guest would never be connected, and the doubt would never end.
+		// Do not block the stop of the guest's own container, so that the container can migrate. Otherwise, the
+		// cluster would never connect to the guest, and would never learn whether r runs there.
 		movesGuest := func(a *action) bool { return n.IsGuest() && a.rsc.Resource == n.Connection.Launcher }
 		s.withhold(slices.DeleteFunc(r.stopsOfPrerequisites(prerequisites), movesGuest), warning)
 	}

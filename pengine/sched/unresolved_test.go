@@ -19,7 +19,8 @@ const (
 
 var remoteWithHistory = strings.Replace(runningRemote, `<lrm id="far"/>`, `<lrm id="far"><lrm_resources/></lrm>`, 1)
 
-// The promoted instance is on the remote node. No other instance may be promoted until that one has been demoted.
+// This test checks that no instance is promoted while the promoted instance is on a remote node whose connection
+// cannot start. The instance on the remote node would have to be demoted first.
 func TestBlockedRemoteConnectionDelaysPromotion(t *testing.T) {
 	text := blockedConnection + remoteWithHistory + promotableClone + "ran n2 p start\nran far p promote"
 	scheduleOnTwoNodes(t, "lost", text).checkAbsent(t, "p_promote")

@@ -5,8 +5,8 @@ package sched_test
 
 import "testing"
 
-// The tests in this file use a remote node that has no node_state. entryOfFar is that node's entry in the nodes
-// section. Its presence shows that the node had been connected before the status section was lost.
+// entryOfFar is the entry of the remote node "far" in the nodes section. In the tests in this file, "far" has no
+// node_state. The entry shows that the cluster had connected to "far" before the status section was lost.
 const entryOfFar = `xml nodes <node id="far" uname="far" type="remote"/>` + "\n"
 
 func TestNewRemoteNodeWithDisabledConnectionIsNotFenced(t *testing.T) {
@@ -46,7 +46,8 @@ xml nodes <node id="far" uname="far" type="remote"><instance_attributes id="a">`
 }
 
 func TestStartupFencingOfRemoteNodeWaitsForProbesOfItsConnection(t *testing.T) {
-	// The ban does not prove that p is stopped on the node, because it may have been added during the maintenance.
+	// The resource p is banned from "far", but might still be running there. The ban might have been added while
+	// the connection was in maintenance.
 	const service = "\nprimitive p\nlocation home p n1 100\nlocation ban p far -INFINITY\n" + entryOfFar
 	const notOnFirst = "ran n1 far monitor rc=7 target=7\n"
 	w := scheduleOnTwoNodes(t, "", "primitive far ocf:pacemaker:remote meta.target-role=Stopped"+service)

@@ -111,8 +111,9 @@ func (r *Run) execute(a *graph.Action) {
 	}
 }
 
-// recordMachine updates the records of a remote or guest node's machine after its connection has started, as the
-// controller does. A CIB that comes from Pacemaker has no such records.
+// recordMachine simulates what the controller does after the connection to a remote or guest node has started: it
+// writes the node's address, kind and container to the node_state. It does nothing for a CIB that comes from
+// Pacemaker, which does not have these attributes.
 func (r *Run) recordMachine(a *graph.Action) {
 	if !a.OfConnection() || a.Operation != "start" || r.failed[a.ID] {
 		return

@@ -11,10 +11,10 @@ type arrival struct {
 	source, target *Node
 }
 
-// assignSourceStops makes sure that the cleanup stop on a migration's source belongs to the clone instance that has
-// migrated. In an anonymous clone, each node's history is matched to an instance separately, so the stop may have
-// gone to another instance. The migrated instance could then move back to the source while the stop is still running
-// there.
+// assignSourceStops makes sure that the cleanup stop on a migration's source belongs to the clone instance that
+// has migrated. In an anonymous clone, each node's history is matched to an instance separately, so the stop might
+// have been attributed to a different instance. The migrated instance could then move back to the source while the
+// stop is still running there.
 func (c *Cluster) assignSourceStops() {
 	for _, a := range c.arrivals {
 		clone := a.r.Top(false)

@@ -15,8 +15,8 @@ import (
 // overwrites the regular entry. The failure entry must then record that the monitor was canceled, and whether it had
 // succeeded again after the failure.
 
-// MarkCanceled notes in the failure entry of a monitor that the monitor no longer runs. The recovered argument is true
-// if the monitor has succeeded since the failure.
+// MarkCanceled marks the failure entry of a monitor to show that the monitor has been canceled. The recovered
+// argument is true if the monitor succeeded again after the failure.
 func MarkCanceled(failure *etree.Element, recovered bool) {
 	document.Set(failure, canceledAttr, failureID(failure))
 	if recovered {

@@ -18,9 +18,10 @@ import (
 const (
 	// AddressAttr, on node_state, holds the [ConnectionAddress] of the machine that the node's history describes.
 	AddressAttr = "address"
-	// ReleasedByAttr is set if the remote daemon shut down without stopping its resources because a
-	// node was in maintenance. It names that node, which is either the host of the connection or the
-	// remote or guest node itself. Like [CleanDisconnectAttr], it is an attribute of the lrm element.
+	// ReleasedByAttr is set if the remote daemon shut down without stopping its resources because a node was in
+	// maintenance. The value is the name of the node in maintenance, which is either the host of the connection or
+	// the remote or guest node itself. Like [CleanDisconnectAttr], ReleasedByAttr is an attribute of the lrm
+	// element.
 	ReleasedByAttr = "released_by"
 )
 
@@ -30,8 +31,8 @@ func ConnectionAddress(node string, params map[string]string) string {
 	return cmp.Or(params["addr"], params["server"], node) + " " + cmp.Or(params["port"], "3121")
 }
 
-// MachineAttrs returns the alternating names and values of the node_state attributes that describe the machine of a
-// remote or guest node. The container is "" for a remote node.
+// MachineAttrs returns the node_state attributes that describe the machine of a remote or guest node, as a list of
+// alternating names and values. For a remote node, pass "" as the container.
 func MachineAttrs(address, container string) []string {
 	kind := "container"
 	if container == "" {
@@ -56,8 +57,8 @@ func (c *Cluster) IsReaddressed(n *Node) bool {
 		if !holder.Online || holder.Unclean || recorded == ConnectionAddress(n.Name, c.Params(conn, holder)) {
 			return false
 		}
-		// The recorded address may be stale, because older releases do not update it. Confirm the
-		// change by comparing the parameter digests.
+		// The recorded address might be stale, because older Quorate releases do not update it. Confirm the change
+		// by comparing the parameter digests.
 		ops, start, stop := SortedHistory(c.History(holder.Name, conn.ID))
 		if start <= stop {
 			return false
@@ -68,9 +69,10 @@ func (c *Cluster) IsReaddressed(n *Node) bool {
 	})
 }
 
-// extendHolderMaintenance keeps a connection unmanaged if its remote daemon shut down during
-// maintenance and left resources running. This lasts as long as the node named in [ReleasedByAttr]
-// stays in maintenance, and keeps the remote node from being fenced because of those resources.
+// extendHolderMaintenance keeps a connection resource unmanaged if the remote daemon shut down during maintenance
+// and left resources running. The connection stays unmanaged for as long as the node that [ReleasedByAttr] names
+// is in maintenance. This prevents the remote node from being fenced because of the resources that still run
+// there.
 //
 // Maintenance is extended for a remote node only if the node has active or unprobed resources. It is always extended for a
 // guest node, because the guest would be restarted if its connection failed to start.

@@ -185,8 +185,9 @@ func (c *Cluster) RestartDigest(op *etree.Element) (string, bool) {
 // ignored. A later entry's restart digest is also ignored if the first entry had none. In a Quorate cluster, only
 // entries with the same list of non-reloadable parameters share their digests.
 //
-// Quorate's executor can report a probe with the parameters that the service runs with. Those include the parameters of the
-// operation that applied them, such as trace_ra. A probe is therefore also unchanged if it matches such an operation.
+// Quorate's executor can report a probe result with the parameters of the running service. These include the
+// parameters of the operation that last started or reloaded the service, such as trace_ra. A probe therefore also
+// counts as unchanged if its digest matches that of a start, migrate_from or reload.
 func (c *Cluster) CompareDigest(r *Resource, op *etree.Element, n *Node) *Digest {
 	task, intervalMS := document.Get(op, "operation"), uintAttr(op, "interval")
 	d := c.compareDigestAs(r, op, n, task, intervalMS)

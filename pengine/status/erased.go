@@ -31,8 +31,9 @@ func (c *Cluster) unpackActiveList(n *Node, state *etree.Element) {
 	}
 }
 
-// unpackArrivals marks the resources that may have migrated to a node after it was cut off; see
-// [activelist.ArrivalsAttr]. They are probed before the node is unfenced. Call it only for a node that is online.
+// unpackArrivals marks resources as unprobed on node n if they might have migrated to n after n was fenced from
+// its storage; see [activelist.ArrivalsAttr]. The marked resources are probed before the node is unfenced. The
+// node must be online.
 func (c *Cluster) unpackArrivals(n *Node, state *etree.Element) {
 	for id := range strings.FieldsSeq(document.Get(state, activelist.ArrivalsAttr)) {
 		if !c.hasResult(n, id) && c.isProbedOn(id, n) && !slices.Contains(n.Unprobed, id) {
@@ -41,8 +42,9 @@ func (c *Cluster) unpackArrivals(n *Node, state *etree.Element) {
 	}
 }
 
-// unpackActiveListOfRemovedGuest finds the resources that cannot be probed on a guest node that is no longer configured.
-// Such a node is created from its connection's history, after the other nodes' lists have been read.
+// unpackActiveListOfRemovedGuest reads the list of active resources of a guest node that was removed from the
+// configuration, and records the resources that cannot be probed there. This is a separate step because such a
+// node is created from its connection's history, which happens after the lists of the other nodes have been read.
 func (c *Cluster) unpackActiveListOfRemovedGuest(n *Node, state *etree.Element) {
 	if !n.IsGuest() || !n.Connection.Is(Removed) || len(n.removedUnprobed) > 0 || !c.WasInUse(n) {
 		return
@@ -85,7 +87,8 @@ func (c *Cluster) IsConfigured(historyID string, remote bool) bool {
 	return r.Variant == Primitive && (remote || !runsInContainer)
 }
 
-// isProbedOn is like [Cluster.IsConfigured], but knows that a bundle's primitive is probed only in its own containers.
+// isProbedOn is like [Cluster.IsConfigured], but takes into account that a bundle's primitive is probed only in
+// that bundle's containers.
 func (c *Cluster) isProbedOn(historyID string, n *Node) bool {
 	r := c.FindResource(StripInstance(historyID)+":0", MatchExact)
 	return c.IsConfigured(historyID, r != nil && r.InBundle() && r.Top(true).Bundle.HasNode(n))

@@ -75,9 +75,10 @@ func (h *entry) checkExpiry() bool {
 	return expired
 }
 
-// resultTime returns the time from which an entry's failure timeout counts. The record of a one-shot operation has the
-// time at which the operation began, so a slow failure would have expired on arrival. For compatibility, that time is
-// still used for a CIB that comes from Pacemaker.
+// resultTime returns the time at which the entry's failure timeout begins. For a one-shot operation, that is the
+// time at which the operation ended. The entry itself records when the operation began. If that time were used,
+// the failure of a slow operation could already be expired when it is recorded. For compatibility, the recorded
+// time is used unchanged for a CIB that comes from Pacemaker.
 func (h *entry) resultTime() (time.Time, bool) {
 	at, ok := unixAttr(h.xml, "last-rc-change")
 	if h.intervalMS == 0 && h.c.IsRunByQuorate() {
@@ -86,9 +87,10 @@ func (h *entry) resultTime() (time.Time, bool) {
 	return at, ok
 }
 
-// demandsFencing reports whether the entry is an unrecovered failure of a one-shot operation whose policy is to fence
-// the node. Such a failure must not expire while the fencing is delayed or failing, because a repeated stop may miss
-// what the failed operation has left. For compatibility, the result is always false for a CIB that comes from Pacemaker.
+// demandsFencing reports whether the entry is an unrecovered failure of a one-shot operation whose policy is to
+// fence the node. Such a failure must not expire while the fencing is delayed or keeps failing. A second stop is
+// no substitute for the fencing, because it might not clean up what the failed operation left behind. For
+// compatibility, the result is always false for a CIB that comes from Pacemaker.
 func (h *entry) demandsFencing() bool {
 	hasFailed := h.status != ExecDone || h.exit != h.target
 	if !hasFailed || h.intervalMS > 0 || isProbeEntry(h.xml) || !h.c.IsRunByQuorate() || h.isSuperseded() || h.isStopOfNeverActive() {
@@ -139,8 +141,8 @@ func (h *entry) isStillFailing() bool {
 	return (latest == nil || NewerOp(latest, op) <= 0) && h.r.Operation(failure.task, failure.intervalMS, false) != nil
 }
 
-// awaitsStopAfterDemotion reports whether the recovery from this failure needs a stop, but has got only as far as the
-// demotion.
+// awaitsStopAfterDemotion reports whether the recovery from this failure is half done: the resource has been
+// demoted, but still has to be stopped.
 func (h *entry) awaitsStopAfterDemotion() bool {
 	last := document.ChildWith(h.xml.Parent(), "lrm_rsc_op", "id", h.historyID()+"_last_0")
 	strategy, _ := h.failurePolicy()
@@ -228,7 +230,7 @@ func (h *entry) keepEffectOfExpired(lastFailure **etree.Element, onFail *OnFail)
 	}
 }
 
-// canProbeAgain reports whether another probe can find out what a failed one could not.
+// canProbeAgain reports whether the entry's resource can be probed again on the entry's node after a failed probe.
 func (h *entry) canProbeAgain() bool {
 	isLaunched := h.r.Launcher != nil && !h.r.Is(IsConnection)
 	return h.n.Online && !h.n.Unclean && !h.n.NoProbes && !h.r.Is(Removed) && !isLaunched

@@ -59,9 +59,10 @@ func (c *Cluster) isFormerMachineInUse(name, container string) bool {
 	return wasRemote && mayHoldResources(state)
 }
 
-// machineInUse reports whether a remote or guest node's own records show that resources may run on its machine. If so,
-// it also returns the container of that machine, which is "" for a remote node. These records outlast the histories of
-// the connection and the container, which a restart of the host's stack erases.
+// machineInUse reports whether resources might be running on the machine of a remote or guest node. If so, it also
+// returns the container of that machine, which is "" for a remote node. The result is based on the node's own
+// records, such as its node_state. The histories of the connection and the container are not enough, because they
+// are erased when the cluster software restarts on their host.
 func (c *Cluster) machineInUse(name string) (container string, isInUse bool) {
 	state := document.ChildWith(c.statusXML, "node_state", "uname", name)
 	switch container = document.Get(state, ContainerAttr); {
@@ -69,7 +70,8 @@ func (c *Cluster) machineInUse(name string) (container string, isInUse bool) {
 		isKnown := document.ByID(c.resourcesXML, "primitive", container) != nil || len(c.historiesOf(container)) > 0
 		return container, isKnown && mayHoldResources(state)
 	case !c.Options.FencingEnabled:
-		// Without fencing, nothing would ever correct the records of a remote node that is disconnected.
+		// If fencing is disabled, nothing would ever update the node_state of a disconnected remote node.
+		// Therefore count the machine as in use only while the node is connected.
 		isConnected := slices.ContainsFunc(c.historiesOf(name), showsActive)
 		return "", document.Get(state, KindAttr) == "remote" && isConnected
 	case document.Get(state, KindAttr) == "remote":
@@ -79,15 +81,16 @@ func (c *Cluster) machineInUse(name string) (container string, isInUse bool) {
 	return "", isUnknown && c.Options.StartupFencing && IsMarkedInUse(c.Root, name)
 }
 
-// keepFormerContainer postpones a change of the container meta-attribute of an explicit connection resource. It
-// restores the earlier value while resources may run on the node's former machine.
+// keepFormerContainer postpones a change to the "container" meta-attribute of an explicitly configured connection
+// resource. It restores the previous value for as long as resources might be running on the node's former machine.
 func (c *Cluster) keepFormerContainer(r *Resource) {
 	configured := r.Meta["container"]
 	if configured == "" || r.Parent != nil || r.Meta["internal_rsc"] != "" || !isConnection(r.XML) || !c.IsRunByQuorate() {
 		return
 	}
 	former, isInUse := c.machineInUse(r.ID)
-	// An older release may have connected the new container without updating the node's records.
+	// A node that runs an older Quorate release might have connected to the new container without updating the
+	// guest's node_state.
 	isAdopted := func(h *etree.Element) bool { return document.Get(h, "container") == configured && showsActive(h) }
 	if !isInUse || former == configured || slices.ContainsFunc(c.historiesOf(r.ID), isAdopted) {
 		return
@@ -100,7 +103,8 @@ func (c *Cluster) keepFormerContainer(r *Resource) {
 	case former == "":
 		delete(r.Meta, "container")
 	case document.ByID(c.resourcesXML, "primitive", former) == nil && c.FindResource(former, MatchExact) == nil:
-		// The container was deleted. Create it now, so that the guest is emptied before the container stops.
+		// The former container was deleted from the configuration. Create it as a removed resource now, so that
+		// the resources in the guest are stopped before the container is.
 		c.createRemovedResource(c.historiesOf(former)[0], nil)
 	}
 }

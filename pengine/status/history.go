@@ -271,14 +271,16 @@ func (c *Cluster) applyState(r *Resource, n *Node, onFail OnFail) {
 			}
 		}
 	}
-	// After a migration, the resource is not active on the source but must still be stopped there. A lost cluster node
-	// is fenced in any case. A lost remote node would count as idle, and the stop could never run.
+	// After a migration, the resource is not active on the source but still needs a cleanup stop there. If the
+	// source is a lost remote node, fence it. The node would otherwise count as idle, and the stop could never
+	// run. A lost cluster node needs no such handling, because it is always fenced.
 	needsStop := active || n.IsRemote() && slices.Contains(r.DanglingMigrations, n) && c.IsRunByQuorate()
 	if needsStop && !n.Online && !n.Maintenance && r.Is(Managed) {
 		c.fenceLostNode(r, n)
 	}
 	if active && n.Maintenance && c.IsRunByQuorate() {
-		// A managed resource would need a stop after a failure, which would get an offline node fenced.
+		// Mark the resource as unmanaged. If it stayed managed, a failure would require a stop, and that stop
+		// would cause the node to be fenced if the node is offline.
 		r.Clear(Managed)
 	}
 	seen := onFail

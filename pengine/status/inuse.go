@@ -17,14 +17,15 @@ import (
 // configuration and the node is known to be idle. The node's entry in the nodes section cannot serve this purpose,
 // because removed nodes and guest nodes can have entries too.
 //
-// The value is the [InUseValue] of the address of the node's machine.
+// The attribute's value is the result of [InUseValue] for the node's address.
 const InUseAttr = "remote-in-use"
 
 // IsMarkedInUse reports whether the node with the given ID has [InUseAttr] in a CIB. The value does not matter.
 func IsMarkedInUse(root *etree.Element, id string) bool { return InUseMark(root, id) != nil }
 
-// InUseValue returns the value of [InUseAttr] for a [ConnectionAddress], which is "" if it is unknown. The value is a
-// digest, so that it does not change if an administrator replaces the address throughout a saved configuration.
+// InUseValue returns the value of [InUseAttr] for a [ConnectionAddress]. If the address is unknown, pass "", and
+// the result is "true". Otherwise, the result is a digest of the address. A digest is used so that the value stays
+// unchanged if an administrator replaces every occurrence of the address in a saved configuration.
 func InUseValue(address string) string {
 	if address == "" {
 		return "true"

@@ -36,7 +36,8 @@ func (h *entry) handlePendingMigrateTo() {
 	switch {
 	case target == nil:
 	case h.n.Unclean && h.r.Is(IsConnection) && h.isRecordedByQuorate():
-		// A connection's migrate_to does nothing on the target. A stop there would end the connection that has taken over.
+		// Do not request a stop on the target. The migrate_to of a connection resource has no effect on the
+		// target, and a stop there would close the new connection that has replaced the lost one.
 	case h.n.Unclean && h.isUnreadRemote(target):
 		h.r.FailedSource, h.r.FailedTarget = h.n, target
 		h.c.pendingMigrations = append(h.c.pendingMigrations, pendingMigration{resource: h.r, target: target})
@@ -96,9 +97,9 @@ func (h *entry) handleMigrateToSuccess() {
 		return
 	}
 	if t != nil && t.Online && h.isUnknownOn(target) {
-		// The resource has left the source, and its state on the target is unknown, so schedule a recovery. This does
-		// not disturb a resource that has arrived safely. The probe on the target would find it and abort the
-		// transition before the resource is stopped.
+		// The resource has left the source, and its state on the target is unknown, so schedule a recovery. The
+		// recovery does not disturb a resource that has arrived safely: the probe on the target would find the
+		// resource running, and would abort the transition before the stop.
 		if from == nil && !sourceNewer && h.isRecordedByQuorate() {
 			r.Set(Failed | StopIfFailed)
 			r.Clear(Migratable)
@@ -228,9 +229,10 @@ func (h *entry) handleMigrateFromFailure() {
 	}
 }
 
-// migratingInstance returns the instance of an anonymous clone that is migrating to or from node n, if a probe has found
-// it on the target and the other node's history has already been read. Otherwise it returns nil. Both histories describe
-// one service, so a second instance would be stopped as surplus.
+// migratingInstance returns the instance of an anonymous clone that is migrating to or from node n, or nil. It
+// finds the instance only if a probe has detected it on the migration's target, and if the history of the
+// migration's other node has already been unpacked. The histories of both nodes describe one service and must be
+// assigned to one instance. If a second instance were used, it would be stopped as surplus.
 func (c *Cluster) migratingInstance(n *Node, clone *Resource, id string) *Resource {
 	isFound := func(source, target *Node) bool {
 		to := document.ChildWith(c.History(source.Name, id), "lrm_rsc_op", "operation", "migrate_to")
