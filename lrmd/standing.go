@@ -12,12 +12,12 @@ type Standing struct {
 	Left bool
 	// Slot is the SBD slot to which fence devices send this node's poison pills, or "" if it is unknown.
 	Slot string
-	// The Detached field is true if the node has left although resources may still be active. The watcher then frees
-	// its slot when it stops.
+	// The Detached field is true if the node has left the cluster without stopping its resources, which might
+	// therefore still be active. In that case, the SBD disk watcher frees the node's SBD slot when the watcher
+	// stops.
 	Detached bool
 }
 
-// WrongSlot is returned in place of the SBD watcher's name if the watcher monitors a different slot than
-// [Standing] names. SBD cannot fence the node in that case, but the controller must still send its health
-// reports.
+// WrongSlot is returned in place of the SBD watcher's name if the watcher monitors a slot other than
+// [Standing.Slot]. SBD cannot fence the node in that case, but the controller must still send health reports.
 const WrongSlot = "wrong-slot"

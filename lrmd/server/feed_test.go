@@ -16,9 +16,10 @@ import (
 	lrmdv1 "github.com/quorate/quorate/proto/lrmd/v1"
 )
 
-// The other nodes assume that the watchdog is fed within one second of the controller's decision to feed
-// it, so the controller cancels its call after one second. An executor that was paused may receive the call
-// later than that, and must ignore it.
+// This test checks that the executor does not feed the watchdog if the controller has canceled the Feed call. The
+// other nodes assume that at most one second passes between the controller's decision to feed the watchdog and the
+// actual feed. The controller therefore cancels its call after one second. If the executor process was paused, the
+// call can reach the executor later than that.
 func TestCanceledCallDoesNotFeedTheWatchdog(t *testing.T) {
 	var s service
 	s.power.Feed = func(time.Duration) (string, error) {
@@ -30,8 +31,9 @@ func TestCanceledCallDoesNotFeedTheWatchdog(t *testing.T) {
 	_, _ = s.Feed(ctx, &lrmdv1.FeedRequest{Timeout: durationpb.New(5 * time.Second)}) // nobody receives the answer
 }
 
-// An executor that was paused may handle a request before it learns that the call was canceled. It must
-// therefore check the deadline in the request.
+// This test checks that the executor does not feed the watchdog after the deadline in the request. Checking for
+// cancellation is not enough: an executor that was paused might handle a request before gRPC reports that the call
+// was canceled.
 func TestWatchdogIsFedOnlyBeforeTheDeadline(t *testing.T) {
 	for _, tt := range []struct {
 		timeout, left time.Duration

@@ -29,9 +29,9 @@ type Power struct {
 	Reset func() error
 	// Feed feeds the watchdog and returns its name.
 	Feed func(timeout time.Duration) (string, error)
-	// Vouch passes the controller's report on this node's health to the SBD disk watcher. It returns the name of
-	// the program that watches this node's SBD disks for poison pills, or "" if no program can be relied on to do
-	// so.
+	// Vouch passes the controller's report on this node's health to the SBD disk watcher, which is the program
+	// that reads poison pills from this node's SBD disks. The result is the name of the watcher, or "" if the node
+	// has no reliable watcher.
 	Vouch func(lrmd.Standing) (string, error)
 	// Alert starts an alert agent.
 	Alert func(lrmd.Alert) error
@@ -101,9 +101,9 @@ func (s *service) Reset(context.Context, *lrmdv1.ResetRequest) (*lrmdv1.ResetRes
 	return &lrmdv1.ResetResponse{}, s.power.Reset()
 }
 
-// isLate reports whether a request is too old to feed the watchdog. A late feed would postpone a reset that
-// the other nodes are waiting for. Checking ctx is not enough, because gRPC starts the server's timeout
-// only when the request is read.
+// isLate reports whether a request has been canceled or has missed its deadline. A late request must not feed the
+// watchdog, because that would postpone a reset that the other nodes are waiting for. Checking ctx is not enough,
+// because gRPC does not start the server-side timeout until the server reads the request.
 func isLate(ctx context.Context, deadline *durationpb.Duration) bool {
 	return ctx.Err() != nil || deadline != nil && clock.Boottime().Now() > deadline.AsDuration()
 }
@@ -120,8 +120,9 @@ func (s *service) Feed(ctx context.Context, req *lrmdv1.FeedRequest) (*lrmdv1.Fe
 
 // Vouch passes the controller's report on the node's health to the SBD disk watcher.
 //
-// A late report is refused, because the controller may have left since. A late notice that it has left is still valid,
-// but does not count as healthy.
+// A report that has missed its deadline is refused, because the controller might have left the cluster after
+// sending the report. The exception is a report that announces the controller's departure. Such a report is passed
+// on even if it is late, but then marks the node as not healthy.
 func (s *service) Vouch(ctx context.Context, req *lrmdv1.VouchRequest) (*lrmdv1.VouchResponse, error) {
 	if s.power.Vouch == nil {
 		return &lrmdv1.VouchResponse{}, nil

@@ -20,8 +20,10 @@ import (
 	lrmdv1 "github.com/quorate/quorate/proto/lrmd/v1"
 )
 
-// An executor that was paused may handle an expired health report after the controller's notice that it has left. The
-// executor must still disarm the watchdog when it stops.
+// This test checks that an expired health report does not make the executor leave the watchdog armed. The
+// controller first reports that the node is healthy, and then that the node has left the cluster. Next, the
+// executor handles an older health report whose deadline has passed, as can happen if the executor was paused.
+// When the executor stops, it must still disarm the watchdog.
 func TestExpiredReportDoesNotUndoTheControllersDeparture(t *testing.T) {
 	for name, hasExpiredReport := range map[string]bool{"control": false, "expired report": true} {
 		t.Run(name, func(t *testing.T) {
