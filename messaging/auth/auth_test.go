@@ -177,7 +177,7 @@ func TestPeerRestartInvalidatesOldBootID(t *testing.T) {
 		t.Errorf("the new boot is no longer accepted: %v", err)
 	}
 
-	// After the receiver restarts, it must reject the captured packets too.
+	// Restart the receiver, guard a. The restarted guard must also reject the packets that were recorded earlier.
 	a2 := newGuard(t, 1, 7, "c")
 	_, err := open(a2, unseen)
 	wantReason(t, err, UnknownBoot)

@@ -24,8 +24,8 @@ func (d *countingReader) Read(b []byte) (int, error) {
 	return len(b), nil
 }
 
-// A pair is two guards that have completed the handshake. They are reset to that state
-// before each input.
+// A pair holds two guards that have completed the handshake. Before each fuzz input, the guards are reset to the
+// state that they had right after the handshake.
 type pair struct {
 	a, b    *Guard
 	draws   countingReader

@@ -257,8 +257,8 @@ type Opened struct {
 	// Proven is true if the handshake has verified the sender's boot ID. The packet then cannot be a replay, so it
 	// proves that the sender is alive. Proven is false for a hello whose sender has not completed the handshake.
 	Proven bool
-	// Believed is true if the peer accepts this node's packets. A peer does so once it has verified
-	// this node's boot ID, and it reports that verification in its hello packets.
+	// Believed is true if the peer accepts this node's packets. The peer accepts them once it has verified this
+	// node's boot ID. The peer's hello packets say whether that verification has taken place.
 	Believed bool
 	// NewBoot is true if this packet completed the handshake for a new boot ID. The peer has then
 	// either restarted or made contact for the first time.

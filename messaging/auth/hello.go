@@ -26,9 +26,9 @@ const (
 // A hello is a handshake message. It always carries the sender's challenge and supported
 // protocol versions.
 //
-// A hello also has two fields that are zero at the start of the handshake. Once the sender has received a challenge,
-// the answer field holds its answer to the latest one. Once the sender has verified the receiver's boot ID, the
-// verifiedBoot field holds that ID.
+// A hello also has the fields answer and verifiedBoot, which are zero at the start of the handshake. The answer
+// field repeats the latest challenge that the sender has received. The verifiedBoot field holds the receiver's
+// boot ID, once the sender has verified that ID.
 type hello struct {
 	challenge, answer [challengeLen]byte
 	verifiedBoot      BootID
@@ -94,8 +94,9 @@ func (g *Guard) Speaks(id messaging.NodeID) protocol.Range {
 // from then on. The method then generates a new challenge, so that an attacker cannot replay the
 // answer.
 //
-// This node replies to a hello if either side has yet to verify the other's boot ID. It also replies right after it
-// has verified the sender's boot ID, so that the sender knows. The whole handshake takes four hellos.
+// This node replies to a hello as long as either node has not verified the other node's boot ID. This node also
+// replies right after it has verified the sender's boot ID, to tell the sender that the verification succeeded.
+// The whole handshake takes four hellos.
 func (g *Guard) handleHelloLocked(p *peer, s *session, h hello) (newBoot, reply bool) {
 	p.echo = h.challenge
 	s.versions, s.incompatible = h.speaks, !h.speaks.And(g.cfg.Speaks).Valid()
@@ -112,9 +113,8 @@ func (g *Guard) handleHelloLocked(p *peer, s *session, h hello) (newBoot, reply 
 	}
 	newBoot = s != p.proven
 	if newBoot {
-		// Reject all packets that the peer sent before it answered the challenge. An
-		// attacker may have captured them before this node started, and could replay them
-		// now.
+		// Reject all packets that the peer sent before it answered the challenge. An attacker might have captured
+		// those packets before this node started, in order to replay them.
 		s.win.rejectEarlier()
 	}
 	p.proven, p.unproven = s, nil

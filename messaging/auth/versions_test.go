@@ -70,9 +70,9 @@ func TestHelloAllowsTrailingFields(t *testing.T) {
 	wantReason(t, err, Malformed)
 }
 
-// The handshake tells each node which protocol versions the other supports, even if the nodes have
-// no version in common. Both nodes can then explain the incompatibility. They reject each other's
-// packets until one of them is upgraded.
+// This test checks that two nodes without a common protocol version reject each other's packets until one node is
+// upgraded. The handshake must still tell each node which versions its peer supports, so that both nodes can
+// explain the incompatibility to the administrator.
 func TestNodesWithoutCommonVersionRejectEachOther(t *testing.T) {
 	a, b := newGuardWithVersions(t, 1, 1, 2), newGuardWithVersions(t, 2, 3, 4)
 	_, last := runHandshakeWithExtra(t, a, b, "")

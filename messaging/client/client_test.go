@@ -73,8 +73,9 @@ func TestBusConformanceWithMemoryReuse(t *testing.T) {
 	})
 }
 
-// A message of any size must stay intact until the next call to Next, no matter how many
-// later messages the client has already received.
+// This test checks that reusing message buffers does not corrupt messages. The body of a message, whatever its
+// size, must stay intact until the next call to Next, no matter how many later messages the client has already
+// received.
 func TestBufferReuseDoesNotCorruptMessages(t *testing.T) {
 	_, path := serveOne(t)
 	b := dial(t, path)
@@ -168,8 +169,8 @@ func TestClientReconnectsAfterDaemonRestart(t *testing.T) {
 	}
 }
 
-// When a client stops reading from its socket, the daemon must remove it from the group
-// without blocking the other members.
+// This test checks that the daemon removes a client from its group if the client stops reading from the socket.
+// The stalled client must not block the other members of the group.
 func TestStalledClientIsDisconnected(t *testing.T) {
 	l, path := serveOne(t)
 	join := func(b messaging.Bus) messaging.Group {
@@ -220,8 +221,8 @@ func TestStalledClientIsDisconnected(t *testing.T) {
 	if t.Failed() {
 		return // a reader gave up, so the idle client may never be disconnected
 	}
-	// When the stalled client reads again, it gets the events that the daemon had already
-	// sent, followed by the error.
+	// When the stalled client reads again, it first gets the events that the daemon had already sent, and then
+	// ErrCutOff.
 	var err error
 	for err == nil {
 		_, err = sleeper.Next(t.Context())

@@ -4,7 +4,7 @@
 // Package client implements [messaging.Bus] over the daemon's socket. It behaves like
 // the engine's in-process bus.
 //
-// The connection is established on the first call, and again after the daemon has
-// restarted. Group memberships do not survive a restart: their calls fail with
-// [messaging.ErrClosed], and the caller must join again.
+// The client connects on the first call, and reconnects after the daemon has restarted. Group memberships do not
+// survive a restart of the daemon: calls on the old groups fail with [messaging.ErrClosed], and the caller must
+// join the groups again.
 package client

@@ -46,8 +46,8 @@ type group struct {
 // Callers find the ExpectBurst method by a type assertion, so check its signature at compile time.
 var _ interface{ ExpectBurst() } = (*group)(nil)
 
-// An event is a process group event that waits for the caller to read it. If message buffers are
-// reused, the frame field is the buffer that holds the message's body.
+// An event is a process group event that has been received but that the caller has not read yet. If message
+// buffers are reused, the frame field is the buffer that holds the message's body.
 type event struct {
 	messaging.Event
 	frame *frame
@@ -195,8 +195,8 @@ func (g *group) receiveBatch(last wire.Deliveries, f *frame) (wire.Deliveries, e
 	return last, err
 }
 
-// closeError converts the stream error that ended a group or watch into the error for the
-// caller.
+// closeError takes the stream error that ended a group membership or a watch, and returns the error to report to
+// the caller.
 func closeError(err error) error {
 	if err == nil || errors.Is(err, io.EOF) {
 		return messaging.ErrClosed

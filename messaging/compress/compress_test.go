@@ -75,8 +75,8 @@ func TestIncompressibleBodiesAreLeftUncompressed(t *testing.T) {
 	}
 }
 
-// If a body decompresses to more than its recorded length, it must be rejected without
-// allocating memory for its real size.
+// This test checks that Unpack rejects a body that decompresses to more than its recorded length. Unpack must not
+// allocate memory for the real size of the body.
 func TestDecompressionBombsAreRejected(t *testing.T) {
 	zeros := make([]byte, messaging.MaxMessage)
 	for _, model := range []string{"zlib", "lz4", "zstd"} {

@@ -3,8 +3,7 @@
 
 // Package compress compresses message bodies.
 //
-// A compressed (packed) body records its format and its original length, so every node
-// can read it regardless of its own configuration. The sender may be faulty, so the
-// stated length is checked against a limit, and no more than that is allocated or
-// decompressed.
+// A compressed (packed) body records its format and its original length, so every node can decompress the body
+// regardless of the node's own compression settings. Because the sender might be faulty, the recorded length is
+// checked against a limit, and decompression never allocates or produces more bytes than the recorded length.
 package compress

@@ -3,9 +3,9 @@
 
 package conf
 
-// Quorate ignores these sections and keys. It warns about them, because an administrator might rely
-// on them. Other ignored keys are not listed here and draw no warning, because ignoring them has no
-// visible effect.
+// These maps list sections and keys that Quorate ignores with a warning, because an administrator might rely on
+// them. Quorate also ignores some keys that are not listed here. Those keys cause no warning, because ignoring
+// them has no visible effect.
 var (
 	ignoredSections = map[string]string{
 		"nozzle":            "Quorate does not provide a network device on top of the ring",

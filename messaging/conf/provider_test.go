@@ -9,7 +9,8 @@ import (
 	"testing"
 )
 
-// With a nodelist, the quorum settings take effect even if no provider is named.
+// This test checks that unsafe quorum settings cause a warning even if quorum.provider is not set. The warning is
+// needed because the quorum settings take effect without a provider if the file has a nodelist.
 func TestUnsafeQuorumOptionsWarnWithoutProvider(t *testing.T) {
 	text := "totem {\nversion: 2\ncluster_name: lab\n}\nquorum {\nexpected_votes: 2\n}\nnodelist {\n"
 	for id := 1; id <= 4; id++ {

@@ -49,9 +49,9 @@ func (c *Config) Voting(self messaging.NodeID) quorum.Config {
 	return out
 }
 
-// deviceID identifies the arbitration server or quorum disk, or the lack of one. It covers the settings that decide the
-// device's votes, except for the nodelist. The result is never 0. Nodes store and exchange it, so its calculation must
-// not change.
+// deviceID returns a hash that identifies the arbitration server or the quorum disk. A configuration without a
+// quorum device has an ID too. Apart from the nodelist, the hash includes the settings that determine the device's
+// votes. The result is never 0. Nodes store the ID and send it to each other, so the calculation must not change.
 func (c *Config) deviceID() uint64 {
 	h := fnv.New64a()
 	switch d := &c.Quorum.Device; d.Model {
@@ -80,8 +80,8 @@ func (c *Config) isLastManStanding() bool {
 // waitsForAll reports whether wait_for_all is set or implied by another option.
 //
 // Unlike in corosync, last_man_standing implies wait_for_all. A small partition can be quorate because
-// last_man_standing has lowered its expected votes, but a node that restarts does not know about that. Without
-// wait_for_all, several restarted nodes could form a second quorate partition.
+// last_man_standing has lowered the partition's expected votes, but a node that restarts does not know that the
+// votes were lowered. Without wait_for_all, several restarted nodes could form a second quorate partition.
 func (c *Config) waitsForAll() bool {
 	if c.Quorum.WaitForAll.Set {
 		return c.Quorum.WaitForAll.Value == 1

@@ -16,11 +16,11 @@ import (
 // lockstepTick is how far the clock of [Lab.StartInLockstep] advances at a time.
 const lockstepTick = 10 * time.Millisecond
 
-// StartInLockstep runs all nodes until the test ends, and waits until they are one quorate ring. It is for tests
-// that need a stable ring but cannot use synctest, because they have real sockets.
+// StartInLockstep starts all nodes, and waits until they have formed one quorate ring. The nodes run until the
+// test ends. The method is for tests that need a stable ring and that use real sockets, which rules out synctest.
 //
-// The nodes share a clock that advances only after every node has handled its pending packets and events. In real
-// time, a busy machine can stall one node for longer than the token timeout, and the ring then splits.
+// The nodes share a clock that advances only after every node has handled its pending packets and events. With a
+// real clock, a busy machine could stall one node for longer than the token timeout, and the ring would split.
 func (l *Lab) StartInLockstep() {
 	l.t.Helper()
 	shared := clock.NewManual(time.Now())

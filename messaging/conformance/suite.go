@@ -291,7 +291,7 @@ func testContextCancellation(t *testing.T, open func(*testing.T, messaging.NodeI
 	if _, err := w.Next(ctx); !errors.Is(err, context.Canceled) {
 		t.Errorf("watch: %v", err)
 	}
-	// The group must still work.
+	// The canceled calls must not have broken the group.
 	if err := g.Multicast(t.Context(), []byte("x")); err != nil {
 		t.Fatal(err)
 	}

@@ -149,10 +149,10 @@ func (w *ringModel) changeRings(parts [][]messaging.NodeID, cut func(lo, hi int)
 				}
 				continue
 			}
-			// Simulate the loss of one message for the nodes that move to the new ring together. Choose a message
-			// that none of them has sent or already received. The nodes deliver everything up to the lost message,
-			// and then the transitional configuration. After that, they deliver only the remaining messages that came
-			// from one of them.
+			// Simulate a message that is lost for all nodes that move to the new ring together. The lost message
+			// must be one that none of these nodes has sent or already received. The nodes deliver all messages
+			// before the lost message, and then the transitional configuration. Of the later messages, they
+			// deliver only those whose sender moves to the new ring with them.
 			gaps := []int{len(old.log)}
 			lo := 0
 			for _, id := range ids {
@@ -197,9 +197,9 @@ func (n *wnode) join(group string) {
 	n.ring.log = append(n.ring.log, wmsg{n.id, b})
 }
 
-// Members that see the same two consecutive views must see the same messages between
-// them. Each view must follow from the previous one, and in the end all nodes of a ring
-// must have the same groups.
+// This test checks virtual synchrony: group members that see the same two consecutive views must see the same
+// messages between those views. The test also checks that each view equals the previous view plus the joins and
+// minus the leaves, and that all nodes of a ring end up with the same groups.
 func TestVirtualSynchrony(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		count := rapid.IntRange(1, 4).Draw(t, "nodes")
@@ -281,8 +281,9 @@ func split(t *rapid.T, ids []messaging.NodeID) [][]messaging.NodeID {
 // compareIntervals checks that all clients that saw the same two consecutive views saw the
 // same messages between them.
 //
-// The two views that enclose an interval are compared differently. The first view is identified only by its ring and
-// members, because its Joined and Left lists differ between the two sides of a merge.
+// An interval is the sequence of messages between two consecutive views. The view that starts an interval is
+// identified only by its ring and members, because its Joined and Left lists differ between the two sides of a
+// merge.
 //
 // The view that ends an interval is also identified by its Joined and Left lists. This matters when two nodes
 // separate and merge again before a synchronization round ends. They end up with the same members, but each has seen
@@ -341,8 +342,8 @@ func TestJoinTakesEffectOnDelivery(t *testing.T) {
 	}
 }
 
-// An invalid sync message must not stall the ring. All nodes, including the sender,
-// refuse it at the same point, and the ring continues without the sender.
+// This test checks that an invalid sync message does not stall the ring. All nodes, including the sender, must
+// refuse the message at the same point in the total order. The ring then continues without the sender.
 func TestAllNodesRejectInvalidSyncMessage(t *testing.T) {
 	ring, other, ids := messaging.RingID{Rep: 1, Seq: 8}, messaging.RingID{Rep: 1, Seq: 4}, []messaging.NodeID{1, 2, 3}
 	good := func(id messaging.NodeID) []byte {
@@ -405,8 +406,8 @@ func TestBadNamesAndSizesAreRefused(t *testing.T) {
 	}
 }
 
-// A faulty node may list one client as a member of two groups. Once that client has left,
-// it must not be in either group.
+// The sync message of a faulty node might list one client as a member of two groups. This test checks that the
+// client is in neither group after it has left.
 func TestLeavingRemovesClientThatWasListedInTwoGroups(t *testing.T) {
 	ring := messaging.RingID{Rep: 1, Seq: 4}
 	c := New(1)

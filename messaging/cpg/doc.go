@@ -19,14 +19,14 @@
 // a round ends, the nodes that were new in that round remain unknown, and their members
 // join at the end of the next round.
 //
-// Each node's ring layer holds back all other messages until that node has seen the
-// round end (totem.Config.HoldForSync). So no other message is delivered during a
-// round, and this package never has to queue any.
+// On each node, the ring layer holds back all messages other than the sync message until the round has ended on
+// that node (totem.Config.HoldForSync). Only sync messages are therefore delivered during a round, and this
+// package never has to queue a message.
 //
-// If a node sends another message during a round, or sends a sync message that cannot be decoded,
-// the core emits a [Refused] action. All nodes see the same bytes at the same point, so they all
-// refuse that node. The round then never ends, and the layer above must exclude the node from the
-// ring.
+// If a node sends anything other than a sync message during a round, or sends a sync message that cannot be
+// decoded, the core emits a [Refused] action. All nodes receive the same bytes at the same point in the total
+// order, so all nodes refuse the sender. The round then never ends, and the layer above must exclude the sender
+// from the ring.
 //
 // These rules guarantee virtual synchrony. Suppose that two members see the same two consecutive
 // changes of their group, and that the second change has the same Joined and Left lists for both.

@@ -47,7 +47,7 @@ func checkDeliveries(t testing.TB, data []byte) {
 // change in which node 3 rejoins as a new node.
 const changeRing = 0xff
 
-// checkConsistent checks that each member is in exactly one group and that both indexes
+// checkConsistent checks that each member is in exactly one group, and that the maps Core.groups and Core.where
 // agree.
 func checkConsistent(t testing.TB, c *Core) {
 	t.Helper()

@@ -122,10 +122,10 @@ func (e *Engine) onConfChange(c *totem.ConfChange) {
 	e.holdSync(c)
 }
 
-// The send method queues a ring packet for one node, or for all nodes if the destination is 0. A
-// packet for all nodes goes to the multicast group, if there is one. A unicast copy goes to each
-// live node that cannot be reached by multicast. Nodes that are down get no copy; they get only
-// hellos and heartbeats until they answer.
+// The send method queues a ring packet for one node, or for all nodes if the destination is 0. A packet for all
+// nodes goes to the multicast group, if there is one. In addition, a unicast copy goes to each live node that
+// cannot be reached by multicast. Nodes that are down get no copy. Until they answer, this node sends them only
+// hellos and heartbeats.
 func (e *Engine) send(kind auth.Kind, to messaging.NodeID, packet []byte) {
 	sealed := e.seal(kind, to, packet)
 	if sealed == nil {
@@ -149,8 +149,8 @@ func (e *Engine) send(kind auth.Kind, to messaging.NodeID, packet []byte) {
 	e.sendEach(e.fan, &o)
 }
 
-// An outgoing packet is encrypted once for all recipients. It is split into parts for
-// paths whose MTU is too small.
+// The type outgoing holds a packet that is being sent. The packet is encrypted once for all recipients, and is
+// split into parts if the MTU of a path is too small.
 type outgoing struct {
 	kind   auth.Kind
 	to     messaging.NodeID

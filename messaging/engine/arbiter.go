@@ -62,9 +62,10 @@ func (e *Engine) stallLimit() time.Duration {
 	return max(minStallLimit, e.cfg.Totem.Token+e.cfg.Totem.Consensus)
 }
 
-// withdrawIfStalled makes this node give up quorum and the quorum device's vote if a hung disk has blocked it for
-// stallLimit. A node that cannot save the ring number cannot form a new ring. Without this check, it would keep its
-// old ring's quorum indefinitely, and the other nodes could never get the device's vote.
+// withdrawIfStalled makes this node give up quorum and the quorum device's vote if a hung disk has blocked the
+// node for stallLimit. A node that cannot save the ring number cannot form a new ring. Without this check, the
+// blocked node would keep the quorum of its old ring indefinitely, and the other nodes could never get the
+// device's vote.
 func (e *Engine) withdrawIfStalled() {
 	a, now := &e.arbitration, e.cfg.Clock.Now()
 	waitsForDisk := e.ringSave.writing || e.ringSave.durable == 0
@@ -83,9 +84,9 @@ func (e *Engine) withdrawIfStalled() {
 	}
 }
 
-// reconfigureVotes applies reloaded quorum settings, and replaces, adds or removes the quorum
-// device. Once the old device stops, another partition can get its vote. The vote is therefore
-// withdrawn before the device is stopped.
+// reconfigureVotes applies reloaded quorum settings, and replaces, adds or removes the quorum device. This node
+// gives up the old device's vote before it stops the device, because another partition can get that vote as soon
+// as the device has stopped.
 func (e *Engine) reconfigureVotes(q quorum.Config, d DeviceConfig) {
 	if d.Key == e.cfg.Device.Key {
 		e.handleQuorumActions(e.votes.Reconfigure(q))
@@ -110,7 +111,8 @@ func (e *Engine) reconfigureVotes(q quorum.Config, d DeviceConfig) {
 	e.cfg.Log.Info("the reload added, changed or removed the quorum device", "present", d.Arbiter != nil)
 }
 
-// saveAgreedDevice saves the terms of the quorum device in the background, so that a slow disk does not stall the ring.
+// saveAgreedDevice saves which quorum device the cluster has adopted, and how many votes that device has. It
+// writes in the background, so that a slow disk does not stall the ring.
 func (e *Engine) saveAgreedDevice(terms quorum.DeviceTerms) {
 	a, save, log := &e.arbitration, e.cfg.SaveDevice, e.cfg.Log
 	if save == nil {
@@ -155,12 +157,12 @@ func (e *Engine) expectVoteWithin(limit time.Duration) {
 	a.device = e.cfg.Clock.AfterFunc(limit, func() { e.post(e.onDeviceTimeout) })
 }
 
-// denyPreviousView revokes quorum at once if the quorum device refuses a needed vote during a ring change. Without
-// it, clients would keep seeing the old ring's quorum until the new ring had counted its votes.
+// denyPreviousView revokes quorum at once if the quorum device refuses a needed vote during a ring change.
+// Otherwise, clients would keep seeing the old ring as quorate until the new ring had counted its votes.
 //
-// A refusal for any ring revokes quorum if the old ring relies on the device, either for its majority or to extend
-// its lease (see extendLease). A refusal for the new ring also revokes quorum if the new ring needs the device's
-// vote.
+// Quorum is revoked in two cases. In the first case, the old ring relies on the device's vote, either for a
+// majority or to extend the quorum lease (see extendLease). It then does not matter which ring the refusal names.
+// In the second case, the refusal names the new ring, and the new ring needs the device's vote.
 func (e *Engine) denyPreviousView(ring messaging.RingID) {
 	a := &e.arbitration
 	viewDepends := e.votes.DeviceDecides(e.countedSet) || a.decisive.Load() != nil
@@ -179,8 +181,8 @@ func (e *Engine) onDeviceTimeout() {
 }
 
 // trackDecisiveVote records whether this node would lose quorum if the quorum device's vote expired. During a ring
-// change it keeps the previous answer, because clients still see the previous ring's quorum until the new votes are
-// counted.
+// change, the recorded value stays unchanged, because clients still see the previous ring's quorum until the new
+// ring has counted its votes.
 func (e *Engine) trackDecisiveVote(r quorum.Result) {
 	if e.countedRing != e.ring {
 		return

@@ -162,13 +162,13 @@ func (c *witnessClient) Run(ctx context.Context, poll engine.Poll) error {
 
 const lmsDevice = "device {\nmodel: net\nnet {\nhost: 192.0.2.100\nalgorithm: lms\n}\n}"
 
-// A node that loses its connection to the arbitration server must drop the server's vote. In this test, two nodes are
-// partitioned from each other, and the server votes for node 1. Node 1 then loses its connection, and the server
-// moves the vote to node 2. If node 1 kept the vote, both nodes would be quorate.
+// This test checks that a node drops the arbitration server's vote when the node loses its connection to the
+// server. Nodes 1 and 2 are partitioned from each other, and the server votes for node 1. Node 1 then loses its
+// connection, and the server moves the vote to node 2. If node 1 kept the vote, both nodes would be quorate.
 //
-// The test enables wait_for_all to show that this option does not prevent the split brain. The option blocks a node
-// only after the node has lost quorum. With a quorum lease, node 2 postpones its vote count until node 1's lease
-// expires, so it can get the server's vote first.
+// The test enables wait_for_all to show that this option does not prevent the split brain. The option blocks a
+// node only after the node has lost quorum, and node 2 need not lose quorum. With a quorum lease, node 2 postpones
+// counting the votes until node 1's lease expires, so the server's vote can reach node 2 before the count.
 func TestNodeDropsVoteAfterLosingArbitrationServer(t *testing.T) {
 	withControl(t, func(t *testing.T, lease bool) {
 		options := "wait_for_all: 1\n"
@@ -184,9 +184,9 @@ func TestNodeDropsVoteAfterLosingArbitrationServer(t *testing.T) {
 	})
 }
 
-// Node 2 is shut down, and node 1 keeps quorum with the arbitration server's vote. A reload then
-// changes a setting of the quorum device, which restarts the arbitration client. Node 1 must regain
-// quorum afterwards.
+// This test checks that a node regains quorum after a reload has restarted its arbitration client. Node 2 is shut
+// down, and node 1 keeps quorum with the arbitration server's vote. A reload then changes a setting of the quorum
+// device, which restarts the client on node 1.
 func TestQuorumReturnsAfterReloadRestartsTheDevice(t *testing.T) {
 	withControl(t, func(t *testing.T, replaced bool) {
 		w := newWitness()
@@ -230,7 +230,7 @@ func onReload(c *engine.Config, change func(*engine.Config)) {
 	}
 }
 
-// A scriptedArbiter is a fake quorum device that votes, and whose vote expires, when the test says so.
+// A scriptedArbiter is a fake quorum device. The test decides when the device votes and when the vote expires.
 type scriptedArbiter struct {
 	view    atomic.Pointer[engine.ArbiterView]
 	poll    atomic.Pointer[engine.Poll]
@@ -285,8 +285,8 @@ func isQuorate(t *testing.T, l *conformance.Lab, id messaging.NodeID) bool {
 	return s.View.Quorate
 }
 
-// When a reload stops a quorum device, the node must drop that device's vote. Nothing renews the
-// vote any more, so another partition can get it.
+// This test checks that a node drops the vote of a quorum device when a reload replaces the device. The stopped
+// device does not renew the vote, so another partition could get the vote.
 func TestReplacingQuorumDeviceDropsItsVote(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l, device := scriptedLab(t, "")
@@ -304,8 +304,9 @@ func TestReplacingQuorumDeviceDropsItsVote(t *testing.T) {
 	})
 }
 
-// An expired vote must not give quorum, even before the quorum device has withdrawn it. After the
-// process has been paused, a client may read the quorum view before the device runs again.
+// This test checks that an expired vote does not count toward quorum, even if the quorum device has not withdrawn
+// the vote yet. When the daemon resumes from a pause, a client might read the quorum view before the device's
+// goroutine runs again.
 func TestQuorumEndsAsSoonAsDeviceVoteExpires(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l, device := scriptedLab(t, "")
@@ -319,15 +320,16 @@ func TestQuorumEndsAsSoonAsDeviceVoteExpires(t *testing.T) {
 		if isQuorate(t, l, 1) {
 			t.Error("node 1 is quorate with an expired vote")
 		}
-		// The watch reported a loss of quorum when the device's vote expired. It must report that quorum is back when
-		// the vote is renewed.
+		// Await starts a quorum watch, which first reports that quorum is lost because the device's vote has
+		// expired. When the vote is renewed a second later, the watch must report that quorum is back.
 		time.AfterFunc(time.Second, func() { device.expired.Store(false) })
 		l.Await(1, true, 1)
 	})
 }
 
-// After a split, node 1 waits for node 2's quorum lease to expire. During that wait, the quorum device grants its
-// vote to node 1 and then withdraws it. Node 1 must lose quorum as soon as the vote is withdrawn.
+// This test checks that a node loses quorum as soon as the quorum device withdraws its vote, even while the node
+// is waiting for a quorum lease to expire. After a split, node 1 waits for node 2's lease to expire. During that
+// wait, the device grants its vote to node 1 and then withdraws the vote.
 func TestQuorumEndsIfVoteIsWithdrawnDuringLeaseWait(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l, device := scriptedLab(t, "lease: 20000\n")

@@ -53,8 +53,9 @@ func (w delayingWire) Send(batch []transport.Datagram) {
 	}
 }
 
-// playBadPath sends one large message over a bad path. It returns the members of node 2's ring if a node was excluded,
-// and nil otherwise. The seed decides the losses and the time at which the path MTU drops.
+// playBadPath sends one large message over a faulty network path in a three-node cluster. If a node is excluded
+// from the ring, playBadPath returns the remaining members as node 2 sees them. Otherwise it returns nil. The seed
+// determines which packets are lost and when the path MTU shrinks.
 func playBadPath(t *testing.T, b badPath, seed uint64) (members []messaging.NodeID) {
 	synctest.Test(t, func(t *testing.T) {
 		var active atomic.Bool
@@ -123,8 +124,9 @@ func playBadPath(t *testing.T, b badPath, seed uint64) (members []messaging.Node
 	return members
 }
 
-// The path MTU drops without an ICMP error on a path that is also slow or lossy. No node may be excluded. The controls
-// have only one of the two faults.
+// This test checks that no node is excluded from the ring when a network path has two faults at once. First, the
+// path MTU shrinks without an ICMP error (an MTU black hole). Second, the path delays or loses packets. Each
+// control case has only one of the two faults.
 func TestRingSurvivesBlackHoleOnBadPath(t *testing.T) {
 	const ms = time.Millisecond
 	for _, tc := range []struct {

@@ -23,9 +23,9 @@ import (
 
 // These constants limit what local clients can queue.
 const (
-	// maxMemberBacklog limits how many bytes one group member may queue for sending. A larger message is accepted
-	// only if the member has nothing else queued. A long queue adds latency, so the limit is only about what the node
-	// can send in a few token visits.
+	// maxMemberBacklog limits how many bytes one group member may queue for sending. A message that exceeds the
+	// limit is accepted only if the member has nothing else queued. Because a long queue adds latency, the limit
+	// is small: it is roughly the amount that the node can send in a few token visits.
 	maxMemberBacklog = 1 << 20
 	// maxWaiting limits the total size of the unsent messages of all local group members. It leaves room for two
 	// messages of the maximum size. Messages pile up in the engine while the ring is synchronizing or has lost the
@@ -99,8 +99,8 @@ func (b *Bus) Join(ctx context.Context, group string) (messaging.Group, error) {
 		err = messaging.ErrClosed
 	}
 	if err != nil {
-		// The engine may still perform the join after ctx is canceled. Nobody would then
-		// read the new member's events, so remove the member.
+		// The engine might still perform the join after ctx is canceled. Remove the new member, because nobody
+		// would read its events.
 		b.e.abandonJoin(m)
 		return nil, fmt.Errorf("join group %q: %w", group, err)
 	}
@@ -325,9 +325,9 @@ func (w *watch) Next(ctx context.Context) (messaging.QuorumView, error) {
 			w.version, w.quorate = version, v.Quorate
 			return v, nil
 		}
-		// A watch can notice an expired lease or device vote before the engine does, and report that quorum is lost.
-		// If a renewal follows quickly, the engine never sees a change, so it never wakes the watch. The watch must
-		// therefore poll to find out that quorum is back.
+		// A watch can notice an expired lease or an expired device vote before the engine does, and report that
+		// quorum is lost. If the lease or vote is renewed soon afterwards, the engine never sees a change, and so
+		// never wakes the watch. The watch must therefore poll to find out that quorum is back.
 		var recheck <-chan time.Time
 		if published, _, _ := w.e.views.get(); published.Quorate && !v.Quorate {
 			recheck = w.e.cfg.Clock.NewTimer(expiryRecheck).C()

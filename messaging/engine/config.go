@@ -75,7 +75,8 @@ type Config struct {
 	Lease  time.Duration
 	// Tracker persists the highest expected votes. It may be nil.
 	Tracker Tracker
-	// SaveDevice persists the terms of the quorum device that the cluster has adopted. It may be nil.
+	// SaveDevice persists which quorum device the cluster has adopted, and how many votes that device has.
+	// SaveDevice may be nil.
 	SaveDevice func(quorum.DeviceTerms) error
 	// Digest is a hash of the corosync.conf settings that must be equal on all nodes.
 	Digest reload.Digest

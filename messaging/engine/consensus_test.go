@@ -13,8 +13,8 @@ import (
 	"github.com/quorate/quorate/messaging/totem/wire"
 )
 
-// If nodes hear each other but never reach consensus, the usual cause is a firewall. The
-// log says so once, after the fourth consecutive timeout.
+// This test checks that the engine logs one warning after the fourth consecutive consensus timeout, and does not
+// repeat the warning. If nodes hear each other but never reach consensus, the usual cause is a firewall.
 func TestWarningIsLoggedAfterRepeatedConsensusTimeouts(t *testing.T) {
 	core, err := totem.New(totem.DefaultConfig(1, 3))
 	if err != nil {

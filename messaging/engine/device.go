@@ -110,14 +110,15 @@ type arbitration struct {
 	// decisive points to the quorum device while this node is quorate only because of the device's
 	// vote. Otherwise it is nil.
 	decisive atomic.Pointer[expiringArbiter]
-	// The agreed field holds the latest terms to be saved. The mutex orders the goroutines that save them.
+	// The agreed field holds the latest value that was passed to saveAgreedDevice. The saving mutex serializes the
+	// goroutines that write this value to disk.
 	agreed atomic.Pointer[quorum.DeviceTerms]
 	saving sync.Mutex
 }
 
-// holdSync delays a new ring's quorum decision until the leases of any lost members have expired. If quorum depends
-// on the quorum device, it also waits for the device's answer. It works by holding back this node's sync message,
-// because the ring cannot count votes until every member has sent one.
+// holdSync delays a new ring's quorum decision until the leases of any lost members have expired. If quorum
+// depends on the quorum device, the decision also waits for the device's answer. To delay the decision, holdSync
+// holds back this node's sync message: the ring cannot count votes until every member has sent its sync message.
 func (e *Engine) holdSync(c *totem.ConfChange) {
 	now := e.cfg.Clock.Now()
 	a := &e.arbitration
@@ -131,16 +132,16 @@ func (e *Engine) holdSync(c *totem.ConfChange) {
 	}
 	alive := e.votes.DeviceAlive()
 	e.votes.DeviceStale()
-	// Leave a.denied set, so that a node that has lost the quorum device's vote stays inquorate until the new ring
-	// has counted its votes. If the flag were cleared now, clients would see the old ring's quorum again, although
-	// the device may now be voting for another partition.
+	// Do not clear a.denied here. A node that has lost the quorum device's vote must stay inquorate until the new
+	// ring has counted its votes. If the flag were cleared now, clients would see the old ring as quorate again,
+	// although the device might already be voting for another partition.
 	a.needsDevice = alive && e.votes.DeviceDecides(c.Members)
 	a.holding, a.stalled = true, false
 	e.notifyArbiter()
 	if alive {
-		// Give the quorum device a longer timeout, because it is silent while it decides whether to vote for the new
-		// ring. With the usual timeout, the engine could declare the device dead, and would then count the votes of
-		// this ring and the next without waiting for it.
+		// Give the quorum device a longer timeout, because the device is silent while it decides whether to vote
+		// for the new ring. With the usual timeout, the engine could declare the device dead. The engine would
+		// then count the votes of this ring and of the next ring without waiting for the device.
 		e.expectVoteWithin(e.cfg.Device.SyncTimeout)
 	}
 	if a.needsDevice {
@@ -261,7 +262,8 @@ func (e *Engine) publishLeaseExpiry() {
 // expired, or if quorum depends on a device vote that has expired. The expiry timers are not
 // enough, because they may not have fired yet after this process has been paused.
 func (e *Engine) currentView() (v messaging.QuorumView, version uint64, changed <-chan struct{}) {
-	// check first, because a concurrent update of the view can hide the expiry
+	// Check the device's vote before reading the view, because a concurrent update of the view can hide the
+	// expiry.
 	voteExpired := e.hasDecisiveVoteExpired()
 	v, version, changed = e.views.get()
 	if v.Quorate && (voteExpired || e.cfg.Lease > 0 && int64(e.cfg.Clock.Now()) >= e.arbitration.expiry.Load()) {

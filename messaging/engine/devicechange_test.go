@@ -106,7 +106,8 @@ func (l *deviceLab) edit(section string) {
 	l.section = section
 }
 
-// load parses the current file and configures a node's votes and quorum device, as package node does.
+// load parses the lab's current corosync.conf, and configures a node's votes and quorum device in the same way as
+// package node.
 func (l *deviceLab) load(c *engine.Config) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -158,7 +159,8 @@ func (l *deviceLab) load(c *engine.Config) {
 	}
 }
 
-// deviceChanges lists edits of the device section. The second side contains the last node, and applies the edit first.
+// deviceChanges lists edits to the device section of corosync.conf, each with the two sides of a network split.
+// The second side contains the node with the highest ID, and is the side on which the edit takes effect first.
 var deviceChanges = []struct {
 	name, before, after string
 	sides               []side
@@ -171,9 +173,10 @@ var deviceChanges = []struct {
 	{"replace two_node", "two_node: 1", serverSection("203.0.113.1"), []side{{1}, {2}}},
 }
 
-// The device section is edited on all nodes, and one node restarts before the reload. That node rejoins the cluster,
-// and the network splits a minute later. At most one side may have quorum. In the control, the reload precedes the
-// restart.
+// This test checks that there is no split brain if a restart puts a new quorum device into effect on only one
+// node. The test edits the device section of corosync.conf on all nodes, but does not reload. The node with the
+// highest ID restarts and rejoins the cluster. A minute later, the network splits, and at most one side may have
+// quorum. The control case reloads the configuration before the restart.
 func TestRestartWithEditedDeviceSectionLeavesOneQuorum(t *testing.T) {
 	requireLongSuite(t)
 	for _, c := range deviceChanges {
@@ -200,9 +203,11 @@ func TestRestartWithEditedDeviceSectionLeavesOneQuorum(t *testing.T) {
 	}
 }
 
-// A reload changes the device section while all nodes are present. The network splits just before the last node sends
-// the deciding vote, so only that node's side commits. At most one side may have quorum. In the control,
-// the network splits one second later.
+// This test checks that there is no split brain if a network split interrupts a reload that changes the quorum
+// device. All nodes are present when the reload starts, and the node with the highest ID is the last to approve
+// the reload. The network splits just before that node transmits its approval, so only that node's side commits
+// the reload. At most one side may have quorum. In the control case, the network splits one second after the
+// reload.
 func TestSplitDuringReloadOfDeviceSectionLeavesOneQuorum(t *testing.T) {
 	if testing.Short() {
 		t.Skip("this test simulates several minutes")
@@ -233,9 +238,11 @@ func TestSplitDuringReloadOfDeviceSectionLeavesOneQuorum(t *testing.T) {
 	}
 }
 
-// Some nodes restart with an edited device section, and must not get a second quorum. In the control, they have saved the
-// former device and restart during a split. Otherwise they have no saved device, like a replaced machine, and meet the
-// other nodes before the split.
+// This test checks that nodes that restart with an edited device section do not form a second quorate partition.
+// Normally, each node keeps a record on disk of the quorum device that the cluster has adopted. In the control
+// case, the nodes have that record, and the nodes of one side restart while the network is split. In the fault
+// case, the nodes have lost the record, as if their machines had been replaced. They restart and rejoin the other
+// nodes before the network splits.
 func TestRestartWithEditedDeviceSectionDuringSplitLeavesOneQuorum(t *testing.T) {
 	if testing.Short() {
 		t.Skip("this test simulates several minutes")
@@ -265,7 +272,9 @@ func TestRestartWithEditedDeviceSectionDuringSplitLeavesOneQuorum(t *testing.T) 
 	}
 }
 
-// Once both nodes have the new server, either of them must be able to continue alone, even after its own restart.
+// This test checks that one node can keep quorum alone once both nodes of a cluster have switched to a new
+// arbitration server. The nodes switch through either a reload or a restart. Node 1 then stops. Node 2 must be
+// quorate, and must be quorate again after node 2 itself has restarted.
 func TestConfirmedDeviceGivesQuorumToOneNode(t *testing.T) {
 	withControl(t, func(t *testing.T, byRestart bool) {
 		l := newDeviceLab(t, 2, serverSection("203.0.113.1"))
@@ -291,7 +300,10 @@ func TestConfirmedDeviceGivesQuorumToOneNode(t *testing.T) {
 	})
 }
 
-// A node that starts alone with another server waits until the administrator asserts that its peer is down.
+// This test checks that quorum.cancel_wait_for_all lets a node use a new arbitration server while its peer is
+// absent. Both nodes stop, the server in corosync.conf is changed, and only node 2 starts. Node 2 must not have
+// quorum, because node 1 might still use the old server. The administrator then sets the key to assert that node 1
+// is down, and node 2 must become quorate.
 func TestCancelingWaitForAllAcceptsChangedDevice(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newDeviceLab(t, 2, serverSection("203.0.113.1"))

@@ -15,7 +15,8 @@ import (
 	"github.com/quorate/quorate/messaging/server/wire"
 )
 
-// useDiskInterval makes the node write to the disk "/a" at the given interval, as package node does for disk.interval.
+// useDiskInterval makes a node write to the quorum disk "/a" at the given interval. Package node applies the
+// setting disk.interval in the same way.
 func (l *deviceLab) useDiskInterval(c *engine.Config, interval time.Duration) {
 	core := disk.Config{
 		Node: uint32(c.Self), Nodes: []uint32{1, 2}, Cluster: "lab", Boot: l.boots.Add(1), Interval: interval, Misses: disk.DefaultMisses,
@@ -31,8 +32,9 @@ func (l *deviceLab) useDiskInterval(c *engine.Config, interval time.Duration) {
 	}
 }
 
-// The disk's interval is lowered from 500 ms to 50 ms, and node 2 restarts before the reload. After a split, the two nodes
-// must not both keep quorum. In the control, the interval is unchanged.
+// This test checks that there is no split brain if two nodes write to the quorum disk at different intervals. The
+// test lowers disk.interval in corosync.conf from 500 ms to 50 ms, and restarts only node 2. The network then
+// splits, and at most one node may keep quorum. The control case does not change the interval.
 func TestRestartWithShorterDiskIntervalLeavesOneQuorum(t *testing.T) {
 	requireLongSuite(t)
 	withControl(t, func(t *testing.T, edits bool) {
@@ -58,8 +60,10 @@ func TestRestartWithShorterDiskIntervalLeavesOneQuorum(t *testing.T) {
 	})
 }
 
-// Three nodes replace last_man_standing with an arbitration server. Nodes 3 and 2 stop in turn, and start with the new file
-// while they cannot reach node 1. At most one side may have quorum. The control keeps the former file.
+// This test checks that there is no split brain while a three-node cluster switches from last_man_standing to an
+// arbitration server. After corosync.conf has been edited, node 3 stops, and then node 2 stops. Both nodes start
+// with the new file while they cannot reach node 1, which still runs the old configuration. At most one side may
+// have quorum. The control case does not edit the file.
 func TestReplacingLastManStandingWithServerLeavesOneQuorum(t *testing.T) {
 	requireLongSuite(t)
 	withControl(t, func(t *testing.T, edits bool) {
@@ -78,8 +82,10 @@ func TestReplacingLastManStandingWithServerLeavesOneQuorum(t *testing.T) {
 	})
 }
 
-// Node 2 restarts with another server, and the network splits. The administrator sets the expected votes on node 2 to the
-// value that they already have. At most one side may have quorum. The control omits the command.
+// This test checks that setting the expected votes to their current value does not cause a split brain while two
+// nodes use different arbitration servers. Node 2 restarts with a new server, and the network splits. The
+// administrator then sets the expected votes on node 2. At most one side may have quorum. The control case does
+// not set the expected votes.
 func TestSettingUnchangedExpectedVotesDuringSplitLeavesOneQuorum(t *testing.T) {
 	requireLongSuite(t)
 	withControl(t, func(t *testing.T, setsVotes bool) {
@@ -95,7 +101,8 @@ func TestSettingUnchangedExpectedVotesDuringSplitLeavesOneQuorum(t *testing.T) {
 	})
 }
 
-// cibd needs this number to distinguish the votes of absent nodes from those of the device.
+// This test checks that the quorum view tells clients how many votes the quorum device has. cibd needs that number
+// to distinguish the votes of absent nodes from the votes of the device.
 func TestViewCarriesDeviceVotesToClients(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newDeviceLab(t, 2, serverSection(arbiterHost))

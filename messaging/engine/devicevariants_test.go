@@ -20,7 +20,7 @@ func ffsplitSection() string {
 	return "device {\nmodel: net\nvotes: 1\nnet {\nhost: " + arbiterHost + "\nalgorithm: ffsplit\n}\n}"
 }
 
-// restartNode restarts one node with the current file, and waits until the cluster has settled.
+// restartNode restarts one node with the lab's current corosync.conf, and waits until the cluster has settled.
 func (l *deviceLab) restartNode(id messaging.NodeID) {
 	l.Stop(id)
 	time.Sleep(15 * time.Second)
@@ -36,7 +36,8 @@ func (l *deviceLab) mustReload() {
 	time.Sleep(15 * time.Second)
 }
 
-// useConfiguredAlgorithm makes the node's arbitration client use ffsplit if its file says so.
+// useConfiguredAlgorithm makes a node's arbitration client use the ffsplit algorithm if the node's corosync.conf
+// specifies ffsplit.
 func useConfiguredAlgorithm(c *engine.Config) {
 	if client, ok := c.Device.Arbiter.(*witnessClient); ok && strings.Contains(c.Device.Key, "ffsplit") {
 		client.core = qdevice.New(qdevice.Config{
@@ -62,9 +63,11 @@ func newFFSplitLab(t *testing.T) *deviceLab {
 	return l
 }
 
-// The algorithm changes from ffsplit to lms on the same server, which raises the device's votes from 1 to 3. Node 4
-// restarts before the reload. The site of the other three nodes then loses its uplink. At most one side may have quorum.
-// In the control, the edit also names another server.
+// This test checks that there is no split brain if a restart changes the quorum device's votes on only one node.
+// The test changes the algorithm in corosync.conf from ffsplit to lms, which raises the device's votes from 1 to
+// 3. The arbitration server stays the same. Only node 4 restarts with the new file. Nodes 1 to 3 then lose contact
+// with both node 4 and the server. At most one side may have quorum. In the control case, the new file also names
+// a different server.
 func TestRestartWithEditedDeviceVotesLeavesOneQuorum(t *testing.T) {
 	requireLongSuite(t)
 	withControl(t, func(t *testing.T, sameServer bool) {
@@ -80,8 +83,10 @@ func TestRestartWithEditedDeviceVotesLeavesOneQuorum(t *testing.T) {
 	})
 }
 
-// A reload changes the algorithm from ffsplit to lms while all nodes are present. The site of nodes 1 to 3 loses its uplink
-// just as node 4 commits the reload. At most one side may have quorum. In the control, the uplink fails one second later.
+// This test checks that there is no split brain if a network split interrupts a reload that changes the quorum
+// device's votes. With all nodes present, a reload changes the algorithm from ffsplit to lms. Just as node 4
+// commits the reload, nodes 1 to 3 lose contact with both node 4 and the arbitration server. At most one side may
+// have quorum. In the control case, the network splits one second after the reload.
 func TestSplitDuringReloadOfDeviceVotesLeavesOneQuorum(t *testing.T) {
 	requireLongSuite(t)
 	withControl(t, func(t *testing.T, duringReload bool) {
@@ -106,8 +111,10 @@ func TestSplitDuringReloadOfDeviceVotesLeavesOneQuorum(t *testing.T) {
 	})
 }
 
-// Node 2 restarts with another server while node 1 keeps the former one. With both nodes present, the administrator sets the
-// expected votes to the value that they already have. A later split must leave one quorum. The control omits the command.
+// This test checks that setting the expected votes does not make a node forget that another ring member uses a
+// different arbitration server. Node 2 restarts with a new server, while node 1 keeps the old server. With both
+// nodes in the ring, the administrator sets the expected votes to their current value. The network then splits,
+// and at most one side may have quorum. The control case does not set the expected votes.
 func TestSettingExpectedVotesDoesNotConfirmPresentNodes(t *testing.T) {
 	requireLongSuite(t)
 	withControl(t, func(t *testing.T, setsVotes bool) {
@@ -125,8 +132,10 @@ func TestSettingExpectedVotesDoesNotConfirmPresentNodes(t *testing.T) {
 	})
 }
 
-// Node 1 is down, and node 3 restarts with another server. The administrator cancels the wait for node 1. Node 2 is present
-// and still uses the former server, so a later split must leave one quorum. The control omits the command.
+// This test checks that quorum.cancel_wait_for_all does not make a node forget that another ring member uses a
+// different arbitration server. Node 1 is down. Node 3 restarts with a new server, while node 2 keeps the old
+// server. The administrator sets the key on node 3 to assert that node 1 is down. The network then splits nodes 2
+// and 3, and at most one of them may have quorum. The control case does not set the key.
 func TestCancelingWaitForAllDoesNotConfirmPresentNodes(t *testing.T) {
 	requireLongSuite(t)
 	withControl(t, func(t *testing.T, cancels bool) {
@@ -149,8 +158,10 @@ func TestCancelingWaitForAllDoesNotConfirmPresentNodes(t *testing.T) {
 	})
 }
 
-// A rolling restart moves nodes 3 and 1 to another server. The administrator then restores the former file and restarts
-// node 1 again. Node 3 must notice that node 1 has gone back. In the control, node 1 never uses the new server.
+// This test checks that there is no split brain if a change of the arbitration server is partly rolled back. Node
+// 3 and then node 1 restart with a new server. The administrator restores the old corosync.conf and restarts node
+// 1 again. Node 3 must notice that node 1 has returned to the old server: when the network separates the two
+// nodes, at most one of them may have quorum. In the control case, node 1 never uses the new server.
 func TestRollbackOfDeviceChangeLeavesOneQuorum(t *testing.T) {
 	requireLongSuite(t)
 	withControl(t, func(t *testing.T, confirmedEarlier bool) {
@@ -171,8 +182,10 @@ func TestRollbackOfDeviceChangeLeavesOneQuorum(t *testing.T) {
 	})
 }
 
-// Node 1 is down, and the device is removed from the file. Node 3 restarts before the reload. After the reload, both nodes
-// must have quorum with two of three votes. In the control, node 3 does not restart.
+// This test checks that a reload can remove the quorum device even if one node has already restarted without the
+// device. Node 1 is down, and the device is removed from corosync.conf. Node 3 restarts, and then the
+// configuration is reloaded. Afterwards, nodes 2 and 3 must be quorate with two of the three votes. In the control
+// case, node 3 does not restart.
 func TestReloadThatRemovesDeviceConfirmsRestartedNode(t *testing.T) {
 	requireLongSuite(t)
 	withControl(t, func(t *testing.T, restarts bool) {
@@ -195,7 +208,8 @@ func TestReloadThatRemovesDeviceConfirmsRestartedNode(t *testing.T) {
 	})
 }
 
-// A reload with all nodes present must not interrupt quorum, whichever way it changes the device.
+// This test checks that a reload that adds, replaces or removes the quorum device does not interrupt quorum if all
+// nodes are present.
 func TestReloadOfDeviceSectionKeepsQuorum(t *testing.T) {
 	requireLongSuite(t)
 	for _, c := range deviceChanges {

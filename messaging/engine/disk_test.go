@@ -68,8 +68,8 @@ func diskLab(t *testing.T, lag time.Duration) *conformance.Lab {
 	return l
 }
 
-// atEachPhase runs a scenario five times, with delays that are spread evenly from zero up to the
-// given period.
+// atEachPhase runs a scenario five times, and passes it delays that are spread evenly from zero up to the given
+// period. With -short, the scenario runs only once, with no delay.
 func atEachPhase(t *testing.T, period time.Duration, scenario func(t *testing.T, delay time.Duration)) {
 	phases := time.Duration(5)
 	if testing.Short() {
@@ -110,9 +110,10 @@ func watchFor(t *testing.T, l *conformance.Lab, id messaging.NodeID, size int, q
 	return &seen
 }
 
-// With a quorum disk, one node is the leader, and its partition gets the disk's vote. If the leader is isolated from
-// the other two nodes, it must not be quorate alone, even briefly before it hands over the vote. Otherwise it would
-// fence the other two nodes, and they would lose quorum and stop their resources.
+// This test checks that an isolated leader of the quorum disk does not take quorum from the majority. The leader
+// is the node whose partition gets the disk's vote. The test separates the leader, node 1, from nodes 2 and 3.
+// Node 1 must not be quorate alone, not even for the short time until it hands over the vote. Otherwise, node 1
+// would fence nodes 2 and 3, and those nodes would lose quorum and stop their resources.
 func TestIsolatedDiskLeaderDoesNotTakeQuorumFromTheMajority(t *testing.T) {
 	atEachPhase(t, disk.DefaultInterval, func(t *testing.T, delay time.Duration) {
 		l := diskLab(t, 100*time.Millisecond)
@@ -149,9 +150,9 @@ func TestDiskLeaderKeepsQuorumWhenAllOtherNodesFail(t *testing.T) {
 	})
 }
 
-// A node must keep quorum while it takes over as leader of the quorum disk. Here, nodes 1 and 2 depend on the disk's
-// vote, and node 1, the leader, stops. The vote is not renewed during the takeover. Node 2 must stay quorate even if
-// that gap is longer than device.timeout.
+// This test checks that a node keeps quorum while it takes over as leader of the quorum disk. Nodes 1 and 2 depend
+// on the disk's vote, and node 1, the leader, stops. The vote is not renewed during the takeover. Node 2 must stay
+// quorate even if the takeover lasts longer than device.timeout.
 func TestQuorumSurvivesChangeOfDiskLeader(t *testing.T) {
 	atEachPhase(t, 5*time.Second, func(t *testing.T, delay time.Duration) {
 		l := diskLab(t, 400*time.Millisecond)
@@ -166,9 +167,9 @@ func TestQuorumSurvivesChangeOfDiskLeader(t *testing.T) {
 	})
 }
 
-// After a split, node 1 has the quorum disk's vote and node 2 does not. When node 2 rejoins node 1, it must be
-// quorate immediately. If it were inquorate even briefly, it could become the DC and stop node 1's resources for lack
-// of quorum.
+// This test checks that a node is quorate as soon as it rejoins the leader of the quorum disk. After a split, node
+// 1 has the disk's vote and node 2 does not. The network then heals. If node 2 were inquorate in the merged ring
+// even briefly, node 2 could become the DC and stop node 1's resources for lack of quorum.
 func TestNodeIsQuorateAsSoonAsItRejoinsDiskLeader(t *testing.T) {
 	atEachPhase(t, disk.DefaultInterval, func(t *testing.T, delay time.Duration) {
 		l := diskLab(t, 400*time.Millisecond)

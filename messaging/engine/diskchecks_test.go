@@ -17,9 +17,10 @@ import (
 	"github.com/quorate/quorate/messaging/qdevice/heuristics"
 )
 
-// The node that controls the quorum disk's vote (the leader) must rerun its health checks (heuristics) after a split.
-// Here, the leader's own network has failed, so its checks fail and the other node must get the vote. If the leader
-// trusted its earlier result, it would fence the healthy node, only to give up the vote at its next periodic check.
+// This test checks that the leader of the quorum disk (the node that controls the disk's vote) reruns its health
+// checks (heuristics) after a split. The network of the leader, node 1, fails. The checks on node 1 therefore
+// fail, and node 2 must get the vote. If node 1 trusted the result from before the split, node 1 would fence the
+// healthy node 2, and would then give up the vote at the next periodic check.
 func TestQuorumDiskLeaderRerunsHeuristicsAfterSplit(t *testing.T) {
 	withControl(t, func(t *testing.T, fails bool) {
 		broken := filepath.Join(t.TempDir(), "broken")

@@ -4,11 +4,11 @@
 // Package engine runs the state machines (cores) of the messaging layer and performs their
 // I/O. The state machines are Totem, process groups, quorum and the link monitor.
 //
-// One goroutine at a time uses the cores, and other events wait in a bounded channel. The
-// sockets' goroutines decrypt packets and pass them on in batches. The actions that result
-// from an event run in a fixed order: ring IDs are persisted, messages are added to the
-// local members' queues, and finally packets are encrypted and sent in one batch, with
-// each token after the data that precedes it.
+// Only one goroutine at a time handles an event in the cores. Meanwhile, further events wait in a bounded channel.
+// The goroutines that read the sockets decrypt packets and pass them to the engine in batches. The actions that
+// result from an event run in a fixed order. First, ring IDs are persisted. Then messages are added to the queues
+// of the local group members. Finally, packets are encrypted and sent in one batch, in which a token never
+// overtakes the data packets that precede it.
 //
 // [Engine.Bus] returns an in-process client, and package server offers the same interface
 // over gRPC. Each group member has a queue that is limited in events and in bytes. A

@@ -154,8 +154,9 @@ func (e *Engine) checkRaisedVotes(next quorum.Config) error {
 	return e.votes.CheckExpected(want)
 }
 
-// stageDraft prepares for a reload by accepting the new configuration's key and addresses in addition to the current
-// ones. This node can then hear nodes that switch before it does. The running configuration stays in effect.
+// stageDraft prepares for a reload by accepting the new configuration's key and addresses in addition to the
+// current ones. This node can then receive packets from nodes that switch to the new configuration earlier than
+// this node. The running configuration stays in effect.
 func (e *Engine) stageDraft(d *Draft) error {
 	if r, ok := e.wire.(transport.Rewirer); ok {
 		if err := r.Stage(d.Wire); err != nil {

@@ -164,7 +164,8 @@ func TestInProcessBusConformance(t *testing.T) {
 	})
 }
 
-// A member that does not read is removed from its group, and the other members carry on.
+// This test checks that a member that does not read its events is removed from its group, and that the group keeps
+// working for the other members.
 func TestStalledReaderIsDisconnected(t *testing.T) {
 	l := conformance.NewLab(t, 1)
 	l.StartAll()
@@ -207,8 +208,8 @@ func TestStalledReaderIsDisconnected(t *testing.T) {
 	}
 }
 
-// When one of two links fails, traffic moves to the other and the membership does not
-// change.
+// This test checks that the failure of one of two links moves the traffic to the remaining link and does not
+// change the membership.
 func TestRingSurvivesSingleLinkFailure(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := conformance.NewLab(t, 2)
@@ -296,7 +297,8 @@ func TestNodeRestartCreatesNewRing(t *testing.T) {
 	})
 }
 
-// Without a nodelist, any node that has the key may join, and it reports its own name.
+// This test checks that nodes learn each other's names in a cluster without a nodelist. In such a cluster, any
+// node that has the key may join, and each node announces its own name.
 func TestNodesExchangeNamesWithoutNodelist(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := conformance.NewLab(t, 2)

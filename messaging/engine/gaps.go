@@ -15,8 +15,8 @@ import (
 // adviceEvery is the minimum interval between log messages that suggest a token timeout.
 const adviceEvery = time.Hour
 
-// suggestTokenTimeout logs a message that suggests a longer token timeout. It does so if this node
-// waited at least Config.TokenWarning for a token, because the token then nearly timed out.
+// suggestTokenTimeout logs a message that suggests a longer token timeout if this node has waited at least
+// Config.TokenWarning for a token. Such a wait means that the token timeout nearly expired.
 func (e *Engine) suggestTokenTimeout() {
 	t := &e.traffic
 	gap := t.gaps.Take()

@@ -16,8 +16,9 @@ import (
 	"github.com/quorate/quorate/messaging/engine"
 )
 
-// The network stalls twice, and the ring survives. The log suggests a longer token timeout
-// once, and cmap shows the longest gap.
+// This test checks how a late token is reported. The network stalls twice, but not for long enough to break the
+// ring. The log must suggest a longer token timeout exactly once, and cmap must show the longest gap between two
+// tokens.
 func TestLogSuggestsLongerTimeoutAfterLateToken(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var mu sync.Mutex

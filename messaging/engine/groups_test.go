@@ -120,8 +120,9 @@ func TestEachOfManyGroupsSeesEveryMembershipChangeOnce(t *testing.T) {
 	})
 }
 
-// A group has a sender on node 1 and two receivers on node 2. One receiver never reads its events. It must be removed
-// from the group without delaying the other two members, and the group must be told that it has left.
+// This test checks that a receiver that never reads its events is removed from its group without delaying the
+// other members. The group has a sender on node 1, and two receivers on node 2, one of which is stalled. The
+// remaining members must be told that the stalled receiver has left.
 func TestSlowReaderIsDisconnectedWithoutDelayingOthers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := conformance.NewLab(t, 2)

@@ -27,8 +27,8 @@ func configOfSize(size messaging.NodeID) configFile {
 	return f
 }
 
-// growingLab creates a lab with room for size nodes, and starts the nodes 1 to running with a nodelist of only those
-// nodes.
+// growingLab creates a lab for a cluster that will grow. The size argument is the final number of nodes, and the
+// running argument is the number of nodes to start now. The initial nodelist contains only the started nodes.
 func growingLab(t *testing.T, running, size messaging.NodeID, tune func(*fileLab, *engine.Config)) *fileLab {
 	f := configOfSize(running)
 	l := newFileLab(t, f)
@@ -50,9 +50,11 @@ func growingLab(t *testing.T, running, size messaging.NodeID, tune func(*fileLab
 	return l
 }
 
-// A reload adds two nodes to a cluster of five while all five are present. The network splits just before node 2 sends
-// the deciding vote, so only nodes 1 and 2 commit. The reload reports success, and the new nodes are started. At most one
-// side may have quorum. In the control, the network splits one second later.
+// This test checks that there is no split brain if a network split interrupts a reload that adds nodes. With nodes
+// 1 to 5 present, a reload adds nodes 6 and 7. Node 2 is the last to approve the reload. The network splits just
+// before node 2 transmits its approval, so only nodes 1 and 2 commit. The reload reports success, and nodes 6 and
+// 7 start on the side of nodes 1 and 2. At most one side may have quorum. In the control case, the network splits
+// one second after the reload.
 func TestSplitDuringReloadThatAddsNodesLeavesOneQuorum(t *testing.T) {
 	withControl(t, func(t *testing.T, duringReload bool) {
 		sides := []side{{1, 2, 6, 7}, {3, 4, 5}}
@@ -64,7 +66,8 @@ func TestSplitDuringReloadThatAddsNodesLeavesOneQuorum(t *testing.T) {
 				if err != nil {
 					return nil, err
 				}
-				// A node delivers its own vote before it transmits it, so the last voter commits first.
+				// A node delivers its own approval of a reload to itself before it transmits the approval. The
+				// last node to approve is therefore the first node to commit.
 				d.Publish = func() error {
 					if armed.Swap(false) {
 						splitInto(l.Lab, sides...)
@@ -92,7 +95,9 @@ func TestSplitDuringReloadThatAddsNodesLeavesOneQuorum(t *testing.T) {
 	})
 }
 
-// A node misses the reload that adds node 5, and returns with its old nodelist. It must not get any member evicted.
+// This test checks that a node with an outdated nodelist does not cause the eviction of a ring member. One of
+// nodes 1 to 4 is absent during a reload that adds node 5. The absent node then returns with its old nodelist,
+// either before or after node 5 starts.
 func TestNodeWithOldNodelistEvictsNoMember(t *testing.T) {
 	for away := messaging.NodeID(1); away <= 4; away++ {
 		for _, how := range []string{"restart", "partition", "before the new node"} {

@@ -95,7 +95,8 @@ func measurePartition(t *testing.T, lease time.Duration) (lost, acted time.Durat
 	return x.at.Sub(cut), y.at.Sub(cut)
 }
 
-// With a lease, a partitioned node loses quorum before the other nodes act on its absence.
+// This test checks that the quorum lease makes a partitioned node lose quorum before the other nodes see a
+// membership without that node.
 func TestLeaseExpiresBeforeTheOtherNodesAct(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		for _, lease := range []time.Duration{700 * time.Millisecond, 1200 * time.Millisecond, 3 * time.Second} {
@@ -108,7 +109,8 @@ func TestLeaseExpiresBeforeTheOtherNodesAct(t *testing.T) {
 	})
 }
 
-// An idle ring keeps its lease, and a clean leave or a join does not wait for the lease.
+// This test checks that the quorum lease does not expire while the ring is idle. It also checks that, when a node
+// leaves cleanly, the other nodes do not wait for that node's lease to expire.
 func TestLeaseDoesNotDelayHealthyRing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := conformance.NewLab(t, 3)
@@ -145,8 +147,8 @@ func (a *manualArbiter) Run(ctx context.Context, poll engine.Poll) error {
 	return nil
 }
 
-// When one of two nodes fails, the survivor sees the membership change only after the
-// quorum device has answered or timed out.
+// This test checks that, when one of two nodes fails, the surviving node reports the membership change only after
+// the quorum device has answered or timed out.
 func TestMembershipChangeWaitsForQuorumDevice(t *testing.T) {
 	for _, tc := range []struct {
 		name    string
@@ -216,8 +218,8 @@ func (s *blockingArbiter) Observe(engine.ArbiterView) {
 	}
 }
 
-// A daemon that was paused beyond its lease must not report quorum, even before its timers
-// have fired.
+// This test checks that a daemon does not report quorum after a pause that was longer than its quorum lease, even
+// if the daemon's timers have not fired yet.
 func TestDaemonLosesQuorumAfterLongPause(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := &blockingArbiter{make(chan chan struct{}, 1)}

@@ -90,10 +90,10 @@ func ringOf(t *testing.T, l *conformance.Lab) messaging.RingID {
 	return s.View.Ring
 }
 
-// Three nodes with two links send continuously through three kinds of fault. First each
-// link fails in turn, then one link loses a third of its packets, and then each link fails
-// in one direction. The ring must not change, and a message may be delayed only by a few
-// token retransmissions.
+// This test checks that a ring with two links survives faults that affect one link at a time. Three nodes send
+// messages continuously. First, each link fails in turn. Then one link loses a third of its packets. Finally, each
+// link fails in one direction. The ring must not change, and no message may be delayed by more than a few token
+// retransmissions.
 func TestRingSurvivesAlternatingLinkFailures(t *testing.T) {
 	for name, mode := range map[string]link.Mode{"passive": link.Passive, "active": link.Active, "rr": link.RoundRobin} {
 		t.Run(name, func(t *testing.T) {
@@ -146,8 +146,8 @@ func runLinkFaults(t *testing.T, mode link.Mode) {
 	}
 }
 
-// The path MTU between two of three nodes shrinks and grows without ICMP errors. Large
-// messages must still be delivered, and the ring must not change.
+// This test checks that large messages are still delivered when the path MTU changes without ICMP errors. The MTU
+// between node 3 and the other two nodes shrinks and grows several times. The ring must not change.
 func TestLargeMessagesSurvivePathMTUChanges(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := conformance.NewLab(t, 3)

@@ -32,9 +32,9 @@ func (s multicastFilter) Receive(batch []transport.Packet) {
 	s.Handler.Receive(batch)
 }
 
-// Node 3 receives no multicast at first, then receives it for a while, and then loses it
-// again. The ring must stay intact and deliver messages, and the other nodes must log each
-// change once.
+// This test checks that the ring stays intact and delivers messages when multicast does not reach one node. Node 3
+// receives no multicast packets at first, then receives them for a while, and then stops receiving them again.
+// Node 1 must log each of these changes once.
 func TestRingSurvivesMulticastLoss(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var mu sync.Mutex

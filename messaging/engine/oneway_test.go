@@ -14,9 +14,10 @@ import (
 	"github.com/quorate/quorate/messaging/conformance"
 )
 
-// In a three-node cluster, the path between nodes 1 and 3 fails in one direction. Both can
-// still reach node 2. Node 2 and the node that notices the fault must keep quorum in a
-// stable ring. When the path works again, all three nodes must form one ring.
+// This test checks that a three-node cluster keeps quorum when the path between nodes 1 and 3 fails in one
+// direction. Both nodes can still reach node 2. The node at the receiving end of the failed path notices the
+// fault, and must form a stable, quorate ring with node 2. When the path works again, all three nodes must form
+// one ring.
 func TestQuorumSurvivesOneWayLinkFailure(t *testing.T) {
 	for _, cut := range [][2]messaging.NodeID{{1, 3}, {3, 1}} {
 		synctest.Test(t, func(t *testing.T) {
@@ -53,9 +54,9 @@ func TestQuorumSurvivesOneWayLinkFailure(t *testing.T) {
 	}
 }
 
-// A faulty node stops hearing one of its two healthy peers. Half a second later, it stops
-// hearing the second peer too. The faulty node reports the first peer as dead. That report
-// must not separate the healthy peers from each other.
+// This test checks that a faulty node cannot separate two healthy nodes from each other. The faulty node stops
+// receiving packets from one healthy node, and half a second later from the second healthy node too. The faulty
+// node reports the first healthy node as dead. Both healthy nodes must keep quorum regardless of that report.
 func TestFailingNodeDoesNotSplitHealthyNodes(t *testing.T) {
 	for _, c := range []struct{ deaf, first, then messaging.NodeID }{{2, 3, 1}, {1, 2, 3}, {3, 1, 2}} {
 		synctest.Test(t, func(t *testing.T) {
@@ -85,9 +86,9 @@ func TestFailingNodeDoesNotSplitHealthyNodes(t *testing.T) {
 	}
 }
 
-// When a cable is plugged in again, the kernel resolves each neighbor's address separately
-// and retries once a second. The returning node therefore reaches some members later than
-// others. No member may be evicted from the ring because it was reached late.
+// This test checks that no member is evicted from the ring when a reconnected node reaches that member later than
+// the other members. Such a delay occurs when a cable is plugged in again, because the kernel resolves each
+// neighbor's address separately and retries only once a second.
 func TestReturningNodeDoesNotEvictMembers(t *testing.T) {
 	for _, delay := range []time.Duration{1500 * time.Millisecond, 2500 * time.Millisecond} {
 		synctest.Test(t, func(t *testing.T) {

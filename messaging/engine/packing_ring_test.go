@@ -15,7 +15,8 @@ import (
 	"github.com/quorate/quorate/messaging/engine"
 )
 
-// One node compresses messages and the other does not, as happens during a reload.
+// This test checks that two nodes can exchange messages if only one of them compresses messages, as can happen
+// during a reload.
 func TestNodesWithAndWithoutCompressionInteroperate(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := conformance.NewLab(t, 2)

@@ -39,8 +39,8 @@ func TestQueuedMessagesDoNotPinPacketBuffers(t *testing.T) {
 	}
 }
 
-// Adding events to a queue must not wake its reader. The engine wakes the reader once it has finished a processing
-// step, and the reader must then get all events in one batch.
+// This test checks that adding events to a queue does not wake the queue's reader. The engine wakes the reader at
+// the end of a processing step, and the reader must then get all events in one batch.
 func TestReaderIsWokenOncePerStep(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		q := newEventQueue()

@@ -36,8 +36,8 @@ func readDump(t *testing.T, path string) *recorder.Recording {
 	return rec
 }
 
-// Each node records a run that includes a node failure, and every recording can be
-// replayed.
+// This test checks that flight recordings can be replayed. Node 3 fails while the nodes are recording, and the
+// test then replays the recordings of nodes 1 and 2.
 func TestRecordingCanBeReplayed(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
@@ -145,7 +145,7 @@ func (b *brokenRing) Load() (uint64, error) { return 0, nil }
 
 func (b *brokenRing) Save(uint64) error { return errDisk }
 
-// An engine that stops with an error writes a recording.
+// This test checks that an engine writes a flight recording when it stops because of an error.
 func TestRecordingIsWrittenAfterFatalError(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {

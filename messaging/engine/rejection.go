@@ -23,10 +23,10 @@ type syncRejections struct {
 	retry time.Duration             // this node's last retry delay, or 0 if its message was accepted
 }
 
-// rejectMember excludes a member that has sent an invalid sync message. All members have received
-// the same message, so they make the same decision. The other members treat the sender like a
-// failed node, and remove its votes and its clients. The sender loses quorum, regardless of its
-// votes, and forms a ring of its own. It then tries to rejoin with exponential backoff.
+// rejectMember excludes a member that has sent an invalid sync message. All members have received the same
+// message, so they all make the same decision. The other members treat the sender like a failed node, and remove
+// the sender's votes and clients. The sender loses quorum, no matter how many votes it has, and forms a ring of
+// its own. The sender then tries to rejoin with exponential backoff.
 func (e *Engine) rejectMember(id messaging.NodeID, why string) {
 	e.stats.refused++
 	if !e.rejections.known[id] {

@@ -20,8 +20,8 @@ import (
 	"github.com/quorate/quorate/messaging/engine"
 )
 
-// Client requests are queued at their node during a synchronization, up to a limit that
-// all clients share.
+// This test checks that a node queues only a limited amount of client requests while the ring is synchronizing.
+// The limit applies to all clients of the node together.
 func TestRequestQueueIsBoundedDuringSynchronization(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := conformance.NewLab(t, 1)
@@ -60,9 +60,9 @@ func TestRequestQueueIsBoundedDuringSynchronization(t *testing.T) {
 	})
 }
 
-// A member whose sync message cannot be decoded must not delay the other members longer
-// than a dead member would. The member loses quorum, and rejoins once its sync message is
-// valid.
+// This test checks that a member is excluded if its sync message cannot be decoded. The faulty member must not
+// delay the other members for longer than a dead member would. The faulty member must lose quorum, and must rejoin
+// once it sends a valid sync message.
 func TestMemberWithInvalidSyncMessageIsExcluded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var mu sync.Mutex

@@ -23,9 +23,10 @@ const (
 	readTimeout = 8 * time.Second
 	// roundTimeout limits the wait for the votes of all nodes.
 	roundTimeout = 2 * readTimeout
-	// Overlap is the grace period after a reload, during which a node accepts the keys and addresses of both the old
-	// and the new configuration. It lets a node rejoin if it was disconnected during the reload and ended up with the
-	// other configuration. The grace period also follows a failed reload.
+	// Overlap is the grace period after a reload, during which a node accepts the keys and addresses of both the
+	// old and the new configuration. If a node was disconnected during the reload, it might run a different
+	// configuration than its peers, and the grace period lets that node rejoin. The grace period also follows a
+	// failed reload.
 	Overlap = 10 * time.Second
 )
 
@@ -179,9 +180,10 @@ func (e *Engine) applyMissedReload(a *reload.Behind, d *Draft, err error) {
 // ID.
 const rereadInterval = 5 * time.Second
 
-// onUnknownKey lets a node catch up with a key change that it missed by being away for longer than [Overlap]. It is
-// called when a packet is encrypted with an unknown key. If this node is alone in its ring, it rereads its key file.
-// If the file now holds the packet's key, the node switches to that key.
+// onUnknownKey is called when a packet is encrypted with an unknown key. It lets this node catch up with a key
+// change that happened while the node was disconnected for longer than [Overlap]. If this node is alone in its
+// ring, the node rereads its key file. If the file holds the key that the packet uses, the node switches to that
+// key.
 func (e *Engine) onUnknownKey(id uint64) {
 	now := e.cfg.Clock.Now()
 	if e.cfg.Read == nil || len(e.ringSet) > 1 || e.reload.core.Open() ||

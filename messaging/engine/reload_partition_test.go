@@ -15,8 +15,9 @@ import (
 	"github.com/quorate/quorate/messaging/engine"
 )
 
-// A node is removed from the nodelist while it is partitioned. It must stay out, although
-// its key and address were valid until recently.
+// This test checks that a node cannot rejoin the ring if a reload removed it from the nodelist while it was
+// partitioned. The other nodes must refuse the removed node, although they accepted its key and address until the
+// reload.
 func TestRemovedNodeCannotRejoinAfterPartition(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newFileLab(t, threeNodeConfig(), 1, 2, 3)
@@ -42,8 +43,9 @@ func TestRemovedNodeCannotRejoinAfterPartition(t *testing.T) {
 	})
 }
 
-// A node that is disconnected just before a reload commits must apply the new configuration when it returns. The test
-// covers a short absence, and an absence so long that the other nodes no longer accept the old key.
+// This test checks that a node applies a reload that it missed. Node 3 is disconnected just before the reload
+// commits, and must apply the new configuration when it returns. The test covers a short absence, and an absence
+// so long that the other nodes have stopped accepting the old key.
 func TestPartitionedNodeAppliesTheReloadThatItMissed(t *testing.T) {
 	for _, away := range []time.Duration{0, 10 * engine.Overlap} {
 		t.Run(away.String(), func(t *testing.T) { synctest.Test(t, func(t *testing.T) { missTheDecision(t, away) }) })

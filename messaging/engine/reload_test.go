@@ -294,7 +294,7 @@ func TestReloadRemovesOfflineNode(t *testing.T) {
 		if err != nil || len(s.View.Nodes) != 2 || len(s.Links) != 1 {
 			t.Errorf("node 2 still knows %v, %v, %v", s.View.Nodes, s.Links, err)
 		}
-		// The node returns with its old file and must never be admitted.
+		// Node 3, which the reload removed, starts again with its old file. The other nodes must never admit it.
 		l.write(threeNodeConfig(), 3)
 		l.Start(3)
 		l.Await(3, false, 3)
@@ -352,7 +352,8 @@ func TestInvalidFileAbortsReloadOnAllNodes(t *testing.T) {
 				t.Errorf("%v, want %q", err, want)
 			}
 		}
-		// The third node's file differs, and the error names the keys that differ.
+		// Give node 3 a valid file that differs from the file of the other nodes. The reload must fail with an
+		// error that shows the differences.
 		l.write(threeNodeConfig(), 3)
 		if err := l.reload(2); !errors.Is(err, messaging.ErrRefused) || !strings.Contains(err.Error(), `node 3: "[1 2 3] 1s 9 1" here, "[1 2 3] 4s 9 1" on node 2`) {
 			t.Error(err)
@@ -455,7 +456,7 @@ func TestReloadChangesTheKeyWithoutMessageLoss(t *testing.T) {
 		if now := viewOf(t, l, 1).Ring; now != ring {
 			t.Errorf("the ring changed from %s to %s", ring, now)
 		}
-		// A node with the old key is not admitted, and the log says why.
+		// Restart node 3 with the old key. The other nodes must not admit it, and the log must give the reason.
 		l.Stop(3)
 		l.write(threeNodeConfig(), 3)
 		l.Start(3)
@@ -513,9 +514,9 @@ func TestReloadChangesAddressesWithoutMessageLoss(t *testing.T) {
 	})
 }
 
-// A reload that changes all addresses must survive the loss of its final message. Node 3 misses that message and
-// stays on its old address, while the other nodes switch to their new ones. They must still be able to retransmit the
-// message to node 3.
+// This test checks that a reload that changes all addresses survives the loss of its final message, which is node
+// 2's approval. Node 3 misses that message and stays on its old address, while nodes 1 and 2 switch to their new
+// addresses. Nodes 1 and 2 must still be able to retransmit the message to node 3.
 func TestAddressReloadSurvivesDelayedFinalVote(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newFileLab(t, threeNodeConfig(), 1, 2, 3)

@@ -14,8 +14,8 @@ import (
 	"github.com/quorate/quorate/messaging/conformance"
 )
 
-// A flow multicasts from all nodes until it is stopped, and checks that every node
-// received all messages in the same order.
+// A flow generates test traffic. It multicasts messages from all nodes until it is stopped, and checks that every
+// node has received all messages in the same order.
 type flow struct {
 	t      testing.TB
 	stop   chan struct{}

@@ -80,6 +80,7 @@ func (f *RingFile) overwrite(data []byte) bool {
 		return false
 	}
 	_, err = file.Write(data)
-	// Sync the directory too, because the process that created the file may have died before it did so.
+	// Sync the directory too, because the process that created the file might have died before it synced the
+	// directory.
 	return errors.Join(err, file.Sync(), file.Close(), atomicfile.SyncDir(filepath.Dir(f.path))) == nil
 }

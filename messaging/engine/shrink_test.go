@@ -37,9 +37,9 @@ func useLastManStanding(t *testing.T, c *engine.Config, votes ...uint32) {
 	c.Quorum = file.Voting(c.Self)
 }
 
-// The engine must ignore last_man_standing unless every node has exactly one vote. The option is safe only with
-// wait_for_all, which keeps restarted nodes from forming a second quorate partition. If any node has a different
-// number of votes, the configuration parser no longer turns wait_for_all on.
+// This test checks that the engine ignores last_man_standing unless every node has exactly one vote. The option is
+// safe only together with wait_for_all, which keeps restarted nodes from forming a second quorate partition.
+// However, the configuration parser enables wait_for_all implicitly only if every node has exactly one vote.
 func TestLastManStandingIsDisabledByUnevenVotes(t *testing.T) {
 	skipIfShort(t)
 	for name, tc := range map[string]struct {
@@ -96,8 +96,8 @@ func (s *logSearch) Write(line []byte) (int, error) {
 	return len(line), nil
 }
 
-// A reload replaces the quorum device while one node is absent. That node still uses the old device
-// and could get its vote, so the log must warn about a second quorate partition.
+// This test checks that the log warns about a second quorate partition if a reload replaces the quorum device
+// while a node is absent. The absent node still uses the old device, and could get the old device's vote.
 func TestWarningIsLoggedIfDeviceIsReplacedWhileNodeIsAbsent(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		log := &logSearch{text: "second quorate partition"}

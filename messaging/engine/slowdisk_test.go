@@ -37,7 +37,8 @@ func (p *slowPath) Write(block int, data []byte) error {
 	return p.memoryDisk.Write(block, data)
 }
 
-// slowPathLab starts three nodes with a quorum disk that has two votes. It returns the path of node 1, the leader.
+// slowPathLab starts three nodes with a quorum disk that has two votes. Node 1 becomes the disk's leader. The
+// function returns the lab and node 1's path to the disk.
 func slowPathLab(t *testing.T) (*conformance.Lab, *slowPath) {
 	shared := &memoryDisk{data: make([]byte, disk.Used(3)*disk.BlockSize)}
 	path := &slowPath{memoryDisk: shared}
@@ -65,8 +66,10 @@ func slowPathLab(t *testing.T) (*conformance.Lab, *slowPath) {
 	return l, path
 }
 
-// Node 1 writes to the quorum disk too slowly to be the leader, and node 3 then stops. Node 2 has a healthy path, so it
-// must take over and have quorum. In the control, the writes of node 1 fail instead.
+// This test checks that a node with a slow path to the quorum disk does not keep a healthy node from getting the
+// disk's vote. The writes of node 1 become too slow for node 1 to act as the disk's leader, and then node 3 stops.
+// Node 2 has a healthy path, so node 2 must take over as leader and have quorum. In the control case, the writes
+// of node 1 fail instead of being slow.
 func TestNodeWithSlowDiskPathDoesNotBlockTheVote(t *testing.T) {
 	if testing.Short() {
 		t.Skip("this test simulates several minutes")
@@ -86,8 +89,10 @@ func TestNodeWithSlowDiskPathDoesNotBlockTheVote(t *testing.T) {
 	})
 }
 
-// Nodes 1 and 2 depend on the quorum disk's vote. One read by the leader takes 1.1 s, which is well within its lease of
-// 3 s. Node 2 writes its slot throughout and must keep quorum. In the control, the read takes 0.9 s.
+// This test checks that no node loses quorum because of one slow read by the leader of the quorum disk. Nodes 1
+// and 2 depend on the disk's vote. One read by the leader, node 1, takes 1.1 s, which is well within the leader's
+// lease of 3 s. Node 2 keeps writing to its slot on the disk, so both nodes must keep quorum. In the control case,
+// the read takes 0.9 s.
 func TestOneSlowReadByDiskLeaderEvictsNoNode(t *testing.T) {
 	withControl(t, func(t *testing.T, slower bool) {
 		l, path := slowPathLab(t)

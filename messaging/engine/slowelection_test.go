@@ -17,8 +17,8 @@ import (
 	"github.com/quorate/quorate/messaging/qdevice/heuristics"
 )
 
-// electionLab starts a cluster in which each node has its own path to the quorum disk. The last node is the leader,
-// because the others open the disk later.
+// electionLab starts a cluster in which each node has its own path to the quorum disk. The node with the highest
+// ID opens the disk first, and so becomes the disk's leader.
 func electionLab(t *testing.T, count int) (*conformance.Lab, map[messaging.NodeID]*slowPath) {
 	shared := &memoryDisk{data: make([]byte, disk.Used(count)*disk.BlockSize)}
 	paths := map[messaging.NodeID]*slowPath{}
@@ -47,7 +47,8 @@ func electionLab(t *testing.T, count int) (*conformance.Lab, map[messaging.NodeI
 	return l, paths
 }
 
-// requireSteadyQuorum stops the leader, allows a minute for the election, and then samples a node's quorum for two minutes.
+// requireSteadyQuorum stops the leader of the quorum disk, and waits a minute for the election of a new leader. It
+// then checks for two minutes that the given healthy node stays quorate.
 func requireSteadyQuorum(t *testing.T, l *conformance.Lab, paths map[messaging.NodeID]*slowPath, healthy messaging.NodeID) {
 	l.Stop(messaging.NodeID(l.Count))
 	time.Sleep(time.Minute)
@@ -68,8 +69,10 @@ func requireSteadyQuorum(t *testing.T, l *conformance.Lab, paths map[messaging.N
 	time.Sleep(5 * time.Second)
 }
 
-// The writes of node 1 are slow, and the leader, node 3, stops. Node 2 has a healthy path and must get a steady quorum,
-// whatever the delay is. The shortest and the longest delays are the controls.
+// This test checks that a node with slow writes does not disturb the election of the quorum disk's leader, however
+// slow the writes are. The test delays the writes of node 1, and stops the current leader, node 3. Node 2 has a
+// healthy path to the disk, and must get quorum and keep it. The shortest and the longest delays in the list serve
+// as control cases.
 func TestDiskElectionSucceedsWithAnyWriteDelay(t *testing.T) {
 	requireLongSuite(t)
 	for _, ms := range []time.Duration{200, 290, 310, 350, 370, 400, 800, 1500} {
@@ -85,8 +88,10 @@ func TestDiskElectionSucceedsWithAnyWriteDelay(t *testing.T) {
 	}
 }
 
-// Nodes 1 and 2 share a slow link to the storage, and the leader, node 4, stops. Node 3 has a healthy path and must take over.
-// In the control, only node 1 is slow.
+// This test checks that two nodes with slow writes do not block the election of the quorum disk's leader. The test
+// delays the writes of nodes 1 and 2, as if they shared a slow link to the storage. It then stops the current
+// leader, node 4. Node 3 has a healthy path to the disk, and must take over. In the control case, only node 1 is
+// slow.
 func TestTwoSlowNodesDoNotBlockTheDiskElection(t *testing.T) {
 	requireLongSuite(t)
 	for _, ms := range []time.Duration{800, 1200, 1500, 2000} {

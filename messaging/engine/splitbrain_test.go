@@ -22,8 +22,8 @@ import (
 // A side is the set of nodes on one side of a network split.
 type side = []messaging.NodeID
 
-// withControl runs a scenario twice on simulated time. The first run is a baseline: the scenario
-// receives false and omits the condition under test. In the second run, it receives true and
+// withControl runs a scenario twice on simulated time. The first run is the control case: the scenario receives
+// false, and omits the condition under test. The second run is the fault case: the scenario receives true, and
 // includes that condition.
 func withControl(t *testing.T, scenario func(t *testing.T, decisive bool)) {
 	t.Run("control", func(t *testing.T) { synctest.Test(t, func(t *testing.T) { scenario(t, false) }) })
@@ -63,7 +63,7 @@ func votingLab(t *testing.T, count int, options string, tune func(*engine.Config
 	return l
 }
 
-// splitInto lets only nodes of the same side hear each other.
+// splitInto partitions the network, so that each node receives packets only from the nodes on its own side.
 func splitInto(l *conformance.Lab, sides ...side) {
 	where := map[netip.Addr]int{}
 	for i, s := range sides {
@@ -105,7 +105,8 @@ func requireOneQuorateSide(t *testing.T, l *conformance.Lab, sides ...side) {
 	}
 }
 
-// With more than two nodes, two_node must have no effect, as the parser's warning promises.
+// This test checks that two_node has no effect in a cluster of more than two nodes. The configuration parser warns
+// that the option is ignored in that case.
 func TestTwoNodeOptionHasNoEffectWithThreeNodes(t *testing.T) {
 	withControl(t, func(t *testing.T, twoNode bool) {
 		options := "wait_for_all: 1"
@@ -118,9 +119,10 @@ func TestTwoNodeOptionHasNoEffectWithThreeNodes(t *testing.T) {
 	})
 }
 
-// An even split must leave at most one half quorate, even if the nodes disagree about the tie breaker. The test
-// isolates node 1, so that nodes 2, 3 and 4 start to move the tie breaker from node 1 to node 2. Before node 3 or 4
-// has learned of the move, the test disconnects that node and pairs it with node 1.
+// This test checks that an even split leaves at most one half quorate, even if the nodes disagree about which node
+// is the tie breaker. The test isolates node 1, so nodes 2, 3 and 4 begin to move the tie breaker from node 1 to
+// node 2. The test then picks either node 3 or node 4, one that has not learned of the move yet, and puts that
+// node into a partition with node 1.
 func TestInterruptedSyncDoesNotLeaveTwoTieBreakers(t *testing.T) {
 	withControl(t, func(t *testing.T, interrupted bool) {
 		var armed atomic.Pointer[conformance.Lab]
@@ -131,9 +133,10 @@ func TestInterruptedSyncDoesNotLeaveTwoTieBreakers(t *testing.T) {
 				if a.Text != "Members[3]: 2 3 4" {
 					return
 				}
-				// Split the network at the moment when only one node has counted the votes. A node delivers its own
-				// messages before it transmits them, so the last node to announce its votes is the first to finish
-				// counting. The split keeps its announcement from reaching the other side.
+				// Split the network at the moment when only one node has counted the votes. A node delivers its
+				// own messages to itself before it transmits them, so the last node to announce its votes is the
+				// first node to finish counting. The split keeps that node's announcement from reaching the other
+				// side.
 				if l := armed.Swap(nil); l != nil {
 					sides := []side{{2, 3}, {1, 4}}
 					if self == 4 {
@@ -157,9 +160,9 @@ func TestInterruptedSyncDoesNotLeaveTwoTieBreakers(t *testing.T) {
 	})
 }
 
-// At most one partition may be quorate, even if a node does not learn that last_man_standing has lowered the expected
-// votes. The cluster first splits into {1, 2, 3} and {4, 5}. Just before the larger side lowers the expected votes,
-// node 3 switches sides.
+// This test checks that at most one partition is quorate even if a node does not learn that last_man_standing has
+// lowered the expected votes. The cluster first splits into {1, 2, 3} and {4, 5}. Just before the larger side
+// lowers the expected votes, node 3 moves to the side of nodes 4 and 5.
 func TestMissedVoteReductionCausesNoSplitBrain(t *testing.T) {
 	skipIfShort(t)
 	t.Run("wait_for_all", func(t *testing.T) { testMissedLowering(t, "wait_for_all: 1") })
@@ -190,9 +193,9 @@ func testMissedLowering(t *testing.T, option string) {
 	})
 }
 
-// With allow_downscale, a clean shutdown in a minority partition must not make that partition quorate. The cluster
-// has grown from expected_votes: 3 to seven nodes, and splits into groups of four and three. The test then shuts down
-// a node in the smaller group.
+// This test checks that, with allow_downscale, the clean shutdown of a node in a minority partition does not make
+// that partition quorate. The cluster has expected_votes set to 3, but has grown to seven nodes. It splits into
+// partitions of four and three nodes. The test then shuts down a node in the smaller partition.
 func TestCleanShutdownDoesNotMakeMinorityQuorate(t *testing.T) {
 	skipIfShort(t)
 	withControl(t, func(t *testing.T, clean bool) {
@@ -225,8 +228,8 @@ func TestClusterShrinksAndGrowsWithLastManStanding(t *testing.T) {
 	})
 }
 
-// skipIfShort leaves a long test of the membership or quorum rules out of the short run, which uses the race detector.
-// The test still runs in make test.
+// skipIfShort skips a long test of the membership or quorum rules if -short is set, as it is in the run with the
+// race detector. "make test" still runs the skipped test.
 func skipIfShort(t *testing.T) {
 	t.Helper()
 	if testing.Short() {

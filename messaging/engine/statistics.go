@@ -230,7 +230,8 @@ func (c *linkCounters) countersFor(b *link.Beat) *packetCounters {
 }
 
 // recordFailures stores the counts of packets that the kernel refused to send. It attributes all "packet too big"
-// errors to path MTU discovery. Only its probes can be too big, because the engine splits all other packets to fit.
+// errors to path MTU discovery. Only MTU probes can be too big, because the engine splits all other packets to fit
+// the path MTU.
 func (c *linkCounters) recordFailures(f transport.Failures) {
 	c.pmtu.txErrors, c.data.txErrors, c.data.txRetries = f.TooBig, f.Lost, f.Retried
 }

@@ -13,8 +13,8 @@ import (
 	"github.com/quorate/quorate/messaging/engine"
 )
 
-// When a node fails, the surviving nodes wait for its quorum lease to expire. They must keep quorum
-// during that wait, because the controller stops resources when quorum is lost.
+// This test checks that the surviving nodes keep quorum while they wait for the quorum lease of a failed node to
+// expire. Even a short loss of quorum would make the controller stop resources.
 func TestSurvivorsKeepQuorumWhileWaitingForLease(t *testing.T) {
 	for name, tc := range map[string]struct {
 		options    string
@@ -47,8 +47,9 @@ func TestSurvivorsKeepQuorumWhileWaitingForLease(t *testing.T) {
 	}
 }
 
-// If some nodes are absent, a starting node waits for one quorum lease length before it joins the
-// ring. The running nodes must keep quorum during that wait.
+// This test checks that a starting node does not interrupt the quorum of the running nodes. If some nodes are
+// absent, the starting node waits for the duration of one quorum lease before it joins the ring. The running nodes
+// must keep quorum during that wait.
 func TestStartingNodeDoesNotSuspendQuorumOfTheOthers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := votingLab(t, 5, "lease: 5000", nil)
@@ -64,9 +65,9 @@ func TestStartingNodeDoesNotSuspendQuorumOfTheOthers(t *testing.T) {
 	})
 }
 
-// Despite wait_for_all, a node that joins a quorate partition must not wait for absent nodes. Here, node 3 is down,
-// and node 1 has quorum thanks to the quorum device. Node 2 joins, and is briefly inquorate because the device's vote
-// reaches it late. It must become quorate when the vote arrives.
+// This test checks that a node that joins a quorate partition does not wait for absent nodes, even if wait_for_all
+// is set. Node 3 is down, and node 1 has quorum thanks to the quorum device. Node 2 joins node 1, and is briefly
+// inquorate because the device's vote arrives late. Node 2 must become quorate when the vote arrives.
 func TestJoiningQuoratePartitionBypassesWaitForAll(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		devices := map[messaging.NodeID]*scriptedArbiter{1: {}, 2: {}, 3: {}}
@@ -87,9 +88,10 @@ func TestJoiningQuoratePartitionBypassesWaitForAll(t *testing.T) {
 	})
 }
 
-// Nodes must wait for a slow quorum device instead of losing quorum. A real device can take seconds to vote, for
-// example while it runs heuristics or elects a disk leader. Here, two of four nodes leave, one after the other. The
-// device has not answered the first change when the second change makes its vote necessary.
+// This test checks that nodes wait for a slow quorum device instead of losing quorum. A real device can take
+// seconds to vote, for example while it runs heuristics or elects a disk leader. In a cluster of four, node 4
+// leaves, and then node 3 leaves. The second departure makes the device's vote necessary, at a time when the
+// device has not yet responded to the first departure.
 func TestNewRingWaitsForSlowQuorumDevice(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		devices := map[messaging.NodeID]*scriptedArbiter{1: {}, 2: {}, 3: {}, 4: {}}
@@ -113,8 +115,9 @@ func TestNewRingWaitsForSlowQuorumDevice(t *testing.T) {
 	})
 }
 
-// Node 1 is partitioned from the other nodes, and a reload removes them from its nodelist. Those
-// nodes still have quorum, so node 1 must log a warning about a second quorate partition.
+// This test checks that the log warns about a second quorate partition if a reload removes absent nodes. Node 1 is
+// partitioned from nodes 2 and 3, and a reload on node 1 removes those two nodes from the nodelist. The warning is
+// needed because nodes 2 and 3 still have quorum.
 func TestWarningIsLoggedIfReloadRemovesAbsentNodes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		log := &logSearch{text: "second quorate partition"}

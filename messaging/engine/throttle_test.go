@@ -12,8 +12,8 @@ import (
 	"github.com/quorate/quorate/messaging/conformance"
 )
 
-// A member that sends faster than it reads is throttled. If a member does not read at
-// all, its sends are delayed but do not block forever.
+// This test checks that a member that sends faster than it reads is throttled instead of being disconnected. If
+// the member does not read at all, each call to Multicast must be delayed but must not block forever.
 func TestFastSenderIsThrottledInsteadOfDisconnected(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := conformance.NewLab(t, 1)
@@ -44,8 +44,8 @@ func TestFastSenderIsThrottledInsteadOfDisconnected(t *testing.T) {
 				}
 			}
 		}
-		// Nobody reads now, so each send must wait once the member's event queue and the
-		// ring's send queue have filled up.
+		// The member has stopped reading. Once its event queue and the ring's send queue have filled up, each call
+		// to Multicast must wait.
 		start := time.Now()
 		for range 6000 {
 			if err := g.Multicast(t.Context(), []byte("x")); err != nil {

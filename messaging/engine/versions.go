@@ -55,8 +55,8 @@ func (e *Engine) nameOf(id messaging.NodeID) string {
 }
 
 // excludeIncompatible logs that a peer's protocol version is too old or too new, and tells the Totem state machine
-// that the peer is down. Totem passes that report on to the other nodes. Without it, a third node that supports both
-// versions would try to bring the two incompatible nodes into one ring.
+// that the peer is down. Totem passes that report on to the other nodes. Without the report, a third node that
+// supports both versions would try to bring this node and the incompatible peer into one ring.
 func (e *Engine) excludeIncompatible(id messaging.NodeID) {
 	why := e.versionMismatch(id)
 	if why == "" {

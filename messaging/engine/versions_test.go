@@ -44,8 +44,8 @@ func wantKeys(t *testing.T, l *conformance.Lab, id messaging.NodeID, prefix stri
 	}
 }
 
-// Three nodes are upgraded one at a time. The ring uses the old protocol version until all
-// nodes support the new one.
+// This test checks that three nodes can be upgraded one at a time. The ring must use the old protocol version
+// until all nodes support the new version.
 func TestRingCanBeUpgradedNodeByNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := conformance.NewLab(t, 3)
@@ -81,9 +81,9 @@ func TestRingCanBeUpgradedNodeByNode(t *testing.T) {
 	})
 }
 
-// A node whose protocol version is too old is not admitted to the ring. Both that node and
-// the others explain what to do, in cmap and in the list of missing nodes. After an
-// upgrade, the node joins.
+// This test checks that a node is not admitted to the ring if its protocol version is too old. Both sides must say
+// which node needs an upgrade: the ring members in the cmap keys below runtime.protocol, and the outdated node in
+// its list of missing nodes. After the outdated node has been upgraded, it must join the ring.
 func TestOutdatedNodeIsRejectedWithExplanation(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := conformance.NewLab(t, 3)
@@ -111,8 +111,9 @@ func TestOutdatedNodeIsRejectedWithExplanation(t *testing.T) {
 	})
 }
 
-// Two nodes have no common version, and the third is compatible with both. As with a
-// broken link, the result is one stable ring of two nodes.
+// This test checks that two nodes without a common protocol version never join the same ring, even if a third node
+// is compatible with both. The third node must form a stable ring with one of the two, as it would if the link
+// between the two were broken.
 func TestIncompatibleNodesNeverJoinTheSameRing(t *testing.T) {
 	skipIfShort(t)
 	for _, middle := range []messaging.NodeID{1, 2, 3} {

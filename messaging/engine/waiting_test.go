@@ -12,7 +12,8 @@ import (
 	"github.com/quorate/quorate/messaging/conformance"
 )
 
-// A node without quorum lists the missing nodes and the likely reason for each.
+// This test checks that a node without quorum lists the missing nodes, each with the likely reason for its
+// absence.
 func TestNodeWithoutQuorumListsTheMissingNodes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := conformance.NewLab(t, 3)

@@ -27,8 +27,8 @@ func assignVotes(c *engine.Config, votes []uint32) {
 	c.Digest = sha256.Sum256(fmt.Append(nil, votes))
 }
 
-// reweighedLab starts a cluster whose nodes have the votes in the first list. A later reload
-// changes their votes to those in the second list.
+// reweighedLab starts a cluster whose nodes have the votes that are listed in the before argument. If the test
+// reloads the configuration, the nodes get the votes that are listed in the after argument.
 func reweighedLab(t *testing.T, before, after []uint32) *fileLab {
 	f := threeNodeConfig()
 	f.nodes = side{1, 2, 3, 4}[:len(before)]
@@ -65,9 +65,10 @@ func currentViewOf(t *testing.T, l *conformance.Lab, id messaging.NodeID) messag
 	return s.View
 }
 
-// A reload moves one vote from node 1 to node 4 while all nodes are present. A minute later, nodes
-// 1 and 2 fail. Nodes 3 and 4 then have three of the five votes and must be quorate. In the
-// baseline run, the nodes have their final votes from the start.
+// This test checks that quorum is calculated from the new votes after a reload has redistributed the votes. With
+// all nodes present, a reload moves one vote from node 1 to node 4. A minute later, nodes 1 and 2 fail. Nodes 3
+// and 4 then have three of the five votes, and must be quorate. In the control case, the nodes have their final
+// votes from the start.
 func TestMajorityIsQuorateAfterReloadRedistributesVotes(t *testing.T) {
 	withControl(t, func(t *testing.T, moved bool) {
 		before, after := []uint32{1, 1, 1, 2}, []uint32{1, 1, 1, 2}
@@ -87,9 +88,10 @@ func TestMajorityIsQuorateAfterReloadRedistributesVotes(t *testing.T) {
 	})
 }
 
-// A reload moves two votes from node 3 to node 1 while all nodes are present. The expected votes
-// stay the same. Node 3 is partitioned from the others just before the last node agrees to the
-// reload, so it keeps the old votes. At most one partition may be quorate.
+// This test checks that there is no split brain if a network split interrupts a reload that redistributes the
+// votes. With all nodes present, a reload moves two votes from node 3 to node 1, so the expected votes stay the
+// same. Node 1 is the last to approve the reload. Just before node 1 approves, node 3 is partitioned from the
+// other nodes, so node 3 keeps the old votes. At most one partition may be quorate.
 func TestInterruptedReloadOfVotesCausesNoSplitBrain(t *testing.T) {
 	withControl(t, func(t *testing.T, interrupted bool) {
 		l := reweighedLab(t, []uint32{1, 1, 3}, []uint32{3, 1, 1})
@@ -116,9 +118,10 @@ func TestInterruptedReloadOfVotesCausesNoSplitBrain(t *testing.T) {
 	})
 }
 
-// A restarted node must wait for its former partner's quorum lease to expire. Here, nodes 1 and 3 have quorum, and
-// then node 3 restarts and joins node 2 instead. Node 2 has not announced its votes yet. Node 3 must not
-// underestimate them, conclude that the new ring cannot be quorate anyway, and skip the wait.
+// This test checks that a node that restarts into another partition waits for the quorum lease of its old
+// partition to expire. Nodes 1 and 3 have quorum, and then node 3 restarts and joins node 2 instead. At that
+// point, node 3 does not know how many votes node 2 has. If node 3 underestimated the number, it would conclude
+// that the new ring cannot be quorate anyway, and would skip the wait. Nodes 1 and 2 would then both be quorate.
 func TestLeasePreventsTwoQuorumsWhenVotesAreUnequal(t *testing.T) {
 	withControl(t, func(t *testing.T, unequal bool) {
 		votes := []uint32{1, 1, 1}

@@ -12,9 +12,10 @@ import (
 	"github.com/quorate/quorate/messaging/engine"
 )
 
-// A node must lose quorum as soon as the quorum device withdraws a needed vote, even if the withdrawal names the
-// node's previous ring. Here, nodes 1 and 2 depend on the device's vote, and node 2 leaves. Before the device learns
-// of that change, it withdraws its vote from the two-node ring, as it would to give the vote to another partition.
+// This test checks that a node loses quorum as soon as the quorum device withdraws a needed vote, even if the
+// withdrawal names the node's previous ring. Nodes 1 and 2 depend on the device's vote, and node 2 leaves. The
+// device has not yet learned that node 2 has left, and withdraws its vote from the two-node ring. A real device
+// does this before it gives the vote to another partition.
 func TestQuorumEndsIfVoteIsWithdrawnFromPreviousRing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		devices := map[messaging.NodeID]*scriptedArbiter{1: {}, 2: {}, 3: {}}
@@ -37,9 +38,10 @@ func TestQuorumEndsIfVoteIsWithdrawnFromPreviousRing(t *testing.T) {
 	})
 }
 
-// A node must keep quorum if the quorum device withdraws a vote that was not needed. Here, a two-node ring has quorum
-// even without the device. After node 2 leaves, the device withdraws its vote from that old ring. This says nothing
-// about node 1's new ring, so node 1 must stay quorate.
+// This test checks that a node keeps quorum if the quorum device withdraws a vote that was not needed. Nodes 1 and
+// 2 form a ring that has quorum even without the device. After node 2 leaves, the device withdraws its vote from
+// the old two-node ring. The withdrawal does not say whether the device will vote for node 1's new ring, so node 1
+// must stay quorate.
 func TestQuorumSurvivesWithdrawalOfUnneededDeviceVote(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l, device := scriptedLab(t, "")
@@ -55,8 +57,9 @@ func TestQuorumSurvivesWithdrawalOfUnneededDeviceVote(t *testing.T) {
 	})
 }
 
-// The local disk of node 1 hangs, so the other nodes form a quorate ring without it. Node 1 cannot
-// form any ring, and must not keep the quorum of its last ring.
+// This test checks that a node loses quorum if it cannot form a ring. The local disk of node 1 hangs, so node 1
+// cannot save a new ring number. Nodes 2 and 3 form a quorate ring without node 1. Node 1 must not keep the quorum
+// of its last ring.
 func TestNodeThatCannotFormRingLosesQuorum(t *testing.T) {
 	for name, options := range map[string]string{"majority": "", "device": lmsDevice} {
 		t.Run(name, func(t *testing.T) {
@@ -89,8 +92,9 @@ func TestNodeThatCannotFormRingLosesQuorum(t *testing.T) {
 	}
 }
 
-// After corosync-quorumtool -f, node 1 ignores the device's vote. Node 1 must then stop competing
-// for the vote, so that another node can get it.
+// This test checks that a node stops competing for the quorum device's vote after the administrator has
+// unregistered the device on that node (corosync-quorumtool -f). Node 1 then ignores the vote, so node 2 must get
+// the vote when the network splits.
 func TestNodeWithUnregisteredDeviceDoesNotTakeTheVote(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := votingLab(t, 2, lmsDevice, newWitness().attach)

@@ -10,17 +10,16 @@ const BeatLen = 17
 
 // A Beat is the content of a heartbeat on one link.
 type Beat struct {
-	// The Hears flag is set if the sender of this heartbeat is receiving packets from the other
-	// node on this link. The Well flag is set if, in addition, the sender receives almost all of
-	// the other node's heartbeats.
+	// The Hears flag is set if the sender of this heartbeat is receiving packets from the recipient on this link.
+	// The Well flag is set if, in addition, the sender receives almost all of the recipient's heartbeats.
 	Hears, Well bool
 	// Group is set if the sender also receives the recipient's multicast packets on this
 	// link.
 	Group bool
 	// Probe requests an immediate reply.
 	Probe bool
-	// Deaf is set if the sender has just declared all of its peers down because of packet loss. Releases up to 70c3bf3
-	// ignore the flag.
+	// Deaf is set if the sender has just declared all of its peers down because of packet loss. Releases up to
+	// commit 70c3bf3 ignore the flag.
 	Deaf bool
 	// Seq is the heartbeat's sequence number on its link. It is 0 for a probe that may exceed the
 	// path MTU, so that losing the probe does not count against the link's quality.

@@ -29,11 +29,13 @@ type Config struct {
 	// value must therefore leave enough time for that restart. The required silence also prevents
 	// forged ICMP errors from marking a live peer as down.
 	RefusedSilence time.Duration
-	// CheckLoss makes a peer count as down while it loses most of its packets. The caller must then pass all heartbeats
-	// to [Core.Beat], and discard the other packets of a peer that is not [Core.Up].
+	// CheckLoss makes a peer count as down while most of the packets from that peer are lost. If CheckLoss is set,
+	// the caller must pass every heartbeat to [Core.Beat], even from a peer for which [Core.Up] returns false. The
+	// caller must discard all other packets from such a peer.
 	CheckLoss bool
-	// MaxDelay makes a peer count as down if its round trips on all links take this long for a period of NodeLimit.
-	// It has no effect if it is zero or CheckLoss is not set.
+	// MaxDelay is the round-trip time at which a peer is too slow. A peer counts as down if its round trips on all
+	// links take at least MaxDelay throughout a period of NodeLimit. The check is disabled if MaxDelay is zero or
+	// CheckLoss is not set.
 	MaxDelay time.Duration
 
 	// Mode selects how multiple links to a peer are used. In passive mode, the link
@@ -68,8 +70,8 @@ const (
 	// of the token timeout.
 	linkLimitPercent = 60
 	nodeLimitPercent = 90
-	// maxDelayPercent is the default Config.MaxDelay in percent of the token timeout. The rest of that timeout is left
-	// for the other members.
+	// maxDelayPercent is the default Config.MaxDelay as a percentage of the token timeout. The rest of the token
+	// timeout is left for the token to pass through the other members.
 	maxDelayPercent = 80
 	// intervalPercent is the default Interval in percent of the token timeout. The result
 	// is clamped between minInterval and DefaultInterval.

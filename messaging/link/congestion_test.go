@@ -10,7 +10,8 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// A slowNetwork connects link monitors. Each node sends through one queue of a fixed speed, and no packet is lost.
+// A slowNetwork is a simulated network that connects link monitors. Each node sends through one queue that drains
+// at a fixed bit rate, and no packet is lost.
 type slowNetwork struct {
 	cores     map[messaging.NodeID]*Core
 	perByte   time.Duration
@@ -56,7 +57,7 @@ func newSlowNetwork(t *testing.T, bitsPerSecond int, latency time.Duration) *slo
 	return n
 }
 
-// send queues the heartbeats among the actions of a node.
+// send adds the heartbeats that a node's actions request to that node's send queue. It ignores all other actions.
 func (n *slowNetwork) send(from messaging.NodeID, actions []Action) {
 	for _, a := range actions {
 		if b, ok := a.(*SendBeat); ok {
@@ -93,8 +94,9 @@ func (n *slowNetwork) run(d time.Duration) {
 	}
 }
 
-// A probe that waits in a queue is not lost. If the monitors treated it as lost, their repetitions and searches would fill
-// the queue for good.
+// This test checks that path MTU probes do not congest a slow link. A link monitor must not treat a probe as lost
+// while the probe is merely waiting in a queue. Otherwise, the monitor would repeat the probe and search for the
+// MTU again, and the additional probes would keep the queue full permanently.
 func TestProbesDoNotCongestSlowLinks(t *testing.T) {
 	for name, tc := range map[string]struct {
 		bitsPerSecond int

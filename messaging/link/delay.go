@@ -10,29 +10,32 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// A peer whose packets wait in a long queue is never silent and loses nothing. But no ring can form with it once a round
-// trip takes as long as the token timeout, and the watchdogs of the healthy nodes expire while they keep trying. This
-// file moves traffic off a slow link, and declares a peer down if all of its links are too slow.
+// This file moves traffic off a slow link, and declares a peer down if all links to the peer are too slow. The
+// other checks do not catch such a peer: if its packets wait in a long queue, the peer is never silent and no
+// packet is lost. However, once a round trip takes as long as the token timeout, no ring that includes the peer
+// can form. The healthy nodes would keep trying to form one until their watchdogs expired.
 
 // roundTrips summarizes the recent replies to the probes on one link.
 //
-// Its periods are measured between the arrivals of replies. After a pause of either node, or a burst of traffic, the
-// late replies arrive together and thus count for little.
+// The periods lateFor and slowLeft are measured from the arrival of one reply to the arrival of the next. After a
+// pause of either node, or after a burst of traffic, the delayed replies all arrive at nearly the same time, so
+// they add little to lateFor.
 type roundTrips struct {
 	hasReply   bool
 	last       time.Duration // the latest round-trip time
 	age        time.Duration // the time since the latest reply
 	sinceProbe time.Duration
-	// lateFor is the period for which all round trips have taken at least Config.MaxDelay.
+	// lateFor is how long every round trip has been taking at least Config.MaxDelay.
 	lateFor time.Duration
-	// slowLeft is the period for which the round trips must be short before the link stops counting as slow.
+	// slowLeft is how much longer the link counts as slow, provided that the round trips stay short.
 	slowLeft time.Duration
 }
 
 func (c *Config) checksDelay() bool { return c.CheckLoss && c.MaxDelay > 0 }
 
-// slowDelay returns the round-trip time that makes a link slow. It is far below MaxDelay, so that a node whose own port
-// delays all packets does not find one peer late and another one prompt.
+// slowDelay returns the round-trip time at which a link counts as slow. The value is far below MaxDelay for the
+// sake of a node whose own network port delays all packets. With two thresholds close together, that node could
+// find one peer too slow (late) and another peer fast enough (prompt), and would wrongly blame the first peer.
 func (c *Config) slowDelay() time.Duration { return c.MaxDelay / 2 }
 
 func (c *Core) recordRoundTrip(r *roundTrips, took time.Duration) {
@@ -59,13 +62,14 @@ func (c *Core) dueProbeSize(p *path, step time.Duration) int {
 	return checkProbeSize
 }
 
-// isSlow reports whether a link has recently had a long round trip, or has had none at all.
+// isSlow reports whether a link counts as slow. That is the case if a recent round trip was long, or if no round
+// trip has been measured yet.
 func (c *Core) isSlow(p *path) bool {
 	return c.cfg.checksDelay() && (!p.trips.hasReply || p.trips.slowLeft > 0)
 }
 
-// fastestLink returns the round trips of the fastest link on which a peer has recently replied.
-// The result is zero if there is no such link.
+// fastestLink returns the round-trip data of the fastest link to a peer. It considers only links on which the peer
+// has replied recently, and returns the zero value if there is no such link.
 func (c *Core) fastestLink(id messaging.NodeID) (best roundTrips) {
 	for _, l := range c.peers[id].links {
 		p := c.peers[id].paths[l]
@@ -81,11 +85,17 @@ func (c *Core) isPrompt(id messaging.NodeID) bool {
 	return r.hasReply && r.slowLeft == 0
 }
 
-// tickDelayCheck declares late peers down, and lets those that have recovered come up with their next packet.
+// tickDelayCheck declares a peer down if the peer is late, which means that its round trips have exceeded
+// Config.MaxDelay for too long. A peer whose round trips are short is called prompt. Once a late peer is prompt
+// again, its next packet brings it back up.
 //
-// A node acts only if it and its prompt peers are a majority of the cluster. Otherwise the fault may be its own, or the
-// whole network may be slow, and excluding a peer would not help. Half of the cluster does not split a ring that may
-// still work, but it does keep out a peer that has been slow ever since it came up.
+// This node declares peers down only if the node and its prompt peers together are a majority of the cluster.
+// Otherwise, the fault might be on this node, or the whole network might be slow, and excluding a peer would not
+// help.
+//
+// There is one exception. If this node and its prompt peers are exactly half of the cluster, the node acts if a
+// late peer has never been prompt since it came up. If the late peers were prompt earlier, the node does nothing,
+// so as not to split a ring that might still work.
 func (c *Core) tickDelayCheck(out []Action) []Action {
 	prompt, hasLate, hasLateNewcomer := 1, false, false
 	for _, id := range c.order {
@@ -103,7 +113,8 @@ func (c *Core) tickDelayCheck(out []Action) []Action {
 	if mustAct := hasLate && 2*prompt > size || hasLateNewcomer && 2*prompt == size; !mustAct {
 		return out
 	}
-	// Peers behind the same slow connection are reported together, even if some are just below the limit.
+	// Report all slow peers together, even those whose round trips are still below MaxDelay, because they might
+	// all be behind the same slow connection.
 	for _, id := range c.order {
 		if ps, took := c.peers[id], c.fastestLink(id).last; ps.up && took >= c.cfg.slowDelay() {
 			ps.up, ps.isLate, ps.check = false, true, lossCheck{}

@@ -3,10 +3,10 @@
 
 // Package link is the failure detector for the links to other nodes.
 //
-// [Core] is a pure state machine over (peer, link) pairs. Any authenticated packet
-// counts as a sign of life, and the core requests a heartbeat when nothing else has
-// been sent. A peer is reported down when all of its links have been silent for too
-// long, or when its kernel keeps answering "port unreachable". The ring can then
+// [Core] is a pure state machine that tracks each link to each peer. Any authenticated packet counts as a sign of
+// life, and the core requests a heartbeat when nothing else has been sent. A peer is reported down when all of its
+// links have been silent for too long, or when its kernel keeps answering "port unreachable". Optionally, heavy
+// packet loss or long delays have the same effect; see [Config.CheckLoss] and [Config.MaxDelay]. The ring can then
 // exclude the peer immediately instead of waiting for the consensus timeout.
 //
 // Silence is measured in ticks of this process, and a late tick counts for at most

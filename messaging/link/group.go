@@ -17,9 +17,9 @@ import (
 //  3. From then on it drops all packets to the group, while the token, which is
 //     unicast, keeps circulating.
 //
-// Each node therefore sends a heartbeat to the group in every interval, and uses its
-// unicast heartbeats to tell each peer whether it receives that peer's multicast. A
-// peer is not considered reachable by multicast until it has confirmed that.
+// Each node therefore sends a heartbeat to the multicast group in every interval. In its unicast heartbeats, the
+// node tells each peer whether that peer's multicast packets are arriving. A peer is not considered reachable by
+// multicast until the peer has confirmed that it receives this node's multicast packets.
 
 // A SendGroup action asks the caller to send an empty heartbeat to the multicast group of
 // a link.

@@ -25,13 +25,14 @@ type SendBeat struct {
 	Beat
 }
 
-// PeerDown reports that no link to a peer is alive any more.
+// PeerDown reports that a peer counts as down. Either no link to the peer is alive, or the peer's packets are
+// mostly lost or too slow.
 type PeerDown struct {
 	Peer messaging.NodeID
 	Why  string
 }
 
-// PeerUp reports that a peer is heard, for the first time or again.
+// PeerUp reports that a peer has come up, either for the first time or after being down.
 type PeerUp struct{ Peer messaging.NodeID }
 
 // LinkChange reports that one link to a peer went up or down.
@@ -83,11 +84,12 @@ type peerState struct {
 	paths [MaxLinks]*path
 	up    bool
 	check lossCheck
-	// isUnproven is set if the peer has been heard during a loss check, and has passed none since.
+	// isUnproven is set when the peer is heard during a loss check, and is cleared when the peer passes a loss
+	// check. If the peer goes down while the flag is set, the peer must pass a check before it comes up again.
 	isUnproven bool
 	// isLate is set while the peer is down because of Config.MaxDelay.
 	isLate bool
-	// wasPrompt is set if the peer has answered promptly since it came up.
+	// wasPrompt is set if the peer has had short round trips at some point after it came up; see [Core.isPrompt].
 	wasPrompt bool
 	// route lists the links used for sending, and alive lists the links on which the
 	// peer is heard.
@@ -106,15 +108,16 @@ type Core struct {
 	now   time.Duration // time of the last tick
 	begun bool
 	late  time.Duration
-	// After a network outage, peers are heard again one by one. So when one peer is heard after being silent for
-	// almost Config.NodeLimit, the others get a grace period in which they are not declared dead. This field holds
-	// the time left in that period.
+	// The returned field is the time left in a grace period during which silent peers are not declared dead. The
+	// period starts when a peer is heard again after being silent for almost Config.NodeLimit. The reason is that
+	// the peers are heard again one by one after a network outage.
 	returned time.Duration
 	// silent is the time since the last multicast heartbeat was sent.
 	silent time.Duration
 	// checkLeft is the time until the current loss check ends.
 	checkLeft time.Duration
-	// isRechecking is set if the current loss check repeats one that a peer has failed.
+	// isRechecking is set if the current loss check is a second attempt, started because a peer failed the
+	// previous check.
 	isRechecking bool
 	deafUntil    time.Duration // see [Core.isDeaf]
 }
@@ -350,9 +353,9 @@ func (c *Core) maxNormalSilence() time.Duration { return c.cfg.longestInterval()
 //     node 1, although node 3 can still hear node 1.
 //  3. Node 2 then times out on node 3 and rejects it too. Now all three nodes are alone.
 //
-// With the delay, node 2 reports both peers at once, and the peers can tell that node 2 is at
-// fault. The same failure could occur when node 2 starts receiving again and hears one peer before
-// the other.
+// With the delay, node 2 reports both peers at once, and the peers can tell that node 2 is at fault. Without the
+// delay, the same failure could also occur when node 2 starts receiving again and hears one peer earlier than the
+// other peer.
 //
 // A peer counts as unusually silent after twice maxNormalSilence. If that peer is really dead, it
 // soon reaches Config.NodeLimit too, which ends the delay.
@@ -400,7 +403,8 @@ func (c *Core) checkTimeouts(id messaging.NodeID, out []Action) []Action {
 		if !p.up {
 			continue
 		}
-		// A link's own timeout applies only while another link is heard, so the last link lasts until Config.NodeLimit.
+		// The timeout of an individual link applies only while the peer is heard on another link. The last
+		// remaining link therefore stays up until it has been silent for Config.NodeLimit.
 		heard := least < min(c.cfg.Limit, c.cfg.limit(l))
 		refused := p.refusals >= c.cfg.Refusals
 		switch {
@@ -426,14 +430,14 @@ func (c *Core) checkTimeouts(id messaging.NodeID, out []Action) []Action {
 	return out
 }
 
-// Up reports whether a peer is heard on any link and is neither lossy nor late; see [Config.CheckLoss] and
-// [Config.MaxDelay].
+// Up reports whether a peer counts as up. The peer must be heard on at least one link, and must not have been
+// declared down for packet loss or delay; see [Config.CheckLoss] and [Config.MaxDelay].
 func (c *Core) Up(peer messaging.NodeID) bool {
 	p := c.peers[peer]
 	return p != nil && p.up
 }
 
-// Down returns the peers that are not currently heard, including those that never were.
+// Down returns the peers for which [Core.Up] is false, including the peers that have never been heard.
 func (c *Core) Down() []messaging.NodeID {
 	var out []messaging.NodeID
 	for _, id := range c.order {

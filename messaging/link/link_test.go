@@ -245,8 +245,8 @@ func TestPausedProcessDoesNotDeclarePeersDead(t *testing.T) {
 	c.Heard(2, 0)
 	now := time.Duration(0)
 	c.Tick(now)
-	// Pause twenty times for five seconds. After each pause, deliver the queued
-	// packets.
+	// Simulate twenty pauses of five seconds each. After each pause, deliver the packets that arrived in the
+	// meantime.
 	for range 20 {
 		now += 5 * time.Second
 		for _, a := range c.Tick(now) {
@@ -258,9 +258,9 @@ func TestPausedProcessDoesNotDeclarePeersDead(t *testing.T) {
 	}
 }
 
-// If a peer's daemon has died but its machine is up, the daemon must get time to restart.
-// The peer must not be reported down during that grace period, even if the normal limit on
-// silence is shorter.
+// This test checks that a peer's daemon gets time to restart if the daemon has died but its machine is up. The
+// peer must not be reported down during that grace period, even if the normal timeout for a silent peer is
+// shorter.
 func TestCrashedPeerGetsTimeToRestart(t *testing.T) {
 	for _, token := range []time.Duration{500 * time.Millisecond, 5 * time.Second} {
 		t.Run(token.String(), func(t *testing.T) { checkRestartGrace(t, DefaultConfig(token)) })

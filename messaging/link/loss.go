@@ -12,38 +12,45 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// A peer that loses most of its packets is worse than a dead one. It is rarely silent for long enough to be excluded,
-// but it stalls the ring until the watchdogs of the healthy nodes expire. A node that receives few packets also
-// accuses whichever healthy peer happens to be silent first. This file turns heavy loss into a complete failure, which
-// the ring handles well.
+// This file treats heavy packet loss as a complete failure of the peer, which the ring handles well. A peer whose
+// packets are mostly lost is worse than a dead peer. The lossy peer is rarely silent for long enough to be
+// excluded, but it stalls the ring until the watchdogs of the healthy nodes expire. In addition, a node that
+// receives few packets reports a healthy peer as dead as soon as that peer happens to seem silent.
 //
-// When a peer comes up or seems to lose packets, a check begins for all peers. The node probes those that it hears, and
-// counts the gaps in the sequence numbers of their heartbeats. A peer that is only slow leaves no gaps.
+// When a peer comes up or seems to lose packets, this node begins a loss check of all peers. The node sends probes
+// to each peer that it hears, and counts the gaps in the sequence numbers of that peer's heartbeats. A peer that
+// is merely slow causes no gaps.
 //
-// A peer that has failed a check, or that was heard in one and fell silent again, stays down until it passes. Any other
-// peer is up as soon as it is heard, because a delay would disturb the merging of rings after an outage.
+// Two kinds of peers stay down until they pass a check: a peer that has failed a check, and a peer that was heard
+// during a check but fell silent before passing. Any other peer is up as soon as it is heard, because a delay
+// would disturb the merging of rings after an outage.
 
 const (
-	// probesPerTick is the number of probes that a link gets in each tick of a check.
+	// probesPerTick is the number of probes that are sent on each link in each tick of a loss check.
 	probesPerTick = 4
-	// A link passes as soon as it has lost at most one of cleanRun consecutive heartbeats, or has delivered
-	// enoughBeats heartbeats and has lost less than a certain share. For a peer that is up, that share is far below
-	// heavyLossPercent, so that one of two equally bad links does not pass while the other fails.
+	// A link passes the loss check as soon as either condition holds. The first condition is that at most one of
+	// the last cleanRun heartbeats was lost. The second condition is that enoughBeats heartbeats have arrived and
+	// that the loss rate is below a limit. The limit is stayLossPercent if the peer is up, and returnLossPercent
+	// if the peer is down. stayLossPercent is far below heavyLossPercent, so that two equally bad links do not get
+	// opposite results by chance.
 	cleanRun          = 16
 	enoughBeats       = 32
 	stayLossPercent   = 40
 	returnLossPercent = 50
-	// A link fails if it has lost heavyLossPercent of its heartbeats when the check ends. If no peer has passed, the
-	// limit is extremeLossPercent. The whole network may then be congested, and leaving the ring would not help.
+	// A link fails the loss check if its loss rate is at least heavyLossPercent when the check ends. If no peer
+	// has passed the check, the higher limit extremeLossPercent applies instead. In that case the whole network
+	// might be congested, and leaving the ring would not help.
 	heavyLossPercent   = 65
 	extremeLossPercent = 85
-	// maxSample limits the size of a sample, so that old losses lose their weight.
+	// maxSample limits the number of heartbeats in a lossSample. Beyond the limit, the counts are halved, so that
+	// old losses weigh less than recent ones.
 	maxSample = 512
-	// checkProbeSize is the nominal size of a probe. It is too small to need padding or to affect the path MTU.
+	// checkProbeSize is the nominal size of the probes in a loss check. The size is too small to need padding or
+	// to affect path MTU discovery.
 	checkProbeSize = 1
 )
 
-// A lossSample counts a peer's heartbeats on one link during a check.
+// A lossSample counts the received and lost heartbeats from a peer on one link during a loss check.
 type lossSample struct {
 	last           uint32 // the highest sequence number so far, or 0
 	seen           uint32 // as in [quality]
@@ -77,7 +84,7 @@ func (s *lossSample) passes(isUp bool) bool {
 	return bits.OnesCount32(s.seen&(1<<cleanRun-1)) >= cleanRun-1 || s.received >= enoughBeats && !s.hasLost(limit)
 }
 
-// A lossCheck is the state of the check of one peer.
+// A lossCheck holds one peer's state in the current loss check.
 type lossCheck struct {
 	isOpen    bool          // the peer has yet to pass
 	wasHeard  bool          // a packet has arrived since the check began
@@ -85,10 +92,11 @@ type lossCheck struct {
 	probed    time.Duration // how long the peer has been sent probes
 }
 
-// unusualSilence returns the silence after which a peer may have a fault.
+// unusualSilence returns how long a peer must be silent before this node suspects a fault.
 func (c *Core) unusualSilence() time.Duration { return min(2*c.maxNormalSilence(), c.cfg.NodeLimit) }
 
-// needsCheck reports whether each link to a peer is unusually silent or has lost most of its recent heartbeats.
+// needsCheck reports whether a peer that is up needs a loss check. That is the case if no link to the peer looks
+// healthy: every link is down, is unusually silent, or has lost most of its recent heartbeats.
 func (c *Core) needsCheck(id messaging.NodeID) bool {
 	ps := c.peers[id]
 	return ps.up && !slices.ContainsFunc(ps.links, func(l int) bool {
@@ -121,8 +129,9 @@ func (c *Core) beginLossCheck(isRecheck bool) {
 	}
 }
 
-// tickLossCheck begins, continues or ends a check. All peers are judged at the same time, so that a node with a fault
-// of its own reports them together; see [Core.shouldDelayPeerDown].
+// tickLossCheck begins, continues or ends a loss check. The check ends at the same time for all peers. If the
+// fault is on this node, the node therefore reports all of its peers down together; see
+// [Core.shouldDelayPeerDown].
 func (c *Core) tickLossCheck(step time.Duration, out []Action) []Action {
 	if slices.ContainsFunc(c.order, c.isBeingChecked) {
 		if c.checkLeft -= step; c.checkLeft <= 0 {
@@ -156,7 +165,8 @@ func (c *Core) sendCheckProbes(id messaging.NodeID, count int, out []Action) []A
 	return out
 }
 
-// recordSample counts a heartbeat for the peer's check. If the peer passes, it is up.
+// recordSample counts a heartbeat toward a peer's loss check. If the peer passes the check, recordSample marks the
+// peer as up.
 func (c *Core) recordSample(id messaging.NodeID, p *path, b Beat) []Action {
 	if b.Deaf && c.cfg.CheckLoss {
 		return c.onDeafPeer(id)
@@ -186,7 +196,8 @@ func (ps *peerState) bestSample() (best lossSample) {
 	return best
 }
 
-// hasLossyPeer reports whether a peer that has not passed the check has lost the given share of a sufficient sample.
+// hasLossyPeer reports whether any peer that has not passed the loss check has a loss rate of at least the given
+// percentage. It ignores peers for which the sample is still too small.
 func (c *Core) hasLossyPeer(percent int) bool {
 	return slices.ContainsFunc(c.order, func(id messaging.NodeID) bool {
 		s := c.peers[id].bestSample()
@@ -198,7 +209,8 @@ func (c *Core) isSilent(id messaging.NodeID) bool {
 	return c.Up(id) && c.peerSilence(id) >= c.cfg.NodeLimit
 }
 
-// isBarelyHeard reports whether a peer that is not silent has delivered few or no heartbeats in the current check.
+// isBarelyHeard reports whether few or none of a peer's heartbeats have arrived during the current loss check,
+// although the peer has not been silent for Config.NodeLimit.
 func (c *Core) isBarelyHeard(id messaging.NodeID) bool {
 	s := c.peers[id].bestSample()
 	return c.isBeingChecked(id) && !c.isSilent(id) && s.hasLost(heavyLossPercent)
@@ -217,8 +229,9 @@ func (c *Core) endLossCheck(out []Action) []Action {
 		}
 	case !c.hasLossyPeer(limit):
 	case !c.isRechecking && (hasGoodPeer || len(c.order)-len(c.Down()) == 1):
-		// The loss may be over, or may have spread to the peers that passed earlier. A node that barely hears any of
-		// several peers does not check again, because it is stalling their ring.
+		// Check once more, because the loss might have ended, or might have spread to the peers that passed
+		// earlier. If this node has several peers and none of them has passed, the second check is skipped,
+		// because this node is stalling the ring of those peers.
 		c.beginLossCheck(true)
 		return out
 	default:
@@ -232,9 +245,10 @@ func (c *Core) endLossCheck(out []Action) []Action {
 	return out
 }
 
-// dropLossyPeers declares all peers down that have not passed, and have lost half of their packets or been silent for
-// half of the time. If there are several, the fault is probably on this node, and chance must not decide which of
-// them it accuses.
+// dropLossyPeers declares the lossy peers down. A peer is lossy if it has not passed the loss check, and has
+// either lost half of its heartbeats or been silent for half of Config.NodeLimit. These limits are deliberately
+// low. If several peers are lossy, the fault is probably on this node, and the node must report all of those peers
+// instead of a random subset.
 func (c *Core) dropLossyPeers(out []Action) []Action {
 	for _, id := range c.order {
 		s := c.peers[id].bestSample()
@@ -248,11 +262,14 @@ func (c *Core) dropLossyPeers(out []Action) []Action {
 	return out
 }
 
-// isDeaf returns the value for [Beat.Deaf]. The flag is set only briefly, so that two nodes cannot keep each other down.
+// isDeaf returns the value for [Beat.Deaf]. The flag is set only briefly, because two nodes that both kept it set
+// would treat each other as down forever.
 func (c *Core) isDeaf() bool { return c.now < c.deafUntil && !slices.ContainsFunc(c.order, c.Up) }
 
-// onDeafPeer declares a peer down that has left the ring but is still heard. The ring would otherwise wait for its token
-// and consensus timeouts, which together with the peer's check can outlast the watchdog lease.
+// onDeafPeer declares a peer down because its heartbeat has the flag [Beat.Deaf]. That peer has left the ring,
+// although its packets still arrive. Without this step, the ring would wait for the token timeout and the
+// consensus timeout. Added to the duration of the peer's own loss check, that wait could outlast the watchdog
+// lease of the healthy nodes.
 func (c *Core) onDeafPeer(id messaging.NodeID) []Action {
 	ps := c.peers[id]
 	if !ps.up {
