@@ -18,9 +18,8 @@ import (
 	"github.com/quorate/quorate/internal/paths"
 )
 
-// These are the versions that the tools report. The Pacemaker version names the release
-// that the tools are compatible with. Clients parse it to learn which flags and output to
-// expect.
+// These are the versions that the tools report. PacemakerVersion is the Pacemaker release that the tools are
+// compatible with. Clients parse that version number to learn which flags and output to expect.
 const (
 	PacemakerVersion = "2.1.5"
 	CorosyncVersion  = "3.1.7"
@@ -40,8 +39,9 @@ type Tool struct {
 	// The Computes flag is set if the tool runs long computations without checking its context. For
 	// such a tool, a signal such as SIGINT terminates the process immediately.
 	Computes bool
-	// The Brief flag is set if the tool usually finishes within milliseconds on a live cluster. Such a
-	// tool may be killed at any time, so it must never leave a change half applied.
+	// The Brief flag is set if the tool usually finishes within milliseconds on a live cluster. To start faster,
+	// such a tool begins to run before it has a handler for SIGTERM and SIGINT. A signal can therefore kill the
+	// tool at any point, so the tool must never leave a change half applied.
 	Brief bool
 	// Run runs the tool and returns its exit code. The arguments do not include the tool's name.
 	Run func(ctx context.Context, io *IO, args []string) int

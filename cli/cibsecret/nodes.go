@@ -32,8 +32,8 @@ const (
 type update struct {
 	Set  []item       `json:"set,omitempty"`
 	Gone []secret.Key `json:"gone,omitempty"`
-	// Whole is true if the Set field lists all of the sender's secrets. The receiver must then delete
-	// any other secrets that it has.
+	// Whole is true if the Set field lists all of the sender's secrets. The receiver must then delete every secret
+	// that is not listed.
 	Whole bool `json:"whole,omitempty"`
 }
 
@@ -72,7 +72,8 @@ func (c *invocation) receiveUpdate() error {
 	return nil
 }
 
-// sync copies this node's secrets to all other nodes, and deletes any other secrets that they have.
+// sync copies this node's secrets to all other nodes. The other nodes also delete every secret that this node does
+// not have.
 func (c *invocation) sync(ctx context.Context) error {
 	keys, err := c.store.Keys()
 	if err != nil {

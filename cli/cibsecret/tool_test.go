@@ -16,8 +16,9 @@ import (
 	"github.com/quorate/quorate/internal/paths"
 )
 
-// The commands unstash and delete must keep the secret's file until the cluster is idle. Changing the parameter may
-// restart the resource, and the stop operation runs with the old parameters, including the secret.
+// This test checks that "cibsecret unstash" and "cibsecret delete" keep the secret's file until the cluster is
+// idle. Both commands change a resource parameter, which might restart the resource. The stop operation of that
+// restart runs with the old parameters, so it still needs the secret.
 func TestSecretIsKeptUntilTheClusterIsIdle(t *testing.T) {
 	for _, verb := range []string{"unstash", "delete"} {
 		for _, waitResult := range []exit.Code{exit.OK, exit.Timeout} {

@@ -41,8 +41,9 @@ func wantText(t *testing.T, text, kept, gone string) {
 	}
 }
 
-// A command must change only what the user asked for, even if an ID or a name is missing. Deleting an nvpair that has
-// an id-ref instead of an ID must not delete other nvpairs. Updating an nvpair by ID alone must not erase its name.
+// This test checks that a command changes only what the user asked for, even if the nvpair has no ID or the
+// command line has no --name. Deleting an nvpair that has an id-ref instead of an ID must not delete other
+// nvpairs. Updating an nvpair that is selected only by --id must not erase the nvpair's name.
 func TestCommandsLeaveOtherSettingsAlone(t *testing.T) {
 	const config = `<configuration><crm_config><cluster_property_set id="o"><nvpair id="m" name="maintenance-mode" value="on"/>` +
 		`</cluster_property_set></crm_config><nodes><node id="1" uname="node1"><instance_attributes id="n">` +
@@ -67,8 +68,9 @@ func TestUpdateByUnknownIDCreatesNoNamelessAttribute(t *testing.T) {
 	}
 }
 
-// A command must not delete an element based on outdated information. For example, crm_resource reads the CIB and
-// finds an expired ban, but another client extends the ban before the deletion arrives. The ban must remain.
+// This test checks that a command does not delete an element that another client has changed after the command
+// read the CIB. For example, "crm_resource --clear --expired" reads the CIB and finds an expired ban. Before the
+// deletion is applied, another client extends the ban. The ban must remain.
 func TestConcurrentlyChangedElementIsNotDeleted(t *testing.T) {
 	const content = `<configuration><nodes><node id="1" uname="node1"/><node id="2" uname="node2"/></nodes>` +
 		`<resources><primitive id="db" class="lsb" type="x"/></resources><constraints>` +
@@ -89,8 +91,9 @@ func TestConcurrentlyChangedElementIsNotDeleted(t *testing.T) {
 	}
 }
 
-// After "commit --confirm", the user either confirms the commit or undoes it. If another client changes the
-// configuration at the same time, both commands must retry and keep that client's change.
+// This test checks that "crm configure confirm" and "crm configure undo" preserve a concurrent change. Each
+// command acts on an earlier "commit --confirm" that is still unconfirmed. Another client changes the
+// configuration just before the command writes. The command must retry, and the other client's change must remain.
 func TestConfirmAndRollbackRetryAfterConcurrentWrite(t *testing.T) {
 	for _, line := range []string{"crm configure confirm", "crm -F configure undo"} {
 		t.Run(line, func(t *testing.T) {
@@ -114,8 +117,9 @@ func TestConfirmAndRollbackRetryAfterConcurrentWrite(t *testing.T) {
 	}
 }
 
-// A large patchset must not overwrite another client's concurrent change. The risk exists because cibadmin converts a
-// very large number of changes to one section into a replacement of the whole section.
+// This test checks that a large patchset does not overwrite another client's concurrent change. The risk exists
+// because of how cibadmin converts patchsets: if a patchset has very many changes to one section, cibadmin
+// replaces the whole section.
 func TestLargePatchKeepsConcurrentWrite(t *testing.T) {
 	var config, diff strings.Builder
 	for i := range 4600 {
@@ -126,7 +130,7 @@ func TestLargePatchKeepsConcurrentWrite(t *testing.T) {
 	patchset := `<diff format="2">` + diff.String() + "</diff>"
 	overtaken := &overtakenStore{Store: store, other: make(chan cib.Request, 1)}
 	overtaken.other <- cib.Request{Op: cib.OpCreate, Section: "resources", Data: []byte(`<primitive id="concurrent" class="lsb" type="x"/>`)}
-	// this first attempt may fail
+	// The first attempt coincides with the other client's write, so it is allowed to fail.
 	runOn(t, &startingDaemon{Store: overtaken, outdated: overtaken}, "cibadmin --patch -p", patchset)
 	wantText(t, runOvertaken(t, store, "cibadmin --patch -p", patchset), "concurrent", `"r0"`)
 }

@@ -27,8 +27,9 @@ func (s *busyStore) Do(ctx context.Context, req cib.Request) (cib.Result, error)
 	return s.Store.Do(ctx, req)
 }
 
-// Each command reads the CIB and then sends a patchset. Another client changes the CIB in between, and
-// that change must survive.
+// This test checks that commands do not overwrite concurrent changes. Each command reads the CIB and then sends a
+// patchset. Between the read and the patchset, another client changes the CIB. The other client's change must
+// still be in the CIB afterward.
 func TestCommandsKeepConcurrentChanges(t *testing.T) {
 	const config = `<configuration><resources><primitive id="db" class="lsb" type="x"><meta_attributes id="m">` +
 		`<nvpair id="p" name="priority" value="1"/></meta_attributes></primitive></resources>` +

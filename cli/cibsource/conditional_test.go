@@ -38,7 +38,10 @@ func optionsWith(pairs string) string {
 	return `<configuration><crm_config><cluster_property_set id="o">` + pairs + `</cluster_property_set></crm_config></configuration>`
 }
 
-// The tool crm_attribute repeats an update only if the conditional write certainly had no effect.
+// This test checks when crm_attribute repeats an update. The tool first tries a conditional write, which the
+// cluster accepts only if the local copy of the CIB was current. If the cluster refuses that write, the tool must
+// synchronize and send the update again. If the write failed but might have been applied, the tool must report the
+// error and must not repeat the update.
 func TestAttributeUpdateSynchronizesOnlyAfterRefusal(t *testing.T) {
 	direct := []cib.Op{cib.OpQuery, cib.OpModifyIfCurrent}
 	repeated := slices.Concat(direct, []cib.Op{cib.OpSync, cib.OpQuery, cib.OpModify})
@@ -67,7 +70,9 @@ func TestAttributeUpdateSynchronizesOnlyAfterRefusal(t *testing.T) {
 	}
 }
 
-// Neither the ID of an nvpair nor an error may come from an outdated copy of the CIB.
+// This test checks that crm_attribute updates the right nvpair when the local copy of the CIB is outdated. In one
+// case, the outdated copy has the nvpair under a different ID, and the tool must not use that ID. In the other
+// case, the outdated copy has two nvpairs with the same name, and the tool must not reject the name as ambiguous.
 func TestAttributeUpdateIgnoresOutdatedPairs(t *testing.T) {
 	for name, outdated := range map[string]string{
 		"another ID": `<nvpair id="a" name="x" value="old"/>`,

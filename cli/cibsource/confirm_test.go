@@ -25,12 +25,13 @@ func (s *countingStore) Do(ctx context.Context, req cib.Request) (cib.Result, er
 	return res, err
 }
 
-// An editing command must send a write even if the CIB already has the requested value. That value may
-// have been written without quorum or may not be on disk yet, and only an acknowledged write makes it
-// safe.
+// This test checks that an editing command sends a write even if the CIB already has the requested value. The
+// existing value might have been written without quorum, or might not be on disk yet. The value is safe only after
+// the cluster has acknowledged a later write.
 //
-// A read-only command must not send a write. This node's configuration may be outdated, and a write would make it
-// appear newer than those of the other nodes, so that it would replace them in a merge.
+// The test also checks that a read-only command sends no write. This node's configuration might be outdated, and a
+// write would make it appear newer than the other nodes' configurations. In a partition merge, the outdated
+// configuration would then replace the current one.
 func TestNoOpEditsSendEmptyWriteButQueriesDoNot(t *testing.T) {
 	const (
 		config = `<configuration><crm_config><cluster_property_set id="cib-bootstrap-options">` +

@@ -16,8 +16,9 @@ import (
 	"github.com/quorate/quorate/cli/cibsource"
 )
 
-// storeWithOutdatedDump returns a CIB and an earlier dump of it. Since the dump, a resource has started, a ticket has
-// been revoked, and the DC and the quorum have changed. The configuration is the same.
+// storeWithOutdatedDump returns a CIB store and an earlier dump of its CIB. After the dump was taken, a resource
+// started, a ticket was revoked, and the DC and the quorum state changed. The store and the dump have the same
+// configuration.
 func storeWithOutdatedDump(t *testing.T) (cib.Store, *etree.Element) {
 	t.Helper()
 	status := func(operation string, granted bool) string {
@@ -69,9 +70,9 @@ func TestStatusSectionOfDumpIsAppliedIfRequested(t *testing.T) {
 	wantText(t, result, `granted="true"`, `granted="false"`)
 }
 
-// Changing validate-with in an old dump of the CIB and applying the result must not restore the old DC or quorum
-// state. The risk exists because the request contains all attributes of the root element, with the values from the
-// dump.
+// This test checks that a schema change does not restore an old DC or quorum state. The user changes validate-with
+// in an old dump of the CIB and applies the result. The resulting request contains all attributes of the root
+// element, including the dump's outdated dc-uuid and have-quorum. These two values must be ignored.
 func TestSchemaChangeFromDumpKeepsClusterState(t *testing.T) {
 	for _, command := range []string{"--patch", "--modify"} {
 		t.Run(command, func(t *testing.T) {

@@ -72,7 +72,8 @@ func openFile(sys *cli.IO, path, user string) (*file, error) {
 	if err != nil {
 		return nil, exit.Errorf(exit.DataErr, "%s: %w", path, err)
 	}
-	// In the daemon's directory, cib.xml can lack the latest changes. Rewriting it without them would lose them.
+	// If the file is the cib.xml in the CIB daemon's directory, it might lack the latest changes, which the daemon
+	// logs separately. Read those changes too, because they would otherwise be lost when the file is rewritten.
 	if target, err := filepath.EvalSymlinks(path); err == nil && out.mode.IsRegular() && filepath.Base(target) == "cib.xml" {
 		if latest, err := disk.ReadLatest(filepath.Dir(target)); err == nil {
 			out.root = latest

@@ -13,8 +13,8 @@ import (
 
 func isWrite(req cib.Request) bool { return req.Op != cib.OpQuery && req.Op != cib.OpSync }
 
-// An overtakenStore simulates one concurrent writer. When it receives its first write, it applies
-// another client's write first.
+// An overtakenStore simulates one concurrent writer. Just before the store applies the first write from the
+// command under test, it applies a write from another client.
 type overtakenStore struct {
 	cib.Store
 	other chan cib.Request
@@ -29,8 +29,9 @@ func (s *overtakenStore) Do(ctx context.Context, req cib.Request) (cib.Result, e
 	return s.Store.Do(ctx, req)
 }
 
-// Another client changes the same element between a command's query and its write. Both changes
-// are acknowledged, so the CIB must have both.
+// This test checks that two concurrent changes to the same element are both kept. A command reads the CIB, another
+// client changes the element, and then the command writes its own change to the element. Both writes are
+// acknowledged, so the CIB must contain both changes.
 func TestCommandsPreserveConcurrentEditsToTheSameElement(t *testing.T) {
 	const (
 		config = `<configuration><resources><primitive id="db" class="lsb" type="x" description="old"/></resources>` +
@@ -64,8 +65,8 @@ func (s restrictedStore) Do(ctx context.Context, req cib.Request) (cib.Result, e
 	return s.Store.Do(ctx, req)
 }
 
-// ACLs limit the user in this test to one resource, which also hides the CIB's version numbers. The
-// user must still be able to edit that resource.
+// This test checks that a user can edit a resource when ACLs allow access to that resource only. Such a user
+// cannot see the CIB's version numbers either, and the edit must succeed in spite of that.
 func TestRestrictedUserCanEditElement(t *testing.T) {
 	store := restrictedStore{storeWith(t, `<configuration><crm_config><cluster_property_set id="o">`+
 		`<nvpair id="a" name="enable-acl" value="true"/></cluster_property_set></crm_config>`+

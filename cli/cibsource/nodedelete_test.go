@@ -8,8 +8,9 @@ import (
 	"testing"
 )
 
-// Deleting a lost node that has not been fenced requires confirmation. The node may still be running resources, and
-// after the deletion the cluster would start them on other nodes too.
+// This test checks that "crm node delete" requires confirmation for a node that was lost and has not been fenced.
+// The node might still be running resources. If the node were deleted, the cluster would start a second copy of
+// those resources on other nodes.
 func TestUnfencedNodeIsNotDeletedWithoutConfirmation(t *testing.T) {
 	for expected, refuses := range map[string]bool{"member": true, "down": false} {
 		store := storeWith(t, `<configuration><nodes><node id="1" uname="node1"/></nodes></configuration><status>`+
@@ -21,8 +22,9 @@ func TestUnfencedNodeIsNotDeletedWithoutConfirmation(t *testing.T) {
 	}
 }
 
-// Deleting a node that left the cluster in maintenance mode requires confirmation if the node had active services.
-// The node is not unclean, but its services are still running. Fence devices do not count as services.
+// This test checks that "crm node delete" requires confirmation for a node that left the cluster with active
+// resources while the cluster was in maintenance mode. Such a node is not unclean, but the resources are still
+// running on it. No confirmation is required if the only active resource is a fence device.
 func TestNodeThatLeftServicesRunningIsNotDeletedWithoutConfirmation(t *testing.T) {
 	for agent, refuses := range map[string]bool{`class="lsb" type="web"`: true, `class="stonith" type="fence_pdu"`: false} {
 		store := storeWith(t, `<configuration><crm_config><cluster_property_set id="o">`+

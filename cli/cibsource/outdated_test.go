@@ -29,8 +29,9 @@ import (
 	"github.com/quorate/quorate/internal/paths"
 )
 
-// A startingDaemon behaves like a cibd that has not yet synchronized with the others. It answers
-// queries from its outdated copy, and executes any other request only after the synchronization.
+// A startingDaemon behaves like a cibd that has not yet synchronized with the other nodes. At first it answers
+// queries from an outdated copy of the CIB. Any other kind of request makes it synchronize before it executes the
+// request.
 type startingDaemon struct {
 	cib.Store
 	outdated cib.Store
@@ -104,8 +105,8 @@ func runOn(t *testing.T, d *startingDaemon, line, input string) (string, int) {
 	return out.String(), code
 }
 
-// In these cases, the local copy of the CIB is outdated when the command starts. If the command
-// reports success, the cluster's CIB must contain the requested change.
+// This test checks that commands take effect even if the local copy of the CIB is outdated when they start. If a
+// command reports success, the cluster's CIB must contain the requested change.
 func TestCommandsTakeEffectEvenIfLocalCIBIsOutdated(t *testing.T) {
 	config := func(inner string) string { return "<configuration>" + inner + "</configuration>" }
 	pair := func(id, name, value string) string {
@@ -179,8 +180,8 @@ func TestReadOnlyCommandsDoNotWaitForOtherNodes(t *testing.T) {
 	}
 }
 
-// When partitions merge, the CIB requests that are in progress fail. A command retries once. If the
-// retry fails too, the command must report that nothing was changed.
+// This test checks that a command retries once if a partition merge interrupts its CIB request. A merge makes all
+// requests in progress fail. If the retry fails too, the command must report that nothing was changed.
 func TestCommandRetriesOnceAfterPartitionMerge(t *testing.T) {
 	const node = `<configuration><nodes><node id="1" uname="node1"/></nodes></configuration>`
 	for failures, want := range map[int32]string{1: "standby node node1", 2: "Nothing was changed"} {

@@ -12,9 +12,9 @@ import (
 	"github.com/quorate/quorate/cli/cibsource"
 )
 
-// A patchset that changes the configuration must raise the epoch, because other clients use the epoch to detect
-// changes. This holds even if the patchset specifies the old epoch for its result, as it does when it is computed
-// from an edited dump of the CIB.
+// This test checks that applying a patchset raises the epoch if the patchset changes the configuration. The
+// patchset in this test specifies the old epoch as its target version, like a patchset that was computed from an
+// edited dump of the CIB. The epoch must rise anyway, because other clients use the epoch to detect changes.
 func TestPatchThatChangesConfigurationRaisesEpoch(t *testing.T) {
 	store := storeWith(t, `<status><node_state id="1"/></status>`)
 	live, err := cibsource.Read(t.Context(), store)

@@ -31,9 +31,9 @@ func (s *mergingStore) Do(ctx context.Context, req cib.Request) (cib.Result, err
 	return s.outdated.Do(ctx, req)
 }
 
-// A command must take effect even if it appears to change nothing. Here the node's outdated CIB already has
-// target-role=Stopped, but another partition has since changed it to Started. After the partitions merge, the value
-// must be Stopped.
+// This test checks that a command takes effect even if it appears to change nothing. The local node's outdated CIB
+// has target-role=Stopped for the resource db, but another partition has changed the value to Started. The user
+// runs a command that stops db, and the partitions merge. Afterward, the value must be Stopped.
 func TestNoOpEditOnOutdatedCIBTakesEffectAfterPartitionMerge(t *testing.T) {
 	const stopped = `<configuration><resources><primitive id="db" class="lsb" type="x"><meta_attributes id="m">` +
 		`<nvpair id="r" name="target-role" value="Stopped"/></meta_attributes></primitive></resources></configuration>`

@@ -14,8 +14,9 @@ import (
 	"github.com/quorate/quorate/internal/ipc"
 )
 
-// File returns the CIB file that environment variables select instead of the live cluster,
-// or "". As in Pacemaker, CIB_shadow takes precedence over CIB_file.
+// File returns the path of the CIB file that the environment variable CIB_shadow or CIB_file selects. It returns
+// "" if neither is set, which means that the tool works on the live cluster. As in Pacemaker, CIB_shadow takes
+// precedence over CIB_file.
 func File(io *cli.IO) string {
 	if name := io.Env("CIB_shadow"); name != "" {
 		return Shadow(io, name)

@@ -10,8 +10,8 @@ import (
 	"github.com/quorate/quorate/cib"
 )
 
-// A new shadow copy must contain all acknowledged writes, even if this node's CIB is outdated. Committing the copy
-// replaces the whole configuration, so any missing write would be lost.
+// This test checks that a new shadow copy contains all acknowledged writes, even if this node's CIB is outdated.
+// Committing a shadow copy replaces the whole configuration, so a write that the shadow copy lacked would be lost.
 func TestShadowCopyContainsAcknowledgedWrites(t *testing.T) {
 	d := &startingDaemon{
 		Store:    storeWith(t, `<configuration><resources><primitive id="db" class="lsb" type="x"/></resources></configuration>`),

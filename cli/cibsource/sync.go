@@ -26,8 +26,8 @@ func Sync(ctx context.Context, store cib.Store, client string) error {
 		_, err = store.Do(ctx, req) // retry once, because a partition merge fails any request in progress
 	}
 	if e, ok := errors.AsType[*cib.Error](err); ok && (e.What == cib.OutcomeOpen || e.What == cib.OutcomeMade) {
-		// Replace the daemon's message. It speaks of a change that may have been applied, but Sync
-		// does not change anything.
+		// Replace the daemon's error message, which says that a change might have been applied. That would mislead
+		// the user, because Sync never changes anything.
 		return &cib.Error{Code: e.Code, Op: e.Op, What: cib.OutcomeLater, Msg: "Nothing was changed, because this node's CIB " +
 			"may be outdated or could not be stored: check that cibd runs on all nodes, and see crm_mon for failing disks"}
 	}
@@ -58,7 +58,8 @@ func ReadLatest(ctx context.Context, store cib.Store, client string) (*etree.Ele
 // quorum, and could be lost in a partition merge unless an acknowledged write follows it.
 //
 // The empty write is not part of [Sync], because read-only commands call Sync too. Any write makes the local CIB
-// appear newer, so a mere query could cause an outdated CIB to overwrite the other nodes' changes in a merge.
+// appear newer. If Sync sent a write, a mere query could make an outdated CIB win a partition merge, and the other
+// nodes' changes would be lost.
 func Confirm(ctx context.Context, store cib.Store, client string) error {
 	return sendPatch(ctx, store, client, emptyPatch())
 }

@@ -99,8 +99,8 @@ func shellQuote(s string) string {
 	return `"` + strings.NewReplacer(`\`, `\\`, `"`, `\"`, "$", `\$`, "`", "\\`").Replace(s) + `"`
 }
 
-// waitUsage is the help text of --wait. By default, a tool waits until a majority of the nodes
-// have the change, so that the change survives a crash of the other nodes.
+// waitUsage is the help text of --wait. By default, a tool waits until a majority of the nodes have the change, so
+// that the change survives even if all nodes outside that majority crash.
 const waitUsage = "How long to wait: no or local (until this node and a majority of the nodes have the change), or " +
 	"cluster (until all nodes have it)"
 
@@ -174,9 +174,9 @@ func isNew(ctx context.Context, store cib.Store, name string) bool {
 	return err == nil && len(have) == 0
 }
 
-// queryAttribute returns the values of the attribute on the node given on the command line. If a
-// resource agent calls the tool without a node, the default is the node that the agent acts for. For
-// other callers, the default is all nodes.
+// queryAttribute returns the attribute's values for the node that the command line names. If no node is named, it
+// normally returns the values for all nodes. However, if the caller is a resource agent, the default is the node
+// on which the agent's resource runs.
 func (f *attrdFlags) queryAttribute(ctx context.Context, io *cli.IO, store cib.Store) ([]cib.Attr, error) {
 	list, err := store.Attrs(ctx, f.name, "")
 	if err != nil {

@@ -186,8 +186,8 @@ func (f *attrFlags) execute(ctx context.Context, io *cli.IO, found *[]queryResul
 	if done, err := f.updateIfCurrent(ctx, io, store); done {
 		return err
 	}
-	// Bring the local copy of the CIB up to date, because the change depends on it. An update looks up
-	// the ID of its nvpair in that copy, and a deletion by pattern looks up the matching names.
+	// Bring the local copy of the CIB up to date, because the change is computed from that copy. An update needs
+	// the current ID of the nvpair, and a deletion with --pattern needs the current list of attribute names.
 	if f.scope != "status" && (f.isUpdate() || f.remove && f.pattern != "") {
 		if err := cibsource.Sync(ctx, store, "crm_attribute"); err != nil {
 			return operationError("crm_attribute", err)
@@ -233,7 +233,8 @@ func (f *attrFlags) resolve(io *cli.IO) error {
 	if _, err := parseWait("crm_attribute", f.wait); err != nil {
 		return err
 	}
-	// For compatibility, --type and --lifetime each accept the other's values.
+	// For compatibility, --type also accepts the values of --lifetime (reboot and forever), and --lifetime also
+	// accepts two values of --type (status and nodes).
 	if f.scope == "reboot" || f.scope == "forever" {
 		f.lifetime, f.scope = cmp.Or(f.lifetime, f.scope), ""
 	}
@@ -387,9 +388,10 @@ func (f *attrFlags) change(ctx context.Context, io *cli.IO, store cib.Store, roo
 	return nil
 }
 
-// updateIfCurrent updates an existing permanent attribute without waiting for [cibsource.Sync], which saves a round
-// through the cluster. It computes the change from the local copy of the CIB, and the cluster refuses the change if that
-// copy was outdated. If done is false, nothing was changed or printed, and the caller must synchronize and read again.
+// updateIfCurrent tries to update an existing permanent attribute without calling [cibsource.Sync] first. Skipping
+// Sync saves one round trip through the cluster. The change is computed from the local copy of the CIB, and the
+// cluster refuses the change if that copy was outdated. If the result done is false, nothing was changed or
+// printed, and the caller must synchronize and read the CIB again.
 func (f *attrFlags) updateIfCurrent(ctx context.Context, io *cli.IO, store cib.Store) (done bool, err error) {
 	if !f.isUpdate() || f.remove || f.pattern != "" || f.scope == "status" || f.scope == "tickets" {
 		return false, nil
@@ -417,8 +419,9 @@ func (f *attrFlags) updateRequest(root *etree.Element, place attrs.Place) cib.Re
 	}
 }
 
-// reportUpdate converts the error of an [attrFlags.updateRequest] write. If the write succeeded, it
-// warns about any other setting that overrides the new value.
+// reportUpdate handles the result of a write that [attrFlags.updateRequest] created. If the write failed,
+// reportUpdate returns the error in the tool's usual wording. If the write succeeded, it warns about any other
+// setting that overrides the new value.
 func (f *attrFlags) reportUpdate(io *cli.IO, root *etree.Element, place attrs.Place, err error) error {
 	if err != nil {
 		return f.updateError(io, place, err)
@@ -429,8 +432,8 @@ func (f *attrFlags) reportUpdate(io *cli.IO, root *etree.Element, place attrs.Pl
 	return nil
 }
 
-// confirm sends an empty write when --pattern matches no attribute and there is nothing else to write.
-// [cibsource.Confirm] explains why. Transient attributes do not need this write.
+// confirm sends an empty write. It is called if --pattern matches no attribute, so the command has nothing else to
+// write. [cibsource.Confirm] explains why the write is needed. For transient attributes, confirm does nothing.
 func (f *attrFlags) confirm(ctx context.Context, store cib.Store) error {
 	if f.scope == "status" {
 		return nil
@@ -481,8 +484,8 @@ func (f *attrFlags) warn(io *cli.IO, name string) {
 	}
 }
 
-// configuredName returns the name under which the CIB has the attribute. That differs from the requested name if a
-// cluster option is set only under a synonym.
+// configuredName returns the name under which the attribute is stored in the CIB. This is normally the requested
+// name. If the attribute is a cluster option that is set only under a synonym, the result is the synonym.
 func configuredName(root *etree.Element, place attrs.Place) string {
 	if place.Scope != attrs.ScopeCrmConfig || len(attrs.Find(root, place)) > 0 {
 		return place.Name

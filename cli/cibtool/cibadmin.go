@@ -272,9 +272,9 @@ func noConnection(err error) error {
 	return err
 }
 
-// checkNodeKnown returns an error unless the named node is in the CIB or is this host. All
-// nodes have the same CIB, so the local node can answer a request that is addressed to any
-// node.
+// checkNodeKnown checks that a name belongs to a node in the CIB or to this host, and returns an error otherwise.
+// No more is needed for a request that is addressed to that node: all nodes have the same CIB, so the local node
+// can answer the request.
 func checkNodeKnown(ctx context.Context, store cib.Store, name string) error {
 	root, err := cibsource.Read(ctx, store)
 	if err != nil {

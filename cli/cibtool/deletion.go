@@ -15,9 +15,10 @@ import (
 	"github.com/quorate/quorate/internal/quote"
 )
 
-// ownerDeletionWarning warns about deletions that remove more than the user may expect. If an XPath expression
-// selects an attribute, text or comment, the whole enclosing element is deleted. The result has one line for each
-// such element. These requests are allowed because Pacemaker 2 behaves the same way, and scripts may rely on that.
+// ownerDeletionWarning returns a warning if a deletion request would remove more than the user might expect. If
+// the request's XPath expression selects an attribute, text or a comment, the whole enclosing element is deleted.
+// The warning has one line for each element that is deleted in this way. Such requests are not rejected, because
+// Pacemaker 2 behaves the same way and scripts might rely on that behavior.
 func ownerDeletionWarning(ctx context.Context, store cib.Store, req cib.Request) string {
 	if req.XPath == "" || req.Op != cib.OpDelete && req.Op != cib.OpDeleteAll {
 		return ""

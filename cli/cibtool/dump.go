@@ -10,9 +10,10 @@ import (
 	"github.com/quorate/quorate/cli"
 )
 
-// withoutClusterState removes the status section and runtime attributes, such as dc-uuid, from a complete CIB that is
-// about to be merged into the live CIB. The input is normally an edited dump, so its status is outdated. Merging that
-// status could hide a running resource or grant a revoked ticket again.
+// withoutClusterState prepares a complete CIB for merging into the live CIB. It removes the status section and the
+// runtime attributes of the root element, such as dc-uuid. The input is normally an edited dump, so the status in
+// it is outdated. Merging the outdated status could make a running resource appear stopped, or could grant a
+// revoked ticket again.
 //
 // The input is returned unchanged if it is not a complete CIB, or if the user selected the status section with
 // --scope.

@@ -16,9 +16,10 @@ import (
 
 // attributeNode resolves a node name from the command line. It returns "" for the local node.
 //
-// The names "", "auto" and "localhost" are special. If a resource agent calls the tool, they mean the node that runs
-// the resource, which is read from the agent's environment. For a resource in a bundle with
-// container-attribute-target=host, they mean the bundle's host.
+// The names "", "auto" and "localhost" normally mean the local node. If a resource agent calls the tool, these
+// names mean the node on which the agent's resource runs, as given in the agent's environment variables. If that
+// resource is in a bundle and has container-attribute-target=host, these names mean the node that hosts the
+// bundle's container.
 func attributeNode(io *cli.IO, given string) string {
 	switch strings.ToLower(given) {
 	case "", "auto", "localhost":

@@ -68,9 +68,9 @@ func keepsEpochDespiteChange(diff *etree.Element) bool {
 	return false
 }
 
-// deletesMore reports whether converting a patchset has added deletions to it. That happens when the conversion
-// deletes an element and recreates it from the CIB that the tool read earlier. Applying the converted patchset would
-// then overwrite any concurrent change to the element.
+// deletesMore reports whether a converted patchset deletes an element that the original patchset does not delete.
+// The conversion sometimes expresses a change by deleting an element and recreating it, using the content that the
+// tool read earlier. Applying such a patchset would overwrite any concurrent change to the element.
 func deletesMore(converted, original *etree.Element) bool {
 	asked := map[string]bool{}
 	for change := range document.Children(original, "change") {

@@ -89,8 +89,9 @@ func withTimeout(ctx context.Context, seconds int) (context.Context, context.Can
 	return context.WithTimeout(ctx, time.Duration(seconds)*time.Second)
 }
 
-// closeInBackground closes a store without waiting. Shutting down a gRPC connection takes a few percent of a short
-// tool's run time, and the process usually exits first. No write is lost, because each call has already returned.
+// closeInBackground closes a store without waiting for the close to finish. For a short-lived tool, shutting down
+// the gRPC connection would take a few percent of the run time. The process usually exits before the connection is
+// closed. No write is lost, because every call to the store has already returned.
 func closeInBackground(store cib.Store) {
 	go func() { _ = store.Close() }()
 }

@@ -107,9 +107,9 @@ func (v view) peers() []peer {
 		peers = append(peers, p)
 	}
 	for e := range document.All(document.Section(v.Root, "resources"), "primitive") {
-		// Find heartbeat's ping nodes. "quorate convert" turned each one into a ping resource whose
-		// description is the ping node's name. The resource stores its result in a node attribute that
-		// is named after the resource's ID.
+		// Find heartbeat's ping nodes. "quorate convert" turned each ping node into a ping resource, and put the
+		// ping node's name into the resource's description. The resource stores the result of its pings in a node
+		// attribute whose name is the resource's ID.
 		if name := document.Get(e, "description"); name != "" && document.Get(e, "type") == "ping" {
 			p := peer{name: name, kind: "ping", state: "dead"}
 			if n := v.FindNode(v.self); n != nil && cmp.Or(n.Attrs[document.ID(e)], "0") != "0" {

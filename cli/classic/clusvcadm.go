@@ -25,8 +25,8 @@ import (
 
 const (
 	clusvcadmShort = "enable, disable and move services, as under rgmanager"
-	// moveTimeout limits the wait for a service to move. A move is a stop followed by a start, so the
-	// limit is longer than the two timeouts that "quorate convert" sets for those operations.
+	// moveTimeout limits the wait for a service to move. A move is a stop followed by a start, so the limit is
+	// longer than the sum of the stop and start timeouts that "quorate convert" sets.
 	moveTimeout  = 30 * time.Minute
 	pollInterval = 100 * time.Millisecond
 	// giveUpAfter is how long clusvcadm waits for an idle cluster to act on a command. After that

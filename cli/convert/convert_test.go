@@ -21,9 +21,8 @@ import (
 	"github.com/quorate/quorate/cli/convert/plan"
 )
 
-// convertArchive returns the result of converting the files in an archive on a simulated
-// machine with two networks. On the host "west", the host name resolves to a loopback
-// address, as it does on Debian.
+// convertArchive converts the files in a txtar archive on a simulated machine that has two networks, and returns
+// the plan. The host name "west" resolves to a loopback address, as a machine's own name does on Debian.
 func convertArchive(archive, host string) *plan.Plan {
 	dir := fstest.MapFS{
 		"ha.cf":       {Data: []byte("node east west\nbcast eth0\nauto_failback on\n")},
@@ -108,8 +107,9 @@ func show(t *testing.T, b *strings.Builder, p *plan.Plan, what string) {
 	}
 }
 
-// Nodes that are converted by different Quorate releases must derive the same key.
-// Otherwise they could not communicate.
+// This test checks that a given heartbeat secret always yields the same, fixed cluster key. The nodes of a cluster
+// might be converted by different Quorate releases, and they could not communicate if the releases derived
+// different keys.
 func TestClusterKeyDependsOnlyOnHeartbeatSecret(t *testing.T) {
 	key := convertArchive("-- authkeys --\n1 md5 old\nauth 2\n2  SHA1\tnew # since May\n", "").Key
 	if got, want := fmt.Sprintf("%.8x", key), "230e8b11678cd7f1"; got != want {

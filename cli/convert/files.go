@@ -23,9 +23,9 @@ type file struct {
 	mode fs.FileMode
 }
 
-// keyFile returns the cluster key file to install. It prefers the key from the conversion plan.
-// Its second choice is the existing key at path, which may have been copied from another node.
-// Its last resort is a new random key.
+// keyFile returns the cluster key file to install. If the conversion plan has a key, that key is used. Otherwise
+// keyFile keeps the existing key at path, which the user might have copied from another node. If that file does
+// not exist either, keyFile generates a random key.
 func keyFile(p *plan.Plan, path string) (file, error) {
 	f := file{path, p.Key, 0o400}
 	var err error

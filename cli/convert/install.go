@@ -29,9 +29,9 @@ import (
 // cibTimeout limits the time to load the CIB into a running cluster.
 const cibTimeout = time.Minute
 
-// checksumFile returns a file that lists the checksums of the old stack's configuration files. Only
-// root may read it, because the checksum of heartbeat's authkeys could be used to brute-force the
-// secret.
+// checksumFile returns a file that lists the checksums of the heartbeat or cman configuration files. Only root may
+// read the checksum file, because the checksum of heartbeat's authkeys could be used to brute-force the secret in
+// authkeys.
 func (c *conversion) checksumFile() file {
 	var sums []byte
 	for _, name := range []string{"ha.cf", "authkeys", "haresources", "cluster.conf"} {
@@ -42,9 +42,9 @@ func (c *conversion) checksumFile() file {
 	return file{c.io.Paths.Abs("/etc/corosync/converted.sha256"), sums, 0o600}
 }
 
-// isConfigured reports whether the node already has a corosync.conf. If the old stack's files have
-// changed since they were converted, it prints a warning. It does not convert them again, because
-// that would overwrite any changes made with crm.
+// isConfigured reports whether the node already has a corosync.conf. It also prints a warning if the heartbeat or
+// cman files have changed after they were converted. The changed files are not converted again, because a second
+// conversion would overwrite any changes made with crm.
 func (c *conversion) isConfigured() (bool, error) {
 	if _, err := os.Stat(c.io.Paths.CorosyncConf()); errors.Is(err, fs.ErrNotExist) {
 		return false, nil
@@ -108,8 +108,8 @@ func (c *conversion) installStopped(files []file, root *etree.Element) error {
 	// that a running cluster's CIB wins when the node joins. If the conversion replaces a CIB,
 	// increase admin_epoch, so that the new CIB wins over the other nodes' copies.
 	//
-	// With --at-start, a CIB without resources is treated as no CIB. The daemons create such a CIB if
-	// they start before the node is configured.
+	// With --at-start, an existing CIB that has no resources is treated as if the node had no CIB. The daemons
+	// create such an empty CIB if they start before the node is configured.
 	if data, err := os.ReadFile(path); err == nil {
 		if old, err := document.Parse(data); err == nil && (!c.atStart || hasResources(old)) {
 			admin, _, _ := document.Versions(old)

@@ -53,7 +53,7 @@ Typical usage:
 Quick start: corosync-qdevice-net-certutil -Q [-S ssh_command] [-C scp_command] -n Cluster qnetd_server node1 node2 ... nodeN
 `
 
-// A certutil holds the state of one run of either certificate tool.
+// A certutil holds the state of one run of corosync-qdevice-net-certutil or corosync-qnetd-certutil.
 type certutil struct {
 	io        *cli.IO
 	operation string

@@ -194,7 +194,8 @@ func (c *cmapctl) print(e messaging.CmapEntry) {
 	value := e.Value
 	switch e.Type {
 	case "bin":
-		// Print the same heading as corosync's tool, which omits the key if -q is given.
+		// Start the line in the same way as corosync's own corosync-cmapctl, which omits the key and the opening
+		// parenthesis if -q is given.
 		head := e.Key + " ("
 		if c.quiet {
 			head = ""

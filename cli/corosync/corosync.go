@@ -73,9 +73,9 @@ func testConfig(ctx context.Context, io *cli.IO, file string) int {
 	return exitOK
 }
 
-// Obstacle explains why this node cannot join a cluster, if the cause is a file such as corosync.conf
-// or the cluster key. The text describes the problem and its fix. It is empty if the files are valid
-// or if the user may not read them.
+// Obstacle checks the files that this node needs to join a cluster, such as corosync.conf and the cluster key. If
+// a file is missing or invalid, Obstacle returns a text that describes the problem and how to fix it. It returns
+// "" if the files are valid, or if the user has no permission to read them.
 func Obstacle(ctx context.Context, io *cli.IO) string {
 	file := io.Paths.CorosyncConf()
 	if _, err := os.Stat(file); errors.Is(err, os.ErrNotExist) {

@@ -73,8 +73,9 @@ func (k cmapKeys) timeText(key string) string {
 	return time.UnixMilli(k.millis(key).Milliseconds()).Format(time.DateTime)
 }
 
-// longestDelay finds the longest delay among the cmap keys PREFIX0.delay, PREFIX1.delay and so on. It
-// returns that key without the final "delay", such as "PREFIX1.", and the key's value.
+// longestDelay finds the longest delay among the cmap keys PREFIX0.delay, PREFIX1.delay and so on. The first
+// result is the name of the key with the longest delay, without the final word "delay", as in "PREFIX1.". The
+// second result is the delay.
 func (k cmapKeys) longestDelay(prefix string) (found string, delay time.Duration) {
 	for i := 0; k[fmt.Sprintf("%s%d.delay", prefix, i)] != ""; i++ {
 		key := fmt.Sprintf("%s%d.", prefix, i)
@@ -111,8 +112,9 @@ func tokenAdvice(k cmapKeys) string {
 		p("  The timeout is sufficient: at least %d ms is recommended, twice the longest delay.", least.Milliseconds())
 		return b.String()
 	}
-	// Work out which value of totem.token to recommend. That setting is the timeout for two nodes, and
-	// each further node adds to the effective timeout.
+	// Compute the value of totem.token to recommend. The configured value equals the effective timeout only in a
+	// cluster of up to two nodes. Each further node makes the effective timeout longer, so that extra time is
+	// subtracted from the recommendation.
 	file := k.millis("totem.token")
 	if file == 0 {
 		file = conf.DefaultToken

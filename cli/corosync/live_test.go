@@ -156,7 +156,7 @@ func TestBlackboxShowsAndReplaysTheRecording(t *testing.T) {
 	if code != 0 || !strings.Contains(out, " events matches the recording\n") {
 		t.Errorf("exit %d: %s%s", code, out, errs)
 	}
-	// The saved recording can be read without a running daemon.
+	// Check that a saved recording can be read without a running daemon.
 	state := filepath.Join(root, "var/lib/corosync")
 	if err := os.MkdirAll(filepath.Dir(state), 0o755); err != nil {
 		t.Fatal(err)

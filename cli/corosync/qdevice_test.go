@@ -133,7 +133,7 @@ Membership information
 	}
 }
 
-// awaitDeviceVotes waits until node 1 knows that the quorum device votes on both nodes.
+// awaitDeviceVotes waits until node 1 has learned that the quorum device gives its vote to both node 1 and node 2.
 func awaitDeviceVotes(t *testing.T, l *conformance.Lab) {
 	t.Helper()
 	w, err := l.Nodes[1].Bus.WatchCmap(t.Context(), "runtime.members.")
@@ -151,8 +151,9 @@ func awaitDeviceVotes(t *testing.T, l *conformance.Lab) {
 			keys[c.Entry.Key] = c.Entry.Value
 		}
 	}
-	// The messaging engine updates the cmap keys before it publishes the new quorum state. Call the engine once more
-	// to wait until it has done both.
+	// The messaging engine updates the cmap keys before it publishes the new quorum state, so the state might not
+	// be published yet. Make one more call to the engine, which returns only after the engine has published the
+	// state.
 	if err := l.Nodes[1].Healthy(t.Context()); err != nil {
 		t.Fatal(err)
 	}
@@ -204,7 +205,9 @@ func TestCertificateToolsFollowTheSameStepsAsCorosync(t *testing.T) {
 	}
 }
 
-// In this test, ssh and scp are scripts that log their arguments.
+// This test checks the commands that "corosync-qdevice-net-certutil -Q" runs to distribute the certificates. On
+// each host, temporary files must be kept in a private directory that mktemp creates. The test replaces ssh and
+// scp with scripts that log their arguments.
 func TestCertutilQuickStartKeepsFilesInPrivateDirectories(t *testing.T) {
 	dir := t.TempDir()
 	log := filepath.Join(dir, "log")

@@ -25,9 +25,9 @@ const (
 	serverCertutil = "corosync-qnetd-certutil"
 )
 
-// A quickStart uses a remote shell to create the certificates for a cluster and its qnetd
-// server. Files in transit are kept in directories that only root can access, because
-// anyone who could replace the files could choose whom the cluster trusts.
+// A quickStart uses a remote shell to create the certificates for a cluster and its qnetd server. While
+// certificate files are copied between machines, they are kept in directories that only root can access. An
+// attacker who could replace one of the files could make the cluster trust the attacker's certificate.
 type quickStart struct {
 	*certutil
 	localDir string            // the temporary directory on this machine

@@ -9,9 +9,10 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// warnOfLowExpectedVotes prints a warning if setting the expected votes with -e could allow two
-// quorate partitions. That is the case if -e lowered the value while nodes were absent, or if -e may
-// have made an inquorate partition quorate. The argument is the quorum state before the change.
+// warnOfLowExpectedVotes prints a warning if setting the expected votes with -e could allow two quorate
+// partitions. This risk exists in two cases. In the first, -e lowered the value while some nodes were absent. In
+// the second, this partition was inquorate, and the new value might have made it quorate. The argument is the
+// quorum state before the change.
 func (q *quorumtool) warnOfLowExpectedVotes(before messaging.QuorumView) {
 	isAbsent := func(n messaging.Node) bool { return !n.Member }
 	lowered := q.expected < before.ExpectedVotes
@@ -22,9 +23,9 @@ func (q *quorumtool) warnOfLowExpectedVotes(before messaging.QuorumView) {
 	}
 }
 
-// warnOfChangedVotes prints a warning if setting a node's votes with -v could allow two quorate
-// partitions. That is the case if the number of votes changed, or if this partition was inquorate. The
-// argument is the quorum state before the change.
+// warnOfChangedVotes prints a warning if setting a node's votes with -v could allow two quorate partitions. This
+// risk exists if -v changed the node's number of votes, or if this partition was inquorate. The argument is the
+// quorum state before the change.
 func (q *quorumtool) warnOfChangedVotes(before messaging.QuorumView) {
 	for _, n := range before.Nodes {
 		if uint32(n.ID) == q.node && (n.Votes != q.votes || !before.Quorate) {

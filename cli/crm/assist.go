@@ -12,8 +12,9 @@ import (
 	"github.com/quorate/quorate/cli/crm/grammar"
 )
 
-// standaloneAssistLevel returns the variant of the "assist" level that users enter from the top level.
-// No configure session is open there, so this variant opens one on entry and commits it on exit.
+// standaloneAssistLevel returns the variant of the "assist" level that users enter from the top level of the
+// shell. No configure session is open at the top level. This variant therefore opens a session when the user
+// enters the level, and commits the session when the user leaves.
 func standaloneAssistLevel() *level {
 	l := assistLevel()
 	l.enter, l.leave = (*shell).beginConfigure, (*shell).endConfigure

@@ -26,7 +26,7 @@ import (
 // findings holds the errors and warnings from checking a configuration.
 type findings struct{ errors, warnings []string }
 
-// without removes from f every error and warning that the other findings also contain.
+// without returns f without the errors and warnings that also appear in the argument.
 func (f findings) without(other findings) findings {
 	known := func(list []string) func(string) bool { return func(s string) bool { return slices.Contains(list, s) } }
 	return findings{
@@ -131,9 +131,9 @@ func (f findings) with(other findings) findings {
 func verify(ctx context.Context, sh *shell, _ []string) error {
 	conf := sh.session.conf
 	f := checkDocument(conf.Root()).with(sh.checkAgents(ctx, conf, conf.ChangedIDs()))
-	// Check the unchanged primitives against their agents too, but report their errors only as
-	// warnings. Such errors are already committed, and must not break scripts that run "crm configure
-	// verify".
+	// Also check the unchanged primitives against their agents' metadata, but report any errors only as warnings.
+	// These errors are in the configuration that is already committed, and they must not make "crm configure
+	// verify" fail in existing scripts.
 	old := sh.checkAgents(ctx, conf, sh.ids(ctx, isPrimitive)).without(f)
 	for _, w := range slices.Concat(f.warnings, old.errors, old.warnings) {
 		sh.warn("%s", w)

@@ -49,8 +49,8 @@ func (e *hostCommand) enableSBD(ctx context.Context, o *sbdOptions) error {
 		return err
 	}
 	if len(o.devices) > 0 {
-		// The fence device has a random delay, so that two partitioned nodes are unlikely
-		// to reset each other.
+		// Give the fence device a random delay. If two nodes lose contact and try to fence each other, they are
+		// then unlikely to both be reset.
 		const device = "primitive stonith-sbd stonith:fence_quorate_sbd params pcmk_delay_max=15s op monitor interval=1h"
 		if err := e.sh.addService(ctx, device, e.sh.force); err != nil {
 			return err

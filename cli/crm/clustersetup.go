@@ -140,7 +140,7 @@ func (e *hostCommand) remove(ctx context.Context, args []string) error {
 		return e.runPlan(ctx, plan, err)
 	}
 	if others := e.otherNodes(nodes); len(others) < len(nodes) {
-		// Remove the local node last, because the other removals read its corosync.conf.
+		// Remove the local node last, because the local corosync.conf is needed to remove the other nodes.
 		nodes = append(others, e.Fleet.Self)
 	}
 	for _, n := range nodes {

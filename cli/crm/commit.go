@@ -42,9 +42,10 @@ type commitMode struct {
 }
 
 func commit(ctx context.Context, sh *shell, args []string) error {
-	// A script normally commits its pending changes when it ends. Turn that off if this command has any option
-	// besides "force" and "replace". This must happen before the options are validated, or a script with a mistyped
-	// --dry-run would end up committing its changes.
+	// When a script ends, the shell normally commits the pending changes. Disable this automatic commit if the
+	// commit command has any option other than "force" and "replace". Do so before validating the options.
+	// Otherwise a mistyped --dry-run would be rejected, and the script would still commit its changes when it
+	// ends.
 	careful, _ := takeWord(args, "force", "--force", "replace", "--replace")
 	sh.session.noAutoCommit = len(careful) > 0 && sh.hasPendingChanges()
 	args, err := sh.checkArguments(&command{name: "commit", usage: commitUsage}, args)
@@ -90,8 +91,8 @@ func commit(ctx context.Context, sh *shell, args []string) error {
 // confirmEdits sends an empty write if the user ran editing commands that left the configuration unchanged.
 // [cibsource.Confirm] explains why the write is needed.
 //
-// It returns false if a real commit is needed instead. That is the case if the session has changes, or if the
-// cluster's current values differ from those that the user entered.
+// confirmEdits returns false if a real commit is needed instead of the empty write. A real commit is needed if the
+// session has changes, or if the cluster's current values differ from the values that the user entered.
 func (sh *shell) confirmEdits(ctx context.Context) (settled bool, err error) {
 	s := sh.session
 	if s.conf.Changed() || !s.edited {
@@ -212,8 +213,8 @@ func sameConfiguration(a, b *etree.Element) bool {
 	return a == b || a != nil && b != nil && document.Equal(a, b)
 }
 
-// reviewChanges checks the changes and shows their effect on the cluster. In an interactive session it asks
-// for confirmation if they affect a running resource.
+// reviewChanges checks the changes and shows their effect on the cluster. In an interactive session, it asks for
+// confirmation if the changes affect a running resource.
 func (sh *shell) reviewChanges(ctx context.Context, conf *config.Config, mode commitMode) error {
 	if sh.interactive || mode.dry || mode.undoes {
 		for _, line := range conf.Diff(sh.isHidden) {
@@ -269,9 +270,9 @@ func (sh *shell) sendChanges(ctx context.Context, now, next *etree.Element) erro
 	if !sameConfiguration(now, newer) {
 		return errConcurrentChange
 	}
-	// The patch was rejected only because a status update increased the CIB's version. That happens
-	// all the time on a busy cluster. Resend the patch so that it requires only the configuration's
-	// version to match.
+	// The patch was rejected only because a status update increased the CIB's version, which happens all the time
+	// on a busy cluster. Send the patch again with a weaker condition: the version of the configuration must
+	// match, but the version of the status is ignored.
 	patch.IgnoreStatusVersion(diff, newer)
 	if err := sh.sendPatch(ctx, diff); exit.Of(err) != exit.Old {
 		return err

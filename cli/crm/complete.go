@@ -66,7 +66,7 @@ func (sh *shell) complete(ctx context.Context, line string) []string {
 		if c.level != nil || !slices.Contains(list, "cd") {
 			names = append(names, c.name)
 		}
-		// Offer the command's aliases only if its main name is not already a match for what the user
+		// Offer the command's aliases only if the command's main name does not start with the text that the user
 		// has typed.
 		if !strings.HasPrefix(c.name, begun) {
 			names = append(names, c.aliases...)
@@ -232,9 +232,9 @@ func parameterNames(list []metadata.Parameter) []string {
 	return out
 }
 
-// completeResource lists the resource IDs to offer as a command's argument. It omits the resources on
-// which the command would have no effect: those that are already enabled and running for "start", and
-// those that are already disabled for "stop".
+// completeResource lists the resource IDs to offer as a command's argument. It omits the resources on which the
+// command would have no effect. For "start", it omits the resources that are already enabled and running. For
+// "stop", it omits the resources that are already disabled.
 func (sh *shell) completeResource(ctx context.Context, command string) []string {
 	ids := sh.ids(ctx, isResource)
 	if command != "start" && command != "stop" {

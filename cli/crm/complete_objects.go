@@ -57,8 +57,8 @@ func (sh *shell) completeDefinition(ctx context.Context, kind string, args []str
 // completeDefinitionHead lists the completions for word n in the head of a definition. The head is
 // the part before any clause, such as "primitive web apache".
 func (sh *shell) completeDefinitionHead(ctx context.Context, kind string, n int, begun string) []string {
-	// pick takes one list of completions for each word position, and returns the list for position n.
-	// Positions past the end get the last list.
+	// pick takes one list of completions for each word position, and returns the list for position n. If there are
+	// not enough lists, it returns the last one.
 	pick := func(lists ...[]string) []string { return lists[min(n, len(lists)-1)] }
 	resources := func(afterColon []string, more ...string) []string {
 		if id, _, ok := strings.Cut(begun, ":"); ok {

@@ -28,11 +28,11 @@ type session struct {
 	// noAutoCommit disables the commit that normally happens when a script ends with pending changes.
 	// It is set if "commit --dry-run" or "commit --confirm" leaves changes pending.
 	noAutoCommit bool
-	// awaitsConfirmation is true if the session's configuration includes a commit that awaits
-	// confirmation. The cluster may roll that commit back at any time.
+	// awaitsConfirmation is true if the session's configuration includes the changes of a "commit --confirm" that
+	// has not been confirmed yet. The cluster might roll those changes back at any time.
 	awaitsConfirmation bool
-	// upToDate is true if the session's copy is known to have included every acknowledged CIB write at
-	// the time it was read.
+	// upToDate is true if the session's copy of the CIB was read after a successful synchronization. The copy then
+	// contained every write that the cluster had acknowledged at that time.
 	upToDate bool
 	// The edited flag is true if an editing command has succeeded since the last commit. It is true
 	// even if the command did not change anything.
@@ -196,10 +196,10 @@ func (sh *shell) beginConfigure(ctx context.Context) error {
 // sessionSyncTimeout limits how long the start of a session waits for the other nodes.
 const sessionSyncTimeout = 2 * time.Second
 
-// loadSessionBase reads the CIB for a new session, and reports whether the result is known to be up to
-// date. It waits briefly for the other nodes and then falls back to this node's copy, which is good
-// enough for viewing. If crm is running a single command, it does not wait at all; editSession waits
-// later if that command makes a change.
+// loadSessionBase reads the CIB for a new session, and reports whether the result is known to be up to date. It
+// waits briefly for this node's CIB to synchronize with the other nodes. If the wait fails, it returns this node's
+// copy as it is, which is good enough for viewing. If crm is running a single command from its command line,
+// loadSessionBase does not wait at all. In that case editSession waits later, if the command makes a change.
 func (sh *shell) loadSessionBase(ctx context.Context) (root *etree.Element, upToDate bool, err error) {
 	if !sh.oneShot {
 		brief, cancel := context.WithTimeout(ctx, sessionSyncTimeout)
@@ -212,9 +212,9 @@ func (sh *shell) loadSessionBase(ctx context.Context) (root *etree.Element, upTo
 	return root, false, err
 }
 
-// editSession runs a command that edits the session's configuration. If the session's copy may be
-// outdated, or the configuration has changed since it was read, editSession updates the copy first.
-// Otherwise an edit could appear to change nothing, and would never be committed.
+// editSession runs a command that edits the session's configuration. It first updates the session's copy of the
+// CIB if the copy might be outdated, or if another client has changed the configuration in the meantime. On an
+// outdated copy, an edit could appear to change nothing, and the edit would then never be committed.
 //
 // If the confirm flag is set, the next commit sends a write even if the edit changed nothing.
 func (sh *shell) editSession(ctx context.Context, confirm bool, edit func() error) error {
@@ -274,8 +274,8 @@ func (sh *shell) rebaseSessionOn(now *etree.Element) {
 	_, sh.session.awaitsConfirmation = trial.Pending(now)
 }
 
-// tryRebase rebases the uncommitted changes onto a newer CIB and returns the result. If they conflict
-// with that CIB, it returns its input unchanged, so that a later commit reports the conflicts.
+// tryRebase rebases the uncommitted changes in conf onto a newer CIB and returns the result. If the changes
+// conflict with the newer CIB, tryRebase returns conf unchanged, so that a later commit reports the conflicts.
 func tryRebase(conf *config.Config, now *etree.Element) *config.Config {
 	if next, conflicts := conf.Rebase(trial.Without(now)); len(conflicts) == 0 {
 		return next
@@ -343,8 +343,9 @@ func remove(ctx context.Context, sh *shell, args []string) error {
 	if len(args) == 0 || slices.ContainsFunc(args, func(a string) bool { return strings.HasPrefix(a, "-") }) {
 		return errors.New("delete: expected the ids of objects: delete [--force] ID…")
 	}
-	// Stop all resources before deleting anything. A stop can change the resource's clone or group, which would conflict
-	// with an earlier deletion of that object.
+	// Stop all the resources before deleting any object. Stopping a resource can write to the clone or group that
+	// contains it. If the session had already deleted that clone or group, the write would conflict with the
+	// deletion.
 	var wrong []error
 	var stopped []string
 	active := sh.currentlyActive(ctx, args)
@@ -364,7 +365,8 @@ func remove(ctx context.Context, sh *shell, args []string) error {
 	return errors.Join(wrong...)
 }
 
-// ensureStopped stops the services that would be deleted with an object. Without force, it returns an error instead.
+// ensureStopped makes sure that deleting an object does not delete a running resource. If such a resource is
+// running and force is true, ensureStopped stops the resource. If force is false, it returns an error.
 func (sh *shell) ensureStopped(ctx context.Context, id string, active, force bool) error {
 	conf := sh.session.conf
 	if users := conf.TemplateUsers(id); len(users) > 0 { // deleting a template also deletes the primitives that use it
@@ -395,8 +397,8 @@ func (sh *shell) currentlyActive(ctx context.Context, ids []string) []string {
 		return ran
 	}
 	runs := filterActive(now, conf, ids)
-	// If a resource has stopped since the session began, someone may have changed its target-role. Rebase the session
-	// now, so that the commit does not report that change as a conflict.
+	// If a resource has stopped after the session began, another client might have changed the resource's
+	// target-role. Rebase the session here, so that the commit does not report the new target-role as a conflict.
 	if len(runs) < len(ran) {
 		sh.session.conf = tryRebase(conf, now)
 	}
@@ -465,7 +467,8 @@ func (sh *shell) send(ctx context.Context, req cib.Request) error {
 	})
 }
 
-// withCIB calls a function with the CIB in use, and converts its error into the shell's message.
+// withCIB opens the CIB that the shell is working on, and passes the store to f. If f fails, withCIB converts the
+// error to Pacemaker's message and exit code.
 func (sh *shell) withCIB(f func(cib.Store) error) error {
 	store, err := cibsource.Open(ioForTool(sh.io, "crm"))
 	if err != nil {

@@ -96,7 +96,8 @@ func (sh *shell) parseOptions(args []string) (commandLine, error) {
 	flags.Func("timeout", "", sets("wait-timeout"))
 	flags.FuncP("opt", "o", "", func(text string) error {
 		name, v, _ := strings.Cut(text, "=")
-		// Only warn about an unknown option, because scripts written for crmsh may use it.
+		// An unknown option causes a warning instead of an error, because scripts that were written for crmsh
+		// might use options that this shell lacks.
 		if _, err := optionNamed(name); err != nil {
 			sh.io.Errorf("WARNING: %s\n", err)
 			return nil

@@ -53,9 +53,9 @@ func topicNames() []string {
 	return out
 }
 
-// findCommand looks up the command in a line such as "configure show web". It returns the command, its
-// arguments, and a copy of the shell that is in the command's level. The shell itself does not change
-// levels. If the line contains only level names, the command is nil.
+// findCommand looks up the command in a line such as "configure show web". It returns a copy of the shell, the
+// command, and the command's arguments. The copy has entered the level to which the command belongs; the original
+// shell stays in its current level. If the line contains only level names, the returned command is nil.
 func (sh *shell) findCommand(list []string) (there *shell, c *command, args []string, err error) {
 	there = &shell{io: sh.io, levels: slices.Clone(sh.levels), session: sh.session, prefs: sh.prefs, agents: sh.cachedAgents()}
 	for i, w := range list {
@@ -108,8 +108,8 @@ func (sh *shell) helpFor(args []string) (string, error) {
 	return helpOn(there.currentLevel(), c), nil
 }
 
-// helpFromOtherLevels returns the help for a name that the current level does not know. It searches
-// the commands of all levels, and then the cluster options.
+// helpFromOtherLevels returns the help for a name that is not a command of the current level. It searches the
+// commands of all levels, and then the cluster options.
 func helpFromOtherLevels(args []string) string {
 	var found []string
 	for _, above := range topLevel().commands {

@@ -17,8 +17,9 @@ import (
 	"github.com/quorate/quorate/internal/bzip2"
 )
 
-// savedReport writes a report in which web, a member of the group site, is stopped at first and
-// starts a minute later. The nodes' logs use different time zones.
+// savedReport writes an unpacked crm_report archive and returns its directory. In the report, the resource "web"
+// is a member of the group "site". The resource is stopped at first, and starts a minute later. The logs of the
+// two nodes use different time zones.
 func savedReport(t *testing.T) string {
 	t.Helper()
 	input := func(at int, role string) string {

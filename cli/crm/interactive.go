@@ -119,14 +119,15 @@ func (p *prompter) line(prompt string) (string, error) {
 		if p.plain != nil {
 			_ = p.plain.ApplyMode()
 		}
-		// A new buffered reader for each line does not lose input. A terminal delivers one line per
-		// read, so the buffer never holds more than this line.
+		// Creating a new buffered reader for each line is safe. A terminal delivers one line per read, so no
+		// further input is left in the buffer when the reader is discarded.
 		text, err = bufio.NewReader(os.Stdin).ReadString('\n')
 	}
 	return strings.TrimSuffix(text, "\n"), err
 }
 
-// readAnswer asks a question on the terminal when the shell is running a single command.
+// readAnswer prints a question and reads the answer from standard input. It is used when crm runs a single command
+// from its command line.
 func (sh *shell) readAnswer(ctx context.Context, question string) string {
 	sh.io.Errorf("%s", question)
 	answer := make(chan string, 1)

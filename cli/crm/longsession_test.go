@@ -11,8 +11,9 @@ import (
 	"github.com/quorate/quorate/cli/crm/grammar"
 )
 
-// An edit must take effect even if it only reverts another client's change. For example, a session reads value A,
-// another client changes it to B, and the user sets it to A in the session. After the commit, the value must be A.
+// This test checks that an edit takes effect even if it only reverts another client's change. For example, a
+// configure session reads a setting with the value A. Another client then changes the setting to B. The user sets
+// it to A in the session and commits. Afterward, the value must be A.
 func TestEditTakesEffectAfterAnotherClientsChange(t *testing.T) {
 	for _, c := range []struct{ theirs, own, want string }{
 		{"set o.stonith-enabled no", "set o.stonith-enabled false", "stonith-enabled=false"},

@@ -102,13 +102,15 @@ type move struct {
 	force                bool
 }
 
-// prefers reports whether the command writes the constraint with the given ID as its preference.
+// prefers reports whether id names the cli-prefer constraint that this command writes. Only a "move" to a named
+// node writes such a constraint.
 func (m move) prefers(id string) bool {
 	return m.verb == "move" && m.node != "" && id == "cli-prefer-"+m.resource
 }
 
-// mayBan reports whether the command may write the ban with the given ID. Unless it bans a named node, it can ban only the
-// node that the resource runs on, which is not known here.
+// mayBan reports whether id names a cli-ban constraint that this command might write. A "ban" with a node name
+// bans exactly that node. A command without a node name, or a forced "move", bans the node on which the resource
+// is running. That node is not known here, so in these cases mayBan accepts a ban of the resource on any node.
 func (m move) mayBan(id string) bool {
 	node, isBan := strings.CutPrefix(id, "cli-ban-"+m.resource+"-on-")
 	if m.verb == "ban" && m.node != "" {
@@ -117,8 +119,9 @@ func (m move) mayBan(id string) bool {
 	return isBan && (m.node == "" || m.force)
 }
 
-// constraintsOfMove returns the constraints that a move has just written. The last argument is
-// the configuration from before the move, which is used to exclude older bans.
+// constraintsOfMove returns the constraints that a "move" or "ban" command has just written. The last argument is
+// the configuration as it was before the command. Bans that already existed in that configuration are left out of
+// the result.
 func (sh *shell) constraintsOfMove(ctx context.Context, m move, before *config.Config) ([]*etree.Element, error) {
 	root, err := sh.loadCIB(ctx)
 	if err != nil {
@@ -133,9 +136,9 @@ func (sh *shell) constraintsOfMove(ctx context.Context, m move, before *config.C
 	return own, nil
 }
 
-// endMove implements the --once option of a move. It waits for the move to finish and then removes the
-// given constraints, except those that someone else has changed in the meantime. If resources would move
-// again without the constraints, endMove keeps them and returns an error.
+// endMove implements the --once option of a move. It waits for the move to finish and then removes the given
+// constraints. It does not remove a constraint that another client has changed in the meantime. If removing the
+// constraints would make resources move again, endMove keeps all the constraints and returns an error.
 func (sh *shell) endMove(ctx context.Context, id string, own []*etree.Element) error {
 	if err := sh.waitUntilIdle(ctx); err != nil {
 		return fmt.Errorf("the move of %s has not finished; its constraint stays until you run 'crm resource clear "+

@@ -36,8 +36,9 @@ func (sh *shell) printForecast(conf *config.Config) (disturbs bool) {
 	return f.Disturbs
 }
 
-// awaitAndExplain runs after a configuration change. It waits for the cluster if the "wait"
-// option is set. It then explains why any affected resource that should be running is stopped.
+// awaitAndExplain runs after a configuration change. If the shell's "wait" option is set, it waits until the
+// cluster is idle. It then looks for resources that the change affects and that are stopped although they should
+// be running, and prints the reason for each.
 func (sh *shell) awaitAndExplain(ctx context.Context, ids []string) error {
 	err := sh.waitIfRequested(ctx)
 	conf := sh.configuration(ctx)
@@ -45,7 +46,7 @@ func (sh *shell) awaitAndExplain(ctx context.Context, ids []string) error {
 		return err
 	}
 	if sh.interactive && !sh.wait && sh.isLive() {
-		// A timeout is not an error, because a resource may just be slow to start.
+		// Ignore a timeout of this wait, because a resource might just be slow to start.
 		_, _ = sh.runToolQuietly(ctx, "crm_resource", "--wait", "--timeout", briefWait)
 	}
 	if now, err := sh.loadCIB(ctx); err == nil {

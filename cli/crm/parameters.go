@@ -165,9 +165,9 @@ func checkRequired(conf *config.Config, o grammar.Object, m *metadata.Agent) []e
 	return wrong
 }
 
-// parametersOf returns the names of a resource's parameters, including those inherited from its
-// template and its parents. It does not follow id-refs. The second result is true if there is an
-// id-ref, so that the list may be incomplete.
+// parametersOf returns the names of a resource's parameters, including the parameters that it inherits from its
+// template and its parents. It does not follow id-refs. The second result is true if parametersOf found an id-ref,
+// in which case some names might be missing.
 func parametersOf(conf *config.Config, e *etree.Element) (given map[string]bool, foreign bool) {
 	given = map[string]bool{}
 	from := []*etree.Element{e}

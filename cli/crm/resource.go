@@ -234,8 +234,8 @@ func (sh *shell) writeMeta(ctx context.Context, ids []string, name, val string) 
 		found, err := conf.Resources(ids)
 		for _, e := range found {
 			if above := e.Parent(); above.Tag == "clone" || above.Tag == "master" {
-				// Set the attribute on the clone, because users think of a clone and its child as one
-				// resource.
+				// The resource is the child of a clone. Set the attribute on the clone instead, because users
+				// think of a clone and its child as one resource.
 				e = above
 			}
 			if (val == "Promoted" || val == "Unpromoted") && !promotable(conf.Base(), document.ID(e)) {
@@ -390,7 +390,9 @@ func filterActive(root *etree.Element, conf *config.Config, ids []string) []stri
 	if err != nil {
 		return nil
 	}
-	// The instances of a clone have numbered IDs, and a bundle runs a container even if it has no primitive.
+	// Collect the IDs of all active resources. Remove the instance number from the ID of a clone instance, so that
+	// the ID matches the configuration. Bundles are included, because a bundle runs a container even if it has no
+	// primitive.
 	active := map[string]bool{}
 	var visit func([]*status.Resource)
 	visit = func(list []*status.Resource) {

@@ -11,9 +11,10 @@ import (
 	"github.com/quorate/quorate/cli/crm/grammar"
 )
 
-// A commit must not silently drop an edit that appeared to change nothing. Here the user sets a value that the
-// session's copy already has, but the cluster's value is different. This can happen if the copy was read without
-// quorum. The commit must fail or, if it is forced, write the user's value.
+// This test checks that a commit does not silently drop an edit that appeared to change nothing. The user sets a
+// value that the session's copy of the CIB already has, but the cluster has a different value. This can happen if
+// the session's copy was read without quorum. A normal commit must fail, and a forced commit must write the user's
+// value.
 func TestCommitDoesNotDropEditThatLookedLikeNoOp(t *testing.T) {
 	const (
 		theirs   = "set o.stonith-enabled no"

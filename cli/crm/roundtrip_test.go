@@ -14,7 +14,7 @@ import (
 	"github.com/quorate/quorate/cli/crm/words"
 )
 
-// running returns a fixture whose cluster has the given objects, and has started their resources.
+// running returns a fixture in which the given objects are configured and the resources among them are running.
 func running(t *testing.T, objects string) *fixture {
 	t.Helper()
 	d := newFixture(t)
@@ -89,8 +89,8 @@ xml <clone id="k"><meta_attributes id="m"><!-- needs XML --></meta_attributes><m
 	}
 }
 
-// The user saves the configuration to a file, adds a cluster property, and loads the file again. This must not affect
-// the running resources.
+// This test checks that loading a saved configuration does not affect running resources. The user saves the
+// configuration to a file, adds a cluster property to the file, and loads the file.
 func TestLoadingASavedFileLeavesResourcesAlone(t *testing.T) {
 	const svc = "primitive a ocf:test:svc\n"
 	for name, c := range map[string]struct{ objects, keeps string }{

@@ -162,9 +162,9 @@ func rsctest(ctx context.Context, sh *shell, args []string) error {
 	return nil
 }
 
-// ensureStopped returns an error unless it is safe to test the primitives. The live cluster must not
-// be running them or be allowed to start them. A monitor must also find them stopped on each of the
-// given nodes.
+// ensureStopped returns an error unless it is safe to test the primitives. Each primitive must be inactive in the
+// live cluster, and the cluster must not be allowed to start it. In addition, ensureStopped runs each primitive's
+// monitor action on each of the given nodes, and the result must be "not running".
 func (b *agentRunner) ensureStopped(ctx context.Context, ids, nodes []string) error {
 	c, err := (&shell{io: cibsource.Real(b.sh.io)}).loadCluster(ctx, true)
 	if err != nil {

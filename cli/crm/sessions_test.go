@@ -36,7 +36,8 @@ const twoNodes = `<cib validate-with="pacemaker-3.9" admin_epoch="0" epoch="1" n
 <node_state id="1" uname="alpha" in_ccm="true" crmd="online" join="member" expected="member"/>
 <node_state id="2" uname="beta" in_ccm="true" crmd="online" join="member" expected="member"/></status></cib>`
 
-// A fixture is a shell with the real tools, a CIB in a file and the agent ocf:test:svc.
+// A fixture is a shell for tests. The shell runs the real tools, works on a CIB in a file, and has one resource
+// agent installed, ocf:test:svc.
 type fixture struct {
 	t     *testing.T
 	io    *cli.IO
@@ -167,7 +168,8 @@ func TestRsctestStopsResourcesInReverseOrder(t *testing.T) {
 	}
 }
 
-// A commit must not overwrite a change that was made during its confirmation prompt.
+// This test checks that a commit does not overwrite a change that another client makes while the shell is waiting
+// for the user to confirm the commit.
 func TestCommitDetectsChangesMadeWhileItAsksForConfirmation(t *testing.T) {
 	d := newFixture(t)
 	d.step("given", "primitive a ocf:test:svc port=1")
@@ -224,8 +226,9 @@ func TestHelpPagesAreReachableAndTheirExamplesParse(t *testing.T) {
 	}
 }
 
-// Handlers assume that their arguments match their usage lines, so this test runs each handler with
-// random arguments that the usage line accepts.
+// This test checks that no command panics, whatever its arguments are. Each handler assumes that its arguments
+// match the command's usage line. The test therefore builds random arguments from the words that the usage line
+// allows, mixed with a few arbitrary words.
 func TestCommandsDoNotPanicOnAnyArguments(t *testing.T) {
 	d := newFixture(t)
 	t.Chdir(t.TempDir())

@@ -144,8 +144,9 @@ func (sh *shell) runCommand(ctx context.Context, c *command, args []string) (err
 		}
 	}
 	if c.edits {
-		// Editing commands normally send a write even if they change nothing. The "edit" command is
-		// exempt, because a user who closes the editor without a change was only reading.
+		// After an editing command, the next commit normally sends a write even if the command changed nothing.
+		// The "edit" command is an exception, because a user who closes the editor without making a change was
+		// only reading the configuration.
 		return sh.editSession(ctx, c.name != "edit", func() error { return c.run(ctx, sh, args) })
 	}
 	return c.run(ctx, sh, args)
@@ -165,9 +166,9 @@ func (sh *shell) enter(ctx context.Context, l *level) error {
 // uncommitted changes.
 var errStay = errors.New("")
 
-// leaveLevels exits from the shell's innermost levels until the given number remain. Exiting normally
-// commits pending changes, but if the caller passes an error, they are discarded. If the commit fails
-// in an interactive session, the shell stays in that level.
+// leaveLevels leaves the shell's innermost levels until only depth levels remain. Leaving a level normally commits
+// the pending changes. If err is not nil, the changes are discarded instead. If the commit fails in an interactive
+// session, the shell stays in the level that has the changes.
 func (sh *shell) leaveLevels(ctx context.Context, depth int, err error) error {
 	for len(sh.levels) > depth {
 		l := sh.currentLevel()

@@ -21,8 +21,8 @@ const document1 = `<cib validate-with="pacemaker-3.9" admin_epoch="0" epoch="1" 
 <nodes><node id="1" uname="alpha"/></nodes><resources><primitive id="web" class="ocf" provider="heartbeat" type="Dummy"/></resources><constraints/>
 </configuration><status/></cib>`
 
-// newTestShell returns a shell whose CIB is a temporary file. The shell does not run other tools.
-// Their command lines are collected in the third result instead.
+// newTestShell returns a shell whose CIB is a temporary file, and a buffer that receives the shell's output. The
+// shell does not really run other tools. Instead, it appends each tool's command line to the third result.
 func newTestShell(t *testing.T) (sh *shell, out *bytes.Buffer, calls *[]string) {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "cib.xml")
@@ -42,7 +42,8 @@ func newTestShell(t *testing.T) (sh *shell, out *bytes.Buffer, calls *[]string) 
 	return &shell{io: io, find: find, levels: []*level{topLevel()}}, out, calls
 }
 
-// The shell asks about uncommitted changes when the user leaves the configure level.
+// This test checks that the shell asks what to do with uncommitted changes when the user leaves the configure
+// level.
 func TestShellAsksAboutUncommittedChanges(t *testing.T) {
 	for answer, want := range map[string]struct{ left, kept bool }{
 		"c": {true, true}, "d": {true, false}, "": {false, false}, "what?": {false, false},
@@ -146,7 +147,7 @@ func TestCommitWarnsBeforeStoppingResources(t *testing.T) {
 	}
 }
 
-// Error messages name the object and suggest a correction.
+// This test checks that error messages name the invalid object or word, and suggest a correction if there is one.
 func TestErrorMessagesSuggestCorrections(t *testing.T) {
 	for line, want := range map[string]string{
 		"configure order first Mandatory: web wep":             "first refers to missing object wep; did you mean web?",

@@ -78,7 +78,8 @@ func (sh *shell) printReminders(ctx context.Context) {
 	if _, isPending := trial.Pending(root); !isPending {
 		return
 	}
-	// Checking whether the rollback is possible needs the whole CIB.
+	// A "commit --confirm" is still unconfirmed. Read the whole CIB, which is needed to check whether that commit
+	// can be rolled back.
 	if res, err = store.Do(ctx, cib.Request{Op: cib.OpQuery}); err != nil {
 		return
 	}

@@ -30,8 +30,8 @@ func (sh *shell) warnOfRegressions(ctx context.Context, changed *config.Config) 
 	for _, r := range list {
 		sh.warn("%s will no longer survive the loss of %s: %s", strings.Join(r.Resources, " "), r.Failure, r.Detail)
 	}
-	// Tell the user only about a timeout of the simulation. Any other error means that the CIB is
-	// invalid, and the commit's own validation reports that.
+	// If the simulation timed out, tell the user. Ignore any other error: it means that the CIB is invalid, which
+	// the commit's own validation reports.
 	if errors.Is(err, context.DeadlineExceeded) && sh.interactive {
 		sh.info("There was not enough time to simulate all failures; run 'quorate survives' for a full check.")
 	}

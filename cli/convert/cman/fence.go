@@ -14,8 +14,9 @@ import (
 	"github.com/quorate/quorate/cli/convert/plan"
 )
 
-// A device is a fence device in the converted cluster. If the nodes use one <fencedevice> element with
-// different parameters, each set of parameters becomes a separate device.
+// A device is a fence device in the converted cluster. In cluster.conf, several nodes can refer to the same
+// <fencedevice> element but pass different parameters to it. Each distinct set of parameters then becomes a
+// separate device.
 type device struct {
 	*plan.Fence
 	source  *etree.Element

@@ -22,7 +22,8 @@ const (
 
 func (c *converter) convertServices() {
 	rm := c.section("rm")
-	// Mark these sections as read, so that warnings name each unused entry instead of the section.
+	// Mark the <resources> and <failoverdomains> sections as read. If they contain unused entries, the conversion
+	// then warns about each entry instead of about the whole section.
 	c.findAll(rm, "resources", "ip")
 	c.findAll(rm, "failoverdomains", "failoverdomain")
 	elements := slices.DeleteFunc(rm.ChildElements(), func(e *etree.Element) bool { return e.Tag != "service" && e.Tag != "vm" })
@@ -175,9 +176,9 @@ func (c *converter) convertDependency(s *plan.Service, e *etree.Element, named m
 	}
 }
 
-// convertExclusive converts rgmanager's exclusive services, which must have a node to themselves. It
-// gives each such service a utilization equal to a node's whole capacity. A negative colocation would
-// not do, because it could evict a service that is already running on the node.
+// convertExclusive converts rgmanager's exclusive services, which must not share a node with any other service. It
+// gives each exclusive service a utilization equal to a node's whole capacity. A negative colocation would be
+// wrong, because it could force a service that is already running to leave its node.
 func (c *converter) convertExclusive(elements []*etree.Element) {
 	for i, e := range elements {
 		if c.flag(e, "exclusive", false) {

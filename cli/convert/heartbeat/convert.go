@@ -33,8 +33,8 @@ type Input struct {
 	Hostname string
 	Devices  map[string][]netip.Prefix
 	Resolve  func(name string) []netip.Addr
-	// The Ping flag makes services prefer nodes that can reach heartbeat's ping nodes. Without the
-	// flag, they do so only if ha.cf starts the ipfail program.
+	// The Ping flag makes services prefer the nodes that can reach heartbeat's ping nodes. Without the flag,
+	// services get this preference only if ha.cf starts the ipfail program.
 	Ping bool
 }
 

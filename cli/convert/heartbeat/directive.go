@@ -26,8 +26,8 @@ const (
 		crmd_spawns_pengine record_config_changes record_pengine_inputs enable_config_writes`
 )
 
-// A directive is one line of ha.cf, such as "deadtime 30". A directive with an empty name stands for
-// one that is absent from the file.
+// A directive is one line of ha.cf, such as "deadtime 30". If the name field is empty, the value represents a
+// directive that does not occur in the file.
 type directive struct {
 	at   plan.Place
 	name string

@@ -21,9 +21,9 @@ type medium struct {
 	peers     []string // the addresses in the device's ucast directives
 }
 
-// convertLinks assigns each node an address on each network device. ha.cf lists no
-// addresses for broadcast, and only the peer's address for unicast. The missing addresses
-// are derived from this machine's networks.
+// convertLinks determines the address of each node on each network device. The ha.cf file does not have all of
+// these addresses: a bcast line has none, and a ucast line has only the peer's address. The missing addresses are
+// derived from this machine's networks.
 func (c *converter) convertLinks() {
 	media := c.media()
 	if len(media) == 0 {
@@ -149,9 +149,10 @@ func (c *converter) resolveOnDevice(device, node string, own bool) string {
 	return ""
 }
 
-// localAddress returns this machine's address on a network device. It prefers an address in the same
-// network as the peer, and otherwise uses one of the same IP version. Among equal candidates it takes
-// the first, because permanent addresses are listed before floating ones.
+// localAddress returns this machine's address on a network device. It prefers an address in the same network as
+// the peer. If there is none, it returns an address that has the same IP version as the peer's address. If several
+// addresses qualify, it takes the first, because a device's permanent addresses are listed before its floating
+// ones.
 func (c *converter) localAddress(device, peer string) string {
 	routed := ""
 	for _, a := range c.resolve(peer) {

@@ -51,12 +51,12 @@ func (c *converter) failback() bool {
 // which is the node that haresources lists for it. The other is a rule that lets hb_standby and
 // hb_takeover move the service.
 //
-// The rule raises the score of the receiving node instead of lowering that of the releasing node. A
-// node with a negative score could not take over if its peer died.
+// The handover rule raises the score of the node that receives the services. It does not lower the score of the
+// node that gives them up, because a node with a negative score could not run the services if its peer died.
 //
-// The handover rule tests a transient node attribute, so a handover lasts until the node with that attribute
-// restarts. With automatic failback, this is the node that gave the services up. Otherwise it is the node that
-// received them.
+// The handover rule tests a transient node attribute, so a handover lasts until the node that has the attribute
+// restarts. With automatic failback, the rule tests for the attribute on the node that gave the services up.
+// Without automatic failback, it tests for the attribute on the node that received them.
 func addPlacement(s *plan.Service, home string, failback bool) {
 	handOver := plan.Location{Score: handOverScore, Attribute: HandOver + home, Why: "hb_standby and hb_takeover set this attribute"}
 	if failback {

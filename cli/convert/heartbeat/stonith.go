@@ -94,7 +94,8 @@ func (c *converter) fence(d directive, from, plugin string, words []string) {
 	if len(targets) > 0 {
 		f.Params.Set("pcmk_host_list", strings.Join(targets, " "), "")
 	} else {
-		// Let the plugin list its targets, as in Heartbeat. With a guessed list, it could switch the wrong machine.
+		// Leave pcmk_host_list unset, so that the stonith plugin itself reports which nodes it can fence, as it
+		// did under heartbeat. If the conversion guessed the list, the plugin could power off the wrong machine.
 		targets = slices.DeleteFunc(c.Names(), func(n string) bool { return n == from })
 	}
 	f.ID = c.ID(append([]string{"fence"}, targets...)...)

@@ -22,9 +22,9 @@ const (
 
 const (
 	minVoters = 3
-	// These are ticket lease lengths in seconds. Booth requires all of its retries to fit into half a
-	// lease. longLease is the shortest lease for which booth's default retry settings meet that
-	// requirement. For leases down to minLease, [Config.Text] configures faster retries.
+	// minLease and longLease are lengths of a ticket lease, in seconds. Booth requires all of its retries to fit
+	// into half a lease. With booth's default retry settings, the lease must therefore be at least longLease. For
+	// a lease between minLease and longLease, [Config.Text] configures faster retries.
 	minLease, longLease = 20, 120
 )
 
@@ -63,8 +63,8 @@ type Config struct {
 	Sites      []Site
 	Arbitrator string // an IP address, or empty
 	Tickets    []string
-	// Expire is the length of a ticket's lease. AcquireAfter is how long a lost site is
-	// given to stop its services after the lease expires. Both are in seconds.
+	// Expire is the length of a ticket's lease. AcquireAfter is how long the other sites wait after the lease has
+	// expired, so that the site that held the ticket has time to stop its services. Both values are in seconds.
 	Expire, AcquireAfter uint16
 }
 

@@ -18,7 +18,8 @@ import (
 	"github.com/quorate/quorate/cli/crm/grammar"
 )
 
-// A generator builds a random configuration whose texts contain the syntax of the crm language and of XML.
+// A generator builds a random configuration. The strings in the configuration contain characters and words that
+// have a special meaning in the crm language or in XML.
 type generator struct {
 	*rapid.T
 	ids int
@@ -116,7 +117,8 @@ func (g *generator) fill(c *Config) {
 	}
 }
 
-// settings lists everything that a backup must restore. That excludes comments and the IDs inside an object.
+// settings returns everything in a configuration that must be restored when a backup is loaded. It omits comments
+// and the IDs of the elements inside an object.
 func settings(c *Config) []string {
 	var lines []string
 	objects := c.Objects()

@@ -156,9 +156,9 @@ func (c *Config) Paths() []string {
 	return out
 }
 
-// findPair returns an nvpair with the given name within e, or nil. It searches e's own attribute sets first, and then
-// those of e's members and operations. If the name occurs in several of e's sets that have the same tag and no rule,
-// it returns the nvpair that takes effect.
+// findPair returns an nvpair with the given name within e, or nil. It searches e's own attribute sets first, and
+// then the sets of e's members and operations. The name can occur in several of e's own sets. If those sets have
+// the same tag and no rule, findPair returns the nvpair that takes precedence.
 func (c *Config) findPair(e *etree.Element, name string) *etree.Element {
 	for set := range document.Children(e, "") {
 		if nv := document.ChildWith(set, "nvpair", "name", name); nv != nil {

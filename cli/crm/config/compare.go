@@ -48,7 +48,8 @@ func (c *Config) Rebase(now *etree.Element) (*Config, []merge.Conflict) {
 	return next, c.addUnseenConflicts(conflicts)
 }
 
-// RenamedTwice returns the former IDs of the resources that c and a newer document have renamed in different ways.
+// RenamedTwice returns the original IDs of the resources that have conflicting renames. A rename conflicts if c
+// gives the resource one new ID and the newer CIB gives it a different one.
 func (c *Config) RenamedTwice(now *etree.Element) []string {
 	return merge.Diff(c.base, c.root).RenamedTwice(now)
 }
@@ -56,8 +57,8 @@ func (c *Config) RenamedTwice(now *etree.Element) []string {
 // CatchUp silently rebases c onto a newer CIB, so that later edits apply to the current values. If the rebase has
 // conflicts, it returns c unchanged.
 //
-// The user has not seen the changes that CatchUp brings in. If a later edit overwrites one of them, the next
-// [Config.Rebase] therefore still reports a conflict. See also [Config.Seen].
+// CatchUp brings in changes by other clients, which the user has not seen. If the user later overwrites one of
+// those changes, the next [Config.Rebase] still reports a conflict. See also [Config.Seen].
 func (c *Config) CatchUp(now *etree.Element) *Config {
 	next, conflicts := c.Rebase(now)
 	if len(conflicts) > 0 {
@@ -67,8 +68,8 @@ func (c *Config) CatchUp(now *etree.Element) *Config {
 	return next
 }
 
-// addUnseenConflicts appends a conflict for each edit that overwrites a change that the user has not seen. These are
-// the changes by other clients that [Config.CatchUp] merged into c.
+// addUnseenConflicts appends a conflict for each of the user's edits that overwrites an unseen change. An unseen
+// change is one that another client made and that [Config.CatchUp] merged into c without showing it to the user.
 func (c *Config) addUnseenConflicts(list []merge.Conflict) []merge.Conflict {
 	if c.seen == nil {
 		return list

@@ -54,8 +54,9 @@ func (c *Config) Seen() *etree.Element { return cmp.Or(c.seen, c.base) }
 
 func (c *Config) configuration() *etree.Element { return document.Child(c.root, "configuration") }
 
-// Changed reports whether the configuration differs from what was read. The order of the objects
-// within a section is ignored, except for option sets and fencing levels.
+// Changed reports whether the configuration has been changed after it was read. Reordering the objects within a
+// section does not count as a change, unless the objects are fencing levels or sets of options (property,
+// rsc_defaults or op_defaults).
 func (c *Config) Changed() bool {
 	before, now := document.Child(c.base, "configuration"), c.configuration()
 	if document.Equal(c.base, c.root) {
@@ -92,9 +93,10 @@ func (c *Config) Context() *grammar.Context {
 	return ctx
 }
 
-// providerOf returns the OCF provider for an agent that is named only by its type. If the configuration already uses
-// ocf:heartbeat:TYPE, it returns "heartbeat" even if that agent is not installed here. The shell omits that provider
-// when it prints a resource, and loading the printed text must not change the agent.
+// providerOf returns the OCF provider for an agent that is named only by its type. If the configuration already
+// uses ocf:heartbeat:TYPE, providerOf returns "heartbeat" even if that agent is not installed on this machine. The
+// reason is that the shell omits "ocf:heartbeat:" when it prints a resource. Loading the printed text must not
+// switch the resource to another provider.
 func (c *Config) providerOf(typ string) string {
 	const omitted = "heartbeat"
 	if c.provider == nil {
@@ -159,8 +161,9 @@ func (c *Config) Objects() []grammar.Object {
 	return out
 }
 
-// Sort sorts objects for display, by kind and then by ID. Option sets of the same kind keep their order, because
-// it decides their precedence, and the text may be loaded again.
+// Sort sorts objects for display, by kind and then by ID. Sets of options, such as two rsc_defaults sets, keep
+// their relative order. Their order determines their precedence, which must stay the same if the displayed text is
+// loaded again.
 func Sort(list []grammar.Object) {
 	slices.SortStableFunc(list, func(a, b grammar.Object) int {
 		if a.Kind == b.Kind && isOptions(a) {

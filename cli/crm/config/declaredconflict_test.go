@@ -10,8 +10,10 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// A session declares a node with standby=off. Before the commit, the node joins and somebody else puts it in standby.
-// The commit must report a conflict, and must not leave the attribute with two values.
+// This test checks that a rebase detects a conflict in the attributes of a node that is new to the cluster. The
+// user defines a node with standby=off in a configure session. Before the user commits, the node joins the
+// cluster, and another client sets standby=on for it. The rebase must report a conflict, and the node must end up
+// with only one standby attribute.
 func TestDeclaredNodeConflictsWithAttributeSetSinceItJoined(t *testing.T) {
 	c := begin(t)
 	if err := c.Define(strings.Fields("node newcomer attributes standby=off")); err != nil {

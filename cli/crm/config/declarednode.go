@@ -11,9 +11,12 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// withNodeIDsOf prepares c for a merge with a newer document. If both have added a node of the same name under different
-// IDs, the result edits the newer document's entry instead of adding a second one. That happens if a node joins for the
-// first time after it was declared in c. The DC would delete the second entry together with its attributes.
+// withNodeIDsOf returns a version of c in which newly defined nodes have the IDs that they have in a newer CIB.
+// This is needed if the user defines a node in c, and the node joins the cluster for the first time before the
+// commit. The node then has one ID in c and another ID in the newer CIB.
+//
+// With the IDs aligned, a merge edits the node's entry in the newer CIB. Otherwise the merge would add a second
+// entry, which the DC would delete together with the attributes that the user set.
 func (c *Config) withNodeIDsOf(now *etree.Element) *Config {
 	own := c
 	for theirs := range document.Children(document.Section(now, "nodes"), "node") {
@@ -36,8 +39,9 @@ func (c *Config) withNodeIDsOf(now *etree.Element) *Config {
 	return own
 }
 
-// adoptAttributeIDs changes the IDs of a declared node's attributes, and of their sets, to those in another entry of
-// that node. A merge then compares the two values of an attribute instead of keeping both.
+// adoptAttributeIDs aligns the IDs in two entries for the same node. If both entries have an attribute of the same
+// name, the nvpair and its set in the first entry get the IDs that they have in the second entry. A merge then
+// compares the two values of the attribute instead of keeping both.
 func adoptAttributeIDs(declared, theirs *etree.Element) {
 	for _, set := range declared.ChildElements() {
 		for nv := range document.Children(set, "nvpair") {

@@ -10,8 +10,10 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// A node joins for the first time after a session has declared it. The session's attributes must go to the entry that
-// the cluster has created, because the DC would delete a second entry.
+// This test checks that a rebase does not create a second entry for a node. The user defines a node with an
+// attribute in a configure session. Before the user commits, the node joins for the first time, and the cluster
+// creates an entry for it. The rebase must add the attribute to the cluster's entry, because the DC would delete a
+// second entry.
 func TestRebaseMergesDeclaredNodeWithItsNewEntry(t *testing.T) {
 	c := begin(t)
 	if err := c.Define(strings.Fields("node newcomer attributes standby=on")); err != nil {

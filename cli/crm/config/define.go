@@ -16,8 +16,8 @@ import (
 	"github.com/quorate/quorate/cli/crm/grammar"
 )
 
-// Define runs a command that defines an object. If the object is an existing node or option set,
-// the new values are merged into it.
+// Define runs a command that defines an object. If the object is an existing node or an existing set of options
+// (property, rsc_defaults or op_defaults), the new values are merged into the existing object.
 func (c *Config) Define(list []string) error {
 	o, err := grammar.Parse(c.Context(), list)
 	if err != nil {
@@ -41,7 +41,8 @@ func (c *Config) Define(list []string) error {
 	return nil
 }
 
-// dropSynonyms removes the nvpairs of an existing set that have the typed options under other names.
+// dropSynonyms prevents an option from being set under two names. For each option in the set that the user typed,
+// it removes the nvpair of the existing set that stores the same option under a synonym.
 func (c *Config) dropSynonyms(set, typed *etree.Element) {
 	for nv := range document.Children(typed, "nvpair") {
 		name := document.Get(nv, "name")
@@ -184,8 +185,9 @@ func (c *Config) mergeNode(o grammar.Object) error {
 	name, id := document.Get(o.Element, "uname"), o.ID
 	old, ok := c.findNode(name)
 	if !ok {
-		// Reject a name that differs from an existing node's name only in case. The cluster would fence the new node
-		// as an unseen node. Fence devices ignore case, so they would power off the existing node instead.
+		// Reject a name that differs only in case from the name of an existing node. The new node would never
+		// join, so the cluster would fence it at startup. Fence devices ignore case, so they would power off the
+		// existing node.
 		for _, known := range c.Context().Nodes {
 			if strings.EqualFold(known, name) {
 				return fmt.Errorf("node %s differs only in case from the existing node %s; use that spelling", name, known)
@@ -218,8 +220,8 @@ func (c *Config) mergeNode(o grammar.Object) error {
 }
 
 // mergeSets merges the attribute sets from a new definition of a node into the existing node. If several existing
-// sets match, the first new set goes into the first match, the second into the second, and so on. This way, saving a
-// node and loading it again changes nothing.
+// sets match the new sets, they are paired in order: the first new set is merged into the first matching set, the
+// second into the second, and so on. As a result, saving a node and loading it again changes nothing.
 func (c *Config) mergeSets(node, typed *etree.Element) {
 	used := map[*etree.Element]bool{}
 	for _, set := range typed.ChildElements() {
@@ -274,7 +276,8 @@ func withoutIDs(e *etree.Element) *etree.Element {
 	return e
 }
 
-// mergePairs merges the name-value pairs of one set into another, together with its rule and score if it has them.
+// mergePairs merges the name-value pairs of the second attribute set into the first. If the second set has a rule
+// or a score, that rule or score is copied too.
 func (c *Config) mergePairs(into, from *etree.Element) {
 	if score, ok := document.Lookup(from, "score"); ok {
 		document.Set(into, "score", score)
@@ -302,9 +305,9 @@ func (c *Config) mergePairs(into, from *etree.Element) {
 	}
 }
 
-// nextNamed returns the child of an attribute set that has the same tag and name as x, or nil. If there are several,
-// it prefers the first one that has not been merged yet. Duplicate names are thus matched in order, so that saving a
-// set and loading it again changes nothing.
+// nextNamed returns the child of an attribute set that has the same tag and name as x, or nil. If several children
+// match, nextNamed prefers the first one that has not been merged yet. Children with the same name are thus paired
+// in order, which ensures that saving a set and loading it again changes nothing.
 func nextNamed(set, x *etree.Element, merged map[*etree.Element]bool) *etree.Element {
 	name := document.Get(x, "name")
 	for have := range document.Children(set, x.Tag) {
@@ -315,7 +318,8 @@ func nextNamed(set, x *etree.Element, merged map[*etree.Element]bool) *etree.Ele
 	return document.ChildWith(set, x.Tag, "name", name)
 }
 
-// findNamelessReference returns the nvpair of a set that refers to the given ID without renaming it, or nil.
+// findNamelessReference searches a set for an nvpair that has the given id-ref and no name attribute. It returns
+// nil if there is none.
 func findNamelessReference(set *etree.Element, id string) *etree.Element {
 	for nv := range document.Children(set, "nvpair") {
 		if document.Get(nv, "id-ref") == id && document.Get(nv, "name") == "" {

@@ -13,8 +13,9 @@ import (
 	"github.com/quorate/quorate/cli/crm/grammar"
 )
 
-// inheritConstraints applies the constraints of a group or clone to each of its members. The first member takes over
-// the constraint itself, and the others get copies. A member does not inherit a constraint that already names it.
+// inheritConstraints transfers the constraints of a group or clone to each of its members. Each constraint is
+// changed to name the first member, and a copy of the constraint is added for each further member. A member is
+// skipped if the constraint already names that member.
 func (c *Config) inheritConstraints(from string, members []string) {
 	for _, con := range c.section("constraints", false).ChildElements() {
 		named := grammar.Mentions(grammar.ObjectOf(con, ""))
@@ -49,7 +50,7 @@ func (c *Config) copyConstraint(con *etree.Element, id string) *etree.Element {
 	return dup
 }
 
-// inheritTags adds the members of a group or clone to each tag that lists it.
+// inheritTags finds the tags that list a group or clone, and adds the members of the group or clone to those tags.
 func (c *Config) inheritTags(from string, members []string) {
 	for _, tag := range c.section("tags", false).ChildElements() {
 		ref := document.ChildWith(tag, "obj_ref", "id", from)
@@ -61,8 +62,9 @@ func (c *Config) inheritTags(from string, members []string) {
 	}
 }
 
-// ConstraintsFirst reorders the IDs of objects that are about to be deleted together. The constraints come
-// first, so that the members of a deleted group do not inherit them.
+// ConstraintsFirst reorders the IDs of objects that are about to be deleted together, so that the constraints come
+// first. If a group were deleted before its constraints, [Config.Delete] would copy the constraints to the group's
+// members, and the copies would remain.
 func (c *Config) ConstraintsFirst(ids []string) []string {
 	var first, rest []string
 	for _, id := range ids {

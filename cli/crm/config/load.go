@@ -50,7 +50,8 @@ func (c *Config) ReadText(r io.Reader) ([]grammar.Object, error) {
 	return out, errors.Join(wrong...)
 }
 
-// newComment turns a comment line into an XML comment, which must neither contain "--" nor end with "-".
+// newComment turns a comment line into an XML comment. XML does not allow a comment to contain "--" or to end with
+// "-", so newComment inserts spaces where necessary.
 func newComment(text string) *etree.Comment {
 	for strings.Contains(text, "--") {
 		text = strings.ReplaceAll(text, "--", "- -")
@@ -81,8 +82,9 @@ func ReadXML(r io.Reader) ([]grammar.Object, error) {
 	}), nil
 }
 
-// Update adds objects to the configuration, replacing those with the same IDs. Option sets and
-// nodes are merged instead of replaced. If Update fails, the configuration is unchanged.
+// Update adds objects to the configuration, replacing those with the same IDs. Nodes and sets of options
+// (property, rsc_defaults and op_defaults) are merged instead of replaced. If Update fails, the configuration is
+// unchanged.
 func (c *Config) Update(list []grammar.Object) error {
 	update := func(o grammar.Object) error { return c.applyOne(o, true) }
 	if err := c.apply(c.flatten(list, false), func(o grammar.Object) error { return c.state(o, update) }); err != nil {
@@ -106,17 +108,19 @@ func (c *Config) apply(list []grammar.Object, add func(grammar.Object) error) er
 			c.invalidate()
 			return err
 		}
-		// Drop any note that says that this object was deleted, since it exists again. Creating a group earlier in
-		// the list may have deleted a constraint as a side effect.
+		// An earlier group in the list might have caused this object, a constraint, to be deleted as a side
+		// effect. The object exists again at this point, so remove the note that tells the user about the
+		// deletion.
 		c.notes = slices.DeleteFunc(c.notes, func(text string) bool { return text == danglingNote(o) })
 	}
 	c.markRemoteNodes()
 	return nil
 }
 
-// checkRepeated warns of each definition that a later one in the same input replaces. It refuses a second fencing
-// topology, because that would replace the first. A node whose fencing levels were dropped could then count as fenced
-// while it still has power.
+// checkRepeated looks for objects that the input defines more than once. It normally adds a note that the earlier
+// definition is ignored. For a repeated fencing topology, it returns an error instead, because the levels of the
+// earlier definition would be lost. A node without its fencing levels could be considered fenced while it still
+// has power.
 func (c *Config) checkRepeated(list []grammar.Object) error {
 	seen := map[string]grammar.Object{}
 	var replaced []string
@@ -152,8 +156,8 @@ func loadOrder(o grammar.Object) int {
 	return 3
 }
 
-// applyOne adds an object, replacing any that has the same ID. If merging is requested, option
-// sets and nodes are not replaced: they keep any values that the new definition omits.
+// applyOne adds an object, replacing any that has the same ID. If merging is requested, nodes and sets of options
+// are not replaced. They keep any values that the new definition omits.
 func (c *Config) applyOne(o grammar.Object, merge bool) error {
 	old, ok := c.findCounterpart(o)
 	switch {
@@ -173,8 +177,9 @@ func (c *Config) applyOne(o grammar.Object, merge bool) error {
 	return c.put(o, old.Element)
 }
 
-// noteLostLevels names the targets that lose all their fencing levels when the topology is replaced. Any single device can
-// then fence such a node, even if it has two power supplies.
+// noteLostLevels adds a note for each target that loses all of its fencing levels when the topology is replaced.
+// Without levels, the cluster considers a node fenced as soon as any one device succeeds, even if the node has two
+// power supplies.
 func (c *Config) noteLostLevels(old, next *etree.Element) {
 	kept := levelTargets(next)
 	for _, target := range levelTargets(old) {
@@ -184,7 +189,8 @@ func (c *Config) noteLostLevels(old, next *etree.Element) {
 	}
 }
 
-// levelTargets returns the distinct node names, patterns and attributes that have levels in a topology.
+// levelTargets returns the targets of the levels in a fencing topology, without duplicates. A target is a node
+// name, a pattern, or a node attribute with its value.
 func levelTargets(topology *etree.Element) []string {
 	var targets []string
 	for level := range document.Children(topology, "fencing-level") {
@@ -241,9 +247,9 @@ func unnest(o grammar.Object, inside string) []definition {
 	return append(out, definition{o, inside})
 }
 
-// flatten turns nested resources into separate objects. The input may define a resource twice: once nested in its
-// parent's XML and once at the top level. The top-level definition normally wins. The nested definition wins if the
-// list comes from an editor and the user changed only that definition.
+// flatten turns nested resources into separate objects. The input can define a resource twice: once nested in its
+// parent's XML and once at the top level. Normally flatten keeps the top-level definition. It keeps the nested
+// definition instead if the list comes from an editor and the user changed only the nested definition.
 func (c *Config) flatten(list []grammar.Object, edited bool) []grammar.Object {
 	var all []definition
 	for _, o := range list {
@@ -292,7 +298,8 @@ func (c *Config) Replace(list []grammar.Object) error {
 	return nil
 }
 
-// restoreOrder sorts the elements of a section as they were in an older version of it. New elements come last.
+// restoreOrder sorts the elements of a section into the order that they had in old, an earlier version of the
+// section. Elements that are not in old come last.
 func restoreOrder(section, old *etree.Element) {
 	fromEnd := map[string]int{}
 	for e := range document.Children(old, "") {
@@ -306,12 +313,13 @@ func restoreOrder(section, old *etree.Element) {
 	section.ReindexChildren()
 }
 
-// Push makes the configuration contain exactly the listed objects. Unchanged objects are not touched,
-// so their resources keep running. Option sets, such as the cluster properties, are merged: an option
-// that the list omits keeps its value. A set is replaced instead if the list omits its rule or score.
+// Push makes the configuration contain exactly the listed objects. Unchanged objects are not touched, so their
+// resources keep running. A listed set of options, such as the cluster properties, is merged into the existing
+// set, so an option that the list omits keeps its value. However, if the existing set has a rule or score that the
+// listed set lacks, the listed set replaces the existing set.
 //
-// Nodes are an exception: a node that is not listed is kept, unless the second argument is true.
-// Deleting it is rarely useful, because the cluster would add the node again without its attributes.
+// Nodes are an exception: a node that is not listed is deleted only if the argument nodes is true. Deleting a node
+// is rarely useful, because the cluster would add the node again, without its attributes.
 func (c *Config) Push(list []grammar.Object, nodes bool) error {
 	before, stated := document.Clone(c.root), maps.Clone(c.stated)
 	old := slices.DeleteFunc(c.Objects(), func(o grammar.Object) bool { return o.Kind.Name == "node" && !nodes })
@@ -329,7 +337,8 @@ func (c *Config) Push(list []grammar.Object, nodes bool) error {
 	return nil
 }
 
-// omitsRuleOrScore reports whether a definition lacks the rule or the score of the existing option set with its ID.
+// omitsRuleOrScore compares a new definition of a set of options with the existing set that has the same ID. It
+// reports whether the existing set has a rule or a score that the new definition lacks.
 func (c *Config) omitsRuleOrScore(o grammar.Object) bool {
 	old, ok := c.findCounterpart(o)
 	return ok && isOptions(o) && (document.Child(old.Element, "rule") != nil && document.Child(o.Element, "rule") == nil ||
@@ -356,7 +365,8 @@ func (c *Config) deleteUnlisted(old, list []grammar.Object) error {
 			}
 		}
 	}
-	// Delete constraints first. Deleting a group copies its constraints to its members, and the copies would survive.
+	// Delete the constraints first. If a group were deleted first, its constraints would be copied to its members,
+	// and the copies would remain.
 	constraints := slices.DeleteFunc(slices.Clone(old), func(o grammar.Object) bool { return o.Kind.Section != "constraints" })
 	for _, o := range slices.Concat(constraints, old) {
 		now, ok := c.findCounterpart(o) // the object may already have been deleted along with another one
@@ -376,9 +386,9 @@ func (c *Config) deleteUnlisted(old, list []grammar.Object) error {
 // list holds the objects before the edit, and the second holds them afterward. Objects that are
 // missing from the second list are deleted.
 //
-// If an object was shown in the editor, its first definition in the new list replaces it. All other definitions are
-// treated like commands typed at the prompt. They are merged into an existing option set or node, but must not reuse
-// the ID of any other object.
+// If an object was shown in the editor, the first definition of that object in the new list replaces the object.
+// Any other definition is treated like a command typed at the prompt. Such a definition is merged if it names an
+// existing node or set of options. If it reuses the ID of any other kind of object, it is an error.
 func (c *Config) Exchange(old, list []grammar.Object) error {
 	before := document.Clone(c.root)
 	old, list = c.withMembersShownAsXML(old), c.flatten(list, true)

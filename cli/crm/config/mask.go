@@ -47,8 +47,10 @@ func (c *Config) unmask(o grammar.Object) error {
 			ambiguous[nv] = source
 		}
 	}
-	// If a masked value matched several existing settings, it was matched by position. Accept that only if its
-	// attribute set is unchanged. Otherwise the user may have reordered the sets, and the secrets would be swapped.
+	// If a masked value matched several existing settings, one of them was chosen by its position. Accept this
+	// choice only if the user has not changed the attribute set that contains the value. A set that looks changed
+	// might really be a different set that the user has moved, and the secrets of the two sets would then be
+	// swapped.
 	for _, nv := range typed {
 		if source := ambiguous[nv]; source != nil && !equalIgnoringIDs(source.Parent(), nv.Parent()) {
 			return maskError(o, nv)
@@ -62,7 +64,8 @@ func maskError(o grammar.Object, nv *etree.Element) error {
 		"enter the real value ('show' hides secrets, and 'save' does not)", identity(o)[1], document.Get(nv, "name"), grammar.Mask)
 }
 
-// ownPairs returns an object's nvpairs that have a value, without those of its members.
+// ownPairs returns the nvpairs of an object that have a value attribute. It skips the nvpairs of the object's
+// member resources.
 func ownPairs(e *etree.Element) []*etree.Element {
 	var out []*etree.Element
 	for child := range document.Children(e, "") {

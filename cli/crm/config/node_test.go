@@ -8,8 +8,9 @@ import (
 	"testing"
 )
 
-// A new node's name must not differ from an existing name only in case. The cluster would fence the new node as an
-// unseen node, and a fence device that ignores case would power off the existing node instead.
+// This test checks that a new node is refused if its name differs only in case from the name of an existing node.
+// The new node would never join, so the cluster would fence it at startup. A fence device that ignores case would
+// then power off the existing node.
 func TestNodeNameThatDiffersOnlyInCaseIsRefused(t *testing.T) {
 	const line = "node BETA attributes site=b"
 	c := begin(t)

@@ -15,8 +15,9 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// Operations returns all operations that apply to a primitive, including those from an id-ref or a template. The
-// caller must not modify these shared operations, because other primitives use them too.
+// Operations returns all operations that apply to a primitive, including the operations that come from an id-ref
+// or a template. The caller must not modify operations from an id-ref or a template, because other primitives use
+// them too.
 func (c *Config) Operations(rsc *etree.Element) []*etree.Element {
 	all := c.listedOperations(rsc)
 	return append(all, slices.DeleteFunc(c.templateOperations(rsc), func(op *etree.Element) bool {
@@ -24,7 +25,8 @@ func (c *Config) Operations(rsc *etree.Element) []*etree.Element {
 	})...)
 }
 
-// listedOperations returns the operations that a primitive or template lists or refers to.
+// listedOperations returns the operations in the <operations> element of a primitive or template. If that element
+// has an id-ref, it returns the operations of the referenced element.
 func (c *Config) listedOperations(rsc *etree.Element) []*etree.Element {
 	ops := document.Child(rsc, "operations")
 	if ref := document.Get(ops, "id-ref"); ref != "" {
@@ -49,12 +51,13 @@ func withSameKey(list []*etree.Element, op *etree.Element) []*etree.Element {
 	})
 }
 
-// adoptOperations copies shared operations into a primitive, so that op can be added or changed without losing them.
-// It returns the primitive's <operations> element.
+// adoptOperations prepares a primitive for adding or changing the operation op. Such a change could hide
+// operations that the primitive gets from a template or an id-ref, so adoptOperations copies those operations into
+// the primitive. It returns the primitive's <operations> element.
 //
-// It copies the template's operations that op would override. If the <operations> element has an id-ref, it also
-// replaces the reference with copies of the referenced operations, because the scheduler ignores the children of an
-// element with an id-ref.
+// From a template, only the operations that op would override are copied. If the <operations> element has an
+// id-ref, the id-ref is replaced with copies of all the referenced operations. This is necessary because the
+// scheduler ignores the children of an element that has an id-ref.
 func (c *Config) adoptOperations(rsc, op *etree.Element) *etree.Element {
 	listed := c.listedOperations(rsc)
 	ops := document.Child(rsc, "operations")
@@ -96,7 +99,8 @@ func (c *Config) AddOperation(o grammar.Object, op *etree.Element) {
 	c.assignIDs(o.Element, nil)
 }
 
-// AddOperationIn is like [Config.AddOperation], but changes a primitive of the document root in place.
+// AddOperationIn is like [Config.AddOperation], but needs no Config. It directly modifies the primitive rsc, which
+// must be part of the CIB given as root.
 func AddOperationIn(root, rsc, op *etree.Element) {
 	c := &Config{base: root, root: root}
 	c.AddOperation(grammar.ObjectOf(rsc, ""), op)

@@ -15,7 +15,8 @@ import (
 // optionSections lists the sections in which the order of the objects decides their precedence.
 var optionSections = []string{"crm_config", "rsc_defaults", "op_defaults"}
 
-// orderOptionSets gives the listed option sets the order that they have in the list.
+// orderOptionSets reorders the property, rsc_defaults and op_defaults sets in the configuration to match their
+// order in the list.
 func (c *Config) orderOptionSets(list []grammar.Object) {
 	for _, name := range optionSections {
 		section := c.section(name, false)
@@ -29,9 +30,9 @@ func (c *Config) orderOptionSets(list []grammar.Object) {
 	}
 }
 
-// reorder rearranges the listed option sets within a section to match the order of the list. It does nothing if the
-// list has duplicates. It also does nothing if an unlisted set lies between the listed ones, because moving a set
-// past it would change which of the two takes precedence.
+// reorder rearranges the listed sets of options within a section to match the order of the list. It does nothing
+// if the list has duplicates. It also does nothing if an unlisted set lies between the listed sets, because moving
+// a listed set past the unlisted set would change which of them takes precedence.
 func (c *Config) reorder(section *etree.Element, wanted []*etree.Element) {
 	all := section.ChildElements()
 	present := slices.DeleteFunc(slices.Clone(all), func(e *etree.Element) bool { return !slices.Contains(wanted, e) })
@@ -48,8 +49,8 @@ func (c *Config) reorder(section *etree.Element, wanted []*etree.Element) {
 	section.ReindexChildren()
 }
 
-// movedOptionSets returns the option sets that the user has reordered. Added and deleted sets are ignored when
-// positions are compared.
+// movedOptionSets returns the property, rsc_defaults and op_defaults sets that the user has reordered. Added and
+// deleted sets are ignored when positions are compared.
 func (c *Config) movedOptionSets() []*etree.Element {
 	common := func(section, other *etree.Element) []*etree.Element {
 		return slices.DeleteFunc(section.ChildElements(), func(e *etree.Element) bool {

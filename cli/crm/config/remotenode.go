@@ -12,8 +12,8 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// markRemoteNodes adds type="remote" to new <node> elements that name a remote or guest node but have no type.
-// Without a type, the cluster would treat the node as an unseen cluster node and fence it.
+// markRemoteNodes adds type="remote" to each new <node> element that names a remote or guest node but has no type.
+// Without that type, the cluster would take the node for a cluster node that has never joined, and would fence it.
 func (c *Config) markRemoteNodes() {
 	known := document.Section(c.base, "nodes")
 	for n := range document.Children(c.section("nodes", false), "node") {

@@ -19,7 +19,8 @@ import (
 // Each entry also lists the attributes that give the resource's role or action, such as rsc-role.
 var resourceAttributes = []struct {
 	tag, attr string
-	// These are the names of the role or action attribute in a resource set and in a simple constraint.
+	// Each entry of more holds two names for the XML attribute that gives the role or action: the name in a
+	// resource set, and the name in a constraint without sets.
 	more []struct{ set, attr string }
 }{
 	{"rsc_location", "rsc", nil},
@@ -31,8 +32,9 @@ var resourceAttributes = []struct {
 }
 
 // transferConstraints moves the constraints of the listed resources to another resource, such as their new group.
-// Only a constraint that names exactly one listed resource is moved. An order or colocation purely among the listed
-// resources is deleted if the group replaces it. All other constraints are left unchanged.
+// A constraint is moved only if it names exactly one of the listed resources. If a constraint names several listed
+// resources and no others, it is deleted, provided that the group makes it redundant (see [Config.groupReplaces]).
+// All other constraints are left unchanged.
 func (c *Config) transferConstraints(from []string, to *etree.Element) {
 	for _, con := range c.section("constraints", false).ChildElements() {
 		named := slices.Compact(slices.Sorted(slices.Values(grammar.Mentions(grammar.ObjectOf(con, "")))))
@@ -46,8 +48,9 @@ func (c *Config) transferConstraints(from []string, to *etree.Element) {
 	}
 }
 
-// groupReplaces reports whether a group takes the place of a constraint among its members. It does so for orders and
-// colocations, unless a meta-attribute turns that off.
+// groupReplaces reports whether a group makes a constraint between its members redundant. An ordering constraint
+// is redundant unless the group has ordered=false. A colocation constraint is redundant unless the group has
+// collocated=false.
 func (c *Config) groupReplaces(group, con *etree.Element) bool {
 	option, ok := map[string]string{"rsc_order": "ordered", "rsc_colocation": "collocated"}[con.Tag]
 	if !ok {
@@ -82,7 +85,8 @@ func (c *Config) mergeMembersInSets(group *etree.Element) {
 	}
 }
 
-// resourcesNeeded returns the number of resources that a constraint names in its simple form.
+// resourcesNeeded returns how many resources a constraint of this kind names when it is written without resource
+// sets. For example, a location constraint names one resource, and an ordering constraint names two.
 func resourcesNeeded(con *etree.Element) (n int) {
 	for _, a := range resourceAttributes {
 		if con.Tag == a.tag {
@@ -111,8 +115,10 @@ func (c *Config) simplifyConstraint(con *etree.Element) {
 	}
 }
 
-// needsSet reports whether a resource_ref must stay in a resource set to keep its meaning. It must if it names a tag
-// or template, if its set has several members and sequential=false, or if its set has other options of its own.
+// needsSet reports whether a resource_ref would change its meaning if the constraint were rewritten without
+// resource sets. This is true if the resource_ref names a tag or a template. It is also true if the enclosing set
+// has several members and sequential=false, or if that set has an option other than sequential, role, action and
+// require-all.
 func (c *Config) needsSet(ref *etree.Element) bool {
 	if o, ok := c.Find(document.ID(ref)); ok && !grammar.IsResource(o.Element) {
 		return true
@@ -145,7 +151,8 @@ func (c *Config) removeResourceSets(con *etree.Element, refs []*etree.Element) {
 		}
 		i++
 	}
-	// The default action of a set is start, but then-action defaults to first-action.
+	// In a resource set, a missing action means "start". In a constraint without sets, a missing then-action means
+	// the same action as first-action. Set then-action explicitly to preserve the meaning.
 	if document.Get(con, "first-action") != "" && document.Get(con, "then-action") == "" {
 		document.Set(con, "then-action", "start")
 	}

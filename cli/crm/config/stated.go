@@ -15,13 +15,14 @@ import (
 
 // A Config remembers which elements the user has set explicitly. These are called "stated" elements.
 //
-// Comparing the edited copy with the original is not enough, because the original may be outdated, for example if it
-// was read without quorum. If the user sets a value that the outdated copy already has, the comparison finds no
-// change, although the cluster still needs the value.
+// The edited configuration alone does not show everything that the user wants. The original configuration might be
+// outdated, for example if it was read without quorum. Suppose that the user sets a value that the outdated
+// original already has. Comparing the edited copy with the original then finds no change, but the value must still
+// be written to the cluster.
 
 // The state method passes an object to the add callback, and then marks the object's elements as explicitly set by
-// the user. It does not mark member resources. If the object is merged into an existing option set or node, only the
-// nvpairs named in the new definition are marked.
+// the user. It does not mark member resources. If the object is merged into an existing node or set of options,
+// only the nvpairs named in the new definition are marked.
 func (c *Config) state(o grammar.Object, add func(grammar.Object) error) error {
 	names := map[string]bool{}
 	for nv := range document.All(o.Element, "nvpair") {
@@ -50,14 +51,16 @@ func (c *Config) stateAttr(e *etree.Element, name, value string) {
 // longer count as changes in a rebase. Call it once the cluster has acknowledged these edits.
 func (c *Config) ForgetStated() { clear(c.stated) }
 
-// applyStated writes the explicitly set values into a merged document, and reports a conflict for each value that was
-// different there. It does so by merging a change from dummy values to the stated ones.
+// applyStated writes the values that the user set explicitly into a merged document. It reports a conflict for
+// each value that differed in the merged document. To do this, it creates a copy of the configuration in which
+// these values are replaced by a dummy value. It then merges the difference between that copy and the real
+// configuration.
 func (c *Config) applyStated(merged *etree.Element) (*etree.Element, []merge.Conflict) {
 	const unknown = "\x00" // XML does not allow this character.
 	blank := document.Clone(c.root)
 	for id, e := range document.NewIndex(document.Child(blank, "configuration")) {
 		for i, a := range e.Attr {
-			// A merge matches elements by these attributes.
+			// Do not replace the XML attributes that a merge uses to identify an element.
 			identifies := a.Key == "id" || a.Key == "name" || e.Tag == "fencing-level" && a.Key != "devices"
 			if c.stated[id] && !identifies {
 				e.Attr[i].Value = unknown
@@ -79,7 +82,8 @@ func (c *Config) applyStated(merged *etree.Element) (*etree.Element, []merge.Con
 	return merged, conflicts
 }
 
-// copyOrder sorts the members that dst shares with src as they are sorted in src. It reports whether any member moved.
+// copyOrder reorders the children of dst that have the given tag to match their order in src. Children that are
+// not in src stay in place. It reports whether any child moved.
 func copyOrder(dst, src *etree.Element, tag string) (moved bool) {
 	var shared []*etree.Element
 	var places []int

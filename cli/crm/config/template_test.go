@@ -12,7 +12,8 @@ import (
 	"github.com/quorate/quorate/cli/crm/grammar"
 )
 
-// configured returns a configuration with the objects in text.
+// configured returns a test configuration to which the given objects, written in the crm language, have been
+// added.
 func configured(t *testing.T, text string) *Config {
 	t.Helper()
 	c := begin(t)

@@ -8,8 +8,10 @@ import (
 	"testing"
 )
 
-// A node without fencing levels counts as fenced when one of its two power supplies is off. An update that adds the
-// levels of another node must therefore keep the existing levels, or say that it removes them.
+// This test checks that an update does not silently remove a node's fencing levels. The node alpha has a level
+// with two devices, one for each power supply. The user loads a topology with levels for the node beta. The update
+// must either keep alpha's levels or tell the user that it removes them. Without its levels, alpha would be
+// considered fenced when only one of its power supplies is off.
 func TestUpdateDoesNotSilentlyRemoveFencingLevels(t *testing.T) {
 	for name, file := range map[string]string{
 		"control":  "fencing_topology alpha: a1,b1 beta: a2,b2\n",

@@ -40,9 +40,10 @@ func (c *Config) Resources(ids []string) ([]*etree.Element, error) {
 	return out, nil
 }
 
-// SetMeta sets a meta attribute of a resource. If the resource is a group or clone, its members may
-// have their own values, which would take precedence. A member's value is removed if it equals the new
-// value. If it differs, it is removed only if the overrule callback returns true.
+// SetMeta sets a meta attribute of a resource. If the resource is a group or clone, a member can have its own
+// value for the attribute, which would take precedence. If the member's value equals the new value, SetMeta
+// removes it. If the two values differ, SetMeta removes the member's value only if the overrule callback returns
+// true.
 func (c *Config) SetMeta(rsc *etree.Element, name, value string, overrule func(id, has string) bool) {
 	c.setPair(rsc, "meta_attributes", "", name, value)
 	for _, inner := range slices.Collect(document.All(rsc, "")) {
@@ -65,8 +66,8 @@ func (c *Config) overruleMember(member *etree.Element, name, value string, overr
 			kept = true
 		}
 	}
-	// The member may still get a different value from a shared set, a template or an id-ref. That value cannot be
-	// removed without affecting other resources, so add an nvpair that overrides it.
+	// The member might still get a different value from a shared set, a template or an id-ref. Removing that value
+	// would affect other resources, so override it by adding an nvpair to the member.
 	_, nv := rule.PrecedenceOf(c.root, member, tag).Unconditional().Source(name)
 	has := document.Get(nv, "value")
 	if nv != nil && !kept && has != value && (len(own) > 0 || overrule(document.ID(member), has)) {
@@ -74,7 +75,7 @@ func (c *Config) overruleMember(member *etree.Element, name, value string, overr
 	}
 }
 
-// isShared reports whether another element refers to an nvpair or to its set.
+// isShared reports whether an nvpair, or the set that contains the nvpair, is the target of an id-ref.
 func (c *Config) isShared(nv *etree.Element) bool {
 	return attrs.IsShared(c.root, nv) || attrs.IsShared(c.root, nv.Parent())
 }
@@ -108,8 +109,9 @@ func pairs(e *etree.Element, tag, name string) []*etree.Element {
 	return out
 }
 
-// setPair sets a name-value pair on an element so that it takes effect. It updates the pair in each of the element's
-// unconditional sets that has it. If there is no such pair, or another set overrides it, setPair adds one.
+// setPair sets a name-value pair on an element and makes sure that the new value takes effect. It first updates
+// every existing pair of that name in the element's sets that have no rule and no id-ref. If there is no such
+// pair, or if another set overrides the updated pairs, setPair adds a new pair.
 func (c *Config) setPair(e *etree.Element, tag, setID, name, value string) {
 	found := pairs(e, tag, name)
 	for _, nv := range found {
@@ -127,8 +129,8 @@ func (c *Config) setPair(e *etree.Element, tag, setID, name, value string) {
 }
 
 // addPair adds a name-value pair to the first suitable attribute set of an element. A set is suitable if it has no
-// rule or id-ref, is not shared, and takes precedence for that name. If no set is suitable, addPair creates one,
-// using the given ID if it is free.
+// rule or id-ref, if no other element refers to it, and if no other set would override the new pair. If no set is
+// suitable, addPair creates a new set. The new set gets the ID setID, unless that ID is empty or already in use.
 func (c *Config) addPair(e *etree.Element, tag, setID, name, value string) {
 	defer c.assignIDs(e, nil)
 	order := rule.PrecedenceOf(c.root, e, tag)

@@ -80,8 +80,9 @@ func (f *Forecast) compare(old, next map[string]outcome) {
 // takes several scheduler runs.
 const maxExplained = 3
 
-// WhyStopped explains why the given top-level resources will be wholly or partly stopped although
-// they are enabled. For a group it explains the first stopped member.
+// WhyStopped explains why resources will not run although they are enabled. It considers the given top-level
+// resources, including those of which only a part will be stopped. For a group, the explanation is about the first
+// member that will not run.
 func WhyStopped(root *etree.Element, ids []string, now time.Time) ([]string, error) {
 	if !hasStatus(root) || len(ids) == 0 {
 		return nil, nil
@@ -116,8 +117,8 @@ func WhyStopped(root *etree.Element, ids []string, now time.Time) ([]string, err
 	return out, nil
 }
 
-// ExitReasons returns the exit reasons of the failed operations of a resource and of the other
-// members of its group.
+// ExitReasons formats the exit reasons that agents reported for a resource's failed operations. If the resource is
+// in a group, the failed operations of the other group members are included.
 func ExitReasons(c *status.Cluster, id string) string {
 	r := c.FindResource(id, status.MatchBasename)
 	var lines []string
@@ -135,9 +136,9 @@ func ExitReasons(c *status.Cluster, id string) string {
 
 func hasStatus(root *etree.Element) bool { return document.At(root, "status", "node_state") != nil }
 
-// Answered returns the CIB as it will be once the DC has reacted to a commit. The only such reaction
-// is that the DC sets have-watchdog to true if stonith-watchdog-timeout is set. If the forecast
-// ignored that reaction, it would assume that the cluster cannot fence.
+// Answered returns the CIB with the changes that the DC will make in reaction to a commit. There is only one such
+// change: the DC sets have-watchdog to true if stonith-watchdog-timeout is set. Without this change, the forecast
+// would wrongly assume that the cluster cannot fence.
 func Answered(root *etree.Element, now time.Time) *etree.Element {
 	if o := options.Read(root, now); o.Bool("have-watchdog") || fencing.WatchdogWait(o) == 0 {
 		return root

@@ -19,7 +19,8 @@ import (
 // web-meta_attributes. Name calls isTaken to avoid duplicates, and calls reserve with each ID that
 // it assigns.
 //
-// Merges and rollbacks match elements by ID, so an ID of old is never given to an unrelated element.
+// An ID that occurs in the previous version is never given to an unrelated element, because merges and rollbacks
+// match elements by ID.
 func Name(e, old *etree.Element, isTaken func(string) bool, reserve func(string)) {
 	n := namer{isTaken: isTaken, reserve: reserve, former: map[string]bool{}}
 	n.noteFormerIDs(old)
@@ -144,7 +145,9 @@ func contentKey(e *etree.Element) string {
 	return e.Tag + "(" + strings.Join(parts, "\x00") + ")"
 }
 
-// partKey describes what an element is about. An edit of its other attributes or its children leaves the key unchanged.
+// partKey returns a key that identifies an element among its siblings without using the element's ID. The key
+// consists of the tag and identifying attributes, such as name and interval. Changing any other attribute, or a
+// child of the element, leaves the key unchanged.
 func partKey(e *etree.Element) string {
 	key := []string{e.Tag}
 	for _, name := range []string{

@@ -76,8 +76,9 @@ func targetOf(level *etree.Element) target {
 	return target{"target", document.Get(level, "target"), document.Get(level, "target") + ":"}
 }
 
-// readTopology parses DEVICES… for all nodes, or TARGET DEVICES…. Each word is one level, and
-// comma-separated devices belong to the same level.
+// readTopology parses a fencing topology. The form DEVICES… applies to all nodes, and the form TARGET DEVICES…
+// applies to one target. Each DEVICES word defines one fencing level, and lists the devices of that level
+// separated by commas.
 func readTopology(r *reader) (*etree.Element, error) {
 	e := document.New("fencing-topology")
 	var at []string                        // the attributes of the target

@@ -148,10 +148,9 @@ func parseScore(word string) (text string, ok bool) {
 	return word, digits
 }
 
-// takeScore consumes the next word if it ends in a colon, and reports whether it did. A score such as
-// "100:" is stored in the XML attribute "score". Any other word is taken as the name of a node
-// attribute and stored in "score-attribute". Not all objects allow that form, but that is left to
-// schema validation.
+// takeScore consumes the next word if the word ends in a colon, and reports whether it did. A score such as "100:"
+// is stored in the XML attribute "score". Any other word is taken as the name of a node attribute and is stored in
+// "score-attribute". Some objects do not allow score-attribute; schema validation rejects those later.
 func (r *reader) takeScore(e *etree.Element) bool {
 	w, ok := strings.CutSuffix(r.peek(), ":")
 	if !ok || w == "" || strings.ContainsAny(w, "=$") {

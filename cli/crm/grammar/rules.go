@@ -235,7 +235,8 @@ func expressionText(e *etree.Element) []string {
 	return []string{attr, op, value}
 }
 
-// comparesNumbersByDefault reports whether an expression compares its operands as numbers unless it has a type.
+// comparesNumbersByDefault reports whether an expression's operator compares numbers when the expression has no
+// type attribute. This is true of lt, gt, lte and gte.
 func comparesNumbersByDefault(e *etree.Element) bool {
 	return slices.Contains([]string{"lt", "gt", "lte", "gte"}, strings.ToLower(document.Get(e, "operation")))
 }

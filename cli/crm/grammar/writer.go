@@ -23,9 +23,9 @@ type Style struct {
 	Hide func(name string) bool
 	// Refs holds every ID that an id-ref in the configuration points to.
 	Refs map[string]bool
-	// The IDs flag prints the ID of each set or pair that is the target of an id-ref. Without those
-	// IDs, the references would break when the text is loaded into another cluster, as they do with
-	// crmsh's output.
+	// If IDs is true, the text includes the ID of each set or pair that is the target of an id-ref. Without those
+	// IDs, the references would break when the text is loaded into another cluster. The output of crmsh has that
+	// problem.
 	IDs bool
 	// OneLine separates clauses with spaces instead of line breaks.
 	OneLine bool
@@ -54,9 +54,9 @@ func (w *writer) writeHead(e *etree.Element, list []string) {
 	}
 }
 
-// formatIDPrefix formats an ID followed by a colon, as in "node 1: alpha". If the ID contains a dot or
-// needs quoting, formatIDPrefix marks the whole object to be printed as XML. Other parsers of the crm
-// language reject such an ID in that position.
+// formatIDPrefix formats an ID followed by a colon, as in "node 1: alpha". If the ID contains a dot or needs
+// quoting, other parsers of the crm language would reject it before a colon. In that case, formatIDPrefix marks
+// the whole object to be printed as XML.
 func (w *writer) formatIDPrefix(id string) string {
 	w.needsXML = w.needsXML || !words.Plain(id) || strings.Contains(id, ".")
 	return id + ":"
@@ -90,13 +90,15 @@ func Text(ctx *Context, o Object, style Style) string {
 	return strings.Join(append(lines, strings.Join(w.clauses, separator)), "\n")
 }
 
-// NeedsXML reports whether [Text] formats an object as an xml command, which includes the object's members.
+// NeedsXML reports whether [Text] has to format an object as an xml command because the crm language cannot
+// express the object. For a group or clone, the xml command also contains the definitions of the members.
 func NeedsXML(ctx *Context, o Object) bool {
 	w := writer{ctx: ctx, kind: o.Kind}
 	return !w.writeObject(o)
 }
 
-// writeObject collects the clauses of an object, and reports whether they can express it.
+// writeObject formats an object as clauses of the crm language, and stores the clauses in w. It returns false if
+// the language cannot express the object exactly.
 func (w *writer) writeObject(o Object) bool {
 	if o.Kind == nil {
 		return false
@@ -224,8 +226,9 @@ func rawText(e *etree.Element, style Style) string {
 	return "xml " + strings.ReplaceAll(text, "\n", " \\\n")
 }
 
-// joinCommentLines replaces the line breaks in XML comments with spaces, because they cannot be escaped there. A raw
-// line break could end the crm command early, or start a line that the shell skips as a # comment.
+// joinCommentLines replaces the line breaks in XML comments with spaces, because XML has no way to escape a line
+// break inside a comment. An unescaped line break could end the crm command early. It could also start a line with
+// "#", which the shell would skip as a comment.
 func joinCommentLines(root *etree.Element) {
 	for e := range document.All(root, "") {
 		for _, child := range e.Child {

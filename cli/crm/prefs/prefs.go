@@ -22,8 +22,8 @@ type Option struct {
 	Default string
 	Values  []string // the allowed values, or nil if any text is allowed
 	Text    string
-	// The Idle field explains why the option has no effect, although it is accepted. It is empty for
-	// options that work.
+	// The Idle field is set for an option that the shell accepts but ignores. It holds a text that explains why
+	// the option has no effect.
 	Idle string
 }
 

@@ -116,9 +116,10 @@ func ops(start, stop, monitor int) string {
 	return fmt.Sprintf("op start timeout=%ds op stop timeout=%ds op monitor interval=10s timeout=%ds", start, stop, monitor)
 }
 
-// roleOps adds the operations of a promotable resource: promote, demote, notify and a monitor for the unpromoted
-// role. Append it to the text that [ops] returns. That text ends with a monitor, and the leading "role=Promoted" here
-// applies to that monitor. The two monitors must have different intervals.
+// roleOps is crm text that defines the additional operations of a promotable resource: promote, demote, notify and
+// a monitor for the unpromoted role. It must be appended to the text that [ops] returns, which ends with a
+// monitor. The "role=Promoted" at the start of roleOps makes that monitor the one for the promoted role. The
+// monitors for the two roles must have different intervals.
 const roleOps = " role=Promoted op monitor interval=15s timeout=30s role=Unpromoted" +
 	" op promote timeout=120s op demote timeout=120s op notify timeout=90s"
 

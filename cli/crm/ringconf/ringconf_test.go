@@ -57,7 +57,8 @@ func TestSetChangesOnlyOneLine(t *testing.T) {
 	}
 }
 
-// The two_node option is set only in a cluster of two nodes without a quorum device.
+// This test checks that edits keep the two_node option set only while the cluster has exactly two nodes and no
+// quorum device. Adding a third node or a quorum device must remove the option.
 func TestThirdVoteRemovesTwoNodeOption(t *testing.T) {
 	f := Edit(pair)
 	f.AddNode(Node{"c", []string{"192.0.2.3"}})

@@ -191,8 +191,8 @@ func (f *File) closingLine(s *conf.Section) int {
 	if n := len(s.Subs); n > 0 {
 		at = max(at, f.closingLine(s.Subs[n-1])+1)
 	}
-	// The search starts after the section's last key and subsection, so the first brace outside a
-	// comment closes the section.
+	// The search starts after the section's last key and last subsection. From there, the first closing brace that
+	// is not in a comment is the one that closes this section.
 	return at + slices.IndexFunc(f.lines[at:], func(l string) bool { return strings.Contains(l, "}") && !strings.Contains(l, "#") })
 }
 

@@ -14,9 +14,9 @@ import (
 	"github.com/quorate/quorate/cli/remote"
 )
 
-// Remove returns a plan that removes a node from the cluster. The force option is required
-// if the node is the last one, if it is unreachable, if it may still run resources after its
-// stack has stopped, or if the cluster would lose quorum without it.
+// Remove returns a plan that removes a node from the cluster. Unless force is true, the removal is refused if the
+// node is the last one, if the node is unreachable, or if the cluster would lose quorum without the node. It is
+// also refused if resources might still be running on the node after its cluster daemons have stopped.
 func (c Cluster) Remove(ctx context.Context, name string, force bool) (Plan, error) {
 	f, err := c.conf(ctx, c.Fleet.Self)
 	if err != nil {
@@ -65,7 +65,8 @@ func (c Cluster) Remove(ctx context.Context, name string, force bool) (Plan, err
 			"stop the resources first, and then use --force", name, via)
 	}
 	if shiftsOthers {
-		// Force does not skip this check, because every removal of a dead node needs force.
+		// Check that the removal does not break fencing with fence_scsi. This check applies even with --force,
+		// because users must pass --force whenever they remove a dead node.
 		if root, err := c.readCIB(ctx, via); err != nil {
 			return nil, err
 		} else if err := checkStableKeys(root, c.Now); err != nil {

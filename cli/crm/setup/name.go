@@ -25,7 +25,8 @@ func MachineName(tree paths.Tree, text []byte) string {
 	}
 	addrs, _ := net.InterfaceAddrs() // if this fails, the node is looked up by its host name only
 	for _, a := range addrs {
-		// Skip loopback addresses, because Debian's example file lists a node1 at 127.0.0.1.
+		// Skip loopback addresses. Debian's example corosync.conf lists a node named node1 at 127.0.0.1, which
+		// would match every machine.
 		if p, err := netip.ParsePrefix(a.String()); err == nil && !p.Addr().IsLoopback() {
 			m.Prefixes = append(m.Prefixes, p)
 		}

@@ -16,7 +16,8 @@ import (
 
 // This file predicts how a change of corosync.conf affects quorum and fencing.
 
-// isTieBreakerOfPair reports whether the cluster has two nodes, and auto_tie_breaker gives quorum to the named one.
+// isTieBreakerOfPair reports whether the named node is the tie-breaker of a two-node cluster. The tie-breaker is
+// the node that auto_tie_breaker lets keep quorum when the two nodes lose contact.
 func isTieBreakerOfPair(f *ringconf.File, name string) bool {
 	i := f.Index(name)
 	if i < 0 || len(f.Names()) != 2 || f.Value("quorum.auto_tie_breaker") != "1" {
@@ -37,13 +38,14 @@ func isTieBreakerOfPair(f *ringconf.File, name string) bool {
 	}
 }
 
-// watchdogNotice returns a remark for the description of a step that writes the given corosync.conf, if that file rules
-// out the watchdog fencing that the cluster uses. Otherwise it returns "".
+// watchdogNotice returns a warning if the cluster uses watchdog fencing and the given corosync.conf sets two_node,
+// which makes watchdog fencing stop working. Otherwise it returns "". Callers append the warning to the
+// description of the step that writes the file.
 func (c Cluster) watchdogNotice(ctx context.Context, via string, f *ringconf.File) string {
 	if f.Value("quorum.two_node") != "1" {
 		return ""
 	}
-	// If the CIB cannot be read, the remark is given in any case.
+	// If the CIB cannot be read, assume that the cluster uses watchdog fencing, and return the warning.
 	if root, err := c.readCIB(ctx, via); err == nil && fencing.WatchdogWait(options.Read(root, c.Now)) == 0 {
 		return ""
 	}

@@ -13,10 +13,14 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// The agent fence_scsi derives a node's key from the cluster's name and node list. If a key changes while the node is
-// registered, the agent reports success without cutting that node off. This file checks changes for that risk.
+// This file checks whether removing a node or renaming the cluster would break fencing with fence_scsi. That agent
+// derives each node's SCSI reservation key from the cluster name and the node list. If the derived key changes
+// while the node's old key is still registered on the disk, the agent reports success without revoking the node's
+// access to the disk.
 
-// derivedKeyDevices returns the devices that derive their keys. It includes stopped devices, whose keys stay on the disk.
+// derivedKeyDevices returns the fence_scsi devices that have no "key" parameter, and therefore derive the nodes'
+// reservation keys themselves. Stopped devices are included, because the keys that a device has registered stay on
+// the disk after the device stops.
 func derivedKeyDevices(root *etree.Element, cluster *status.Cluster) (devices []*status.Resource) {
 	for e := range document.All(document.Section(root, "resources"), "primitive") {
 		r := cluster.FindResource(document.ID(e), status.MatchBasename)
@@ -27,8 +31,9 @@ func derivedKeyDevices(root *etree.Element, cluster *status.Cluster) (devices []
 	return devices
 }
 
-// checkStableKeys returns an error if a fence device identifies nodes by their position in the node list. Such a
-// device cannot cut off the later nodes after a removal.
+// checkStableKeys returns an error if a fence_scsi device derives each node's reservation key from the node's
+// position in the node list. Removing a node changes the positions of all nodes that follow it in the list, and
+// the device could not fence those nodes afterward.
 func checkStableKeys(root *etree.Element, now time.Time) error {
 	cluster, err := status.Unpack(root, status.Settings{Now: now, LocationOnly: true})
 	if err != nil {
@@ -44,8 +49,10 @@ func checkStableKeys(root *etree.Element, now time.Time) error {
 	return nil
 }
 
-// checkKeysCanChange returns an error if a resource would keep running with its node's former key while the cluster is
-// renamed.
+// checkKeysCanChange returns an error if renaming the cluster is unsafe because of fence_scsi, which derives its
+// reservation keys from the cluster name. The rename is unsafe if a running resource is unmanaged or in
+// maintenance. Such a resource would keep running during the rename and use its node's old key, which fence_scsi
+// could not revoke afterward.
 func checkKeysCanChange(root *etree.Element, now time.Time) error {
 	cluster, err := status.Unpack(root, status.Settings{Now: now})
 	if err != nil {

@@ -18,9 +18,9 @@ const (
 	defaultsFile = "f=$QUORATE_ROOT/etc/default/quorate\n"
 	// checkSBD checks that a node can use SBD. $1 is the watchdog device and $2 lists the disks. Either may be empty.
 	//
-	// The setup restarts lrmd. If a watchdog is already armed, the new lrmd must resume feeding it in time, so the
-	// script rejects settings that would prevent that. It reads the watchdog's state from files in /run, which
-	// package lrmd/reset writes.
+	// Setting up SBD restarts lrmd. If a watchdog is already armed, the restarted lrmd must resume feeding the
+	// watchdog before it expires. The script rejects settings with which lrmd could not do so. It reads the
+	// watchdog's state from files in /run, which package lrmd/reset writes.
 	checkSBD = defaultsFile + `fail() { echo "$1" >&2; exit 1; }
 setting() { sed -n "s/^$1=//p" "$f" 2>/dev/null | tail -n 1 | tr -d "\"'"; }
 dog=${1:-$(setting WATCHDOG_DEVICE)} has=$(setting SBD_DEVICE)
@@ -42,7 +42,7 @@ printf '%s\n' "$2" | while read -r line; do sed -i -e "/^${line%%=*}=/d" -e '$a\
 	// showVariables prints the SBD settings to copy to another node. It omits SBD_OPTS,
 	// which names the disk slot of one particular node.
 	showVariables = defaultsFile + `grep -sE '^(SBD_|WATCHDOG_DEVICE=)' "$f" | grep -v ^SBD_OPTS || true`
-	// checkUnwatched fails if lrmd has resumed watching SBD disks that are not configured.
+	// checkUnwatched fails if lrmd is still monitoring SBD disks although the settings file has no SBD_DEVICE.
 	checkUnwatched = `
 if [ -e "$QUORATE_ROOT/run/quorate-sbd.json" ] && ! grep -qs ^SBD_DEVICE= "$f"; then
 	echo "lrmd still watches the SBD disks: run systemctl restart pacemaker before you remove them" >&2; exit 1

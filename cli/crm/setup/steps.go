@@ -65,8 +65,8 @@ func (c Cluster) switchOn(ctx context.Context, node string) error {
 	return c.command("systemctl", "start", Unit)(ctx, node)
 }
 
-// Enable makes a node start the cluster at boot. It enables the units under the names corosync.service
-// and pacemaker.service, because crmsh and pcs use those names to check and disable the setting.
+// Enable makes a node start the cluster at boot. It enables the systemd units under the names corosync.service and
+// pacemaker.service, because crmsh and pcs use those names to query and disable starting at boot.
 func (c Cluster) Enable(ctx context.Context, node string) error {
 	return c.command("systemctl", "enable", "corosync.service", "pacemaker.service")(ctx, node)
 }
@@ -111,7 +111,7 @@ func (c Cluster) await(host string, names []string) Step {
 	}
 }
 
-// These scripts move a node's cluster files to the directory $1 and restore them from it.
+// These shell scripts move a node's cluster files to the backup directory $1, and move the files back.
 const (
 	nodeFiles = `etc/corosync/corosync.conf etc/corosync/authkey etc/corosync/qdevice var/lib/corosync/ev_tracking ` +
 		`var/lib/corosync/quorum_device var/lib/pacemaker/cib/* var/lib/pacemaker/lrm/secrets`

@@ -12,8 +12,10 @@ import (
 	"github.com/quorate/quorate/cli/remote"
 )
 
-// When cibd cannot write to disk, it keeps the CIB in /run, where the file remains if the daemons are killed. The
-// setup must delete that copy, or it could replace the CIB of the next cluster that the node joins.
+// This test checks that the script that moves a node's old cluster files aside also deletes
+// /run/quorate/cib-unsaved. cibd stores the CIB there when it cannot write to disk, and this copy remains if the
+// daemons are killed. If the copy were not deleted, it could replace the CIB of the next cluster that the node
+// joins.
 func TestMovingFilesAsideRemovesTheUnsavedCIB(t *testing.T) {
 	root := t.TempDir()
 	unsaved := filepath.Join(root, "run/quorate/cib-unsaved")

@@ -10,7 +10,10 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// The keys of a stopped device stay on the disk, so a removal shifts them too.
+// This test checks that removing a node is refused because of a fence_scsi device even if the device is stopped.
+// The reservation keys that the device registered stay on the disk after it stops. The removal would change the
+// nodes' positions in the node list, and the keys derived from the new positions would not match the keys on the
+// disk.
 func TestKeysOfStoppedDeviceAreChecked(t *testing.T) {
 	for _, role := range []string{"Started", "Stopped"} {
 		root, err := document.Parse([]byte(`<cib><configuration><resources><primitive id="disk" class="stonith" type="fence_scsi">` +

@@ -15,11 +15,13 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// RemovalSkipsFencing reports whether removing a node would bypass fencing while the node may still be running
-// resources. The cluster would then start those resources a second time on other nodes.
+// RemovalSkipsFencing reports whether a node might still be running resources, and removing the node would keep
+// the cluster from fencing it. After such a removal, the cluster would start a second copy of those resources on
+// other nodes.
 //
-// This applies to a lost node, and to a node that shut down while its resources were in maintenance or unmanaged.
-// Fence devices are ignored, because they have no process.
+// This risk exists for a node that was lost. It also exists for a node that shut down while its resources were in
+// maintenance or unmanaged. Fence devices do not count as running resources here, because a started fence device
+// has no process.
 func RemovalSkipsFencing(c *status.Cluster, n *status.Node) bool {
 	isService := func(r *status.Resource) bool { return r == nil || !r.Is(status.FenceDevice) }
 	namesService := func(id string) bool { return isService(c.FindResource(id, status.MatchBasename)) }

@@ -77,8 +77,9 @@ func (t *Timeline) setTransitionTimes() {
 			continue
 		}
 		for _, tr := range byName[path.Base(before)] {
-			// Several transitions may have inputs with the same name, because each node numbers its
-			// own inputs and the numbers wrap around. Use the time and the node to pick the right one.
+			// The scheduler inputs of several transitions can have the same file name, because each node numbers
+			// its own inputs and the numbers wrap around. Use the log entry's time and node to find the transition
+			// that the entry belongs to.
 			if e.At.Before(tr.At) || !tr.End.IsZero() || len(byName[tr.Name]) > 1 && !sameHost(e.Node, tr.Node) {
 				continue
 			}
@@ -107,10 +108,9 @@ func (t *Timeline) Within(from, to time.Time) *Timeline {
 	}
 }
 
-// Find returns the transition with the given name. A transition is named after its
-// scheduler input, by number or by file name, optionally prefixed with NODE/. The name may
-// also be a negative index, where -1 is the last transition. If several transitions match,
-// Find returns the latest.
+// Find returns the transition with the given name. The name is either the number or the file name of the
+// transition's scheduler input. A file name may be prefixed with NODE/. The name may also be a negative index,
+// where -1 is the last transition. If several transitions match, Find returns the latest.
 func (t *Timeline) Find(name string) (*Transition, error) {
 	n, err := strconv.Atoi(name)
 	name = strings.TrimSuffix(name, ".bz2")
