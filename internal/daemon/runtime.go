@@ -11,10 +11,10 @@ import (
 // maxProcessors is the maximum GOMAXPROCS that LimitProcessors sets.
 const maxProcessors = 4
 
-// LimitProcessors sets GOMAXPROCS to half the number of CPUs, unless GOMAXPROCS is set in
-// the environment. It is meant for daemons in which one goroutine does most of the work.
-// On a two-CPU machine, such a daemon would otherwise spend a quarter of its time passing
-// small tasks between the CPUs.
+// LimitProcessors sets GOMAXPROCS to half the number of CPUs, but to at least 1 and at most maxProcessors. It does
+// nothing if GOMAXPROCS is set in the environment. It is meant for daemons in which one goroutine does most of the
+// work. On a two-CPU machine, such a daemon would otherwise spend a quarter of its time passing small tasks
+// between the CPUs.
 func LimitProcessors() {
 	if os.Getenv("GOMAXPROCS") == "" {
 		runtime.GOMAXPROCS(min(max(runtime.GOMAXPROCS(0)/2, 1), maxProcessors))

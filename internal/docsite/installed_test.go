@@ -14,9 +14,9 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// The distribution packages are built from the directory tree that dist/install.sh
-// creates. That tree must contain every page and picture of the manual, and each link must
-// lead to an installed file or heading.
+// This test checks the directory tree that dist/install.sh creates, from which the distribution packages are
+// built. The tree must contain every page and picture of the manual, and each link must lead to an installed file
+// or heading.
 func TestInstalledManualIsComplete(t *testing.T) {
 	const top = "../.."
 	image, bin := t.TempDir(), t.TempDir()

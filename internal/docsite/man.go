@@ -66,8 +66,8 @@ func (s *site) renderManPage(name string, source []byte) (*page, error) {
 	return p, nil
 }
 
-// applyFonts converts a roff font request, such as ".BR crm (8)", to inline font escapes. If the
-// request names two fonts, they are used alternately.
+// applyFonts converts a roff font request, such as ".BR crm (8)", to inline font escapes. If the request names two
+// fonts, its arguments alternate between the two fonts.
 func applyFonts(fonts, arguments string) string {
 	list := roffWord.FindAllString(arguments, -1)
 	for i, word := range list {

@@ -36,8 +36,8 @@ func notify(state string, rights []byte) error {
 	return errors.Join(err, unix.Close(fd))
 }
 
-// Inherit returns the files that the daemon's previous process stored, keyed by name. They also
-// remain in the store. Later calls return no files. Call Inherit before starting any child process,
+// Inherit returns the files that the daemon's previous process added to the store, keyed by name. The files also
+// remain in the store. Only the first call returns any files. Call Inherit before starting any child process,
 // because the child would otherwise inherit the files too.
 func Inherit() map[string]*os.File {
 	inheritMu.Lock()

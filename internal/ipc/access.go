@@ -43,8 +43,8 @@ const (
 // access level that it requires. Calls to methods that are not in the table are denied.
 type MethodTable map[string]Access
 
-// PingMethod is the method that the controller calls to check that a daemon is alive. No daemon
-// needs to implement it, because an error reply is proof enough. The server rejects these calls
+// PingMethod is the method that the controller calls to check that a daemon is alive. No daemon needs to implement
+// the method, because even an error reply proves that the daemon is alive. The server rejects calls to the method
 // without logging them.
 const PingMethod = "/quorate.Ping/Ping"
 

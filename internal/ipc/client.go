@@ -45,10 +45,9 @@ func openerOf(options []DialOption) opener {
 	return open
 }
 
-// Dial returns a connection to the daemon at a Unix socket. It connects on the first call
-// and reconnects after the daemon restarts. While the daemon is down, calls fail
-// immediately with Unavailable. The server must run as root, as the daemons' user or as
-// the caller's user.
+// Dial returns a connection to the daemon that listens on a Unix socket. The socket is not opened until the first
+// RPC, and is reopened after the daemon restarts. While the daemon is down, calls fail immediately with
+// Unavailable. The daemon must run as root, as [UserName] or as the same user as the calling process.
 func Dial(path string, options ...DialOption) (*grpc.ClientConn, error) {
 	conn, err := grpc.NewClient("passthrough:///"+path,
 		grpc.WithContextDialer(openerOf(options)),

@@ -204,9 +204,9 @@ func (s *DirectStream) SendContext(ctx context.Context, m any) error {
 	return io.EOF
 }
 
-// ExpectBurst announces that several messages are about to be sent. The first of them is then
-// batched with the others instead of being written immediately. If no other message follows after
-// all, the first one is sent on its own.
+// ExpectBurst announces that several messages are about to be sent. The first message is then batched with the
+// following ones instead of being written immediately. If only one message is sent, that message is still
+// delivered.
 func (s *DirectStream) ExpectBurst() {
 	s.w.mu.Lock()
 	defer s.w.mu.Unlock()

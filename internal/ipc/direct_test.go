@@ -184,7 +184,8 @@ func TestDirectStreamEndsAfterCancelOrShutdown(t *testing.T) {
 	}
 }
 
-// If the peer does not read, a sender blocks, but only until its context is done.
+// This test checks that SendContext does not block once its context is done, even if the peer has stopped reading
+// and all buffers are full.
 func TestBlockedSendEndsWhenContextIsDone(t *testing.T) {
 	path, _ := serveEcho(t, MethodTable{echoMethod: AccessWrite})
 	s, ok := open(t, path).(*DirectStream)
@@ -238,7 +239,8 @@ func TestExcessStreamsFallBackToSharedGRPCConnection(t *testing.T) {
 	}
 }
 
-// An invalid greeting ends its own connection and does not affect the server.
+// This test checks that an invalid greeting (the first bytes that a client sends on a direct connection) ends only
+// that connection. The server must keep serving other clients.
 func TestServerSurvivesInvalidGreeting(t *testing.T) {
 	path, _ := serveEcho(t, MethodTable{echoMethod: AccessWrite})
 	for _, g := range []string{"QRT1\x00\x05/none", "QRT1\xff\xffx", "QXXX\x00\x00", "Q"} {

@@ -383,9 +383,9 @@ func (w *frameWriter) send(ctx context.Context, kind byte, m any) error {
 		w.mu.Unlock()
 		w.try()
 		w.mu.Lock()
-		// Measure the gap to the next message from the end of this write. The write can wake a high-priority reader
-		// that preempts this thread. If that delay counted as part of the gap, a burst of messages would look like
-		// isolated messages and would not be batched.
+		// Measure the gap to the next message from the end of this write, and not from its start. The write can
+		// wake a high-priority reader that preempts this thread. If the time of that preemption counted as part of
+		// the gap, the messages of a burst would look like isolated messages and would not be batched.
 		w.last = time.Now()
 	}
 	defer w.mu.Unlock()

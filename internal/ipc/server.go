@@ -126,8 +126,8 @@ func Listen(path string) (net.Listener, error) {
 	if err != nil {
 		return nil, fmt.Errorf("ipc: listen on %s: %w", path, err)
 	}
-	// The address may be a temporary path through /proc, so the listener must not use it
-	// to remove the socket file.
+	// By default, a listener removes its socket file by address when it is closed. That would not work here,
+	// because the address might be a temporary path under /proc.
 	lis.SetUnlinkOnClose(false)
 	if err := os.Chmod(path, 0o660); err != nil {
 		return nil, errors.Join(fmt.Errorf("ipc: set mode of socket: %w", err), lis.Close())

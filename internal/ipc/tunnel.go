@@ -9,9 +9,9 @@ import (
 	"sync"
 )
 
-// The tunneled type marks a connection that was passed to a [Tunnel]. Such a connection is already
-// authenticated, so its socket credentials are not checked. The peer acts as the user who runs this
-// process, and may call every method.
+// The tunneled type marks a connection that was passed to a [Tunnel]. Such a connection is already authenticated,
+// so its socket credentials are not checked. The peer is treated as the user who runs this process, and is allowed
+// to call every method.
 type tunneled struct{ net.Conn }
 
 // A Tunnel serves gRPC on connections that do not come from a Unix socket. The caller

@@ -44,8 +44,8 @@ func encode(t testing.TB, typed bool, v any) []byte {
 	return b.Bytes()
 }
 
-// Everything that the codec writes, in either of its formats, must be decoded unchanged,
-// and any truncated prefix must be rejected.
+// This test checks that Decode restores any value that the codec has encoded, with or without the codec's WriteExt
+// option. Decode must reject the encoding if it is truncated at any point.
 func TestDecodeAcceptsOnlyCompleteInput(t *testing.T) {
 	text := rapid.SampledFrom([]string{"", "a", strings.Repeat("b", 31), strings.Repeat("c", 32), strings.Repeat("d", 255), strings.Repeat("e", 256), strings.Repeat("f", 70_000)})
 	rapid.Check(t, func(rt *rapid.T) {

@@ -3,8 +3,8 @@
 
 package outcome
 
-// This file says what an exit code shows about the role of a resource. The executor, the operation history and the
-// scheduler must agree on that, or a second instance could be promoted.
+// This file defines what an exit code implies about the role of a resource. The executor, the operation history
+// and the scheduler must all interpret exit codes in the same way. Otherwise a second instance could be promoted.
 
 // ShowsPromoted reports whether a monitor with this exit code has found the resource in the promoted role.
 func (c ExitCode) ShowsPromoted() bool {

@@ -3,5 +3,5 @@
 
 package paths
 
-// WatchdogDeadline is a file that exists while the executor keeps a watchdog armed.
+// WatchdogDeadline is the path of a file that exists while the executor keeps a watchdog armed.
 const WatchdogDeadline = "/run/quorate-watchdog-deadline"

@@ -7,17 +7,19 @@ import "time"
 
 // These constants limit the CPU time that a process may use with real-time priority.
 const (
-	// shareDivisor allows the process a quarter of one CPU indefinitely.
+	// shareDivisor defines the share of CPU time that the process may use indefinitely, which is a quarter of one
+	// CPU.
 	shareDivisor = 4
-	// maxBurst is how much CPU time the process may use beyond that share.
+	// maxBurst is how much CPU time the process may use beyond its share before it loses real-time priority.
 	maxBurst = 500 * time.Millisecond
-	// maxExcess limits how long one burst on many CPUs can suspend the priority.
+	// maxExcess caps the CPU time that is counted as used beyond the share. Without the cap, one burst of work on
+	// many CPUs could suspend the real-time priority for a long time.
 	maxExcess = time.Second
 )
 
-// A budget decides whether a process may have real-time priority, given the CPU time that it uses.
-// Time that is used without the priority does not count. Even a process that is always busy
-// therefore regains the priority regularly.
+// A budget decides whether a process may have real-time priority, given the CPU time that the process uses. CPU
+// time that is used at normal priority is not charged to the budget. Even a process that is always busy therefore
+// regains real-time priority regularly.
 type budget struct {
 	excess    time.Duration // CPU time that was used beyond the share
 	exhausted bool

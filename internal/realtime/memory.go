@@ -31,8 +31,8 @@ func LockMemory() error {
 // pollInterval is how often LockWhileExists looks for its file.
 const pollInterval = 2 * time.Second
 
-// LockWhileExists keeps the memory of this process locked whenever a file exists, until stop is
-// called. It is an alternative to a [Protector], and does not change the priority.
+// LockWhileExists keeps the memory of this process locked whenever the file at path exists. It watches the file
+// until stop is called. Unlike a [Protector], LockWhileExists does not change the priority of the process.
 func LockWhileExists(log *slog.Logger, path string) (stop func()) {
 	ctx, cancel := context.WithCancel(context.Background())
 	var wg sync.WaitGroup

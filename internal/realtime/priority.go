@@ -17,14 +17,15 @@ import (
 // priority is the lowest real-time priority, which still outranks all normal processes.
 const priority = 1
 
-// scheduling keeps the policy of the threads from changing while a child process is being started.
+// The scheduling variable holds a lock that prevents changes to the threads' scheduling policy while a child
+// process is being started.
 var scheduling struct {
 	sync.RWMutex
 	raised bool // guarded by the mutex; setRealTime has raised the priority
 }
 
-// setRealTime switches all threads to real-time or normal scheduling. New threads inherit the
-// setting. The threads must not differ, because the Go runtime busy-waits for its other threads.
+// setRealTime switches all threads to real-time or normal scheduling. New threads inherit the setting. All threads
+// must have the same priority, because a thread of the Go runtime sometimes busy-waits for another thread.
 func setRealTime(on bool) error {
 	scheduling.Lock()
 	defer scheduling.Unlock()
@@ -33,7 +34,8 @@ func setRealTime(on bool) error {
 		policy, level = unix.SCHED_RR, priority
 	}
 	err := EachThread(func(tid int) error {
-		// An unprivileged process may not clear the flag that StartProcess sets.
+		// Preserve the SCHED_RESET_ON_FORK flag that StartProcess sets, because an unprivileged process is not
+		// allowed to clear the flag.
 		return setScheduler(tid, policy|policyOf(tid)&unix.SCHED_RESET_ON_FORK, level)
 	})
 	if err == nil {
@@ -60,8 +62,9 @@ func setScheduler(tid, policy int, level int32) error {
 	return nil
 }
 
-// StartProcess is like [os.StartProcess], but the child does not inherit the real-time priority that
-// a [Protector] has set. Lowering the priority afterwards would miss the child's own children.
+// StartProcess is like [os.StartProcess], but the child does not inherit the real-time priority that a [Protector]
+// has set. It would not be enough to lower the child's priority after the start, because the child might already
+// have started processes of its own.
 func StartProcess(name string, argv []string, attr *os.ProcAttr) (p *os.Process, err error) {
 	scheduling.RLock()
 	defer scheduling.RUnlock()
@@ -74,8 +77,9 @@ func StartProcess(name string, argv []string, attr *os.ProcAttr) (p *os.Process,
 		if err = setScheduler(0, unix.SCHED_RR|unix.SCHED_RESET_ON_FORK, priority); err == nil {
 			p, err = os.StartProcess(name, argv, attr)
 		}
-		// The flag also affects new threads. If it cannot be cleared, which needs CAP_SYS_NICE, the
-		// thread stays locked so that the runtime discards it.
+		// Clear SCHED_RESET_ON_FORK again, because the flag also affects new threads. Clearing it requires
+		// CAP_SYS_NICE. If the call fails, the goroutine stays locked to this thread, and the runtime therefore
+		// discards the thread when the goroutine exits.
 		if setScheduler(0, unix.SCHED_RR, priority) == nil {
 			runtime.UnlockOSThread()
 		}

@@ -32,8 +32,9 @@ type Protector struct {
 	fixed      bool // the priority cannot or must not be changed
 }
 
-// Start returns a Protector that does nothing until it is renewed, and a function that stops it.
-// The path of messagingd's socket identifies the process that this one must not outrank.
+// Start returns a Protector and a function that stops the Protector. The Protector has no effect until
+// [Protector.Renew] is called. messagingSocket is the path of messagingd's socket. It is used to find the
+// messagingd process, which must keep a higher priority than this process.
 func Start(log *slog.Logger, messagingSocket string) (p *Protector, stop func()) {
 	p = &Protector{log: log, renewed: make(chan struct{}, 1), messagingd: listener{socket: messagingSocket}}
 	p.fixed = policyOf(0) != unix.SCHED_NORMAL // The administrator has chosen a policy.
@@ -54,8 +55,8 @@ func Start(log *slog.Logger, messagingSocket string) (p *Protector, stop func())
 	}
 }
 
-// Renew begins or extends the protection. Call it at each sign that a watchdog depends on this
-// process. It does not block.
+// Renew locks the memory and raises the priority of this process, or extends the time for which both settings stay
+// in effect. Call Renew whenever an event shows that a watchdog depends on this process. Renew does not block.
 func (p *Protector) Renew() {
 	select {
 	case p.renewed <- struct{}{}:
@@ -63,12 +64,14 @@ func (p *Protector) Renew() {
 	}
 }
 
-// protect protects the process until the renewals end.
+// The protect method keeps the memory locked and manages the priority of this process. It returns when Renew has
+// not been called for holdTime, or when ctx is done.
 func (p *Protector) protect(ctx context.Context) {
 	lockOrWarn(p.log)
 	defer func() { _ = unix.Munlockall() }() // If this fails, the memory was not locked.
 	defer p.setPriority(false)
-	// Use a timer of the Go runtime, because it also wakes the thread that preempts a busy goroutine.
+	// Use a timer of the Go runtime, because such a timer also wakes the runtime's monitor thread, which preempts
+	// busy goroutines.
 	tick := time.NewTicker(checkInterval)
 	defer tick.Stop()
 	var b budget
@@ -122,7 +125,8 @@ type listener struct {
 	pid    int // 0 if unknown
 }
 
-// couldBeStarved reports whether the process is running and would not outrank a protected process.
+// couldBeStarved reports whether the listening process is running and its priority does not exceed the real-time
+// priority that a [Protector] sets.
 func (l *listener) couldBeStarved() bool {
 	if l.pid == 0 {
 		l.pid = pidBehind(l.socket)

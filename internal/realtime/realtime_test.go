@@ -107,7 +107,9 @@ func TestLongComputationLosesPriority(t *testing.T) {
 	}
 }
 
-// The test process stands in for a messagingd with system.sched_rr: no.
+// This test checks that a Protector does not raise the priority of its process while messagingd runs at normal
+// priority, as it does with "system.sched_rr: no". The test process itself listens on the socket in place of
+// messagingd.
 func TestProcessDoesNotOutrankFakeMessagingDaemon(t *testing.T) {
 	requirePrivileges(t)
 	t.Chdir(t.TempDir())

@@ -10,8 +10,9 @@ import (
 	"testing"
 )
 
-// InOwnProcess runs body as the only test of a new process. Use it in a top-level test that changes the whole process,
-// for example by lowering a resource limit. Such a change would also affect the log that go test keeps for its cache.
+// InOwnProcess runs body as the only test of a new process. Use it in a top-level test that changes the whole
+// process, for example by lowering a resource limit. In the original process, such a change would also affect the
+// writing of the log file that "go test" uses to cache test results.
 func InOwnProcess(t *testing.T, body func(*testing.T)) {
 	t.Helper()
 	const variable = "QUORATE_ISOLATED_TEST"

@@ -6,10 +6,9 @@ package value
 // maxName is the maximum length of a file name in bytes.
 const maxName = 255
 
-// PlainName reports whether s looks like the name of an agent or provider. It may contain
-// only letters, digits and the characters ._-@:+, and may not start with a dot or a
-// hyphen. Agent lists omit other files, which are usually backups left by editors or
-// package managers.
+// PlainName reports whether s looks like the name of an agent or provider. Such a name contains only letters,
+// digits and the characters ._-@:+, and does not start with a dot or a hyphen. Files with other names are omitted
+// from lists of agents, because they are usually backups that an editor or a package manager has left behind.
 func PlainName(s string) bool {
 	if s == "" || len(s) > maxName || s[0] == '.' || s[0] == '-' {
 		return false
