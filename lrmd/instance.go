@@ -16,9 +16,8 @@ import (
 // An Instance describes a resource that may be active on this node.
 type Instance struct {
 	Resource string
-	// The Agent and Params fields record how the resource was configured when it was started or found
-	// running. A stop must use the same values. Both are zero if the resource is only suspected to be
-	// active.
+	// The Agent and Params fields record how the resource was configured when it was started or found running. A
+	// stop must use the same values. Both fields are zero if the resource is only suspected to be active.
 	Agent  Agent
 	Params map[string]string // without meta-attributes
 	// Failed is set if a probe or a stop has failed since the resource was started or found running. If the
@@ -28,33 +27,42 @@ type Instance struct {
 	// resource then no longer counts as active. Its parameters are kept only for a stop or demotion that had
 	// already been ordered.
 	Disowned bool
-	// Reloaded holds the parameters of the last reload, which a stop or demotion must undo too. They can differ from
-	// those of the stop if the reload has failed, or if the stop was ordered before the reload ended. Here and in
-	// Probed, nil means that there was no such operation, and an empty map means that the operation had no parameters.
+	// Reloaded holds the parameters of the last reload. They can differ from the parameters of a later stop or
+	// demotion if the reload failed, or if the stop was requested before the reload ended. In that case the stop
+	// or demotion must run with both sets of parameters. The field is nil if there was no reload, and an empty map
+	// if the reload had no parameters.
 	Reloaded map[string]string `json:",omitzero"`
-	// Probed holds the parameters of the last probe if it could not tell whether they or Params are in effect; see
-	// [Op.PreferringRecordedParams]. A stop or demotion must undo them too.
+	// Probed holds the parameters of the last probe if it is unknown whether the service runs with those
+	// parameters or with Params; see [Op.PreferringRecordedParams]. A stop or demotion must then run with both
+	// sets of parameters. The field is nil if there was no such probe, and an empty map if the probe had no
+	// parameters.
 	Probed map[string]string `json:",omitzero"`
-	// Promoted is set if the resource may be promoted. That is the case from the end of a promotion, even a failed one,
-	// until an operation shows that the resource is unpromoted or stopped.
+	// Promoted is set if the resource might be in the promoted role. The field is set when a promotion ends, even
+	// if the promotion failed. It is cleared when an operation shows that the resource is unpromoted or stopped.
 	Promoted bool `json:",omitempty"`
 }
 
 // keepsParams names the meta-attribute that [Op.KeepingParams] sets.
 const keepsParams = "CRM_meta_keeps_parameters"
 
-// KeepingParams returns a copy of a probe whose result does not replace the parameters of the resource's [Instance].
-// A probe that finds a service does not show which parameters are in effect. Use this method if nobody can have
-// restarted the service since those parameters were recorded. If the probe finds the service, the executor reports the
-// result with those parameters.
+// KeepingParams returns a copy of the probe op, marked so that its result does not replace the parameters that are
+// recorded in the resource's [Instance]. If the probe finds the service running, the executor reports the result
+// with the recorded parameters.
+//
+// A successful probe does not prove that the service runs with the probe's parameters. Use this method if the
+// service cannot have been restarted after its parameters were recorded.
 func (op Op) KeepingParams() Op { return op.withFlag(keepsParams) }
 
 // prefersRecorded names the meta-attribute that [Op.PreferringRecordedParams] sets.
 const prefersRecorded = "CRM_meta_prefers_recorded_parameters"
 
-// PreferringRecordedParams returns a copy of a probe that is repeated with the parameters of the resource's [Instance] even
-// if it finds the service. If both runs find it, the second one is reported, so the change of parameters still causes a
-// restart, and the stop runs with both sets of parameters. Use this method if it is unknown which set is in effect.
+// PreferringRecordedParams returns a copy of the probe op, marked so that the executor runs the probe twice even
+// if the first run finds the service running. The first run uses the probe's own parameters, and the second run
+// uses the parameters that are recorded in the resource's [Instance]. If both runs find the service, the executor
+// reports the second run. The scheduler then sees that the parameters have changed and restarts the resource, and
+// the stop runs once with each set of parameters.
+//
+// Use this method if it is unknown which set of parameters the service runs with.
 func (op Op) PreferringRecordedParams() Op { return op.withFlag(prefersRecorded) }
 
 // PrefersRecordedParams reports whether op was returned by [Op.PreferringRecordedParams].
@@ -70,8 +78,9 @@ func (op Op) withFlag(name string) Op {
 // Known reports whether the instance's agent and parameters are known.
 func (i Instance) Known() bool { return i.Agent != Agent{} }
 
-// OtherParams returns the parameters that may be in effect besides those of a stop or demotion, or nil if there are none.
-// Those of a reload take precedence, because the operation is repeated only once.
+// OtherParams returns a second set of parameters with which the stop or demotion op must be repeated, because the
+// service might be running with that set. It returns nil if there is no such set. An operation is repeated only
+// once, so the Reloaded field takes precedence over the Probed field if both differ from the parameters of op.
 func (i Instance) OtherParams(op Op) map[string]string {
 	for _, params := range []map[string]string{i.Reloaded, i.Probed} {
 		if params != nil && !maps.Equal(params, InstanceParams(op.Params)) {
@@ -81,8 +90,9 @@ func (i Instance) OtherParams(op Op) map[string]string {
 	return nil
 }
 
-// IsKeptBy reports whether res is the result of a probe that has found the service, and that does not replace the
-// instance's parameters; see [Op.KeepingParams].
+// IsKeptBy reports whether the instance keeps its recorded parameters after the result res. That is the case if
+// res comes from a probe that was marked by [Op.KeepingParams] and found the service running. The probe must also
+// have used the instance's agent, and the instance must not have failed.
 func (i Instance) IsKeptBy(res Result) bool {
 	return res.ShowsActive() && res.Op.Params[keepsParams] != "" && i.Agent == res.Op.Agent && !i.Failed
 }
@@ -112,15 +122,15 @@ func (i Instance) Apply(op Op) Op {
 // that the resource is stopped.
 type Instances map[string]Instance
 
-// A Disowner is an [Executor] that can give up a resource without stopping it.
+// A Disowner is an [Executor] that can stop tracking a resource while leaving the resource running.
 type Disowner interface {
 	// Disown is like [Executor.Forget] for one resource, but also marks the resource's [Instance] as
 	// disowned.
 	Disown(ctx context.Context, resource string) error
 }
 
-// Disown makes an executor give up a resource. If the executor is not a [Disowner], only the resource's history
-// is deleted.
+// Disown makes an executor stop tracking a resource while leaving the resource running. If the executor is not a
+// [Disowner], Disown only deletes the resource's history.
 func Disown(ctx context.Context, e Executor, resource string) error {
 	if d, ok := e.(Disowner); ok {
 		return d.Disown(ctx, resource)
@@ -136,9 +146,9 @@ func (m Instances) Disown(resource string) {
 	}
 }
 
-// For returns the recorded instance of the operation's resource, or the zero instance if there is none. For a
-// monitor, it ignores an instance that the cluster has stopped tracking (see [Disowner]), because the monitor then
-// belongs to a new resource with the same name.
+// For returns the recorded instance of the operation's resource, or the zero instance if there is none. If the
+// operation is a monitor, For also returns the zero instance for a resource that the cluster has stopped tracking
+// (see [Disowner]). Such a monitor belongs to a new resource with the same name.
 func (m Instances) For(op Op) Instance {
 	if i := m[op.Resource]; !i.Disowned || op.Action != "monitor" {
 		return i
@@ -179,8 +189,8 @@ func (m Instances) Observe(res Result) {
 	}
 }
 
-// leavesPromoted reports whether a resource may be promoted after a one-shot operation, given whether it may have been
-// promoted before.
+// leavesPromoted reports whether a resource might be in the promoted role after a one-shot operation with this
+// result. The argument is true if the resource might have been in that role before the operation.
 func (res Result) leavesPromoted(before bool) bool {
 	if res.Status == StatusPending {
 		return before
@@ -200,8 +210,9 @@ func (res Result) leavesPromoted(before bool) bool {
 	return before
 }
 
-// reloadedAfter returns the value of the Reloaded field after an operation has shown that the resource is active. A probe
-// cannot show that a failed reload has had no effect, so it keeps that reload's parameters.
+// reloadedAfter returns the new value of the Reloaded field after the operation op has shown that the resource is
+// active. After a probe, the parameters of a failed reload are kept, because a probe cannot prove that the reload
+// had no effect.
 func (i Instance) reloadedAfter(op Op) map[string]string {
 	switch {
 	case op.IsReload():
@@ -212,7 +223,8 @@ func (i Instance) reloadedAfter(op Op) map[string]string {
 	return nil
 }
 
-// ShowsActive reports whether this result means that the resource may be running with the operation's parameters.
+// ShowsActive reports whether this result means that the resource might be running with the operation's
+// parameters.
 func (res Result) ShowsActive() bool {
 	done := res.Status == StatusDone
 	switch res.Op.Action {
@@ -226,7 +238,8 @@ func (res Result) ShowsActive() bool {
 	return false
 }
 
-// isRefusal reports whether the agent has changed nothing, because it found the parameters or this node unsuitable.
+// isRefusal reports whether the exit code means that the agent rejected the parameters or this node, and therefore
+// changed nothing.
 func (res Result) isRefusal() bool {
 	return slices.Contains([]ExitCode{
 		outcome.InvalidParam, outcome.Unimplemented, outcome.InsufficientPriv, outcome.NotInstalled, outcome.NotConfigured,
@@ -246,9 +259,10 @@ func showsStopped(res Result) bool {
 // IsReload reports whether the operation applies new parameters to a running resource.
 func (op Op) IsReload() bool { return op.Action == "reload" || op.Action == "reload-agent" }
 
-// LongestRun returns how long to allow for the result of a one-shot operation that is not queued. A stop or demotion gets
-// its timeout twice, because the executor repeats it after its own restart, after it has killed leftover processes, or to
-// undo a reload.
+// LongestRun returns how long to wait for the result of a one-shot operation, not counting any time that the
+// operation spends in the queue. For a stop or demotion, the timeout counts twice, because the executor might run
+// the agent a second time. That happens after the executor has restarted, after it has killed leftover processes,
+// and when the operation must be repeated with the parameters of a reload.
 func (op Op) LongestRun() time.Duration {
 	if op.Action == "stop" || op.Action == "demote" {
 		return op.StartDelay + 2*op.Timeout
@@ -269,8 +283,8 @@ func (m Instances) Suspect(names ...string) {
 	}
 }
 
-// Merge adds instances to m. An entry whose agent and parameters are known is replaced only by
-// another such entry.
+// Merge adds instances to m, replacing any entries for the same resources. However, an instance whose agent and
+// parameters are unknown never replaces an entry in which they are known.
 func (m Instances) Merge(list ...Instance) {
 	for _, i := range list {
 		if i.Known() || !m[i.Resource].Known() {

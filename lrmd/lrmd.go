@@ -107,11 +107,12 @@ type Executor interface {
 	// exit. The operation is reported as canceled even if it has no result yet. Cancel
 	// returns false if the operation does not exist or was already canceled.
 	Cancel(ctx context.Context, resource, action string, interval time.Duration) (known bool, err error)
-	// Forget cancels all recurring operations of a resource, reports them as canceled and
-	// deletes the resource's history. An empty name selects all resources. Forget is
-	// idempotent. It also cancels waiting one-shot operations, except stops and demotions. It fails
-	// and changes nothing while an agent that cannot be killed may still migrate the resource to another
-	// node.
+	// Forget cancels all recurring operations of a resource, reports them as canceled and deletes the resource's
+	// history. It also cancels queued one-shot operations, except stops and demotions. An empty name selects all
+	// resources. Forget is idempotent.
+	//
+	// Forget returns an error and changes nothing if the agent of a migration could not be killed and might still
+	// move the resource to another node.
 	Forget(ctx context.Context, resource string) error
 	// Watch subscribes to results. The subscription starts with a snapshot, which holds
 	// each operation's latest result and the operations in flight. New results follow.

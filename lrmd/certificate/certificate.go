@@ -26,8 +26,8 @@ const (
 // A Kind is a reason to believe that a resource is not running on a node.
 type Kind string
 
-// The possible reasons. The comment on each constant names the evidence that a certificate
-// gives for it.
+// The possible values of [Kind]. The comment on each constant names the evidence that a certificate gives for that
+// kind.
 const (
 	Stopped  Kind = "stopped"        // the call ID of the operation that stopped or migrated the resource
 	Probed   Kind = "probe-negative" // the probe that found the resource stopped
@@ -42,9 +42,8 @@ const (
 	// Unpromoted means that the node's history shows no promoted instance. It justifies
 	// only promotions.
 	Unpromoted Kind = "unpromoted"
-	// MayRun means that the resource may be running on the node. This kind never permits a
-	// start or a promotion. Its evidence is the operation that may have left the resource
-	// running.
+	// MayRun means that the resource might be running on the node. This kind never permits a start or a promotion.
+	// Its evidence is the operation that might have left the resource running.
 	MayRun Kind = "may-run"
 )
 

@@ -16,11 +16,12 @@ import (
 	"github.com/quorate/quorate/internal/clock"
 )
 
-// An agent or its interpreter can be on the application's volume. If that volume hangs, so do the lookup of the agent
-// and the start of its process, and neither can be interrupted. An operation therefore reads those files first, in a
-// goroutine that it can abandon.
+// An agent or its interpreter can be stored on the application's own volume. If that volume hangs, then looking up
+// the agent and starting its process hang too, and neither step can be interrupted. Each operation therefore first
+// reads the agent and the interpreter in a separate goroutine, which the operation can abandon after a timeout.
 
-// maxHungReads limits the abandoned reads of one agent, because each occupies a thread.
+// maxHungReads limits how many timed-out reads of one agent's file can still be blocked at the same time. The
+// limit is needed because each blocked read occupies a thread.
 const maxHungReads = 8
 
 // An agentFiles checks that the agents in some directories can be read. It is safe for concurrent use.
@@ -40,8 +41,9 @@ func newAgentFiles(ck clock.Clock, dirs ...string) *agentFiles {
 	return &agentFiles{dirs: dirs, clock: ck, read: readProgram, hung: map[string]int{}}
 }
 
-// await returns nil as soon as the file system has answered for the requested agent, even if the agent is missing. If
-// the request times out or is canceled first, await returns the request's result.
+// await tries to read the file of the requested agent. It returns nil as soon as the file system responds, even if
+// the file does not exist. If the request times out or is canceled first, await returns the failure to report for
+// the request.
 func (f *agentFiles) await(ctx context.Context, req agents.Request) *agents.Result {
 	name := filepath.Join(req.Provider, req.Type)
 	if req.Timeout <= 0 || !filepath.IsLocal(name) {
@@ -79,7 +81,8 @@ func (f *agentFiles) await(ctx context.Context, req agents.Request) *agents.Resu
 	return &failure
 }
 
-// addHung changes the number of an agent's abandoned reads, and returns the new number.
+// addHung adds n to the number of timed-out reads of the named agent that are still blocked, and returns the new
+// number.
 func (f *agentFiles) addHung(name string, n int) int {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -127,14 +130,15 @@ func (c scriptClass) Run(ctx context.Context, req agents.Request) agents.Result 
 	if failure := c.files.await(ctx, req); failure != nil {
 		return *failure
 	}
-	// Only whole seconds count, so that the agent normally gets exactly the configured timeout.
+	// Subtract the time spent reading the agent from its timeout. Round that time down to whole seconds, so that
+	// the agent normally gets exactly the configured timeout.
 	if waited := (c.files.clock.Now() - began).Truncate(time.Second); waited > 0 && req.Timeout > 0 {
 		req.Timeout = max(req.Timeout-waited, time.Second)
 	}
 	return c.Class.Run(ctx, req)
 }
 
-// Available reports whether the node should list the class.
+// Available reports whether the class should appear in the node's list of agent classes.
 func (c scriptClass) Available(ctx context.Context) bool {
 	a, ok := c.Class.(interface{ Available(context.Context) bool })
 	return !ok || a.Available(ctx)

@@ -11,7 +11,7 @@ import (
 	"github.com/quorate/quorate/agents/systemd"
 )
 
-// unitScripts runs init scripts that may pass their actions on to systemd.
+// unitScripts is the agent class for init scripts, some of which delegate their actions to systemd.
 type unitScripts struct {
 	service.Scripts
 	units *systemd.Class

@@ -96,8 +96,8 @@ func (d *Devices) Hosts(ctx context.Context, call fence.Call) ([]string, agents.
 	return hosts, r
 }
 
-// run runs a fence agent through the executor. If the executor dies, the agent dies too, and the call is
-// retried. No retry begins after the action's timeout has expired, because it could fence a node that has
+// run runs a fence agent through the executor. If the executor dies, the agent dies too, and the call is retried.
+// No retry begins after the action's timeout has expired, because such a late retry could fence a node that has
 // already rejoined.
 func (d *Devices) run(ctx context.Context, call fence.Call) (r agents.Result, hosts []string) {
 	end := d.Clock.Now() + call.Timeout
@@ -195,9 +195,9 @@ func (d *Devices) waitForExecutor(ctx context.Context) error {
 	}
 }
 
-// trackDowntime records whether the executor answered, and returns how long it has been unresponsive.
-// Downtime seen by recent calls is included, so that each step of a fencing operation does not begin the
-// wait again.
+// trackDowntime records whether the executor answered, and returns how long the executor has been unresponsive.
+// The result includes the downtime that recent calls have observed. Otherwise each step of a fencing operation
+// would wait for the whole executorTimeout again.
 func (d *Devices) trackDowntime(answered bool) time.Duration {
 	d.mu.Lock()
 	defer d.mu.Unlock()

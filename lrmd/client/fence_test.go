@@ -138,8 +138,8 @@ func TestFencingWaitsForExecutorToStart(t *testing.T) {
 	}
 }
 
-// If the executor is killed while a fence agent is running, the restarted executor
-// completes the fencing.
+// This test checks that fencing succeeds even if the executor is killed while the fence agent is running. The
+// client must repeat the call once the executor has restarted.
 func TestFencingIsRetriedAfterExecutorRestart(t *testing.T) {
 	d, dir, start := setUpFencing(t, nil)
 	kill := start()
@@ -159,8 +159,8 @@ func TestFencingIsRetriedAfterExecutorRestart(t *testing.T) {
 	}
 }
 
-// If no executor is running, only the first call waits for one. After that wait, the
-// client runs the fence agents itself.
+// This test checks that the client runs fence agents in its own process if no executor is running. Only the first
+// call waits for an executor to appear. Later calls must not repeat that wait.
 func TestFencingWorksWithoutAnExecutor(t *testing.T) {
 	d, dir, _ := setUpFencing(t, nil)
 	ck := &fastClock{Clock: d.Clock}
@@ -194,8 +194,8 @@ type fastClock struct {
 
 func (h *fastClock) Now() time.Duration { h.now += time.Second / 2; return h.now }
 
-// An executor from Quorate's first release rejects the fencing methods as unknown. The
-// client therefore runs the fence agents itself until the executor is restarted.
+// This test checks that the client runs fence agents in its own process if the executor is too old to run them.
+// The test simulates an executor from Quorate's first release, which rejects the fencing methods as unknown.
 func TestFencingWorksWithAnOlderExecutor(t *testing.T) {
 	d, dir, _ := setUpFencing(t, nil)
 	lis, err := ipc.Listen(filepath.Join(t.TempDir(), "lrmd.sock"))

@@ -41,9 +41,10 @@ func relaySlowly(from net.Listener, to string, delay *atomic.Int64) {
 	forward(out, in, delay)
 }
 
-// After a stall, the executor reads an outdated health report before it learns that the call was canceled.
-// It must not treat the node as healthy. Otherwise a node that has lost its SBD disks would keep feeding
-// its watchdog, and could still be running when the sender of a poison pill considers it fenced.
+// This test checks that the executor treats the node as unhealthy if a health report arrives after its deadline.
+// After a stall, the executor can read such an outdated report before it learns that the call was canceled. If the
+// executor trusted the report, a node that has lost its SBD disks would keep feeding its watchdog. That node could
+// then still be running when the sender of a poison pill considers it fenced.
 func TestLateHealthReportCountsAsUnhealthy(t *testing.T) {
 	dir, reports := t.TempDir(), make(chan lrmd.Standing, 1)
 	direct, slow := filepath.Join(dir, "direct"), filepath.Join(dir, "slow")

@@ -11,10 +11,10 @@
 // last call ID, the resources that may be active and any processes that could not be
 // killed (see [Journal.End]).
 //
-// A journal with a missing record, called a gap, must not be trusted. If a write fails, the file is therefore
-// emptied. Until there is room for the whole state again, the file holds only the running agents and the resources
-// that may be active. If there is no room for those either, the next executor searches the process table for agents
-// that change resources or fence nodes.
+// A missing record is called a gap, and a journal with a gap must not be trusted. If a write fails, the file is
+// therefore emptied. Until there is room for the whole state again, the file lists only the running agents and the
+// resources that might be active. If there is no room for that list either, the next executor searches the process
+// table for agents that change resources or fence nodes.
 //
 // An incomplete last line, left by a killed writer, is ignored. Any other unreadable line
 // counts as a gap.

@@ -9,8 +9,9 @@ import (
 	"testing"
 )
 
-// Quorate's first release leaves its operation results in the journal when it is stopped. The next executor does
-// not report those results again, but uses them to learn which services may still be running.
+// This test checks how a journal from Quorate's first release is read. An executor of that release leaves its
+// operation results in the journal even after a clean shutdown. The next executor must not report those results
+// again, but must use them to learn which services might still be running.
 func TestOldJournalListsPossiblyActiveResources(t *testing.T) {
 	s, err := Read(strings.NewReader(`{"boot":"b","kernel":"k"}
 {"call":1,"result":{"Op":{"Resource":"runs","Action":"start"},"CallID":1}}

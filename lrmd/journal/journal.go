@@ -128,9 +128,8 @@ func Read(r io.Reader) (State, error) {
 		if json.Unmarshal(line, &rec) == nil {
 			st.apply(rec)
 		} else if err == nil {
-			// Treat the unreadable line as a missing record. A last line without a newline
-			// is exempt: the executor died while writing that record, so it never acted on
-			// it.
+			// Treat the unreadable line as a missing record, unless it is the last line and has no newline. In
+			// that case the executor died while it was writing the record, and never acted on the record.
 			st.skipUnreadableLine()
 		}
 		if errors.Is(err, io.EOF) {

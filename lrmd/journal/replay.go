@@ -194,9 +194,9 @@ func (s State) records() []record {
 		}
 		recs = append(recs, rec)
 	}
-	// Write the list of active resources last, so that on replay it overrides any outdated state that the
-	// operation results imply. If the disk fills up partway, this list is therefore the first thing to be
-	// lost.
+	// Write the list of active resources last, so that during a replay the list overrides any outdated state that
+	// the operation results imply. As a consequence, the list is the first thing to be lost if the disk fills up
+	// during the write.
 	for _, i := range s.Instances {
 		recs = append(recs, record{Instances: []lrmd.Instance{i}})
 	}

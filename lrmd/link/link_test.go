@@ -203,7 +203,9 @@ func TestRetryDurationDependsOnNetworkError(t *testing.T) {
 	}
 }
 
-// Node "one" was told to connect first, but reaches the remote node only after its successor has connected.
+// This test checks that a delayed claim does not take a remote node away from the cluster node that claimed it
+// more recently. Cluster node "one" begins to send its claim first, but reaches the remote node only after cluster
+// node "two" has attached. The remote node must refuse the claim of "one" and keep its session with "two".
 func TestEarlierClaimDoesNotDisplaceLaterOne(t *testing.T) {
 	m, d := newMachine(t), Dialer{Files: filesWith(t, secret)}
 	successor := attached(t, d, m.from("two"))

@@ -101,8 +101,8 @@ func WriteHold(file string, h Hold) error {
 	return atomicfile.WriteFile(file, []byte(h.Node+"\n"+h.Host), 0o644)
 }
 
-// State returns the cluster node that holds the connection and its session, if any. It
-// also returns a channel that is closed when either of them changes.
+// State returns the cluster node that holds the connection, and the session with that cluster node, if any. It
+// also returns a channel that is closed when the holder or the session changes.
 func (d *Door) State() (Hold, *Session, <-chan struct{}) {
 	s := d.published.Load()
 	return s.hold, s.session, s.changed
@@ -213,8 +213,8 @@ func (d *Door) answerLocked(conn net.Conn, req request) (*Session, error) {
 	case req.Verb == Claim && d.closing && d.hold == Hold{}:
 		return nil, nil // behave as if the daemon had already exited
 	case req.Verb == Claim && d.hold != Hold{} && !began.IsZero() && began.Before(d.claimedAt):
-		// The sender has been trying since before the present holder was told to connect. It may have been cut off from
-		// the cluster, so it must not take over.
+		// Refuse the claim, because it is older than the claim of the cluster node that now controls this remote
+		// node. The sender might have been cut off from the cluster in the meantime.
 	case req.Verb == Claim && (d.session == nil || d.hold.Node == req.Hold.Node):
 		if err = d.setHoldLocked(req.Hold); err == nil {
 			d.claimedAt = began

@@ -43,7 +43,8 @@ type request struct {
 	Age time.Duration `json:",omitempty"`
 }
 
-// began returns when the sender began to send a request that has just arrived, or the zero time if that is unknown.
+// The began method returns the time at which the sender first tried to deliver the request, or the zero time if
+// that is unknown. Call it as soon as the request arrives.
 func (r request) began() time.Time {
 	if r.Age <= 0 {
 		return time.Time{}

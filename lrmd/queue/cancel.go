@@ -87,9 +87,9 @@ func (e *entry) finalCanceledResult(r lrmd.Result) lrmd.Result {
 	return r
 }
 
-// Forget cancels a resource's recurring and pending operations and deletes its history. An empty
-// name selects all resources. A running one-shot operation continues, and its result is reported
-// and remembered. If the resource may be active, it is listed in the Strays field of
+// Forget deletes a resource's history and cancels its recurring and queued operations, except stops and demotions.
+// An empty name selects all resources. A one-shot operation that is already running continues, and its result is
+// reported and added to the history. If the resource might be active, it is listed in the Strays field of
 // [lrmd.Snapshot].
 func (c *Core) Forget(now time.Duration, name string) []Output {
 	names := []string{name}
@@ -139,8 +139,9 @@ func (c *Core) forget(now time.Duration, name string) {
 			list = append(list, e)
 		}
 	}
-	// A waiting stop or demotion is kept. It may repeat one whose agent has outlasted the previous executor, and that
-	// agent's failure would otherwise never be reported.
+	// Do not cancel a queued stop or demotion. It might be the controller's retry of an operation whose agent kept
+	// running after the previous executor exited. If the retry were canceled, a failure of that agent would never
+	// be reported.
 	list = slices.DeleteFunc(list, func(e *entry) bool {
 		return !e.recurs() && (e.op.Action == "stop" || e.op.Action == "demote")
 	})

@@ -9,8 +9,8 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// The executor's snapshot must keep the parameters of any start that may have left the service running. A restarted
-// controller needs them to stop the service.
+// This test checks that the executor's snapshot keeps the parameters of any start that might have left the service
+// running. A restarted controller needs those parameters to stop the service.
 func TestSnapshotKeepsStartParameters(t *testing.T) {
 	for exit, want := range map[lrmd.ExitCode]string{0: "old", 1: "old", 7: "old", 8: "old", 9: "old", 190: "old", 191: "old", 5: "", 6: ""} {
 		c := New(DefaultConfig(1))

@@ -12,11 +12,12 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// uncheckedReason begins the exit reason of a probe that could not check an active resource.
+// uncheckedReason is the prefix of the exit reason for a probe that could not check an active resource.
 const uncheckedReason = "the resource was active on this node, and the probe cannot check it: "
 
-// minSecondRun is the minimum timeout of a second run, unless the operation's own timeout is shorter. It is well
-// below the default cluster-delay, which the DC allows on top of that timeout.
+// minSecondRun is the minimum timeout for the second run of an operation that is repeated with other parameters.
+// If the operation's own timeout is shorter, that timeout is used instead. The value is well below the default
+// cluster-delay, which is the time that the DC waits beyond an operation's timeout.
 const minSecondRun = 20 * time.Second
 
 // instances returns the resources that may be active. Older releases do not save the Instances field, so
@@ -31,13 +32,13 @@ func (s Saved) instances() lrmd.Instances {
 	return m
 }
 
-// checkProbe keeps an inconclusive probe from causing a second copy of a resource to start. The scheduler
-// takes the probe results "not installed" and "invalid parameter" to mean "stopped". If the resource is
-// known to have been active on this node, checkProbe turns these results into a failure. The scheduler then
-// stops the resource before it starts another copy.
+// checkProbe prevents the cluster from starting a second copy of a resource after an inconclusive probe. The
+// scheduler interprets the probe results "not installed" and "invalid parameter" as "stopped". If the resource is
+// known to have been active on this node, checkProbe turns these results into a failure. The scheduler then stops
+// the resource before it starts another copy.
 //
-// After a failed probe or stop has been cleaned up, the result is left unchanged. An administrator can therefore clear
-// the failure if the resource's software has really been removed.
+// The result is left unchanged if an administrator has cleaned up an earlier failed probe or stop of the resource.
+// This lets the administrator clear the failure if the resource's software has really been removed.
 func (c *Core) checkProbe(res lrmd.Result) lrmd.Result {
 	i := c.instances.For(res.Op)
 	if res.Op.Action == "monitor" && isUnchecked(res) && i.Known() && !c.isFailureCleanedUp(res.Op.Resource) {
@@ -47,8 +48,9 @@ func (c *Core) checkProbe(res lrmd.Result) lrmd.Result {
 	return res
 }
 
-// isFailureCleanedUp reports whether a probe or stop of a resource has failed, and its history has been erased since.
-// The scheduler also repeats a probe whose failure has expired, but no administrator has checked the node then.
+// isFailureCleanedUp reports whether a probe or stop of a resource has failed and a cleanup has then erased the
+// resource's history. A new probe is not enough evidence of a cleanup. The scheduler also repeats a probe when its
+// failure expires, and in that case no administrator has checked the node.
 func (c *Core) isFailureCleanedUp(resource string) bool {
 	probe, hasProbe := c.history[Key{Resource: resource, Action: "monitor"}]
 	wasBelieved := hasProbe && isUnchecked(probe)
@@ -58,9 +60,9 @@ func (c *Core) isFailureCleanedUp(resource string) bool {
 // degradedStopReason is the exit reason of a stop whose agent exited with the "degraded" code and gave no reason.
 const degradedStopReason = "the agent reports that the resource is degraded, and therefore still active"
 
-// resolveDegraded converts the exit code "active but degraded" to a failure for a stop, and to success for any
-// other action except a monitor. Such actions can return that code because agents often pass on the result of their
-// own monitor function.
+// resolveDegraded replaces the exit code "active but degraded" in the result of any action other than a monitor.
+// For a stop, the code becomes a failure. For the other actions, it becomes a success. These actions can return
+// the code because agents often pass on the result of their own monitor function.
 func resolveDegraded(res lrmd.Result) lrmd.Result {
 	switch {
 	case res.ExitCode != outcome.Degraded || res.Op.Action == "monitor":
@@ -78,11 +80,15 @@ func isUnchecked(res lrmd.Result) bool {
 	return res.ExitCode == outcome.NotInstalled || res.ExitCode == outcome.InvalidParam
 }
 
-// needsSecondProbe reports whether a probe must be repeated with the agent and parameters that the resource
-// was last active with. That is necessary if the probe's result counts as "stopped" or "unpromoted" but the
-// configuration has changed, because the probe may then have missed the old instance or its role. The controller can also
-// ask for the repetition. If the probe used the recorded parameters and found an unpromoted instance, it is repeated with
-// the parameters of a failed reload, if there was one.
+// needsSecondProbe reports whether a probe must run a second time with other parameters. There are two cases.
+//
+// In the first case, the configuration has changed, so the probe did not use the agent and parameters that are
+// recorded for the active resource. If the result counts as "stopped" or "unpromoted", the probe might have missed
+// the running instance or its promoted role. The probe is then repeated with the recorded agent and parameters.
+// The controller can also request this repetition; see [lrmd.Op.PreferringRecordedParams].
+//
+// In the second case, the probe used the recorded parameters and found an unpromoted instance, but an earlier
+// reload has failed. The probe is then repeated with the parameters of that reload.
 func (c *Core) needsSecondProbe(e *entry, res lrmd.Result) bool {
 	if e.op.Action != "monitor" || e.recurs() || e.firstRun != nil {
 		return false
@@ -102,14 +108,16 @@ func isRecordedWith(i lrmd.Instance, op lrmd.Op) bool {
 	return i.Agent == op.Agent && maps.Equal(i.Params, lrmd.InstanceParams(op.Params))
 }
 
-// needsComparison reports whether a probe has found a healthy service that may still run with its recorded parameters; see
-// [lrmd.Op.PreferringRecordedParams].
+// needsComparison reports whether a probe was marked by [lrmd.Op.PreferringRecordedParams] and has found a healthy
+// service. That service might still be running with its recorded parameters instead of the probe's parameters.
 func needsComparison(probe lrmd.Op, res lrmd.Result) bool {
 	return probe.PrefersRecordedParams() && res.ShowsActive() && res.ExitCode != outcome.FailedPromoted
 }
 
-// noteProbedParams records the parameters with which a probe has found a service that may also run with its recorded
-// parameters. An administrator may have restarted the service while the cluster was away, so a stop must undo both sets.
+// noteProbedParams saves a probe's parameters in the Probed field of the resource's instance, if the service might
+// be running with either those parameters or the recorded ones. This uncertainty arises because an administrator
+// might have restarted the service while the cluster was not managing it. A later stop must therefore run with
+// both sets of parameters.
 func (c *Core) noteProbedParams(res lrmd.Result) {
 	if i := c.instances[res.Op.Resource]; needsComparison(res.Op, res) {
 		i.Probed = lrmd.InstanceParams(res.Op.Params)
@@ -118,8 +126,10 @@ func (c *Core) noteProbedParams(res lrmd.Result) {
 	}
 }
 
-// withKeptParams returns the result of a probe with the recorded parameters if those stay in effect. The scheduler compares
-// the result with the configuration, so a pending restart then does not depend on the memory of the controller.
+// withKeptParams returns res, with its parameters replaced by the resource's recorded parameters if the probe was
+// marked by [lrmd.Op.KeepingParams] and found a healthy service. The scheduler restarts the resource if the
+// parameters in the result differ from the configuration. A restart that is still needed therefore happens even if
+// the controller loses its in-memory state.
 func (c *Core) withKeptParams(res lrmd.Result) lrmd.Result {
 	if i := c.instances.For(res.Op); i.IsKeptBy(res) && res.ExitCode != outcome.FailedPromoted {
 		res.Op = i.Apply(res.Op)
@@ -139,9 +149,10 @@ func succeeded(res lrmd.Result) bool {
 	return res.Status == lrmd.StatusDone && res.ExitCode == outcome.OK
 }
 
-// opToRun returns the operation to pass to the agent for e. A second probe gets the recorded agent and parameters, unless
-// the first probe already used them. In that case, and for a second stop or demotion, the run gets
-// [lrmd.Instance.OtherParams]. The first run's duration is subtracted from the second run's timeout.
+// opToRun returns the operation to pass to the agent for e. The first run uses the operation as it was submitted.
+// The second run of a probe uses the recorded agent and parameters. If the first run has already used those, the
+// second run uses the result of [lrmd.Instance.OtherParams] instead, as does the second run of a stop or demotion.
+// The first run's duration is subtracted from the second run's timeout.
 func (c *Core) opToRun(e *entry) lrmd.Op {
 	if e.firstRun == nil {
 		return e.op
@@ -157,8 +168,10 @@ func (c *Core) opToRun(e *entry) lrmd.Op {
 
 // chooseResult returns the result to report for an operation, given the result of its last run.
 //
-// A failure of a second stop is only noted in the exit reason. A reload usually fails because its parameters are
-// wrong, and then the stop fails with them too. A mistake in a parameter must not get the node fenced.
+// If a stop succeeds but its second run fails, the stop is reported as successful, and only the exit reason
+// mentions the failure. The second run often uses the parameters of a failed reload. A reload usually fails
+// because its parameters are wrong, and a stop with the same parameters then fails too. A mistake in a parameter
+// must not cause the node to be fenced.
 func (c *Core) chooseResult(e *entry, res lrmd.Result) lrmd.Result {
 	switch {
 	case e.firstRun == nil:
@@ -179,12 +192,16 @@ func (c *Core) chooseResult(e *entry, res lrmd.Result) lrmd.Result {
 
 // chooseProbe decides which result to report for a probe that ran twice.
 //
-// The first probe uses the new parameters, and the second uses the old ones. Normally the second result is reported,
-// so that the scheduler sees the change and restarts the resource. The first result is reported if the second probe
-// found the resource stopped, or if it failed after the cleanup of a failed probe or stop. Repeated failures
-// suggest that the old parameters are wrong, and an administrator must be able to recover by correcting them and
-// running a cleanup. For a running instance of a promotable clone, see [Core.chooseRole]. Its second probe may use the
-// parameters of a failed reload instead.
+// The first run uses the new parameters, and the second run uses the old ones. Normally the second result is
+// reported, so that the scheduler sees the change and restarts the resource. The first result is reported instead
+// if the second run found the resource stopped.
+//
+// The first result is also reported if the second run failed and an administrator had already cleaned up a failed
+// probe or stop. Such repeated failures suggest that the old parameters are wrong, and the administrator must be
+// able to recover by correcting the parameters and running a cleanup.
+//
+// If the first run found an unpromoted instance of a promotable clone, [Core.chooseRole] decides. In that case the
+// second run might have used the parameters of a failed reload instead of the old parameters.
 func (c *Core) chooseProbe(e *entry, res lrmd.Result) lrmd.Result {
 	switch {
 	case res.ExitCode == outcome.NotRunning:

@@ -125,7 +125,9 @@ func TestProbeWithNewParametersAlsoLooksForTheOldInstance(t *testing.T) {
 	}
 }
 
-// A probe runs only once if it finds the resource, or if the parameters have not changed.
+// This test checks two cases in which a probe must run only once. In one case, the parameters have changed, but
+// the probe finds the resource running. In the other case, the probe finds the resource stopped, but the
+// parameters have not changed.
 func TestProbeIsNotRepeatedNeedlessly(t *testing.T) {
 	for device, exit := range map[string]lrmd.ExitCode{"old": 7, "new": 0} {
 		c := New(DefaultConfig(1))
@@ -156,6 +158,9 @@ func TestProbeWithNewParametersAlsoLooksForTheOldRole(t *testing.T) {
 	}
 }
 
+// This test checks the result of a probe whose first run finds an unpromoted instance and whose second run, with
+// the old parameters, fails. The failure must be ignored if the instance is known to be unpromoted. If the
+// instance might be in the promoted role, the probe must report a generic error.
 func TestFailedRoleCheckIsAnErrorOnlyIfInstanceMayBePromoted(t *testing.T) {
 	promotable := func(action, device string) lrmd.Op {
 		op := operation(action, device)
@@ -189,7 +194,8 @@ func TestMarkedProbeKeepsParametersOfStart(t *testing.T) {
 			t.Errorf("%s: the instances are %+v", name, s.Instances)
 		}
 	}
-	// A restarted controller has only this result from which to record the parameters.
+	// The probe's result must carry the old parameters too, because a restarted controller records the parameters
+	// from that result alone.
 	if results := c.Snapshot().Results; len(results) != 1 || results[0].Op.Params["device"] != "old" {
 		t.Errorf("the results are %+v", results)
 	}

@@ -107,9 +107,9 @@ func New(cfg Config) *Core {
 // Submit accepts an operation and returns its call ID. A retried request returns the original call ID and
 // runs nothing.
 //
-// A recurring operation replaces any operation with the same key, and the old operation is reported as
-// canceled. The replacement runs immediately, unless both operations have a start delay and the old one is
-// still waiting.
+// A recurring operation replaces any operation with the same key, and the old operation is reported as canceled.
+// The new operation runs immediately, unless both operations have a start delay and the old operation is still
+// waiting for its delay to pass.
 func (c *Core) Submit(now time.Duration, op lrmd.Op) (int, []Output, error) {
 	if err := check(op); err != nil {
 		return 0, nil, err
@@ -141,10 +141,10 @@ func (c *Core) Submit(now time.Duration, op lrmd.Op) (int, []Output, error) {
 	return c.lastCall, c.takeOutputs(), nil
 }
 
-// handleRetry handles a retried request. If the operation has finished, it reports its
-// result again, because the caller may have missed the first report. It does not do so if
-// later operations have superseded the result. For example, if a start request is retried
-// after a promote has run, reporting the start again would hide the result of the promote.
+// handleRetry handles a retried request. If the operation has finished, its result is reported again, because the
+// caller might have missed the first report. The result is not reported again if later operations have superseded
+// it. For example, if a start request is retried after a promotion has run, reporting the start again would hide
+// the result of the promotion.
 func (c *Core) handleRetry(op lrmd.Op, call int) {
 	if last, ok := c.history[KeyOf(op)]; ok && last.CallID == call {
 		if op.Interval > 0 || !c.isSuperseded(op.Resource, call) {
@@ -372,8 +372,8 @@ func (c *Core) lane(e *entry) *lane {
 func (c *Core) enqueue(now time.Duration, e *entry) {
 	r := c.resource(e.op.Resource)
 	at := len(r.queue)
-	// Put a one-shot operation ahead of queued monitors that have already reported a result. Those monitors
-	// could wait a long time if hung monitors of other resources occupy all slots.
+	// Put a one-shot operation ahead of any queued monitors that have already reported a result. Those monitors
+	// could wait a long time if hung monitors of other resources occupy all concurrency slots.
 	for !e.recurs() && at > 0 && r.queue[at-1].reported {
 		at--
 	}

@@ -10,9 +10,11 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// A probe with changed parameters can find a promoted instance but miss its role, so the role is checked again with the
-// earlier parameters. Likewise, a demotion can miss an instance that a failed reload has changed, so it is repeated with
-// the parameters of that reload. This file decides what to report after such a second run.
+// This file decides what to report after a probe or demotion of a promotable clone has run twice. If the
+// parameters have changed, a probe can mistake a promoted instance for an unpromoted one, so the probe is repeated
+// with the earlier parameters. Likewise, if a failed reload has changed an instance, a demotion with the old
+// parameters can leave the instance promoted. The demotion is therefore repeated with the parameters of that
+// reload.
 
 // findsUnpromoted reports whether a probe has found an instance of a promotable clone running, but not promoted.
 func findsUnpromoted(probe lrmd.Op, res lrmd.Result) bool {
@@ -29,10 +31,13 @@ func (c *Core) observeRole(res lrmd.Result) {
 	}
 }
 
-// chooseRole returns the result of a probe that has found an unpromoted instance, given the check of its role.
+// chooseRole returns the result to report for a probe whose first run found an unpromoted instance. The probe
+// argument is the result of the first run. The check argument is the result of the second run, which checked the
+// role with other parameters.
 //
-// If the check has failed and the instance may be promoted, the result is a generic error. The check's own failure must
-// not be reported, because it could count as "stopped", stop the whole clone, or be repeated with the old parameters.
+// If the second run failed and the instance might be in the promoted role, the result is a generic error. The
+// second run's own failure must not be reported. The scheduler could interpret that failure as "stopped", could
+// stop the whole clone because of it, or could repeat the probe with the old parameters.
 func (c *Core) chooseRole(probe, check lrmd.Result) lrmd.Result {
 	check.Op.Timeout = probe.Op.Timeout
 	switch {
@@ -62,8 +67,9 @@ func (c *Core) needsSecondDemotion(e *entry, res lrmd.Result) bool {
 
 // chooseDemotion returns the result of a demotion that has run twice.
 //
-// If the first run has succeeded, a failure of the second is only noted, because a wrong parameter often causes it. If the
-// first run has found nothing, the instance may still be promoted, so the failure counts.
+// If the first run succeeded, a failure of the second run appears only in the exit reason, because the cause is
+// often just a wrong parameter. If the first run returned "not running", the instance might still be in the
+// promoted role, so a failure of the second run makes the demotion fail.
 func chooseDemotion(first, second lrmd.Result) lrmd.Result {
 	res := first
 	res.Ended, res.Ran = second.Ended, first.Ran+second.Ran

@@ -9,7 +9,9 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// A failed reload may have applied its parameters, so a demotion with the old ones can miss the promoted instance.
+// This test checks that a demotion is repeated with the parameters of a failed reload, and checks which exit code
+// is reported for the two runs. The reload might have applied its new parameters before it failed, so a demotion
+// with only the old parameters could leave the instance promoted.
 func TestDemotionIsRepeatedWithParametersOfFailedReload(t *testing.T) {
 	for name, tt := range map[string]struct{ first, second, want lrmd.ExitCode }{
 		"the old parameters find the instance": {0, 7, 0},
@@ -42,8 +44,10 @@ func TestDemotionRunsOnceAfterSuccessfulReload(t *testing.T) {
 	}
 }
 
-// The administrator restores the old parameters after a failed reload, and cleans up. The promoted role may be visible
-// only with the parameters of that reload.
+// This test checks that a probe that finds an unpromoted instance is repeated with the parameters of a failed
+// reload. After the reload fails, an administrator restores the old parameters and runs a cleanup. The probe that
+// follows uses the old parameters, but the agent might detect the promoted role only with the parameters of the
+// reload.
 func TestProbeChecksRoleWithParametersOfFailedReload(t *testing.T) {
 	c := New(DefaultConfig(1))
 	runToEnd(t, c, operation("start", "old"), 0)

@@ -10,9 +10,9 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// In maintenance mode, the cluster does not stop a resource after a failed probe, and an administrator may
-// clean up the failure instead. The running resource must never be reported as stopped, however many
-// cleanups there are.
+// This test checks that a running resource is never reported as stopped when the agent rejects a probe's mistyped
+// parameters, however many cleanups are run. Repeated cleanups can occur in maintenance mode, where the cluster
+// does not stop a resource after a failed probe.
 func TestRejectedProbeIsRetriedWithOldParameters(t *testing.T) {
 	for _, rejected := range []lrmd.ExitCode{2, 5} {
 		c := New(DefaultConfig(1))
@@ -31,7 +31,9 @@ func TestRejectedProbeIsRetriedWithOldParameters(t *testing.T) {
 	}
 }
 
-// A probe finds the service with its new parameters. The old ones are reported only if they describe it equally well.
+// This test checks which parameters are reported for a probe that is marked by PreferringRecordedParams. The first
+// run uses the new parameters and finds the service running. The second run uses the old parameters. The old
+// parameters must be reported only if both runs return the same exit code.
 func TestProbeCanPreferRecordedParameters(t *testing.T) {
 	for name, tt := range map[string]struct {
 		first, second lrmd.ExitCode
@@ -60,7 +62,9 @@ func TestProbeCanPreferRecordedParameters(t *testing.T) {
 	}
 }
 
-// Either set of parameters may be in effect if both find the service, so a stop must undo both.
+// This test checks that a stop runs with both the old and the new parameters if a probe has found the service
+// running with each set. The service could be using either set. If only the new parameters find the service, the
+// stop must run only once.
 func TestStopUndoesBothParameterSetsOfAmbiguousProbe(t *testing.T) {
 	for second, isRepeated := range map[lrmd.ExitCode]bool{0: true, 7: false} {
 		c := New(DefaultConfig(1))
@@ -78,7 +82,10 @@ func TestStopUndoesBothParameterSetsOfAmbiguousProbe(t *testing.T) {
 	}
 }
 
-// Each probe replaces what an earlier one has recorded. An ordinary probe declares which parameters are in effect.
+// This test checks that each probe replaces the second set of parameters that an earlier probe has saved for the
+// next stop. A probe that is marked by PreferringRecordedParams saves its own parameters as the second set. An
+// ordinary probe clears the second set, because the parameters of an ordinary probe are taken to be the ones in
+// effect.
 func TestLaterProbeReplacesParametersOfAmbiguousProbe(t *testing.T) {
 	c := New(DefaultConfig(1))
 	runToEnd(t, c, operation("start", "old"), 0)

@@ -67,9 +67,9 @@ func (c *Core) Unblock(now time.Duration, name string) []Output {
 	return c.takeOutputs()
 }
 
-// CheckForget returns an error if the history of the named resource must be kept for now. An empty name selects all
-// resources. The history must be kept while the agent of a failed migrate_to may still run, because that result is the
-// only sign that the resource can yet arrive on another node.
+// CheckForget returns an error if the history of the named resource must not be deleted yet. An empty name selects
+// all resources. The history must be kept while the agent of a failed migrate_to might still be running. The
+// result of that migrate_to is the only evidence that the resource could still become active on another node.
 func (c *Core) CheckForget(name string) error {
 	for _, blocked := range slices.Sorted(maps.Keys(c.blocked)) {
 		res, found := c.history[Key{Resource: blocked, Action: "migrate_to"}]
@@ -95,9 +95,9 @@ func (c *Core) expire(now time.Duration, e *entry) {
 	})
 }
 
-// Unsettled returns the resources that agents left over from the previous executor could still change. If the caller
-// finds a leftover agent and cannot tell which operation it belongs to, it must assume that the agent can change any
-// of them.
+// Unsettled returns the resources that a leftover agent of the previous executor could still change. If the caller
+// finds a leftover agent and cannot tell which operation the agent belongs to, the caller must assume that the
+// agent can change any of these resources.
 func (s Saved) Unsettled() []string {
 	names := slices.Concat(s.Blocked, s.Strays)
 	for _, p := range s.Once {

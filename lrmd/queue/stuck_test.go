@@ -36,8 +36,9 @@ func TestStopWaitsForUnkillableAgent(t *testing.T) {
 	}
 }
 
-// If the next executor finds an unkillable agent and does not know its operation, it blocks the resources
-// that [Saved.Unsettled] returns. A cleanup must not remove a blocked resource from that list.
+// This test checks that a blocked resource stays in the list that [Saved.Unsettled] returns, even after a cleanup.
+// If the next executor finds an unkillable agent and cannot tell which operation the agent belongs to, the
+// executor blocks the resources in that list.
 func TestCleanupDoesNotUnblockResource(t *testing.T) {
 	c := New(DefaultConfig(2))
 	submit(t, c, operation("start", ""))

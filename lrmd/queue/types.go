@@ -50,8 +50,8 @@ type Start struct {
 	Run    Run
 	CallID int
 	Op     lrmd.Op
-	// Optional is set for the second run of a stop or demotion. If such a run outlasts the executor, the next executor must
-	// not report its outcome as that of the operation.
+	// Optional is set for the second run of a stop or demotion. If the executor exits during such a run, the next
+	// executor must not report the run's outcome as the result of the whole operation.
 	Optional bool
 }
 
@@ -79,7 +79,7 @@ type Change struct {
 	Forgotten string
 	// Disowned names a resource whose [lrmd.Instance] was marked as disowned.
 	Disowned string
-	// Instance replaces the record of its resource.
+	// The Instance field, if set, replaces the recorded [lrmd.Instance] of the same resource.
 	Instance *lrmd.Instance
 	// Blocked names a resource whose agent could not be killed.
 	Blocked string

@@ -14,7 +14,8 @@ import (
 	"github.com/quorate/quorate/lrmd/link"
 )
 
-// newMachine returns a machine, and a function that attaches a cluster node to it.
+// newMachine returns the daemon state of a remote node, and a function that attaches a cluster node to the remote
+// node.
 func newMachine(t *testing.T) (*machine, func(host string) *link.Session) {
 	t.Helper()
 	dir := t.TempDir()

@@ -125,8 +125,8 @@ func (m *machine) onStream(s link.Service, stream net.Conn) {
 // cluster node next attaches. The probes are needed because an administrator may start or
 // stop resources before then.
 //
-// The executor still remembers which resources may be running, so that a fenced node is
-// not unfenced too early.
+// The executor still remembers which resources might be running. Without that record, a fenced node could be
+// unfenced too early.
 func (m *machine) clearHistory(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, closeGrace)
 	defer cancel()
@@ -138,8 +138,9 @@ func (m *machine) clearHistory(ctx context.Context) {
 // runAttached delays recurring operations while no cluster node is attached. Otherwise, monitors that query the
 // CIB, such as those of databases, would fail needlessly while the connection moves to another cluster node.
 //
-// It takes several seconds to notice that the attached cluster node has died. If a monitor fails and that node does
-// not respond, the monitor is therefore repeated once, after a cluster node has attached again.
+// It takes several seconds to notice that the attached cluster node has died, and a monitor can fail during that
+// time. After a failed monitor, runAttached therefore checks whether the cluster node responds. If there is no
+// response, runAttached waits until a cluster node attaches again, and repeats the monitor once.
 func (m *machine) runAttached(ctx context.Context, req agents.Request, run func() agents.Result) agents.Result {
 	if req.Interval == 0 {
 		return run()

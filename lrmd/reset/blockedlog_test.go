@@ -15,7 +15,8 @@ import (
 	"github.com/quorate/quorate/internal/paths"
 )
 
-// A gatedWriter blocks until its channel is closed, like the socket of a journal that has stopped reading.
+// A gatedWriter is a writer that blocks until its channel is closed. It simulates the log socket when the systemd
+// journal has stopped reading.
 type gatedWriter chan struct{}
 
 func (w gatedWriter) Write(p []byte) (int, error) {
@@ -23,8 +24,8 @@ func (w gatedWriter) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// The watchdog device has stopped, so only the executor's timer can reset the machine. A blocked log must not prevent
-// that reset.
+// This test checks that the executor's timer resets the machine even if writing to the log blocks. The fake
+// watchdog device never fires, so only that timer can reset the machine.
 func TestResetTimerDoesNotWaitForTheLog(t *testing.T) {
 	for title, blocks := range map[string]bool{"control": false, "blocked log": true} {
 		t.Run(title, func(t *testing.T) {

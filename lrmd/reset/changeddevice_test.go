@@ -12,8 +12,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// If WATCHDOG_DEVICE is changed while the watchdog is armed, a restarted executor must keep feeding the old device,
-// which is still counting down. It must switch to the new device only after the old one has been disarmed.
+// This test checks what a restarted executor does if WATCHDOG_DEVICE was changed while the watchdog was armed. The
+// executor must keep feeding the old device, which is still counting down. The executor must switch to the new
+// device only after the old device has been disarmed.
 func TestRestartedExecutorFeedsTheDeviceThatIsArmed(t *testing.T) {
 	dir, m, fed := t.TempDir(), machine{t: t}, ""
 	start := func(name string) *Watchdog {

@@ -19,8 +19,9 @@ import (
 // countdown, or stops it with some drivers, and the software watchdog dies with the process. The executor
 // therefore records the reset deadline at each feed, and the next executor enforces it.
 //
-// The controller and the SBD watcher share the watchdog, and each has its own deadline for its next feed. Both
-// deadlines are recorded too, so that restarting the executor makes a reset happen neither later nor sooner.
+// The controller and the SBD watcher share the watchdog, and each of the two has a separate deadline for its next
+// feed. The executor records these two deadlines as well, so that a restart of the executor neither delays a reset
+// nor causes an early one.
 
 const (
 	// deadlineFile holds four numbers in nanoseconds: the time since boot at which the watchdog will expire,
@@ -32,9 +33,9 @@ const (
 	deviceHeadStart = 10 * time.Millisecond
 	// maxLogDelay is how long a reset waits for its log message to be written.
 	maxLogDelay = 100 * time.Millisecond
-	// maxOverdue is how far in the past a recorded deadline can be before it is ignored. Such a record is
-	// probably stale: an older executor that does not update deadlineFile may have fed or disarmed the
-	// watchdog since.
+	// maxOverdue is how far in the past a recorded deadline can be before it is ignored. Such a deadline is
+	// probably stale, because an executor from an older release, which does not update deadlineFile, might have
+	// fed or disarmed the watchdog in the meantime.
 	maxOverdue = time.Minute
 )
 
@@ -72,8 +73,8 @@ func (g *Guard) recordedDeadline() (due time.Duration, c claims) {
 }
 
 // AwaitReset waits for the deadline of a watchdog that an executor has left armed, and then resets the machine. It
-// returns at once if the watchdog is not armed, and as soon as an executor feeds or disarms it. It needs only the
-// fields Paths, Clock, Log and End.
+// returns immediately if the watchdog is not armed. It also returns without a reset as soon as an executor feeds
+// or disarms the watchdog. AwaitReset uses only the Guard's Paths, Clock, Log and End fields.
 func (g *Guard) AwaitReset() error {
 	const poll = 50 * time.Millisecond
 	due, _ := g.recordedDeadline()
@@ -104,8 +105,8 @@ func (g *Guard) inheritDeadline() (exit func()) {
 		return g.closeWatchdog
 	}
 	if _, err := os.Stat(g.Paths.Abs(stateFile)); old[controllerUser].timeout == 0 && errors.Is(err, fs.ErrNotExist) {
-		// The watchdog was armed only for SBD, and the cluster does not rely on this node's SBD watcher.
-		// Disarm it, because the new watcher may not start before the deadline.
+		// The watchdog was armed only for SBD, and the cluster does not rely on this node's SBD watcher. Disarm
+		// the watchdog, because the new watcher might not start before the deadline.
 		g.disarmForSBDLocked()
 		return g.closeWatchdog
 	}
@@ -114,8 +115,9 @@ func (g *Guard) inheritDeadline() (exit func()) {
 	return g.closeWatchdog
 }
 
-// scheduleResetLocked starts the timer that resets the machine if the watchdog device has not done so by its deadline.
-// Linux stops most devices when a reboot begins, and all processes keep running if that reboot hangs on a disk.
+// scheduleResetLocked starts a timer that resets the machine if the watchdog device has not fired by the deadline.
+// The timer is needed because Linux stops most watchdog devices when a reboot begins. If the reboot then hangs on
+// a disk, all processes keep running.
 func (g *Guard) scheduleResetLocked() {
 	g.cancelResetLocked()
 	if due := g.deadline; due > 0 {
@@ -129,9 +131,11 @@ func (g *Guard) cancelResetLocked() {
 	}
 }
 
-// enforce resets the machine. It must not take mu, because a feed holds that lock for as long as the driver blocks.
+// enforce resets the machine. It must not lock mu, because a call that feeds the watchdog holds mu for as long as
+// the watchdog driver blocks.
 func (g *Guard) enforce() {
-	// The log blocks if the journal has stopped reading. There is no fallback if this reset fails.
+	// Logging blocks if the systemd journal has stopped reading, so start a timer that resets the machine without
+	// waiting for the log. The error is ignored, because there is no fallback if that reset fails.
 	impatient := g.Clock.AfterFunc(maxLogDelay, func() { _ = g.End(sbd.Reset) })
 	g.Log.Error("self-fencing this machine now", "how", sbd.Reset.String(), "why", "the watchdog was not fed in time")
 	impatient.Stop()
@@ -140,8 +144,9 @@ func (g *Guard) enforce() {
 	}
 }
 
-// limitPowerOffLocked resets the machine when the watchdog is due, in case a power-off has not completed by then. Linux
-// stops most watchdogs before a power-off and then waits for each disk, while all processes keep running.
+// limitPowerOffLocked starts a timer that resets the machine if a power-off has not completed by the watchdog's
+// deadline. The timer is needed because Linux stops most watchdogs before a power-off and then waits for each
+// disk. All processes keep running during that wait.
 func (g *Guard) limitPowerOffLocked(now time.Duration) {
 	if g.powerOffLimit != nil {
 		return
@@ -150,7 +155,8 @@ func (g *Guard) limitPowerOffLocked(now time.Duration) {
 	if g.deadline == 0 {
 		left = g.watcher.Timeouts().Watchdog
 	}
-	// The function must not take mu, which the blocked power-off holds. There is no fallback if the reset fails.
+	// The timer's callback must not lock mu, because mu is held for as long as the power-off blocks. The error is
+	// ignored, because there is no fallback if the reset fails.
 	g.powerOffLimit = g.Clock.AfterFunc(left, func() { _ = g.End(sbd.Reset) })
 }
 

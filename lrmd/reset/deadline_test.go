@@ -12,9 +12,10 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// An exiting executor closes the armed watchdog device. That restarts the countdown, or stops it if the
-// driver lacks the "magic close" feature. The software watchdog stops too. The next executor must still
-// reset the machine on time.
+// This test checks that a restarted executor resets the machine at the original watchdog deadline. The watchdog
+// alone would not meet that deadline. An exiting executor closes the armed device, which restarts the countdown,
+// or stops the countdown if the driver lacks the "magic close" feature. The software watchdog also stops when the
+// executor exits.
 func TestFakeWatchdogFiresOnTimeAfterExecutorExits(t *testing.T) {
 	for _, countdown := range []time.Duration{3 * time.Second, time.Hour} {
 		onMachine(t, func(m *machine) {
@@ -120,7 +121,8 @@ func TestShutdownWaitsForPendingReset(t *testing.T) {
 	}
 }
 
-// Linux stops most watchdog devices when a reboot begins, and that reboot can hang.
+// This test checks that the executor resets the machine at the deadline if the watchdog device has stopped
+// counting down. Linux stops most watchdog devices when a reboot begins, and the reboot can then hang.
 func TestExecutorResetsMachineIfWatchdogDeviceStops(t *testing.T) {
 	onMachine(t, func(m *machine) {
 		m.Vouch(lrmd.Standing{Left: true})

@@ -12,14 +12,15 @@ import (
 	"github.com/quorate/quorate/agents/sbd/disks"
 )
 
-// This file makes SBD fencing fail for a node that has left the cluster with its resources still running. Such a node
-// no longer watches its SBD slots, but a poison pill would count as delivered even if nobody read it. The node does
-// announce in the CIB that it can no longer fence itself, but a peer misses that change if the peer or its CIB daemon
-// is down. The node's SBD watcher therefore also frees its slots when it stops. A sender then finds no slot for the
-// node, and the fencing fails.
+// This file makes SBD fencing fail for a node that has left the cluster with its resources still running. Such a
+// node has stopped monitoring its SBD slots, but a poison pill counts as delivered even if nobody reads it. The
+// node announces in the CIB that it cannot fence itself, but a peer misses that announcement if the peer or its
+// CIB daemon is down. The node's SBD watcher therefore also frees the node's slots when the watcher stops. A peer
+// that tries to send a poison pill then finds no slot for the node, and the fencing fails.
 
-// detachedFile exists if this node's controller last left the cluster without stopping its resources. The fact is
-// kept in a file because the executor may restart, and claim new SBD slots, before it stops for good.
+// detachedFile exists if this node's controller left its resources running when it last left the cluster. This
+// fact is stored in a file because the executor might restart, and claim new SBD slots, before it is finally shut
+// down.
 const detachedFile = "/run/quorate-sbd-detached"
 
 // leaveLocked records that the cluster no longer relies on this node's SBD watcher. The argument is true if the node

@@ -29,8 +29,9 @@ func (m *machine) restart() {
 	m.must(m.start())
 }
 
-// SBD fencing of a node whose cluster stack is stopped must fail if the node has left resources running, because
-// nothing would read the poison pill. It must succeed if the node is idle.
+// This test checks SBD fencing of a node whose cluster stack has been stopped. If the node has left resources
+// running, the fencing must fail, because nothing would read the poison pill. If the node has no active resources,
+// the fencing must succeed.
 func TestSBDFencingFailsIfStoppedNodeLeftResourcesRunning(t *testing.T) {
 	leaveIdle := func(m *machine) {
 		m.vouch()

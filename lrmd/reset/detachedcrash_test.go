@@ -9,7 +9,8 @@ import (
 	"time"
 )
 
-// crashWhileDetached ends the executor as a crash would. The watchdog stays armed, and the slot stays allocated.
+// crashWhileDetached simulates a crash of the executor after the controller has left the cluster with its
+// resources still running. The watchdog stays armed, and the node's SBD slot stays allocated.
 func (m *machine) crashWhileDetached() {
 	m.mu.Lock()
 	feed := m.Watchdog
@@ -22,8 +23,9 @@ func (m *machine) crashWhileDetached() {
 	m.Watchdog = feed
 }
 
-// The controller has left with active resources. The executor crashes a minute later and is restarted. A poison pill
-// must then either fail or reset the node.
+// This test checks that SBD fencing either fails or resets the node after a crash of the node's executor. The
+// controller leaves the cluster with its resources still running. A minute later, the executor crashes and is
+// restarted, and then a peer sends a poison pill.
 func TestPoisonPillAfterTheExecutorOfADetachedNodeCrashes(t *testing.T) {
 	for name, tt := range map[string]struct {
 		crash bool

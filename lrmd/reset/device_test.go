@@ -35,8 +35,8 @@ func (d *fakeDriver) ioctl(_ *os.File, request uint, value int) (int, error) {
 	return d.timeout, nil
 }
 
-// fakeStore listens as systemd does. It returns a function that applies the pending notifications and
-// returns the stored file, or nil.
+// fakeStore simulates systemd's file descriptor store by listening on NOTIFY_SOCKET. It returns a function that
+// processes the pending notifications and returns the file in the store, or nil if the store is empty.
 func fakeStore(t *testing.T) func() *os.File {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "n")

@@ -19,8 +19,9 @@ var (
 // ipmiIdentity is the name of the ipmi_watchdog driver. That driver supports magic close, but reports no features.
 const ipmiIdentity = "IPMI"
 
-// checkDriverLocked checks that the newly opened device is a watchdog. If the device is about to be armed, it must also
-// be certain to reset the machine. A device that fails the check is disarmed and closed.
+// checkDriverLocked checks that the newly opened device is a watchdog. If the device is about to be armed,
+// checkDriverLocked also checks that the device can be relied on to reset the machine. A device that fails the
+// check is disarmed and closed.
 func (w *Watchdog) checkDriverLocked(arming bool) error {
 	path := w.file.Name()
 	info, err := w.driverInfo()

@@ -9,9 +9,10 @@ import (
 	"time"
 )
 
-// The watchdog must still reset the node if the controller's last attempt to feed it failed with a driver error. A
-// controller stops feeding the watchdog when its node is cut off, and the other nodes then assume that the node
-// resets. The failed attempt therefore must not cause the SBD disk watcher to take over feeding the watchdog.
+// This test checks that the watchdog still resets the node if the controller's last attempt to feed the watchdog
+// failed with a driver error. A controller stops feeding the watchdog when its node is cut off, and the other
+// nodes then assume that the node resets. The failed attempt therefore must not cause the SBD watcher to keep the
+// watchdog fed.
 func TestWatchdogStillFiresAfterControllerFeedFails(t *testing.T) {
 	onMachine(t, func(m *machine) {
 		m.advance(5*time.Second, nil, m.feed, m.vouch)

@@ -10,8 +10,9 @@ import (
 	"time"
 )
 
-// forcedReboot changes the guest of buildSystemdGuest. Its resource is an address, and it reboots as "systemctl reboot
-// --force" does while the whole stack is healthy. A slow shutdown hook records whether the address still answers.
+// forcedReboot is a shell fragment that modifies the virtual machine that buildSystemdGuest builds. The machine's
+// resource becomes an IP address. While the whole cluster stack is healthy, the machine reboots in the same way as
+// with "systemctl reboot --force". A slow shutdown hook records whether the address still answers pings.
 const forcedReboot = `
 sed -i 's/^kill -39.*/echo forcing the reboot >\/dev\/ttyS0; kill -49 1/' admin
 sed -i -e 's,^start).*,start) touch /run/db; ip addr add 192.0.2.10/32 dev lo ;;,' usr/lib/ocf/resource.d/test/db
@@ -25,7 +26,8 @@ END
 chmod +x lib/systemd/system-shutdown/slow
 find . |`
 
-// A forced reboot stops no resource, so the watchdog must end the node by the time that its fencing succeeds.
+// This test checks that a node that is in the middle of a forced reboot is down by the time that SBD fencing of
+// the node succeeds. A forced reboot does not stop the resources, so the watchdog must reset the node.
 func TestWatchdogEndsARunningNodeDuringAForcedReboot(t *testing.T) {
 	if os.Getenv("QUORATE_QEMU") == "" {
 		t.Skip("set QUORATE_QEMU and QUORATE_SAFETY")

@@ -17,20 +17,24 @@ import (
 	"github.com/quorate/quorate/internal/atomicfile"
 )
 
-// This file frees the SBD slots that a node stops watching when its host name or its SBD settings change. The node
-// announces such a change in the CIB, but a peer that was down can get quorum before it learns of it. A poison pill in
-// the former slot would then count as delivered while the node keeps running.
+// This file frees the SBD slots that a node stops monitoring when its host name or its SBD settings change. The
+// node announces such a change in the CIB, but a peer that was down can gain quorum before it has seen the
+// announcement. If that peer wrote a poison pill to the node's former slot, the pill would count as delivered
+// while the node keeps running.
 
-// slotsFile records the SBD slots that this node has last watched. It outlasts a reboot, and only root can change it.
+// slotsFile records the SBD slots that this node monitored most recently. The file survives a reboot, and only
+// root can change it.
 const slotsFile = "/var/lib/corosync/sbd-slots.json"
 
-// watchedSlots describes the slots of one node, which have the same name on all of its disks.
+// watchedSlots describes the SBD slots of one node. The node has one slot on each disk, and all these slots have
+// the same name.
 type watchedSlots struct {
 	Name    string
 	Devices []string
 }
 
-// devicesNotIn returns the devices on which s has a slot that is not among the other slots.
+// devicesNotIn returns the devices of s that the argument does not list. If the two slot names differ, it returns
+// all devices of s.
 func (s watchedSlots) devicesNotIn(other watchedSlots) []string {
 	return slices.DeleteFunc(slices.Clone(s.Devices), func(device string) bool {
 		return strings.EqualFold(s.Name, other.Name) && slices.Contains(other.Devices, device)
@@ -66,8 +70,9 @@ func (g *Guard) vacateFormerSlots(ctx context.Context) {
 	}
 }
 
-// recordSlots records the slots that this node watches. Call it only after the controller has confirmed their name.
-// A node that was given the name of another node by mistake would otherwise free that node's slots later.
+// recordSlots records the SBD slots that this node monitors. Call it only after the controller has confirmed the
+// slot name. Otherwise, a node that was configured with another node's name by mistake would later free the other
+// node's slots.
 func (g *Guard) recordSlots() {
 	g.slotsMu.Lock()
 	defer g.slotsMu.Unlock()

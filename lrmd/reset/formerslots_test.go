@@ -13,8 +13,9 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// A node leaves the cluster and starts again with other SBD settings. A peer that still uses the earlier settings must
-// either reset the node or fail to fence it.
+// This test checks that a poison pill does not count as delivered if it is sent to a slot that the node has
+// stopped monitoring. The node leaves the cluster and starts again with different SBD settings. A peer that still
+// uses the earlier settings then tries to fence the node, and the attempt must fail.
 func TestPoisonPillIsNotDeliveredToFormerSlot(t *testing.T) {
 	for name, change := range map[string]func(*machine) sbd.Variables{
 		"new name": func(m *machine) sbd.Variables { return sbd.Variables{"SBD_DEVICE": m.disk(), "SBD_OPTS": "-n renamed"} },
@@ -37,7 +38,8 @@ func TestPoisonPillIsNotDeliveredToFormerSlot(t *testing.T) {
 	}
 }
 
-// The node still watches the same disk if only the disk's path has changed.
+// This test checks that a node can still be fenced after SBD_DEVICE has been changed to a different path for the
+// same disk.
 func TestNodeCanBeFencedAfterPathOfItsDiskChanges(t *testing.T) {
 	onMachine(t, func(m *machine) {
 		link := m.tree.Abs("/link")
@@ -49,7 +51,9 @@ func TestNodeCanBeFencedAfterPathOfItsDiskChanges(t *testing.T) {
 	})
 }
 
-// A node has watched the slot of another node by mistake. That slot must remain when the mistake is corrected.
+// This test checks that a node does not free a slot whose name the controller never confirmed. The node first
+// monitors another node's slot by mistake. The other node's slot must remain allocated when the node restarts with
+// the correct name.
 func TestUnconfirmedSlotIsNotFreed(t *testing.T) {
 	onMachine(t, func(m *machine) {
 		_, err := m.Vouch(lrmd.Standing{Slot: "three"})

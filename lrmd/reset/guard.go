@@ -32,9 +32,10 @@ const (
 	// diskStartTimeout is how long startup waits for the disks, in addition to the
 	// timeouts stored on them. It matches the default of sbd, which allows for a slow iSCSI login.
 	diskStartTimeout = 2 * time.Minute
-	// maxRequestWait is how long a request of the controller may wait for a slow watchdog driver. After that time a
-	// feed or health report is refused, because the controller has given up on it. A request to disarm the watchdog or
-	// to leave is still served.
+	// maxRequestWait is how long a request from the controller may wait for a slow watchdog driver. A feed request
+	// or health report that has waited longer is refused, because the controller has stopped waiting for the
+	// answer. A request to disarm the watchdog, or a report that the controller has left the cluster, is handled
+	// however long it has waited.
 	maxRequestWait = time.Second
 )
 
@@ -106,9 +107,9 @@ func (g *Guard) Feed(timeout time.Duration) (string, error) {
 	was := g.claims[controllerUser]
 	err := g.feedLocked(controllerUser, timeout, arrived)
 	if err != nil && timeout != was.timeout {
-		// If a new timeout could not be set, drop it, so that SBD can still use the watchdog. If a feed
-		// with an unchanged timeout failed, the controller's deadline is kept, because the other nodes
-		// still rely on it.
+		// The controller's new timeout could not be set. Remove the controller's deadline, so that SBD can still
+		// use the watchdog. If the timeout is unchanged, a failed feed does not remove the controller's deadline,
+		// because the other nodes still rely on that deadline.
 		g.claims[controllerUser] = claim{}
 	}
 	if errors.Is(err, syscall.EBUSY) && g.isSBDRunning() {
@@ -120,12 +121,15 @@ func (g *Guard) Feed(timeout time.Duration) (string, error) {
 	return g.name, err
 }
 
-// lockForRequest locks mu for a request of the controller. It returns the time from which the request's deadline counts,
-// and reports whether the request waited longer than maxRequestWait.
+// lockForRequest locks mu to handle a request from the controller. It returns the time from which the watchdog
+// timeout is measured for this request, and reports whether the request waited longer than maxRequestWait for the
+// lock.
 //
-// That time is normally the request's arrival, because mu is held during calls to the driver, and the other nodes do not
-// wait longer for a slow driver. For a late request it is the current time, so that the request cannot shorten a deadline
-// that was renewed meanwhile. The caller must not treat a late request as proof of health.
+// The returned time is normally the time at which the request arrived. The wait for mu can be long, because mu is
+// held during calls to the watchdog driver, but the other nodes do not allow extra time for a slow driver. If the
+// request waited too long, the current time is returned instead, so that the request cannot shorten a deadline
+// that was renewed in the meantime. The caller must not treat such a late request as proof that the node is
+// healthy.
 func (g *Guard) lockForRequest() (arrived time.Duration, isLate bool) {
 	arrived = g.Clock.Now()
 	g.mu.Lock()
@@ -155,8 +159,9 @@ func (g *Guard) feedLocked(who int, timeout, now time.Duration) error {
 	return err
 }
 
-// feedDeviceLocked feeds the device. If an armed device fails, the executor's timer takes its place until the watchdog is
-// disarmed, because the other nodes still expect a reset.
+// feedDeviceLocked feeds the watchdog device. If an armed device fails, the executor's own timer replaces the
+// device until the watchdog is disarmed, because the other nodes still expect this node to reset when the feeding
+// stops.
 func (g *Guard) feedDeviceLocked(timeout, now time.Duration) (err error) {
 	g.name, err = g.Watchdog(timeout)
 	switch {
@@ -202,15 +207,17 @@ func (g *Guard) applyReport(s lrmd.Standing) (watcher string, err error) {
 	}
 	feedErr := g.applyLocked(arrived, s.Sound && !isLate)
 	if feedErr != nil && !s.Left && g.Clock.Now() > g.lastDeadline {
-		// A working watchdog would have reset the machine by now. The controller ignores an answer that has an error,
-		// so the error is left for [Guard.step] to log.
+		// The watchdog has been failing for longer than its timeout, so report that no SBD watcher can be relied
+		// on. Do not return the error, because the controller ignores any answer that comes with an error.
+		// [Guard.step] logs the error instead.
 		return "", nil
 	}
 	return g.watcherOfLocked(s.Slot), errors.Join(err, feedErr)
 }
 
-// becomeReliableLocked saves the SBD watcher's state and reports whether that succeeded. If it failed, the cluster
-// must not rely on SBD to fence this node, because a restarted executor could not resume monitoring the disks.
+// becomeReliableLocked saves the SBD watcher's state and reports whether that succeeded. If the state cannot be
+// saved, the cluster must not rely on SBD to fence this node, because a restarted executor could not resume
+// monitoring the disks.
 func (g *Guard) becomeReliableLocked() bool {
 	err := g.saveLocked()
 	if err != nil && !g.loggedUnsaved {
@@ -256,9 +263,9 @@ func (g *Guard) saveLocked() error {
 	return err
 }
 
-// Watch starts monitoring the SBD disks that the variables in v configure, if any. It blocks until
-// the node may run resources. While it blocks, it periodically tells the callback what it is
-// waiting for.
+// Watch starts monitoring the SBD disks that are configured in v, if there are any. It blocks until the node is
+// allowed to run resources. In the meantime, it periodically calls the waiting function with a description of what
+// the node is waiting for.
 //
 // Watch also enforces the watchdog deadline of the previous executor, even if there are no disks.
 //
@@ -345,8 +352,8 @@ func (g *Guard) createWatcher(v sbd.Variables) (sbd.Settings, error) {
 		g.watcher.Resume(d.Timeouts)
 		g.watcher.SetUnchecked(d.Unchecked)
 		g.unchecked = d.Unchecked
-		// A deadline that was not inherited counts as expired, so that restarting the executor cannot
-		// postpone a reset.
+		// Restore only the timeouts. A deadline that the previous executor did not record stays zero and counts as
+		// expired, so a restart of the executor cannot postpone a reset.
 		g.claims[sbdUser].timeout = d.Timeouts.Watchdog
 		if g.deadline == 0 {
 			g.claims[controllerUser].timeout = d.ByQuorum
@@ -403,8 +410,9 @@ func (g *Guard) step(ctx context.Context, turns <-chan disks.Turn, tick clock.Ch
 	return err
 }
 
-// applyLocked executes the watcher's order. Deadlines count from the argument now, which for a health report is the
-// time that [Guard.lockForRequest] returned.
+// applyLocked asks the SBD watcher what to do, and then feeds the watchdog or self-fences the machine accordingly.
+// New deadlines are measured from the time in the first argument. For a health report, that is the time that
+// [Guard.lockForRequest] returned.
 func (g *Guard) applyLocked(now time.Duration, healthy bool) error {
 	switch o := g.watcher.Order(now, healthy); {
 	case o.End.Pill():

@@ -155,7 +155,8 @@ func TestWatchdogStaysDisarmedWhenDisksAreMissing(t *testing.T) {
 	})
 }
 
-// A restarted executor remembers which disks may still hold a stale poison pill.
+// This test checks that a restarted executor remembers which disks might still hold a stale poison pill. The
+// executor must ignore the stale pill, but act on a new one.
 func TestRestartedExecutorDistinguishesOldAndNewPoisonPills(t *testing.T) {
 	onMachine(t, func(m *machine) {
 		m.stop()
@@ -171,8 +172,8 @@ func TestRestartedExecutorDistinguishesOldAndNewPoisonPills(t *testing.T) {
 		m.must(m.start(), os.Rename(away, late))
 		m.advance(30*time.Second, nil)
 
-		// By now the node's slot on this disk has been seen empty. Any poison pill there must be new, so
-		// the next executor acts on it.
+		// By now, the executor has seen that the node's slot on this disk is empty. Any later poison pill in that
+		// slot must be new, so the next executor acts on the pill.
 		m.stop()
 		sent := make(chan error, 1)
 		go func() { sent <- poison() }()

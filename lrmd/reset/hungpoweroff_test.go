@@ -13,8 +13,8 @@ import (
 	"time"
 )
 
-// qemuInit starts the real lrmd, and a service that writes the uptime to a shared disk. Its variables come from the
-// kernel command line.
+// qemuInit is the init script of a QEMU guest. It starts the real lrmd, and a service that writes the uptime to a
+// shared disk. The script's variables come from the kernel command line.
 const qemuInit = `#!/bin/busybox sh
 /bin/busybox --install -s /bin
 mount -t proc proc /proc; mount -t sysfs sys /sys; mount -t devtmpfs dev /dev
@@ -46,11 +46,13 @@ const (
 		`-append 'console=ttyS0 quiet no_timer_check panic=-1 %s'`
 )
 
-// A node must be down when fence_quorate_sbd reports success, even if one of its SCSI disks hangs. The node is an
-// emulated guest without a network. QUORATE_QEMU must name a directory with Debian's unpacked kernel, busybox-static
-// and qemu-system-x86, and QUORATE_SAFETY one with the binaries.
+// This test checks that a node is down when fence_quorate_sbd reports success, even if one of the node's SCSI
+// disks hangs. The node is a QEMU guest without a network. QUORATE_QEMU must name a directory into which Debian's
+// kernel, busybox-static and qemu-system-x86 packages have been unpacked. QUORATE_SAFETY must name a directory
+// with the Quorate binaries.
 //
-// A power-off stops softdog in Linux 6.12, but not in 6.1. It stops ipmi_watchdog in both.
+// When a power-off begins, Linux 6.12 stops the softdog watchdog, but Linux 6.1 does not. Both versions stop
+// ipmi_watchdog.
 func TestSBDEndsANodeWhoseDiskHangs(t *testing.T) {
 	if os.Getenv("QUORATE_QEMU") == "" {
 		t.Skip("set QUORATE_QEMU and QUORATE_SAFETY")

@@ -12,8 +12,9 @@ import (
 	"time"
 )
 
-// hungReboot adds a SCSI disk to the guest of buildSystemdGuest, and runs $STEPS once that disk hangs. The step "isolate"
-// freezes messagingd, which takes the node out of the ring, and returns once the watchdog is no longer fed.
+// hungReboot is a shell fragment that adds a SCSI disk to the virtual machine that buildSystemdGuest builds. The
+// machine runs the commands in $STEPS once that disk hangs. The command "isolate" freezes messagingd, which takes
+// the node out of the ring, and then waits until the feeding of the watchdog has stopped.
 const hungReboot = `
 (cd $TREE; find lib/modules | grep -E '/(ipmi_(si|msghandler|watchdog)|virtio_scsi|scsi_(mod|common)|sd_mod|t10-pi|crc(64.*|.*t10dif.*))\.ko' |
 	xargs cp --parents -t $OLDPWD)
@@ -35,8 +36,9 @@ find . |`
 const hungRebootDevices = ` -device ipmi-bmc-sim,id=bmc -device isa-ipmi-kcs,bmc=bmc -device virtio-scsi ` +
 	`-drive if=none,id=d,format=raw,file=nbd:unix:nbd:exportname=d -device scsi-hd,drive=d`
 
-// Linux stops or extends the watchdog when a reboot begins, and then waits for each disk while all processes keep running.
-// A node with watchdog fencing must still be down once stonith-watchdog-timeout has passed.
+// This test checks that a node with watchdog fencing is down once stonith-watchdog-timeout has passed, even if the
+// node's reboot hangs. When a reboot begins, Linux stops the watchdog or extends its timeout. Linux then waits for
+// each disk, and all processes keep running during that wait.
 func TestWatchdogFencingEndsANodeWhoseRebootHangs(t *testing.T) {
 	if os.Getenv("QUORATE_QEMU") == "" {
 		t.Skip("set QUORATE_QEMU and QUORATE_SAFETY")

@@ -19,11 +19,14 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// silenceBMC turns off the I/O ports of the guest's emulated management controller, so that it no longer answers.
+// silenceBMC is a shell command that turns off the I/O ports of the guest's emulated baseboard management
+// controller (BMC), so that the BMC stops responding.
 const silenceBMC = `d=$(dirname $(grep -l 0x0c0701 /sys/bus/pci/devices/*/class)); dd if=/dev/zero of=$d/config bs=1 seek=4 count=1 conv=notrunc`
 
-// A management controller that hangs or reboots neither answers nor resets the machine; a long timeout simulates the
-// latter. Each feed then blocks in ipmi_watchdog. The node must still be down when its fencing succeeds.
+// This test checks that a node is down when its fencing succeeds, even if the baseboard management controller
+// (BMC) that provides the watchdog hangs. A BMC that hangs or reboots does not respond, so each attempt to feed
+// the watchdog blocks in the ipmi_watchdog driver. Such a BMC also does not reset the machine, which the test
+// simulates by setting a very long watchdog timeout. The executor must therefore reset the node itself.
 func TestExecutorEndsANodeWhoseBMCHangs(t *testing.T) {
 	if os.Getenv("QUORATE_QEMU") == "" {
 		t.Skip("set QUORATE_QEMU and QUORATE_SAFETY")
@@ -87,7 +90,9 @@ func TestBlockedFeedDoesNotPostponeReset(t *testing.T) {
 	})
 }
 
-// No peer expects a reset after a clean exit, so a failed watchdog must not turn a later power-off into a reset.
+// This test checks that the machine is not reset after the executor has exited cleanly, even if the watchdog
+// device failed earlier. No peer expects a reset after a clean exit, so a later power-off must not be turned into
+// a reset.
 func TestCleanShutdownIsNotResetAfterFakeWatchdogFailed(t *testing.T) {
 	for _, fails := range []bool{false, true} {
 		t.Run(fmt.Sprint("fails=", fails), func(t *testing.T) {

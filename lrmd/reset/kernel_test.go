@@ -31,9 +31,9 @@ $TREE/bin/busybox insmod $TREE/usr/lib/uml/modules/*/kernel/drivers/watchdog/sof
 $PROGRAM -test.run '^TestGuest$'
 `
 
-// Each case boots a User-Mode Linux kernel with a read-only view of this machine's files.
-// QUORATE_UML must name a directory into which Debian's user-mode-linux and
-// busybox-static packages have been unpacked.
+// This test checks that a real kernel watchdog resets the machine. Each test case boots a User-Mode Linux kernel
+// with a read-only view of this machine's files. QUORATE_UML must name a directory into which Debian's
+// user-mode-linux and busybox-static packages have been unpacked.
 func TestRealKernelWatchdogResetsMachine(t *testing.T) {
 	tree := os.Getenv("QUORATE_UML")
 	if tree == "" {
@@ -85,8 +85,8 @@ func bootGuest(t *testing.T, tree, row string) string {
 	return console.String()
 }
 
-// TestGuest runs only inside the guest. It waits in real time for a real watchdog and
-// resets the machine that it runs on.
+// TestGuest runs only inside the User-Mode Linux guest that TestRealKernelWatchdogResetsMachine boots. It waits in
+// real time for a real watchdog, and resets the machine that it runs on.
 func TestGuest(t *testing.T) {
 	row := os.Getenv("GUEST_ROW")
 	if cpu, _ := os.ReadFile("/proc/cpuinfo"); row == "" || !strings.Contains(string(cpu), "User Mode Linux") {

@@ -12,9 +12,11 @@ import (
 	"github.com/quorate/quorate/agents/sbd/disks"
 )
 
-// A node stops its stack with active resources while one of three disks is unavailable, so it keeps its slot on that
-// disk. A fencing begins just before the stack starts again. The node must obey the poison pills in the slots that it
-// claims, because its watchdog is not armed yet.
+// This test checks that a starting node obeys a poison pill even if an old slot of the node still exists on one
+// disk. The node stops its cluster stack and leaves its resources running. It frees its SBD slots on two disks,
+// but keeps its slot on the third disk, which is unavailable at that moment. A peer begins to fence the node just
+// before the stack starts again. The node must obey the poison pills in its newly claimed slots, because its
+// watchdog is not armed yet.
 func TestPoisonPillInClaimedSlotIsObeyedDespiteLeftoverSlot(t *testing.T) {
 	for name, leftover := range map[string]bool{"all slots are freed": false, "one slot is left": true} {
 		t.Run(name, func(t *testing.T) {

@@ -11,8 +11,10 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// The watchdog device disappears, and the executor stops a minute later. By then, the executor must have reset the
-// node or reported that SBD cannot fence it. The controller ignores any report that comes with an error.
+// This test checks that the cluster does not keep relying on SBD after the watchdog device has disappeared. The
+// executor is stopped a minute after the device disappears. By then, the executor must have reset the node or
+// reported that SBD cannot fence the node. Like the controller, the test ignores any report that comes with an
+// error.
 func TestSBDIsNotReliedOnAfterWatchdogDisappears(t *testing.T) {
 	for name, disappears := range map[string]bool{"watchdog works": false, "watchdog disappears": true} {
 		t.Run(name, func(t *testing.T) {

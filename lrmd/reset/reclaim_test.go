@@ -29,8 +29,9 @@ func (m *machine) startInBackground(delay string) (stop func()) {
 	}
 }
 
-// A node leaves the cluster with its resources still running, and frees its SBD slot. While its daemons start again,
-// a peer that did not see it leave sends a poison pill. Either the fencing must fail, or the node must reset.
+// This test checks that SBD fencing of a restarting node either fails or resets the node. The node leaves the
+// cluster with its resources still running, and frees its SBD slot. While the node's daemons are starting again, a
+// peer that did not see the node leave sends a poison pill.
 func TestPoisonPillDuringNodeRestart(t *testing.T) {
 	for name, tt := range map[string]struct {
 		delay     string

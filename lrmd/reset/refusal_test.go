@@ -9,9 +9,9 @@ import (
 	"time"
 )
 
-// The watchdog device accepts SBD's timeout, but rejects the shorter timeout that is needed when the
-// controller uses the device too. The device must stay armed after that rejection, because the other nodes
-// still rely on SBD.
+// This test checks that the watchdog device stays armed after it has rejected a timeout, because the other nodes
+// still rely on SBD. The device accepts SBD's timeout, but rejects the shorter timeout that is needed when the
+// controller uses the device too.
 func TestWatchdogStaysArmedForSBDAfterRejectingTimeout(t *testing.T) {
 	for name, disksWork := range map[string]bool{"with disks": true, "without disks": false} {
 		t.Run(name, func(t *testing.T) {

@@ -13,9 +13,9 @@ import (
 	"github.com/quorate/quorate/agents/sbd/disks"
 )
 
-// The controller's timeout is much longer than SBD's. The executor restarts while the controller is not feeding, for
-// example because it is restarting too, or is stopping resources without quorum. The restart must not shorten the
-// controller's timeout.
+// This test checks that a restart of the executor does not shorten the controller's watchdog timeout, which here
+// is much longer than SBD's timeout. The executor restarts while the controller is not feeding the watchdog. That
+// can happen if the controller is restarting too, or is stopping resources after it has lost quorum.
 func TestExecutorRestartKeepsTheControllersDeadline(t *testing.T) {
 	onMachine(t, func(m *machine) {
 		m.advance(5*time.Second, nil, m.vouch, func() { m.Feed(30 * time.Second) })
@@ -28,8 +28,9 @@ func TestExecutorRestartKeepsTheControllersDeadline(t *testing.T) {
 	})
 }
 
-// SBD's timeout is much longer than the controller's, so that the storage may stall. The executor restarts during
-// such a stall. The restart must not shorten SBD's timeout.
+// This test checks that a restart of the executor does not shorten SBD's watchdog timeout. Here SBD's timeout is
+// much longer than the controller's timeout, so that the node can survive a stall of its storage. The executor
+// restarts during such a stall.
 func TestExecutorRestartKeepsTheSBDDeadline(t *testing.T) {
 	onMachine(t, func(m *machine) {
 		m.stop()

@@ -12,9 +12,9 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// After a change of host name, the executor monitors a new SBD slot, while fence devices still write to the
-// old one. A poison pill there would count as delivered but never be read, so Vouch must report the
-// mismatch.
+// This test checks that the executor reports a mismatch between the SBD slot that it monitors and the slot that
+// fence devices write to. After a change of host name, the executor monitors a new slot, while fence devices still
+// write to the old slot. A poison pill in the old slot would count as delivered but would never be read.
 func TestExecutorReportsThatItMonitorsWrongSBDSlot(t *testing.T) {
 	onMachine(t, func(m *machine) {
 		m.must(disks.Allocate(m.t.Context(), clock.Runtime(), m.disk(), "former"))

@@ -15,8 +15,9 @@ import (
 	"github.com/quorate/quorate/internal/paths"
 )
 
-// A steppedClock is a clock that a test sets by hand. Its timers never fire, but it records when the latest one is due.
-// Package synctest cannot serve here, because its time stands still while a goroutine waits for a mutex.
+// A steppedClock is a clock that a test advances manually. Its timers never fire, but the clock records when the
+// most recently started timer is due. Package synctest cannot be used instead, because its fake time does not
+// advance while a goroutine waits for a mutex.
 type steppedClock struct {
 	clock.Clock
 	mu       sync.Mutex
@@ -44,8 +45,9 @@ func (c *steppedClock) advance(d time.Duration) {
 	c.now += d
 }
 
-// A second request arrives while the first one is in a slow driver. The other nodes count the timeout from the time of
-// the requests, so neither the driver nor the wait for it may postpone the reset.
+// This test checks that a slow watchdog driver does not postpone the reset. A second feed request arrives while
+// the first request is blocked in the driver. The other nodes measure the watchdog timeout from the time of the
+// requests, so the deadline must not include the time that either request spends waiting for the driver.
 func TestSlowDriverDoesNotPostponeReset(t *testing.T) {
 	const timeout = 10 * time.Second
 	for delay, wantFeeds := range map[time.Duration]int{500 * time.Millisecond: 2, 4 * time.Second: 1} {

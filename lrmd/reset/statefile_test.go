@@ -10,9 +10,9 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// An SBD watcher whose state cannot be saved would not survive a restart of the executor, so the cluster must not
-// rely on it. The executor must report that there is no watcher instead of returning an error, because the
-// controller starts no resources until it has an answer.
+// This test checks that the executor reports that there is no SBD watcher if the watcher's state cannot be saved.
+// Such a watcher would not survive a restart of the executor, so the cluster must not rely on it. The executor
+// must not return an error instead, because the controller starts no resources until it has an answer.
 func TestSBDFencingRequiresWritableStateFile(t *testing.T) {
 	onMachine(t, func(m *machine) {
 		m.must(os.Mkdir(m.tree.Abs(stateFile), 0o700)) // Saving now fails, as it does if /run is full.

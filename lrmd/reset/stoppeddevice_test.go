@@ -11,8 +11,9 @@ import (
 	"time"
 )
 
-// startPCIWatchdogGuest boots the guest of hungReboot with an emulated PCI watchdog and healthy disks. It returns once
-// the steps have isolated the node.
+// startPCIWatchdogGuest boots the virtual machine that hungReboot describes, but with an emulated PCI watchdog and
+// healthy disks. The machine runs the shell commands in steps. The function returns once those commands have
+// isolated the node from the ring.
 func startPCIWatchdogGuest(t *testing.T, steps string) (read func(string) string) {
 	if os.Getenv("QUORATE_QEMU") == "" {
 		t.Skip("set QUORATE_QEMU and QUORATE_SAFETY")
@@ -30,7 +31,9 @@ func startPCIWatchdogGuest(t *testing.T, steps string) (read func(string) string
 	return read
 }
 
-// A node that is cut off just after its watchdog has failed cannot retract its record, so lrmd must reset it.
+// This test checks that the executor resets a node that is cut off from the cluster just after its watchdog has
+// failed. The node has no time to retract the CIB record that says that the node will reset itself, so its peers
+// still expect a reset.
 func TestExecutorEndsAnIsolatedNodeWhoseWatchdogFailed(t *testing.T) {
 	const remove = "cd /sys/bus/pci/drivers/i6300*; echo 0000* >unbind"
 	for title, steps := range map[string]string{
@@ -48,7 +51,9 @@ func TestExecutorEndsAnIsolatedNodeWhoseWatchdogFailed(t *testing.T) {
 	}
 }
 
-// Once a node has retracted its record, no peer expects a reset.
+// This test checks that a node is not reset if its watchdog failed long before the node was cut off from the
+// cluster. The node has had time to retract the CIB record that says that the node will reset itself, so no peer
+// expects a reset.
 func TestNodeSurvivesIfItsWatchdogFailedLongBeforeItsIsolation(t *testing.T) {
 	read := startPCIWatchdogGuest(t, "cd /sys/bus/pci/drivers/i6300*; echo 0000* >unbind; sleep 15; isolate; sleep 10; echo survived")
 	if <-time.After(20 * time.Second); !strings.Contains(read("console"), "survived") {
@@ -56,7 +61,9 @@ func TestNodeSurvivesIfItsWatchdogFailedLongBeforeItsIsolation(t *testing.T) {
 	}
 }
 
-// The device stops, and the last feed before a partition reports that.
+// This test checks that the executor's timer resets the machine even if the last attempt to feed the watchdog
+// failed. The watchdog device stops counting down, and the controller's next feed returns an error. The controller
+// then stops feeding the watchdog, as it would after a network partition.
 func TestFailedFeedKeepsTheResetTimer(t *testing.T) {
 	for title, fault := range map[string]error{"error": syscall.ENODEV, "control": nil} {
 		t.Run(title, func(t *testing.T) {

@@ -11,9 +11,9 @@ import (
 	"time"
 )
 
-// buildSystemdGuest builds a guest with this machine's systemd, and with the real daemons and their units. The stop
-// action of the guest's only resource hangs or fails, and the service ignores SIGTERM.
-// The guest reboots once the service runs.
+// buildSystemdGuest is a shell script that builds a virtual machine with this machine's systemd, the real daemons
+// and their units. The virtual machine has one resource, whose stop action hangs or fails and whose service
+// ignores SIGTERM. The virtual machine begins to reboot as soon as the service is running.
 const buildSystemdGuest = `set -e
 mkdir -p root/{bin,proc,sys,dev,run,tmp,q,var/lib/{corosync,pacemaker/{cib,pengine}},etc/{default,corosync,systemd/system},usr/lib/ocf/resource.d/test} etc/default
 cp $TREE/bin/busybox root/bin; cp $TREE/boot/vmlinuz-* kernel
@@ -82,8 +82,9 @@ const systemdGuest = qemu + `-m 900 -no-reboot -serial file:console -kernel kern
 	`-drive if=virtio,format=raw,file=shared -drive if=virtio,format=raw,file.locking=off,file=sbd ` +
 	`-append 'console=ttyS0 quiet no_timer_check panic=-1 mitigations=off'`
 
-// If a node cannot stop its resources during a reboot, its stack exits and leaves the watchdog armed. The node must be
-// down when its fencing succeeds, although systemd uses the same watchdog to supervise the reboot.
+// This test checks that a node is down when its fencing succeeds, even if the node cannot stop its resources
+// during a reboot. In that situation the cluster stack exits and leaves the watchdog armed. The reset must happen
+// on time although systemd uses the same watchdog to supervise the reboot.
 func TestWatchdogEndsANodeThatAbandonsItsShutdownDuringAReboot(t *testing.T) {
 	if os.Getenv("QUORATE_QEMU") == "" {
 		t.Skip("set QUORATE_QEMU and QUORATE_SAFETY")
@@ -124,8 +125,9 @@ func TestWatchdogEndsANodeThatAbandonsItsShutdownDuringAReboot(t *testing.T) {
 	}
 }
 
-// guestDirectory creates the directory of a guest with systemd. It returns functions that start a script in it, with the
-// given environment variables, and that read one of its files.
+// guestDirectory creates a working directory for a virtual machine that runs systemd, and returns two functions.
+// The shell function starts a script in that directory, with the given environment variables. The read function
+// returns the content of a file in the directory.
 func guestDirectory(t *testing.T, env ...string) (shell func(script, input string) *exec.Cmd, read func(file string) string) {
 	dir, m := t.TempDir(), machine{t: t}
 	here, err := os.Getwd()

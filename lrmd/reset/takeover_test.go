@@ -12,9 +12,10 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// The controller has stopped feeding the watchdog, so the other nodes expect this node to reset. The
-// executor then restarts with a new SBD watcher, either because SBD was just configured or because the
-// controller had released the old watcher. The new watcher must not prevent the reset.
+// This test checks that a new SBD watcher does not prevent a pending watchdog reset. The controller stops feeding
+// the watchdog, so the other nodes expect this node to reset. The executor then restarts with a new SBD watcher,
+// either because SBD was just configured or because the controller had told the old watcher that it was leaving
+// the cluster.
 func TestNewSBDWatcherDoesNotPreventPendingWatchdogReset(t *testing.T) {
 	for name, hadDisks := range map[string]bool{"watcher was released": true, "SBD is new": false} {
 		t.Run(name, func(t *testing.T) {
@@ -38,9 +39,9 @@ func TestNewSBDWatcherDoesNotPreventPendingWatchdogReset(t *testing.T) {
 	}
 }
 
-// The executor crashes with the watchdog armed, after the controller has left the cluster. The next
-// executor starts a new SBD watcher, which first waits for SBD_DELAY_START. The watchdog must not reset the
-// machine during that wait.
+// This test checks that the watchdog does not reset the machine while a new SBD watcher waits for SBD_DELAY_START.
+// The controller leaves the cluster, and then the executor crashes with the watchdog still armed. The next
+// executor starts the new watcher.
 func TestWatchdogDoesNotFireDuringSBDStartDelay(t *testing.T) {
 	onMachine(t, func(m *machine) {
 		m.vouch()

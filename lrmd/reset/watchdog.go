@@ -55,17 +55,17 @@ type Watchdog struct {
 	timeout time.Duration // guarded by mu; timeout set on the open device
 	kept    bool          // guarded by mu; systemd's store holds the open device
 	timer   clock.Timer   // guarded by mu
-	// reliedOn is set if the cluster already relied on this node's SBD watcher when the executor started. The driver
-	// is then accepted even if it is unreliable, because refusing it would also stop the watcher.
+	// reliedOn is set if the cluster already relied on this node's SBD watcher when the executor started. In that
+	// case even an unreliable watchdog driver is accepted, because refusing the driver would also stop the SBD
+	// watcher.
 	reliedOn bool
 
 	fakeIoctl func(f *os.File, request uint, value int) (int, error) // replaces the driver in tests
 	fakeInfo  *unix.WatchdogInfo                                     // describes the driver that fakeIoctl simulates
 }
 
-// Inherit takes over the device that systemd has kept open since an executor crashed, if there is
-// one. It does not affect the countdown. It must be called before any other method, and before
-// the process starts a child.
+// Inherit takes over the watchdog device if systemd has kept the device open after an executor crashed. The
+// countdown is not affected. Call Inherit before any other method, and before the process starts a child.
 func (w *Watchdog) Inherit() {
 	_, err := os.Stat(filepath.Join(w.Root, stateFile))
 	w.reliedOn = err == nil
@@ -123,8 +123,8 @@ func (w *Watchdog) armedDevice() string {
 	return string(path)
 }
 
-// End resets, powers off or crashes the machine as the poison pill demands, without
-// waiting for the watchdog. A power-off can stop the watchdog, and blocks if a disk hangs.
+// End resets, powers off or crashes the machine, depending on the kind of poison pill. It does not wait for the
+// watchdog. A power-off can stop the watchdog's countdown, and can block if a disk hangs.
 func (w *Watchdog) End(pill sbd.Message) error {
 	key, call := "b", unix.LINUX_REBOOT_CMD_RESTART
 	switch pill {
@@ -176,13 +176,13 @@ func (w *Watchdog) feedDeviceLocked(path string, timeout time.Duration) error {
 		if err := w.setTimeoutLocked(path, timeout); err != nil {
 			return errors.Join(err, w.disarmLocked())
 		}
-		// Enable the device explicitly. Opening a device arms it, but a device inherited from a crashed
-		// executor may have been disarmed just before the crash. An error is harmless, because a driver
-		// that cannot enable a device with this ioctl cannot have disabled it either.
+		// Enable the device explicitly. Opening a device arms it, but a device that was inherited from a crashed
+		// executor might have been disarmed just before the crash. An error is harmless. If the driver does not
+		// support this ioctl, the crashed executor cannot have used the ioctl to disable the device either.
 		_, _ = w.ioctl(unix.WDIOC_SETOPTIONS, enableCard)
 		w.timeout = timeout
 		if w.armedDevice() != path {
-			// If this fails, the next executor uses the configured device.
+			// Record which device is armed. If the write fails, the next executor uses the configured device.
 			_ = os.WriteFile(w.Record, []byte(path), 0o600)
 		}
 	}
@@ -193,8 +193,9 @@ func (w *Watchdog) feedDeviceLocked(path string, timeout time.Duration) error {
 	return err
 }
 
-// setTimeoutLocked sets the timeout of the open device. It returns errBadTimeout only if the driver refuses the value, and
-// not if the device has failed, because the [Guard] must replace a failed device with its timer.
+// setTimeoutLocked sets the timeout of the open device. It returns errBadTimeout only if the driver refuses the
+// value. If the device itself has failed, a different error is returned, because the [Guard] must then enforce the
+// deadline with its own timer.
 func (w *Watchdog) setTimeoutLocked(path string, timeout time.Duration) error {
 	want, got := int(timeout.Seconds()), 0
 	_, err := w.ioctl(unix.WDIOC_SETTIMEOUT, want)
@@ -221,8 +222,8 @@ func (w *Watchdog) disarmLocked() error {
 	return errors.Join(err, w.closeLocked())
 }
 
-// closeLocked removes the device from systemd's file descriptor store and closes it. If the removal fails,
-// the device is left open, because systemd's copy would prevent it from being reopened.
+// closeLocked removes the device from systemd's file descriptor store and closes the device. If the removal fails,
+// the device is left open, because it could not be reopened while systemd holds a descriptor for it.
 func (w *Watchdog) closeLocked() error {
 	w.timeout = 0
 	if w.kept {

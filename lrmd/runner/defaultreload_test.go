@@ -13,7 +13,8 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// listeningAgent simulates a service with one optional parameter. Its reload opens the new port and then fails.
+// listeningAgent is an agent script that simulates a service with one optional parameter, the port. The agent's
+// reload action opens the new port and then fails.
 const listeningAgent = `#!/bin/sh
 port=$PORTS/${OCF_RESKEY_port:-80}
 case $1 in
@@ -23,8 +24,10 @@ stop) rm -f $port ;;
 esac
 `
 
-// A stop must undo a failed reload, even if the reload has removed the resource's only parameter and the executor has
-// restarted since.
+// This test checks that a stop is repeated with the parameters of a failed reload, even if the reload had no
+// parameters at all. The service starts on port 8080. A reload without parameters opens the default port and then
+// fails, and the executor restarts. The stop must close both ports. The two control cases either omit the restart
+// or give the reload a parameter.
 func TestStopUndoesFailedReloadWithoutParametersAfterRestart(t *testing.T) {
 	for _, c := range []struct {
 		name     string

@@ -8,5 +8,6 @@
 // After a crash, a new executor reads the journal, kills the agents that the old executor
 // left running, reports the lost operations and resumes the recurring ones.
 //
-// The agent of a stop, promotion or demotion is an exception: it finishes, and the new executor gets its outcome.
+// The agent of a stop, promotion or demotion is not killed. It runs to completion, and the new executor collects
+// its outcome.
 package runner

@@ -92,10 +92,9 @@ func (e *Executor) Classes(ctx context.Context) ([]string, error) {
 // Healthy returns an error if the event loop does not respond.
 func (e *Executor) Healthy(ctx context.Context) error { return e.runInLoop(ctx, func() {}) }
 
-// Close stops the executor. Running operations get the configured grace period and are
-// then reported as lost. Their agents are killed, except for those of stops, promotions and demotions.
-// The next executor starts without any operation
-// history.
+// Close stops the executor. Running operations get the configured grace period and are then reported as lost.
+// Their agents are killed, unless the operation is a stop, promotion or demotion. The next executor starts without
+// any operation history.
 func (e *Executor) Close() error {
 	e.once.Do(func() { close(e.quit) })
 	<-e.done

@@ -9,12 +9,12 @@ import (
 	"github.com/quorate/quorate/agents/exec"
 )
 
-// fencingMark is an environment entry for fence agents that run on behalf of the
-// controller. It tells them apart from fence agents that run a resource operation.
+// fencingMark is an environment entry that is set for fence agents that run on behalf of the controller. The entry
+// distinguishes those processes from fence agents that run as a resource operation, such as a monitor.
 const fencingMark = "QUORATE_FENCING=1"
 
-// FenceEnv returns the environment entries for a fence agent that runs for the
-// controller. They allow the agent to be found and killed when this executor ends.
+// FenceEnv returns the environment entries for a fence agent that runs on behalf of the controller. The entries
+// make it possible to find and kill the agent when this executor exits.
 func (e *Executor) FenceEnv() []string { return []string{e.envMark(e.boot), e.nodeMark, fencingMark} }
 
 // EndFencing kills the fence agents that are running for the controller. The controller

@@ -16,9 +16,11 @@ import (
 	"github.com/quorate/quorate/lrmd/classes"
 )
 
-// The controller repeats a stop, promotion or demotion if the executor restarts while it runs. Killing the agent and
-// running it again would be unsafe, because many agents report success as soon as they see that the work has begun. The
-// agent therefore finishes below its subreaper, and the next executor answers the repeated request with its outcome.
+// This file hands a running stop, promotion or demotion over to the next executor. If the executor restarts during
+// such an operation, the controller repeats the request. Killing the agent and running it again would be unsafe,
+// because many agents report success as soon as they see that the work has begun. The agent therefore runs to
+// completion under its parent, a subreaper process that saves the outcome. The next executor answers the repeated
+// request with that outcome.
 
 // outlastsExecutor reports whether the agent of an action keeps running when the executor exits.
 func outlastsExecutor(action string) bool {
@@ -33,12 +35,14 @@ func (e *Executor) handoverFile(resource string) string {
 
 func (r remnant) hasAgentEnded() bool { return !exec.IsSupervising(r.subreaper) }
 
-// inheritedRuns returns the operations of a resource whose agents have outlasted an executor and are still running.
+// inheritedRuns returns those operations on a resource that an earlier executor started and whose agents are still
+// running.
 func (e *Executor) inheritedRuns(resource string) []remnant {
 	return slices.DeleteFunc(e.lingering.of(resource), func(r remnant) bool { return !outlastsExecutor(r.action) || r.hasAgentEnded() })
 }
 
-// isHandedOver reports whether a subreaper is finishing, or has finished, an earlier executor's operation on a resource.
+// isHandedOver reports whether an earlier executor has left an operation on the resource to this executor. That is
+// the case if the operation's agent is still running, or if its subreaper has saved an outcome.
 func (e *Executor) isHandedOver(resource string) bool {
 	if len(e.inheritedRuns(resource)) > 0 {
 		return true
@@ -47,9 +51,12 @@ func (e *Executor) isHandedOver(resource string) bool {
 	return err == nil
 }
 
-// endInheritedRuns makes sure that no agent of an earlier executor runs beside the requested one, and reports whether
-// that is so. A repetition, a monitor or a notification waits for such an agent. Any other action shows that the
-// cluster has given up on it, so the agent is killed.
+// endInheritedRuns ensures that req does not run at the same time as an agent that an earlier executor started for
+// the same resource. It reports whether all such agents have exited.
+//
+// If req is a monitor, a notification or a repetition of the earlier action, endInheritedRuns waits for the
+// earlier agent. Any other request shows that the cluster has abandoned the earlier action, so the earlier agent
+// is killed.
 func (e *Executor) endInheritedRuns(ctx context.Context, req agents.Request) bool {
 	for _, r := range e.inheritedRuns(req.Instance) {
 		if req.Action == r.action || req.Action == "monitor" || req.Action == "notify" {
@@ -74,15 +81,17 @@ func (e *Executor) runAfterHandover(ctx context.Context, c classes.Class, req ag
 	}
 	e.dropSavedOutcome(req)
 	runAgain := func() agents.Result {
-		// The earlier run's subreaper may be about to exit. If it counted as a leftover process, the agent would run once more.
+		// Wait briefly for the earlier run's subreaper, which might be about to exit. Otherwise the subreaper
+		// would count as a leftover process, and the agent would be run an extra time.
 		e.awaitRemnants(ctx, inherited, exitGrace)
 		return e.runConclusively(ctx, c, req)
 	}
 	if req.Action != "stop" && req.Action != "demote" || !e.isHandedOver(req.Instance) {
 		return runAgain()
 	}
-	// Leftover processes of an earlier operation may have undone the saved outcome and then exited while no executor was
-	// running. That operation is unknown, so assume a promotion, whose processes can invalidate the most results.
+	// The saved outcome might be out of date. While no executor was running, leftover processes of an earlier
+	// operation could have changed the resource and then exited. The action of that operation is unknown, so
+	// assume a promotion, because the processes of a promotion can invalidate the most kinds of results.
 	saved := c.Run(ctx, req)
 	if !canOverturn("promote", req, saved) {
 		return saved
@@ -90,8 +99,10 @@ func (e *Executor) runAfterHandover(ctx context.Context, c classes.Class, req ag
 	return resultOfTwoRuns(req, saved, runAgain())
 }
 
-// dropSavedOutcome discards the saved outcome of a resource before a one-shot operation that cannot be its repetition.
-// A notification keeps it, because it precedes the repetition. Package exec checks the other operations.
+// dropSavedOutcome discards the outcome that a subreaper has saved for a resource, if req is a one-shot operation
+// that cannot be a repetition of the saved operation. The outcome is kept if req is a notification, because a
+// notification precedes the repetition. For a stop, promotion or demotion, package exec checks whether the saved
+// outcome belongs to the same command.
 func (e *Executor) dropSavedOutcome(req agents.Request) {
 	if req.Interval == 0 && req.Action != "notify" && !outlastsExecutor(req.Action) {
 		_ = os.Remove(e.handoverFile(req.Instance))

@@ -27,8 +27,9 @@ stop) rm -f $role ;;
 esac
 `
 
-// The scheduler reads the exit codes 0 and 7 of a demotion as "not promoted". The executor must report neither while
-// the daemon of a failed promotion can still complete it.
+// This test checks that a demotion fails while a daemon that a failed promotion or reload has started is still
+// running. That daemon could still promote the resource. The executor must therefore not pass on the agent's exit
+// code 0 or 7, because the scheduler interprets both as "not promoted".
 func TestDemotionFailsWhileDaemonOfFailedPromotionRuns(t *testing.T) {
 	for name, c := range map[string]struct{ failing, restarts string }{
 		"the agent returns 0": {"promote", "no"},
@@ -55,8 +56,9 @@ func TestDemotionFailsWhileDaemonOfFailedPromotionRuns(t *testing.T) {
 	}
 }
 
-// A reload restarts the daemon of an ordinary service and gives up waiting for it. The service has no roles, so that daemon
-// cannot invalidate a probe that finds it running.
+// This test checks that a probe of a non-promotable resource succeeds after a failed reload. The reload action
+// starts a daemon and then fails, and the daemon keeps running. Because the resource has no roles, that daemon
+// cannot invalidate the probe's result "running".
 func TestProbeOfServiceWithoutRolesSucceedsAfterFailedReload(t *testing.T) {
 	dir := t.TempDir()
 	installAgent(t, dir, "DB", restartingAgent)

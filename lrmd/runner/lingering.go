@@ -59,16 +59,18 @@ func (l *lingering) of(resource string) []remnant {
 	return slices.DeleteFunc(l.all(), func(r remnant) bool { return r.resource != resource || r.isGone() })
 }
 
-// adoptSubreapers takes over the leftover processes of earlier executors' operations. It finds them, without the
-// journal, through the subreaper processes that have adopted them.
+// adoptSubreapers starts tracking the processes that operations of earlier executors have left running. Those
+// processes are descendants of subreaper processes, so adoptSubreapers searches for the subreapers and does not
+// need the journal.
 func (e *Executor) adoptSubreapers() {
 	exec.FindSubreapers(e.nodeMark, e.lingering.add)
 	e.endFailedMigrations(e.lingering.all())
 }
 
-// endFailedMigrations kills the leftover processes of failed or interrupted migrations. Call it before the failure is
-// reported. Other leftover processes are killed only when their resource is stopped, but that is too late for a
-// migration. It could still complete after the target node has stopped or probed the resource.
+// endFailedMigrations kills the leftover processes of failed or interrupted migrations. Call it before the failure
+// is reported. The leftover processes of other actions are killed only when their resource is stopped. That would
+// be too late for a migration, which could complete after the target node has already stopped or probed the
+// resource.
 func (e *Executor) endFailedMigrations(remnants []remnant) {
 	remnants = slices.DeleteFunc(remnants, func(r remnant) bool { return r.action != "migrate_to" })
 	e.killRemnants(remnants)
@@ -90,7 +92,8 @@ func (e *Executor) subreaperFor(run queue.Start) *agents.Subreaper {
 		s.Handover = e.handoverFile(op.Resource)
 	}
 	if run.Optional {
-		// The next executor waits for this run, but never uses its outcome.
+		// Save the outcome under a different name. If this executor exits, the next executor then waits for this
+		// run but never uses its outcome.
 		s.Handover += "-optional"
 		_ = os.Remove(s.Handover) // The file exists only if an earlier run has outlasted its executor.
 	}
@@ -100,10 +103,11 @@ func (e *Executor) subreaperFor(run queue.Start) *agents.Subreaper {
 // runConclusively runs an agent and makes sure that the leftover processes of an earlier failed operation
 // cannot invalidate the result.
 //
-// Leftover processes are killed only after a successful stop, so that the agent can first shut down a half-started
-// service cleanly. (Those of a migration are killed earlier.) A probe or a demotion fails if leftover processes keep
-// running, and the cluster then stops the resource. Once the processes are gone, the agent runs again, because they
-// may have changed the resource since the first run. Each run gets the whole timeout.
+// Leftover processes are killed only after a stop action has returned a result that can count as "stopped". That
+// order lets the agent first shut down a half-started service cleanly. (The leftover processes of a migration are
+// killed earlier.) A probe or a demotion fails if leftover processes keep running, and the cluster then stops the
+// resource. Once the processes are gone, the agent runs again, because the processes might have changed the
+// resource after the first run. Each run gets the whole timeout.
 func (e *Executor) runConclusively(ctx context.Context, c classes.Class, req agents.Request) agents.Result {
 	began, remnants := e.cfg.Clock.Now(), e.lingering.of(req.Instance)
 	first := c.Run(ctx, req)
@@ -140,8 +144,9 @@ func resultOfTwoRuns(req agents.Request, first, second agents.Result) agents.Res
 	return second
 }
 
-// canOverturn reports whether the leftover processes of a failed action could invalidate a result. That is possible if
-// the result says that the resource is stopped, or says that it is unpromoted after a failed promotion or reload.
+// canOverturn reports whether the leftover processes of a failed action could invalidate the result res. They
+// could invalidate any result that says that the resource is stopped. If the failed action is a promotion or a
+// reload, they could also invalidate a result that says that the resource is unpromoted.
 func canOverturn(failedAction string, req agents.Request, res agents.Result) bool {
 	hasRoles := req.Action == "demote" || req.Params["CRM_meta_promoted_max"] != ""
 	mayPromote := failedAction == "promote" || hasRoles && lrmd.Op{Action: failedAction}.IsReload()

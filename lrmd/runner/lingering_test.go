@@ -19,8 +19,9 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// The fence agent of a crashed executor must be killed even if a full file system has left the journal
-// empty. The test simulates the crash by starting the next executor while the old one is idle.
+// This test checks that a new executor kills the fence agent of a crashed executor, even if a full file system has
+// left the journal empty. The test simulates the crash by starting the new executor while the old executor is
+// idle.
 func TestLeftoverFenceAgentIsKilledEvenIfJournalIsEmpty(t *testing.T) {
 	startFenceAgent := func(e *Executor) (died func(ms int) bool) {
 		agent := osexec.CommandContext(t.Context(), "sh", "-c", "echo; sleep 100 & wait")

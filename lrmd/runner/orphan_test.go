@@ -25,9 +25,10 @@ echo "$$ $!" >"$OCF_RESKEY_fifo"
 while :; do sleep 0.05; done
 `
 
-// When the executor dies, its agents usually die of SIGPIPE, but their children live on. The next executor
-// must kill the children of an unfinished start action, because they could start the service after a later
-// stop. It must not kill any other process. The test simulates the crash with a copy of the journal.
+// This test checks that after a crash, the next executor kills the child processes of an unfinished start action,
+// and kills no other process. When an executor dies, its agents usually die of SIGPIPE, but the agents' children
+// keep running. The children of a start action could then start the service after a later stop. The test simulates
+// the crash by starting the next executor on a copy of the journal.
 func TestOrphanedChildrenOfAgentAreKilledAfterExecutorCrash(t *testing.T) {
 	unchanged := func(line string) string { return line }
 	for name, c := range map[string]orphanCase{

@@ -44,12 +44,12 @@ func markOfNode(dir string) string {
 	return fmt.Sprintf("QUORATE_JOURNAL=%d:%d:%s", st.Dev, st.Ino, dir)
 }
 
-// killLeftOvers kills the agents that a crashed executor left running, including agents
-// that had been started but not yet recorded in the journal. It does not kill services
-// that the agents started, or agents whose operations have been handed over.
+// killLeftOvers kills the agents that a crashed executor left running, including agents that had been started but
+// not yet recorded in the journal. It does not kill services that the agents started. It also spares the agents of
+// stops, promotions and demotions that this executor takes over; see [Executor.isHandedOver].
 //
-// The agents are killed in parallel, because each unkillable one causes a wait. The controller cannot feed the
-// watchdog until the executor has started.
+// The agents are killed in parallel, because killLeftOvers has to wait for each agent that cannot be killed. The
+// total wait must be short, because the controller cannot feed the watchdog until the executor has started.
 func (e *Executor) killLeftOvers(old journal.State) {
 	if old.Boot == "" {
 		return
@@ -70,9 +70,10 @@ func (e *Executor) killLeftOvers(old journal.State) {
 		if known && slices.ContainsFunc(origin.Changes, e.isHandedOver) {
 			continue
 		}
-		// An agent usually dies of SIGPIPE when the executor crashes, but its children could still complete
-		// the operation. Kill them only if the run is known to be unfinished, because the children of a
-		// finished run may be the service itself. If the journal has a gap, that cannot be known.
+		// An agent usually dies of SIGPIPE when the executor crashes, but the agent's children could still
+		// complete the operation. Kill the children only if the run is known to be unfinished, because the
+		// children of a finished run might be the service itself. If a record is missing from the journal, no run
+		// is known to be unfinished.
 		interrupted := origin.Run != 0 && len(origin.Changes) > 0 && !old.Gap
 		kills.Go(func() {
 			if exec.KillLeftOver(p) || interrupted && exec.KillOrphans(p, mark) {
@@ -111,8 +112,8 @@ func findAgents(old journal.State, mark string) map[agents.Process]journal.Origi
 	return origins
 }
 
-// originOf determines from a process's arguments and environment which resources the process may change. It
-// returns false unless the process is fencing a node or running the agent for one of the given operations.
+// originOf uses a process's arguments and environment to determine which resources the process might change. ok is
+// true only if the process is fencing a node or is the agent for one of the given operations.
 func originOf(ops []queue.Pending, args, env []string) (origin journal.Origin, ok bool) {
 	if isFencing(args, env) {
 		return origin, true

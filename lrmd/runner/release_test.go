@@ -53,8 +53,8 @@ func TestExecutorRemembersActiveResourcesAfterHistoryIsDeleted(t *testing.T) {
 	check("after a restart", open(t, cfg))
 }
 
-// After Disown, the executor no longer reports the resource as possibly running. It keeps the resource's parameters,
-// even across restarts.
+// This test checks that after Disown, the executor does not report the resource as possibly running. The executor
+// must still keep the resource's parameters, even after it restarts.
 func TestDisownKeepsOnlyResourceParameters(t *testing.T) {
 	d := conformance.NewDouble()
 	d.Answer("start", agents.Result{})

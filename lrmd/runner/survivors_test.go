@@ -106,8 +106,9 @@ timeout 100 sh -c 'echo "$1 $$" >"$OCF_RESKEY_fifo"; exec sleep 100' sh $$ >/dev
 while :; do sleep 0.05; done
 `
 
-// An agent's commands must be killed even if they run in other process groups. The test imitates the crash with a copy
-// of the journal.
+// This test checks that after a crash, the next executor kills the commands that an agent has started, even if
+// they run in other process groups. The test simulates the crash by starting the next executor on a copy of the
+// journal.
 func TestAgentCommandsAreKilledAfterExecutorCrash(t *testing.T) {
 	dir := t.TempDir()
 	installAgent(t, dir, "Group", groupingAgent)

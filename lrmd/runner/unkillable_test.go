@@ -82,7 +82,7 @@ func inMountNamespace(t *testing.T) bool {
 	return false
 }
 
-// dirOp returns an operation of the agent Dir, which only looks up a directory.
+// dirOp returns an operation for the test agent named "Dir", which does nothing except look up a directory.
 func dirOp(resource, action, dir string, timeout time.Duration) lrmd.Op {
 	return lrmd.Op{
 		Resource: resource, Agent: lrmd.Agent{Class: "ocf", Provider: "test", Type: "Dir"}, Action: action,
