@@ -59,9 +59,9 @@ type Event interface{ groupEvent() }
 type Message struct {
 	From MemberID
 	Body []byte
-	// Transitional is true if the message is delivered after members were lost, but before the
-	// [ConfigChange] that reports the loss. The lost members may have received earlier messages
-	// that this node will never receive.
+	// Transitional is true if the message is delivered after members were lost, but before the [ConfigChange] that
+	// reports the loss. In that case, the lost members might have received earlier messages that this node will
+	// never receive.
 	Transitional bool
 }
 
@@ -223,9 +223,9 @@ type Admin interface {
 	// Setting some keys triggers an action, as with quorum.cancel_wait_for_all. Keys that
 	// reflect corosync.conf or the cluster state are read-only.
 	SetCmap(ctx context.Context, entry CmapEntry) error
-	// Reload makes all nodes in the ring apply their current configuration files, at the
-	// same point in the message order. If any node rejects its file, no node changes, and
-	// the error is [ErrRefused] with each node's reasons in its text.
+	// Reload makes all nodes in the ring apply their current configuration files, at the same point in the message
+	// order. If any node rejects its file, all nodes keep their old configuration. The error is then [ErrRefused],
+	// and the error text lists each node's reasons.
 	Reload(ctx context.Context) (ReloadReport, error)
 	// WatchCmap returns a watch that yields the keys that start with prefix and then each
 	// change to them. Statistics are computed on demand and cannot be watched.
@@ -237,8 +237,8 @@ type Admin interface {
 	KillNode(ctx context.Context, node NodeID) error
 	// ReopenLogs reopens this node's log files after they have been rotated.
 	ReopenLogs(ctx context.Context) error
-	// Dump writes the contents of the daemon's flight recorder, which covers the last few
-	// minutes, to a file on this node. It returns the file's path.
+	// Dump writes the contents of the daemon's flight recorder, which holds the daemon's most recent events, to a
+	// file on this node. It returns the file's path.
 	Dump(ctx context.Context) (string, error)
 	// Shutdown makes this node leave the ring and its daemon exit.
 	Shutdown(ctx context.Context) error

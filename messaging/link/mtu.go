@@ -23,14 +23,16 @@ const (
 	// baseMTU is the path MTU assumed until a probe is answered.
 	baseMTU = 1280
 
-	// searchRounds is the number of rounds in a search for the path MTU. The first round tries only the largest size,
-	// which gets through on most paths. The others try every size, because a probe can be lost for other reasons too.
+	// searchRounds is the number of rounds in a search for the path MTU. The first round probes only the largest
+	// size, which gets through on most paths. Later rounds probe every size above the current path MTU. There are
+	// several such rounds because a probe can also be lost for reasons other than its size.
 	searchRounds = 4
 	// confirmEvery is the number of heartbeat intervals between probes that confirm the current path MTU. An
 	// unanswered probe is repeated after two thirds of an interval, up to maxUnanswered times.
 	//
-	// With these values, packets are split within four heartbeat intervals of a drop in the path MTU; see [Core.SafeMTU].
-	// That must take less than the token timeout, because a node leaves the ring if it misses packets for that long.
+	// With these values, a node starts to split its packets at most four heartbeat intervals after the path MTU
+	// has shrunk; see [Core.SafeMTU]. This delay must be shorter than the token timeout, because a node leaves the
+	// ring if it misses packets for a whole token timeout.
 	confirmEvery  = 2
 	maxUnanswered = 3
 	// DefaultProbeEvery is the default interval between searches for a larger path MTU.
@@ -56,14 +58,16 @@ type pmtu struct {
 	confirm time.Duration // time since the current size was last probed
 	missing int           // unanswered probes of the current size
 
-	// A padded probe is in flight until the peer answers it or a later probe. Only then can it count as lost. Until then it
-	// may be waiting in a queue, and repeating it would make the congestion worse.
+	// isInFlight is true while the latest padded probe (a heartbeat that is padded to the size under test) might
+	// still be in transit. The flag is cleared when the peer answers either that probe or any later probe. An
+	// unanswered probe does not count as lost while the flag is set. The probe might be waiting in a queue, and
+	// repeating it would make the congestion worse.
 	isInFlight bool
 	sentAt     time.Duration // when the latest padded probe was sent
 	isInDoubt  bool          // repeated probes of the current size are overdue
 }
 
-// onReply handles the reply to a probe of any size that was sent at the given time.
+// onReply handles the reply to a probe of any size. The sentAt parameter is the time at which the probe was sent.
 func (m *pmtu) onReply(sentAt time.Duration) {
 	if sentAt >= m.sentAt.Truncate(time.Microsecond) { // Timestamps are whole microseconds.
 		m.isInFlight = false
@@ -158,8 +162,8 @@ func (c *Core) TooBig(peer messaging.NodeID, link, size int) {
 	p.mtu.wait = c.cfg.interval(link)
 }
 
-// MTU returns the path MTU to a peer on a link, including all headers, and whether the
-// search for a larger one has finished. The size is 0 if discovery is disabled.
+// MTU returns the path MTU, including all headers, for the given peer and link. It also reports whether the search
+// for a larger MTU has finished. The size is 0 if path MTU discovery is disabled.
 func (c *Core) MTU(peer messaging.NodeID, link int) (size int, settled bool) {
 	p := c.path(peer, link)
 	if p == nil || c.cfg.MTU == 0 {
@@ -168,9 +172,10 @@ func (c *Core) MTU(peer messaging.NodeID, link int) (size int, settled bool) {
 	return p.mtu.size, p.mtu.settled
 }
 
-// SafeMTU returns the size above which packets to a peer on a link should be split, including all headers. That is the path
-// MTU, or [FloorMTU] while its probes are overdue. On a slow path, it can take longer than the token timeout to learn that
-// the probes were lost.
+// SafeMTU returns the size, including all headers, above which packets should be split for the given peer and
+// link. The result is normally the path MTU. It is [FloorMTU] while the replies to probes of the path MTU are
+// overdue. SafeMTU does not wait until those probes are known to be lost, because on a slow path that can take
+// longer than the token timeout.
 func (c *Core) SafeMTU(peer messaging.NodeID, link int) int {
 	if p := c.path(peer, link); p != nil && p.mtu.isInDoubt {
 		return FloorMTU

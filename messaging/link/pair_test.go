@@ -75,9 +75,9 @@ func (p *pair) run(d time.Duration) {
 	}
 }
 
-// As long as one link works, the peer must never be reported down. Soon after the last
-// fault or repair, both sides must be using the working links, as selected by the link
-// mode. They must also know the path MTU of those links.
+// This test applies random faults and repairs to the links between two nodes, but always leaves one link working.
+// Neither node may ever report its peer as down. Soon after the last change, both nodes must send on the working
+// links that the link mode selects, and must know the path MTU of those links.
 func TestWorkingLinksAreUsedAfterAnyFaults(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		cfg := DefaultConfig(time.Second)
@@ -155,8 +155,8 @@ func containsAll(got map[int]bool, want []int) bool {
 	return !slices.ContainsFunc(want, func(l int) bool { return !got[l] })
 }
 
-// If a link fails in one direction, both sides must stop using it even before it is
-// declared down. That is well before the token timeout.
+// This test checks that both nodes stop sending on a link that has failed in one direction. They must do so before
+// the link is declared down, and therefore well before the token timeout.
 func TestDeadLinkIsAvoidedBeforeItIsDeclaredDown(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		cfg := DefaultConfig(time.Second)
@@ -216,8 +216,8 @@ func FuzzBeat(f *testing.F) {
 	})
 }
 
-// If a path starts dropping large packets, both sides must lower the path MTU within one token timeout. After that
-// time, the node that misses the packets would leave the ring.
+// This test checks that both nodes lower the path MTU within one token timeout when a path starts to drop large
+// packets. If they took longer, the node that misses the packets would leave the ring.
 func TestMTUBlackHoleIsDetectedWithinTokenTimeout(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		const token = time.Second

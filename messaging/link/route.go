@@ -28,7 +28,7 @@ const (
 // MaxLinks.
 const MaxLinks = 8
 
-// DefaultPriority is the priority of a link unless one is configured.
+// DefaultPriority is the priority of a link that has no configured priority.
 const DefaultPriority = 1
 
 // roundRobinBurst is the number of packets that round-robin mode sends on one link before
@@ -88,9 +88,8 @@ func (q *quality) recordHeartbeat(seq uint32, least int) {
 	}
 }
 
-// isRecentlyHeard reports whether a link has been heard recently. The threshold is much
-// shorter than Config.Limit, because traffic should move to another link long before this
-// link is declared down.
+// isRecentlyHeard reports whether a packet has recently arrived on a link. The threshold is much shorter than
+// Config.Limit, because traffic should move to another link long before a silent link is declared down.
 func (c *Core) isRecentlyHeard(p *path) bool {
 	return p.up && p.silence < 2*c.cfg.interval(p.link)+2*c.cfg.Tick()
 }
@@ -163,11 +162,10 @@ func (c *Core) reroute(ps *peerState) {
 // Route returns the links on which to send a packet to a peer. The slice is valid until
 // the next method call.
 //
-// A link is good if it works in both directions, is not slow and loses almost no heartbeats. In passive
-// mode, Route returns the good link with the highest priority. If no link is good, the
-// mode does not matter, and Route returns the links that work in both directions. If there
-// are no such links, it returns the links on which the peer is heard, and as a last resort
-// all links.
+// A link is good if it works in both directions, is not slow and loses almost no heartbeats. In passive mode,
+// Route returns the good link with the highest priority. If no link is good, Route ignores the mode and returns
+// the links that work in both directions. If there are none, it returns the links on which packets from the peer
+// arrive. As a last resort, it returns all links.
 func (c *Core) Route(peer messaging.NodeID) []int {
 	ps := c.peers[peer]
 	if ps == nil {
@@ -181,8 +179,8 @@ func (c *Core) Route(peer messaging.NodeID) []int {
 	return ps.route[i : i+1]
 }
 
-// Alive returns the links on which to send an important packet to a peer. These are all links on
-// which the peer is heard. If the peer is not heard on any link, Alive returns every link.
+// Alive returns the links on which to send an important packet to a peer. These are all links on which packets
+// from the peer arrive. If there are none, Alive returns every link.
 func (c *Core) Alive(peer messaging.NodeID) []int {
 	if ps := c.peers[peer]; ps != nil {
 		return ps.alive
@@ -191,8 +189,9 @@ func (c *Core) Alive(peer messaging.NodeID) []int {
 }
 
 // Choose returns the links on which to send a packet to a peer. Most packets use the links from [Core.Route]. A
-// packet that the caller marks as vital is sent on all links on which the peer is heard. A token is treated as vital
-// as soon as any link shows signs of loss. Otherwise the token could time out, as in this example:
+// packet that the caller marks as vital uses the links from [Core.Alive], that is, all links on which packets from
+// the peer arrive. A token is treated as vital as soon as any link shows signs of packet loss. Without this rule,
+// the token could time out, as in this example:
 //
 //  1. One network starts losing packets for all nodes. After a quarter of the token
 //     timeout, node 1 finds that its token was lost and retransmits it on all links.

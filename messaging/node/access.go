@@ -82,17 +82,17 @@ func Allowed(m *cmap.Map) func(ipc.Cred) bool {
 	}
 }
 
-// These are the permissions of the socket and its directory. If cmap grants access to
-// additional users, the socket is opened to everyone, and the daemon checks each caller's
-// credentials instead.
+// These are the permission bits of the daemon's socket and of the socket's directory. If cmap grants access to
+// additional users, the socket is made accessible to everyone. The daemon then relies on checking each caller's
+// credentials rather than on file permissions.
 const (
 	openSocket    = 0o666
 	closedSocket  = 0o660
 	searchableDir = 0o001
 )
 
-// KeepSocket keeps the daemon's socket accessible to everyone whenever cmap has uidgid
-// entries. It runs until ctx is done.
+// KeepSocket keeps the permissions of the daemon's socket up to date until ctx is done. The socket is accessible
+// to all users while cmap has uidgid entries, and is restricted otherwise.
 func KeepSocket(ctx context.Context, m *cmap.Map, path string) error {
 	w, err := m.Watch(accessPrefix)
 	if err != nil {
@@ -116,9 +116,9 @@ func KeepSocket(ctx context.Context, m *cmap.Map, path string) error {
 	}
 }
 
-// setSocketAccess opens the socket to all users, or restricts access again. Opening it
-// also makes the directory searchable by all users, and this is never undone. That is
-// safe, because each socket in the directory has its own permissions.
+// setSocketAccess makes the socket accessible to all users, or restricts access again. Granting access also makes
+// the socket's directory searchable by all users. The directory stays searchable when access is restricted again.
+// That is safe, because each socket in the directory has its own permissions.
 func setSocketAccess(path string, all bool) error {
 	mode := os.FileMode(closedSocket)
 	if all {

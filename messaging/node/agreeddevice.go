@@ -14,8 +14,8 @@ import (
 	"github.com/quorate/quorate/messaging/quorum"
 )
 
-// A deviceFile stores which quorum device a cluster has adopted, so that a node notices a change that was made while it was
-// down.
+// A deviceFile is a file that records which quorum device the cluster has adopted. A starting node uses the file
+// to detect that the quorum device was changed while the node was down.
 type deviceFile struct{ path, cluster string }
 
 // A deviceRecord is the content of a deviceFile.
@@ -25,7 +25,8 @@ type deviceRecord struct {
 	Votes   uint32 `json:"votes"`
 }
 
-// load returns the stored terms, or the zero value if none are stored for this cluster.
+// load returns the ID and votes of the quorum device that the file records. It returns the zero value if the file
+// does not exist or belongs to another cluster.
 func (f deviceFile) load() (quorum.DeviceTerms, error) {
 	var r deviceRecord
 	data, err := os.ReadFile(f.path)

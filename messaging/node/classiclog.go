@@ -44,7 +44,7 @@ type ClassicLog struct {
 // timestampLayouts maps the values of logging.timestamp to time layouts.
 var timestampLayouts = map[string]string{"on": "Jan 02 15:04:05 ", "hires": "Jan 02 15:04:05.000 ", "off": ""}
 
-// severities orders the levels of syslog, the most severe last.
+// severities lists the syslog levels from the least severe to the most severe.
 var severities = []string{"debug", "info", "notice", "warning", "err", "crit", "alert", "emerg"}
 
 func severity(level string) int {

@@ -35,10 +35,10 @@ import (
 // DeviceName is the name of the quorum device, as in corosync.
 const DeviceName = "Qdevice"
 
-// The arbitration client's default heartbeat interval is quorum.device.timeout divided by
-// heartbeatDivisor. The default timeout of 10 s gives an interval of 2 s. The client actually sends
-// two heartbeats per interval, and the server detects a dead node after 3 s. For comparison,
-// corosync sends a heartbeat every 8 s and detects a dead node after 12 s.
+// heartbeatDivisor determines the arbitration client's default heartbeat interval, which is quorum.device.timeout
+// divided by this value. The default timeout of 10 s gives an interval of 2 s. The client sends two heartbeats in
+// each interval, and the server detects a dead node after 3 s. For comparison, corosync sends a heartbeat every 8
+// s and detects a dead node after 12 s.
 const heartbeatDivisor = 5
 
 // configureArbitration configures the quorum lease, the tracking of expected votes, and
@@ -95,9 +95,9 @@ func defaultSyncTimeout(cfg *engine.Config) time.Duration {
 	return max(conf.DefaultDeviceSyncTimeout, t.Token+t.Patience+t.Consensus)
 }
 
-// deviceKey returns a fingerprint of the quorum device's settings. A reload restarts the device if
-// the fingerprint changes, and a restart interrupts the device's vote. The fingerprint therefore
-// leaves out the nodes' names and addresses.
+// deviceKey returns a fingerprint of the quorum device's settings. A reload restarts the device if the fingerprint
+// changes, and the node is without the device's vote during the restart. To avoid needless restarts, the
+// fingerprint leaves out the nodes' names and addresses.
 func deviceKey(c *conf.Config) string {
 	var ids []messaging.NodeID
 	for _, n := range c.Nodes {

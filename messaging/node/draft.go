@@ -18,8 +18,8 @@ import (
 	"github.com/quorate/quorate/messaging/engine"
 )
 
-// maxDisagreements limits how many differing keys a node reports when its file does not
-// match another node's.
+// maxDisagreements is the maximum number of differing keys that a node reports when its configuration file does
+// not match the file of another node.
 const maxDisagreements = 8
 
 // A Reader rereads the configuration of a running node. It is safe for concurrent use.
@@ -39,8 +39,8 @@ func NewReader(s Source, c *conf.Config, cfg *engine.Config) *Reader {
 	return &Reader{source: s, running: c, links: cfg.Links, cmap: cfg.Cmap, key: cfg.Key.ID()}
 }
 
-// Read reads the files and returns the configuration that a reload would apply. Keys
-// that are read only at startup keep their values.
+// Read reads the configuration files and returns the configuration that a reload would apply. Settings that cannot
+// be changed without a restart keep their running values.
 func (r *Reader) Read(ctx context.Context) (*engine.Draft, error) {
 	s, err := r.refreshSource(ctx)
 	if err != nil {
@@ -136,9 +136,9 @@ func hasAddress(m conf.Machine, a netip.Addr) bool {
 	return len(m.Prefixes) == 0 || a.IsLoopback() || m.Has(a)
 }
 
-// Stranded reports whether the machine's addresses have changed under the running daemon. It
-// returns true if the machine has lost all addresses that the engine uses, and has the addresses
-// that corosync.conf now lists.
+// Stranded reports whether the machine's addresses have changed while the daemon was running. It returns true if
+// two conditions hold: the machine has none of the addresses that the engine uses, and it does have the addresses
+// that corosync.conf currently lists for this node.
 func (r *Reader) Stranded(ctx context.Context) bool {
 	s, err := r.refreshSource(ctx)
 	r.mu.Lock()
@@ -151,8 +151,8 @@ func (r *Reader) Stranded(ctx context.Context) bool {
 	return err == nil && !slices.Equal(d.Config.Links, links)
 }
 
-// sharedSettings returns the settings that all nodes must agree on: the cluster-wide settings
-// and the key's public ID.
+// sharedSettings returns the settings that all nodes must agree on: the cluster-wide settings and the public ID of
+// the cluster key.
 func sharedSettings(c *conf.Config, key auth.Key) []messaging.CmapEntry {
 	es := append(c.Shared(), messaging.CmapEntry{Key: keyEntry, Type: "str", Value: fmt.Sprintf("%016x", key.ID())})
 	slices.SortFunc(es, func(a, b messaging.CmapEntry) int { return strings.Compare(a.Key, b.Key) })

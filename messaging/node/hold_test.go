@@ -8,8 +8,8 @@ import (
 	"testing"
 )
 
-// The cmap key runtime.config.quorum.hold says how long message delivery may pause after a ring
-// change. The controller needs this value to compute its watchdog's lease.
+// This test checks the cmap key runtime.config.quorum.hold, which says how long message delivery can pause after a
+// ring change. The controller needs this value to compute how long it may keep feeding the watchdog (its lease).
 func TestMaximumDeliveryPauseIsPublishedInCmap(t *testing.T) {
 	const net = "device {\nmodel: net\nvotes: 1\nnet {\nhost: 192.0.2.1\n}\n"
 	const disk = "device {\nmodel: disk\nvotes: 1\ndisk {\npath: /disk\n}\n"

@@ -14,8 +14,8 @@ import (
 	"github.com/quorate/quorate/messaging/link"
 )
 
-// Names must resolve to the most preferred IP version that all nodes have, and never to
-// a link-local address.
+// This test checks how the host names in the nodelist are resolved. All names must resolve to the same IP version:
+// the most preferred version for which every node has an address. A link-local address must never be chosen.
 func TestNamesResolveToOneIPVersion(t *testing.T) {
 	hosts := map[string]string{
 		"both1": "fe80::1 2001:db8::1 192.0.2.1", "both2": "192.0.2.2 2001:db8::2", "four": "192.0.2.3", "six": "2001:db8::3", "local": "fe80::4 169.254.0.4",
@@ -81,7 +81,7 @@ func TestBuildAppliesLinkSettings(t *testing.T) {
 	if w := wireLinks(c, &cfg); len(w) != 1 || w[0].DSCP != 46 {
 		t.Errorf("sockets %+v", w)
 	}
-	// knet_mtu is the upper limit of the discovery.
+	// The knet_mtu setting is the upper limit for path MTU discovery.
 	s = newTestSource(t, t.TempDir(), "node1", confText(9, 2, " knet_mtu: 1400\n"), 1)
 	if c, err = Load(s); err != nil {
 		t.Fatal(err)

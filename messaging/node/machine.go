@@ -19,10 +19,10 @@ import (
 // startup forever.
 const resolveTimeout = 5 * time.Second
 
-// ThisMachine returns the names and addresses of this machine, which are used to find the local
-// node in the nodelist. The nodeName parameter sets the node's name. If that parameter is empty,
-// the name is read from hostnameFile, provided that the file exists. Nodes that share a machine
-// each have such a file under their own root directory.
+// ThisMachine returns the names and addresses of this machine, which are used to find the local node in the
+// nodelist. The nodeName parameter sets the node's name. If nodeName is empty and hostnameFile exists, the name is
+// read from hostnameFile. When several nodes run on one machine, each node has its own hostnameFile under its own
+// root directory.
 func ThisMachine(ctx context.Context, hostnameFile, nodeName string) (conf.Machine, error) {
 	m := conf.Machine{NodeName: nodeName}
 	host, err := os.Hostname()

@@ -140,9 +140,8 @@ func configureNodes(s Source, c *conf.Config, cfg *engine.Config) error {
 		n := &c.Nodes[i]
 		name := n.Name
 		if name == "" {
-			// The nodelist gives this entry no name. If its address is a host name, use
-			// that as the name. If it is an IP address, the local node uses the machine's
-			// host name, and a remote node has no name.
+			// This nodelist entry has no name. If the entry's address is a host name, use the host name. If the
+			// address is an IP address, name the local node after the machine, and leave a remote node unnamed.
 			if _, err := netip.ParseAddr(n.Addrs[0]); err != nil {
 				name = n.Addrs[0]
 			} else if n == local {
@@ -172,8 +171,7 @@ func newLink(c *conf.Config, number int, local netip.Addr, group bool) engine.Li
 	return l
 }
 
-// checkGroups rejects multicast groups whose IP version differs from that of their
-// link.
+// checkGroups returns an error if a link's multicast group and its local address have different IP versions.
 func checkGroups(c *conf.Config, links []engine.Link) error {
 	for _, l := range links {
 		if g := l.Group.Addr(); g.IsValid() && g.Is6() != l.Local.Is6() {
@@ -298,7 +296,8 @@ func wireLinks(c *conf.Config, cfg *engine.Config) []transport.LinkConfig {
 	return out
 }
 
-// ipUDPHeaders is the size of the IPv6 and UDP headers, which also covers IPv4.
+// ipUDPHeaders is the combined size of the IPv6 and UDP headers. The IPv4 header is smaller, so the value is safe
+// for IPv4 too.
 const ipUDPHeaders = 48
 
 // maxPacket is the largest ring packet that fits the receive buffers.

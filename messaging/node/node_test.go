@@ -51,7 +51,7 @@ func confText(net, count int, totem string) string {
 	return b.String()
 }
 
-// A realNode is an engine with sockets.
+// A realNode is a messaging engine that uses real network sockets.
 type realNode struct {
 	*engine.Engine
 	stop func()
@@ -96,8 +96,7 @@ func startText(t testing.TB, text string, id int, key byte, log *slog.Logger) *r
 	return n
 }
 
-// await waits for a view with the given number of members and returns how long that
-// took.
+// await waits until a node's quorum view has the given number of members. It returns the time that it waited.
 func await(t testing.TB, n *realNode, members int) time.Duration {
 	t.Helper()
 	begin := time.Now()
@@ -133,7 +132,7 @@ func TestThreeNodesFormRingOverRealSockets(t *testing.T) {
 	for i, n := range nodes {
 		t.Logf("node %d has three members after %s", i+1, await(t, n, 3))
 	}
-	// Start a node with the wrong key on the address of a stopped node.
+	// Stop node 3, and start it again at the same address but with the wrong cluster key.
 	nodes[2].stop()
 	t.Logf("a clean leave is seen after %s", await(t, nodes[0], 2))
 	var mu sync.Mutex

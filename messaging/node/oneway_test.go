@@ -12,11 +12,12 @@ import (
 	"github.com/quorate/quorate/messaging/totem"
 )
 
-// These tests check the timeouts for a node that can send but cannot receive. Removing such a node is slow, because
-// its heartbeats make it look alive. Its peers wait for the token timeout, its extension for slow members,
-// and the consensus timeout before they form a ring without it.
+// These tests check the timeouts for a node that can send but cannot receive. Removing such a node is slow,
+// because its heartbeats make it look alive. Its peers form a ring without it only after three waits: the token
+// timeout, the extra time that they allow while all members still send heartbeats, and the consensus timeout.
 
-// forEachToken runs a test on two nodes with an arbitration server, for a range of token timeouts.
+// forEachToken calls the test function once for each of several token timeouts. Each call receives the settings of
+// a two-node cluster that has an arbitration server.
 func forEachToken(t *testing.T, test func(t *testing.T, ring totem.Config, device engine.DeviceConfig)) {
 	const device = "corosync_votequorum\ndevice {\nmodel: net\nvotes: 1\nnet {\nhost: 192.0.2.1\n}\n}\n"
 	for _, token := range []string{"800", "1000", "3000", "10000", "30000"} {
@@ -46,8 +47,10 @@ func TestWatchdogAllowsTimeToRemoveNodeThatCannotReceive(t *testing.T) {
 	})
 }
 
-// A node that cannot receive forms its new ring sooner than its peer does. The arbitration server votes only after
-// both have formed a ring, so the quorum device's sync timeout must be longer than the difference.
+// This test checks that the quorum device's sync timeout is long enough for a link that fails in one direction.
+// The node that cannot receive forms its new ring sooner than its peer does. The arbitration server votes only
+// after both nodes have formed their rings, so the sync timeout must exceed the time by which the peer lags
+// behind.
 func TestDeviceSyncTimeoutCoversOneWayLinkFailure(t *testing.T) {
 	forEachToken(t, func(t *testing.T, ring totem.Config, device engine.DeviceConfig) {
 		if lag := ring.Patience + ring.Consensus; lag >= device.SyncTimeout {

@@ -41,8 +41,7 @@ type Outputs struct{ Stderr, Syslog slog.Level }
 // Without the journal, syslog is used only if corosync.conf enables it explicitly. A daemon that is
 // started by hand therefore does not write to syslog by default.
 //
-// Errors always go to standard error, because the last one may explain why the daemon
-// exited.
+// Errors always go to standard error, because the last error message might explain why the daemon exited.
 func OutputsOf(l conf.Logging, journal bool, started slog.Level) Outputs {
 	lowest := started
 	if l.SyslogPriority != "" {

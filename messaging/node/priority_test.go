@@ -15,8 +15,9 @@ import (
 
 const asDaemon = "NODE_TEST_AS_DAEMON"
 
-// A daemon that has its own session must raise the session's priority too. A daemon that
-// shares a session with other processes must leave the session's priority unchanged.
+// This test checks that RaisePriority also raises the priority of the daemon's session (the kernel's autogroup) if
+// the daemon has its own session. If the daemon shares a session with other processes, the session's priority must
+// not change.
 func TestSessionPriorityIsRaisedOnlyIfDaemonOwnsTheSession(t *testing.T) {
 	if os.Getenv(asDaemon) != "" {
 		RaisePriority(slog.New(slog.DiscardHandler), -3)

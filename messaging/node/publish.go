@@ -22,8 +22,8 @@ var configPrefixes = []string{
 	"runtime.config.",
 }
 
-// Publish stores the file's settings and the effective values in cmap. Unchanged keys
-// do not trigger watches.
+// Publish stores the settings from corosync.conf in cmap, together with the values that are actually in effect.
+// Watchers are not notified of keys whose values stay the same.
 func Publish(c *conf.Config, cfg *engine.Config, m *cmap.Map) error {
 	es := slices.Clone(c.Entries)
 	for i, n := range cfg.Nodes {

@@ -32,7 +32,8 @@ func startReloadable(t *testing.T, id int, text string, key byte) *reloadableNod
 	return startWithEdit(t, id, text, text, key)
 }
 
-// startWithEdit starts a node whose file is replaced right after it has been read.
+// startWithEdit starts a node with the configuration in text. As soon as the node has read its configuration file,
+// startWithEdit overwrites the file with the edited text.
 func startWithEdit(t *testing.T, id int, text, edited string, key byte) *reloadableNode {
 	t.Helper()
 	f := &reloadableNode{source: newTestSource(t, t.TempDir(), fmt.Sprintf("node%d", id), text, key), logging: make(chan conf.Logging, 8)}
@@ -140,7 +141,7 @@ func TestReloadSucceedsOnlyIfAllFilesAreValidAndEqual(t *testing.T) {
 	if len(report.Kept) != 1 {
 		t.Errorf("kept %q", report.Kept)
 	}
-	// The timeout is 2500 ms plus 100 ms for the third node.
+	// The effective token timeout is the configured 2500 ms plus 100 ms for the third node.
 	cs, err := w.Next(t.Context())
 	if err != nil || cs[0] != (messaging.CmapChange{Event: messaging.CmapModified, Entry: messaging.CmapEntry{Key: "runtime.config.totem.token", Type: "u32", Value: "2600"}}) {
 		t.Errorf("%+v, %v", cs, err)

@@ -27,15 +27,16 @@ func linkConfig(c *conf.Config, t totem.Config) link.Config {
 		l.Tuned[n] = linkTuning(f, &l)
 	}
 	l.NodeLimit = max(c.Timers.NodeDown.Millis(link.NodeLimit(t.Token, l)), l.Limit)
-	// Discovery runs even if knet_mtu is set. If a node's large packets were dropped unnoticed, the healthy nodes would
-	// leave the ring for failing to receive them.
+	// Path MTU discovery runs even if knet_mtu is set. Without discovery, the network could drop one node's large
+	// packets unnoticed. The healthy nodes would then leave the ring, because they would fail to receive those
+	// packets.
 	l.MTU = min(cmp.Or(c.KnetMTU, c.NetMTU), link.MaxMTU)
 	l.ProbeEvery = time.Duration(c.ProbeEvery.Or(uint64(link.DefaultProbeEvery/time.Second))) * time.Second
 	return l
 }
 
-// linkTuning converts an interface section to link monitoring settings. Heartbeats serve as
-// both knet's pings and its pongs.
+// linkTuning converts an interface section of corosync.conf to settings for the link monitor. Quorate's heartbeats
+// replace both the pings and the pongs of knet, so knet's ping and pong settings apply to heartbeats.
 func linkTuning(f conf.Interface, l *link.Config) link.Tuning {
 	t := link.Tuning{
 		Interval: f.PingInterval.Millis(0), Limit: f.PingTimeout.Millis(0),
@@ -51,10 +52,10 @@ func linkTuning(f conf.Interface, l *link.Config) link.Tuning {
 // heartbeats. By default, the extra time is twice the token timeout, which brings the total close to corosync's
 // default token timeout.
 //
-// The extra time is capped at the consensus timeout or two seconds, whichever is longer. If a member can send
-// heartbeats but cannot receive, the ring stalls for the whole extra time before it removes that member. The
-// watchdogs of the other members must not fire meanwhile, and their lease has a margin of about one consensus
-// timeout.
+// The extra time is capped at the consensus timeout or two seconds, whichever is longer. The cap is needed for a
+// member that can send heartbeats but cannot receive. The ring stalls for the whole extra time before it removes
+// such a member. The watchdogs of the other members must not fire during the stall, and they tolerate an
+// additional delay of only about one consensus timeout.
 func tokenPatience(t totem.Config) time.Duration {
 	t.Derive()
 	return min(2*t.Token, max(t.Consensus, 2*time.Second))

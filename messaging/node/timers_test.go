@@ -16,7 +16,7 @@ import (
 	"github.com/quorate/quorate/messaging/link"
 )
 
-// buildTestConfig builds the configuration of one of two nodes, with the given lines in the totem
+// buildTestConfig builds the configuration of node1 in a two-node cluster, with the given lines added to the totem
 // section. It also returns the log output.
 func buildTestConfig(t *testing.T, totem string) (cfg engine.Config, log string) {
 	t.Helper()
@@ -59,7 +59,7 @@ func TestKnetPingSettingsConfigureHeartbeats(t *testing.T) {
 			t.Errorf("%s: %v", tc.name, err)
 		}
 	}
-	// A longer heartbeat interval must extend the node timeout.
+	// A longer heartbeat interval must also lengthen the time after which a silent node is declared down.
 	usual, _ := buildTestConfig(t, "")
 	slow, _ := buildTestConfig(t, iface("knet_ping_interval: 500\n"))
 	if d, want := slow.Link.NodeLimit-usual.Link.NodeLimit, 500*time.Millisecond-usual.Link.Interval; d != want {

@@ -13,7 +13,7 @@
 // It is enough to check compatibility between pairs of nodes. If every two version ranges overlap, some version lies
 // in all of the ranges, so the whole ring can use that version.
 //
-// Formats that must be readable before a version is negotiated never change, except by
-// appending fields, which older nodes ignore. These are the packet header of package
-// auth, hellos, heartbeats, JOIN, merge detect and the commit token.
+// Some formats must be readable before a version has been negotiated: the packet header of package auth, hello
+// packets, heartbeats, JOIN messages, merge detect messages and the commit token. The only permitted change to
+// these formats is to append fields, which older nodes ignore.
 package protocol

@@ -14,8 +14,8 @@ func genRange(t *rapid.T) Range {
 	return Range{Version(oldest), Version(rapid.Uint8Range(oldest, oldest+6).Draw(t, "newest"))}
 }
 
-// If every pair of nodes is compatible, all nodes together must have a version in common.
-// The intersection of their ranges must end at the highest such version.
+// This test checks that if every pair of nodes has a protocol version in common, then some version is common to
+// all nodes. The intersection of all version ranges must end at the highest common version.
 func TestPairwiseCompatibleNodesHaveCommonVersion(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		nodes := rapid.SliceOfN(rapid.Custom(genRange), 1, 6).Draw(t, "nodes")

@@ -9,9 +9,8 @@ import (
 	"github.com/quorate/quorate/messaging/qnet"
 )
 
-// LeaseFactor is the number of heartbeat intervals for which the server's vote stays valid. The
-// period is measured from the time at which this node sent the last request that the server
-// answered.
+// LeaseFactor is the number of heartbeat intervals for which the server's vote stays valid. Each reply from the
+// server restarts this period, which is measured from the time at which the node sent the corresponding request.
 const LeaseFactor = 1.25
 
 // Limits and defaults.

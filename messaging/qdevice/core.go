@@ -183,9 +183,9 @@ func (c *Core) onDisconnected(why string) {
 		text = "lost the connection to the server"
 	}
 	c.emit(&Notice{Warn: true, Text: text, Args: []any{"reason", why}})
-	// Always drop the vote, because the server may now give it to another partition. This differs
-	// from corosync-qdevice, which keeps the vote without the server's knowledge if it uses the lms
-	// algorithm and wait_for_all.
+	// Always drop the vote, because the server might give it to another partition once the connection is gone.
+	// This differs from corosync-qdevice. With the lms algorithm and wait_for_all, corosync-qdevice keeps the vote
+	// after a disconnect, and the server does not know that.
 	c.setVote(false)
 }
 

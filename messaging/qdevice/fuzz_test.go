@@ -56,8 +56,8 @@ func checkMessages(t testing.TB, data []byte) {
 	}
 }
 
-// FuzzReceive checks that a server cannot crash a client or keep it busy, and that
-// votes apply only to the current ring.
+// FuzzReceive checks that messages from a server cannot crash a client or keep the client busy. It also checks
+// that votes apply only to the current ring.
 func FuzzReceive(f *testing.F) {
 	var in []byte
 	ring := qnet.Some(qnet.RingID{Node: 1, Seq: 4})

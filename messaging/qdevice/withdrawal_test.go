@@ -11,8 +11,9 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// If the server withdraws its vote, the node must drop the vote before it replies, even if the withdrawal names a
-// ring that the node has just left. The server takes the reply as proof that the vote is no longer in use.
+// This test checks that a node drops a withdrawn vote before it replies to the server, even if the withdrawal
+// names a ring that the node has just left. The order matters because the server takes the reply as proof that the
+// node has stopped using the vote.
 func TestClientDropsWithdrawnVoteBeforeReplying(t *testing.T) {
 	for name, mode := range map[string]Mode{"heuristics are running": Sync, "report is in transit": Off} {
 		t.Run(name, func(t *testing.T) {

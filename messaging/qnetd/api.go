@@ -28,8 +28,8 @@ const (
 type Config struct {
 	TLS          qnet.TLS
 	CertRequired bool
-	// KeepActive enables the "keep active partition" tie breaker for clients that do not choose a
-	// value themselves. With that tie breaker, the partition that already has the vote wins a tie.
+	// KeepActive is the default of the "keep active partition" tie breaker, for clients that do not set that
+	// option themselves. If the option is enabled, the partition that already has the vote wins a tie.
 	KeepActive bool
 	// MaxClients limits the number of connections. Zero selects the default, which is the package's
 	// constant [MaxClients].

@@ -113,9 +113,9 @@ func (c *Core) open(ev *Opened) {
 	c.clients[ev.Client] = &client{id: ev.Client, addr: ev.Addr, opened: c.now, heard: c.now}
 }
 
-// makeRoom frees a connection slot by closing an uninitialized connection. It picks the
-// host with the most uninitialized connections and closes the oldest of them. One host
-// therefore cannot lock out the others.
+// makeRoom frees a connection slot by closing a connection that has not completed the init exchange. It picks the
+// host that has the most such connections, and closes that host's oldest one. A single host therefore cannot lock
+// out the other hosts by opening idle connections.
 func (c *Core) makeRoom() bool {
 	silent := map[string][]*client{}
 	for _, cl := range c.clients {

@@ -41,7 +41,8 @@ func (b *testServer) node(c Client) uint32 {
 	return 0
 }
 
-// step delivers an event and then the nodes' acknowledgments of any votes.
+// step delivers an event to the server. If automatic acknowledgments are enabled, step then acknowledges each vote
+// that the server has sent.
 func (b *testServer) step(s *strings.Builder, ev Event) {
 	for _, a := range b.core.Step(b.now, ev) {
 		switch a := a.(type) {
@@ -95,7 +96,7 @@ func (b *testServer) send(s *strings.Builder, node uint32, m *qnet.Message) {
 	b.step(s, &Received{Client: b.conn[node], Message: m})
 }
 
-// join connects a node, logging only the init exchange.
+// join connects a node to the server. Of the messages that are exchanged, only the init exchange is written to s.
 func (b *testServer) join(s *strings.Builder, node uint32) {
 	b.last++
 	b.conn[node] = b.last
@@ -122,9 +123,9 @@ func pickNodes(ids []uint32) (out []qnet.Node) {
 	return out
 }
 
-// TestArbitrationScripts runs the scripts in testdata/scripts. "server [required] [cert]
-// [young]" and "cluster ALGORITHM [tie=lowest|highest|ID] [keep]" set up the server and
-// the cluster. The steps are:
+// This test runs the scripts in testdata/scripts. The command "server [required] [cert] [young]" sets up the
+// server, and the command "cluster ALGORITHM [tie=lowest|highest|ID] [keep]" sets up the cluster. A script can
+// have these steps:
 //
 //   - "join N", "hangup N" (orderly) and "break N" open and close connections.
 //   - "config N COUNT", "config N ID ID …", "members RING NODE… [pass|fail] at N…" and

@@ -34,9 +34,9 @@ func (k *cluster) byNode(id uint32) *client {
 	return k.clients[i]
 }
 
-// earliestGrant returns the earliest time at which the server may grant its vote. Before that time,
-// a disconnected node may still be using a vote that it received earlier, possibly before the
-// server restarted.
+// earliestGrant returns the earliest time at which the server may grant its vote. Before that time, a disconnected
+// node might still be using a vote that it received earlier. This includes a vote that the node received before
+// the server restarted.
 func (k *cluster) earliestGrant(c *Core) (until time.Duration) {
 	for _, cl := range k.clients {
 		until = max(until, c.start+cl.maxSilence())
@@ -110,9 +110,9 @@ func (c *Core) sendVote(cl *client, v qnet.Vote) {
 	c.emit(&Send{cl.id, &qnet.Message{Type: qnet.VoteInfo, Seq: qnet.Some(t.seq), Ring: qnet.Some(t.ring), Vote: v}})
 }
 
-// reportsAgree reports whether the clients' reports are complete and consistent. All clients
-// must have sent their node lists. The clients within each partition must agree on its ring, its
-// members and the configured nodes.
+// reportsAgree reports whether the information from the clients is complete and consistent. All clients must have
+// sent their node lists. Clients that are in the same partition must agree on the ring ID, the members and the
+// configured nodes.
 func reportsAgree(k *cluster) bool {
 	for _, a := range k.clients {
 		if !a.hasReported() {
@@ -135,10 +135,11 @@ func (r *clientReports) matches(other *clientReports) bool {
 
 // contenders returns the partitions that compete for the vote. They all have the same nodelist.
 //
-// If any of the nodes that last had the vote are connected, only partitions with the same nodelist as theirs may
-// compete. A node with an outdated nodelist, such as a removed node, therefore can neither get the vote nor block it.
-// With the ffsplit algorithm, a partition also needs at least half of the nodes. The second result is false if the
-// remaining partitions still have different nodelists.
+// If a node that was last granted the vote is connected, a partition may compete only if it has the same nodelist
+// as that node. A node with an outdated nodelist, such as a node that was removed from the cluster, can therefore
+// neither get the vote nor keep other nodes from getting it. With the ffsplit algorithm, a partition must also
+// contain at least half of the configured nodes. The result ok is false if the partitions that meet these
+// conditions still have different nodelists.
 func contenders(k *cluster) (parts []*partition, ok bool) {
 	parts = partitions(k)
 	active := slices.DeleteFunc(slices.Clone(parts), func(p *partition) bool { return !p.overlaps(k.granted) })
@@ -149,7 +150,7 @@ func contenders(k *cluster) (parts []*partition, ok bool) {
 	return parts, !slices.ContainsFunc(parts, func(p *partition) bool { return !p.hasSameNodelist(parts[0]) })
 }
 
-// nodelist returns the nodes that are configured in the partition.
+// nodelist returns the nodes that are listed in the configuration of the partition's clients.
 func (p *partition) nodelist() []qnet.Node { return p.clients[0].reports.config }
 
 func (p *partition) hasSameNodelist(other *partition) bool {
@@ -227,9 +228,10 @@ func pickWinners(k *cluster, parts []*partition) []uint32 {
 	return best.nodes()
 }
 
-// ffsplit implements the fifty-fifty split algorithm. A partition with more than half of the nodes
-// always wins, and a partition with fewer than half never wins. Two equal halves are compared by
-// their heuristics scores, then by their numbers of clients, and finally by the tie breakers.
+// ffsplit implements the fifty-fifty split algorithm. A partition with more than half of the nodes always wins,
+// and a partition with fewer than half never wins. Between two equal halves, the half with the better heuristics
+// score wins. If the scores are equal, the half with more connected clients wins. If those numbers are equal too,
+// the tie breakers decide.
 func ffsplit(k *cluster, parts []*partition) *partition {
 	configured := len(parts[0].nodelist())
 	var halves []*partition
@@ -308,8 +310,8 @@ func highestBy(parts []*partition, value func(*partition) int) (out []*partition
 	return out
 }
 
-// breakTie returns the partition that contains the tie breaker node. If no partition contains that
-// node, the partition of the connected node with the lowest ID wins.
+// breakTie returns the partition that contains the tie breaker node. If none of the given partitions contains that
+// node, breakTie returns the partition that has the client with the lowest node ID.
 func breakTie(parts []*partition, tie uint32) *partition {
 	for _, p := range parts {
 		if has(p.members, tie) {

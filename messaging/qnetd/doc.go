@@ -10,11 +10,11 @@
 // heuristics result. Once the reports within each partition agree, the algorithm (such
 // as [qnet.FFSplit] or [qnet.LMS]) picks the winning partition.
 //
-// The vote moves in two steps. First, the server withdraws the vote from every node outside the
-// winning partition. Each node that had the vote must either acknowledge the withdrawal, or stay
-// silent until its vote has expired. Then the server grants the vote to the winning partition. Two
-// partitions therefore never have the vote at once, provided that a client stops using the vote
-// within [SilentFactor] heartbeat intervals of its last answered request.
+// The vote moves in two steps. First, the server withdraws the vote from every node outside the winning partition.
+// It waits until each node that had the vote has either acknowledged the withdrawal or been silent for so long
+// that its vote has expired. Second, the server grants the vote to the winning partition. Two partitions therefore
+// never have the vote at once. This guarantee depends on the clients: a client must stop using the vote at most
+// [SilentFactor] heartbeat intervals after it sent the last request that the server answered.
 //
 // Subpackage serve provides the sockets and TLS.
 package qnetd

@@ -14,9 +14,8 @@ import (
 	"github.com/quorate/quorate/messaging/qnet"
 )
 
-// A modelClient is a model of a correct client. It drops the vote when its ring changes, when
-// the server withdraws it, when its connection ends, and when its last answered request
-// is older than 1.25 heartbeat intervals.
+// A modelClient is a model of a correct client. It drops the vote in four cases: its ring changes, the server
+// withdraws the vote, its connection ends, or its last answered request is more than 1.25 heartbeat intervals old.
 type modelClient struct {
 	id      uint32
 	conn    Client

@@ -12,8 +12,8 @@ import (
 	"github.com/quorate/quorate/messaging/qnet"
 )
 
-// connect connects a node of cluster c from addr, with or without the cluster's
-// certificate.
+// connect connects a node from the address addr, as a member of the cluster named "c". If certified is true, the
+// node presents the cluster's certificate.
 func (b *testServer) connect(s *strings.Builder, addr string, node uint32, certified bool) Client {
 	b.last++
 	id := b.last

@@ -42,9 +42,9 @@ type Config struct {
 	// If AutoTieBreaker is set, a partition with exactly half of the votes is quorate if it contains the tie breaker
 	// node.
 	//
-	// The tie breaker is chosen among the members of the last quorate partition. By default it is the member with the
-	// lowest ID, and TieHighest selects the highest ID instead. A non-empty TieBreakers list overrides both: the
-	// first member in the list is chosen.
+	// The tie breaker is chosen among the members of the last quorate partition. By default it is the member with
+	// the lowest ID. If TieHighest is set, it is the member with the highest ID. If the TieBreakers list is not
+	// empty, the tie breaker is instead the first listed node that is a member.
 	AutoTieBreaker bool
 	TieBreakers    []messaging.NodeID
 	TieHighest     bool
@@ -62,8 +62,9 @@ type Config struct {
 	Tracked  uint32
 	// Device is the quorum device. An empty name means that there is none.
 	Device Device
-	// DeviceID identifies the quorum device, or the lack of one. If it is 0, changes of the device are not tracked.
-	// AgreedDevice holds the terms of the last [Agreed] action before this start, if there was one.
+	// DeviceID identifies the configured quorum device. A configuration without a device has an ID too. If
+	// DeviceID is 0, changes of the device are not tracked. AgreedDevice describes the device that the cluster was
+	// using before this node started. The caller takes it from the last [Agreed] action that it saved, if any.
 	DeviceID     uint64
 	AgreedDevice DeviceTerms
 	// The Off field disables vote counting. Every partition is then quorate, as in corosync without
@@ -144,21 +145,23 @@ type Info struct {
 	Votes    uint32
 	Expected uint32
 	Flags    Flags
-	// The Epoch field is the number of the last ring in which the sender had quorum, or 0 if it has not had quorum
-	// since it started. Ring numbers increase even across restarts, so the node with the highest Epoch had quorum
-	// most recently. The Tie field is the tie breaker node of that ring, or 0 if there was none.
+	// The Epoch field is the number of the last ring in which the sender had quorum, or 0 if the sender has not
+	// had quorum since it started. Ring numbers increase even across restarts, so the node with the highest Epoch
+	// had quorum most recently. The Tie field is the tie breaker node of the ring that Epoch names, or 0 if that
+	// ring had none.
 	Tie   messaging.NodeID
 	Epoch uint64
-	// The Base field is the number of the ring that last lowered the expected votes, or admitted a new voter while they were
-	// lowered. It is 0 if there was none. A node that was absent from that ring is not part of the expected total. Its votes
-	// are therefore ignored
-	// until it has rejoined a quorate ring.
+	// The Base field is the number of the last ring that either lowered the expected votes or admitted a new voter
+	// while the expected votes were below the full total. Base is 0 if no ring has done either. The expected votes
+	// do not include a node that was absent from the Base ring, so that node's votes are ignored until it has
+	// rejoined a quorate ring.
 	Base uint64
 	// The Memory field tells the other members which tie breaker and expected votes the sender has agreed to (see
 	// [Rule]). It is nil if the sender runs a Quorate release that predates the Rule type. Receivers then read the
 	// Tie and Base fields instead.
 	Memory *Memory
-	// Device describes the sender's quorum device. IsDeviceAgreed is set if the sender knows that the cluster has adopted it.
+	// Device describes the sender's quorum device. IsDeviceAgreed is set if the sender knows that the whole
+	// cluster has adopted that device.
 	Device         DeviceTerms
 	IsDeviceAgreed bool
 }

@@ -32,8 +32,8 @@ func (c *Core) totalVotes() (votes, nodes uint32) {
 }
 
 // orderedTotal returns this partition's total votes. Unlike totalVotes, it gives the same result on all members,
-// because it uses only what the members have announced. It counts the quorum device if any member has announced the
-// device's vote, whereas totalVotes checks only the local node.
+// because it uses only what the members have announced. It counts the quorum device if any member has announced
+// that it has the device's vote. In contrast, totalVotes counts the device only if the local node has that vote.
 func (c *Core) orderedTotal() uint32 {
 	votes, _ := c.nodeVotes()
 	for _, n := range c.nodes {
@@ -181,8 +181,8 @@ func (c *Core) Result() Result {
 }
 
 // KeepsQuorum reports whether this partition has quorum and would keep it if only the given members remained. The
-// quorum device counts if it has voted for this node in the newest ring. The caller must leave out any member that
-// has restarted since the last vote count.
+// quorum device's votes are included if the device has voted for this node in the newest ring. The caller must
+// leave out any member that has restarted since the votes were last counted.
 func (c *Core) KeepsQuorum(stayed []messaging.NodeID) bool {
 	if !c.quorate || !slices.Contains(stayed, c.cfg.Self) {
 		return false

@@ -15,7 +15,7 @@
 // a partition must satisfy the most recent rule that any of its members remembers. It must also
 // satisfy any proposed rule whose confirmation was interrupted.
 //
-// After a network split, a node keeps its old quorum view until it detects the split. Two
-// partitions may therefore both report quorum for a short time. Fencing makes that overlap safe. A
-// [Lease] makes it safe for programs that check quorum before they act.
+// After a network split, a node keeps its old quorum view until it detects the split. Two partitions can therefore
+// both report quorum for a short time. Fencing makes this overlap safe. A [Lease] makes the overlap safe for
+// programs that check quorum before they act.
 package quorum

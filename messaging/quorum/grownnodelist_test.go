@@ -19,8 +19,10 @@ func configWithNodes(self, size messaging.NodeID) Config {
 	return cfg
 }
 
-// Nodes are added to the files of a cluster of three. Any members restart, and the cluster may then reload. The network
-// splits in any way before the new nodes start. At most one side may have quorum.
+// This test checks that at most one partition has quorum when new nodes are added to the nodelist of a three-node
+// cluster. First, some of the three members restart with the longer nodelist. Next, the cluster optionally reloads
+// its configuration. Finally, the network splits in two, and the new nodes start. The test tries every set of
+// restarted members and every split.
 func TestLongerNodelistNeverLeavesTwoQuorums(t *testing.T) {
 	for size := messaging.NodeID(4); size <= 5; size++ {
 		for restarted := range 1 << 3 {
@@ -41,7 +43,7 @@ func TestLongerNodelistNeverLeavesTwoQuorums(t *testing.T) {
 	}
 }
 
-// A growth is one way to add nodes to a cluster of three.
+// A growth is a test case in which nodes are added to a three-node cluster.
 type growth struct {
 	size      messaging.NodeID
 	restarted int // a bit for each member that restarts with the longer nodelist
@@ -96,8 +98,9 @@ func (g growth) quorateSides(t *testing.T) []nodeIDs {
 	return b.quorateSides(slices.DeleteFunc(sides[:], func(side nodeIDs) bool { return len(side) == 0 })...)
 }
 
-// A reload adds nodes to a cluster of five, and may remove node 5. The network splits during the reload, so that only
-// the first members apply it. The added nodes start on their side. At most one side may have quorum.
+// This test checks that at most one partition has quorum if a network split interrupts a reload that adds nodes.
+// The cluster has nodes 1 to 5. The reload adds one or two nodes, and in some cases also removes node 5. Only the
+// members on one side of the split apply the reload, and the added nodes start on that same side.
 func TestInterruptedReloadThatAddsNodesNeverLeavesTwoQuorums(t *testing.T) {
 	members := nodeIDs{1, 2, 3, 4, 5}
 	for _, listed := range []nodeIDs{{1, 2, 3, 4, 5, 6}, {1, 2, 3, 4, 5, 6, 7}, {1, 2, 3, 4, 6}, {1, 2, 3, 4, 6, 7}} {

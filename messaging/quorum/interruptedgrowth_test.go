@@ -24,8 +24,10 @@ func (b *testCluster) reloadWith(members nodeIDs, config func(messaging.NodeID) 
 	}
 }
 
-// A cluster of five permanently loses three nodes, and a reload removes them. The other two must regain quorum, whether or
-// not the cluster has grown before.
+// This test checks that a reload that removes lost nodes from the nodelist restores quorum. A five-node cluster
+// permanently loses nodes 3, 4 and 5, and a reload removes them. Nodes 1 and 2 must then be quorate. In the
+// subtest "grown", the cluster starts with four nodes and gains node 5 through an earlier reload. In the subtest
+// "control", it has five nodes from the start.
 func TestRemovalOfLostNodesRestoresQuorumAfterGrowth(t *testing.T) {
 	for name, first := range map[string]messaging.NodeID{"control": 5, "grown": 4} {
 		t.Run(name, func(t *testing.T) {
@@ -48,8 +50,9 @@ func TestRemovalOfLostNodesRestoresQuorumAfterGrowth(t *testing.T) {
 	}
 }
 
-// A split interrupts a reload that adds nodes, with several sizes and options. The added nodes start one at a time on the
-// side that has applied the reload. At most one side may have quorum.
+// This test checks that at most one partition has quorum if a network split interrupts a reload that adds nodes.
+// Only one side of the split applies the reload, and the added nodes start on that side one at a time. The test
+// covers several cluster sizes and quorum options.
 func TestInterruptedGrowthWithOptionsLeavesOneQuorum(t *testing.T) {
 	options := map[string]func(*Config){
 		"plain":       func(*Config) {},

@@ -5,8 +5,10 @@ package quorum
 
 import "testing"
 
-// The option auto_tie_breaker is disabled while the number of votes is odd. When a reload adds a fourth node, the
-// three running nodes must enable the option, so that they agree with the new node.
+// This test checks that a reload enables auto_tie_breaker when the total number of votes becomes even. The option
+// is configured in a three-node cluster, but is disabled because the total is odd. A reload then adds node 4,
+// which starts with the option enabled. Nodes 1 to 3 must enable the option too, so that all four nodes count
+// votes in the same way.
 func TestTieBreakerAppliesAfterReloadMakesVotesEven(t *testing.T) {
 	b, first := newTestCluster(), nodeIDs{1, 2, 3}
 	odd, _ := Config{Votes: 1, ExpectedVotes: 3, AutoTieBreaker: true}.Normalize()

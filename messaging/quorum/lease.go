@@ -5,12 +5,13 @@ package quorum
 
 import "time"
 
-// A Lease limits how long a node may consider itself quorate after it stops receiving
-// the token. The other nodes can then wait for that limit to pass before they act
-// without the node. The zero value is a disabled lease, which is always valid.
+// A Lease limits how long a node may consider itself quorate after it stops receiving the token. The other nodes
+// can wait for the lease to expire, and can then safely act without that node. The zero value is a disabled lease,
+// which is always valid.
 //
-// The token renews the lease, but with a delay of one rotation. If a node receives the token at time t1 and again at
-// t2, its lease runs from t1. The token's return proves that every other member received the token after t1.
+// The token renews the lease, but with a delay of one rotation. If a node receives the token at time t1 and again
+// at time t2, the node's lease runs from t1. The arrival at t2 proves only that every other member received the
+// token at some time after t1.
 //
 // As a result, if a node last received the token at time t, no other member's lease can have started after t. All
 // their leases therefore expire by t plus the lease length. The node waits a little longer ([Lease.Margin]) to allow
@@ -19,19 +20,21 @@ type Lease struct {
 	length time.Duration
 	// These fields hold the arrival times of the current ring's last two tokens.
 	before, last time.Duration
-	// After a node leaves a ring, it keeps using that ring's quorum result until the next ring has counted its votes.
-	// The parted flag is true during this gap. The started field is then the start of the old lease, and the ended
-	// field is when the last token arrived before the node left.
+	// After a node leaves a ring, it keeps using the old ring's quorum result until the next ring has counted its
+	// votes. The field named parted is true during this period. The field named started then holds the start time
+	// of the node's lease in the old ring. The field named ended holds the time at which the node last received a
+	// token before it left.
 	parted          bool
 	started, ended  time.Duration
 	alone, wasAlone bool // whether this node is alone in its ring, and whether it was alone in the old ring
-	// A ring's quorum result can arrive after the node has already left that ring. These fields save what is needed
-	// to compute the lease in that case. The gone flag means that the node has left its latest ring. The lateAlone
-	// flag means that it was the only member. The late field is the start time of its lease in that ring.
+	// A ring's quorum result can arrive after the node has already left that ring. These fields hold what is
+	// needed to compute the lease in that case. The field named gone is true if the node has left the ring that it
+	// installed last. The field lateAlone is true if the node was the only member of that ring, and the field
+	// named late is the start time of the node's lease in that ring.
 	gone, lateAlone bool
 	late            time.Duration
-	// The act field is the time until which this node must wait before it uses a new ring's quorum. Before that time,
-	// a disconnected member may still have a valid lease and consider itself quorate.
+	// The field named act is the earliest time at which this node may use a new ring's quorum. Before that time, a
+	// disconnected member might still have a valid lease and consider itself quorate.
 	act time.Duration
 }
 
@@ -42,8 +45,8 @@ const driftDivisor = 64
 // NewLease creates the lease of a node that starts at time now. A length of 0 disables
 // the lease.
 //
-// A node that has just restarted does not remember its previous ring. The other members of that
-// ring may still consider themselves quorate, as in this example:
+// A node that has just restarted does not remember its previous ring. The other members of that ring might still
+// consider themselves quorate, as in this example:
 //
 //  1. Nodes 1 and 3 are quorate, and node 2 is partitioned from them.
 //  2. Node 3 restarts and forms a majority with node 2. Neither node has seen a member
@@ -75,9 +78,9 @@ func (l *Lease) Token(now time.Duration) { l.before, l.last = l.last, now }
 // The Part method records that the node has left its ring to form a new one. Later tokens belong to
 // the next ring.
 //
-// The method also saves the arrival time of the old ring's last token. If the next ring lacks some members, that time
-// determines when their leases expire. The time is saved even if this node never saw the old ring become quorate,
-// because other members may have seen it.
+// The method also saves the arrival time of the old ring's last token. If some members are missing from the next
+// ring, the saved time determines when their leases expire. The time is saved even if this node never saw the old
+// ring become quorate, because other members might have seen the ring become quorate.
 func (l *Lease) Part() {
 	if l.gone {
 		return
@@ -114,10 +117,10 @@ func (l *Lease) Install(now time.Duration, lost, alone bool) (actFrom time.Durat
 	return l.act
 }
 
-// The View method records that the latest installed ring has finished counting its votes, so the lease now covers
-// that ring's quorum. The count can finish after the ring has broken, because a ring's last messages are delivered
-// while the next ring forms. The lease is then measured from the broken ring's tokens, and the next ring's tokens do
-// not renew it.
+// The View method records that the most recently installed ring has finished counting its votes. From then on, the
+// lease applies to that ring's quorum. The count can finish after the ring has already ended, because a ring's
+// last messages are delivered while the next ring forms. In that case, the lease is measured from the tokens of
+// the ring that ended, and the next ring's tokens do not renew the lease.
 func (l *Lease) View() {
 	if l.gone {
 		l.started, l.wasAlone = l.late, l.lateAlone
@@ -130,13 +133,15 @@ func (l *Lease) View() {
 // may call [Lease.Extend]. By then, every other member has installed that ring too.
 const SettledTokens = 2
 
-// Extend lets the surviving nodes keep quorum after a member has failed. Their new ring postpones its vote count
-// until the failed member's lease has expired. Meanwhile they rely on their own leases from the old ring, which would
-// expire at about the same time. Extend prevents that by renewing the old lease with the new ring's tokens.
+// Extend lets the surviving nodes keep quorum after a member has failed. The survivors' new ring postpones
+// counting its votes until the failed member's lease has expired. During that wait, each survivor relies on its
+// own lease from the old ring, and that lease would expire at about the same time as the failed member's lease.
+// Extend prevents the expiry by renewing the survivor's old lease with the tokens of the new ring.
 //
-// Extending the lease is safe only if the surviving members have enough votes for quorum, so the caller must check
-// [Core.KeepsQuorum] first. A rival partition then cannot reach quorum unless one of the survivors joins it. That
-// survivor would first wait for the leases of this ring to expire, including the extended one.
+// Extending the lease is safe only if the survivors have enough votes for quorum, so the caller must check
+// [Core.KeepsQuorum] first. Another partition can then reach quorum only if one of the survivors joins it. Before
+// that survivor uses the other partition's quorum, it waits for all leases of the ring that it left to expire,
+// including the extended lease.
 //
 // Extend does nothing once the lease has expired, because another partition may have taken over by then.
 func (l *Lease) Extend(now time.Duration) {

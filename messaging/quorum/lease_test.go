@@ -20,9 +20,9 @@ func (n *leaseNode) clock(at time.Duration) time.Duration { return time.Duration
 
 func (n *leaseNode) world(at time.Duration) time.Duration { return time.Duration(float64(at) / n.rate) }
 
-// After a network split, the quorum leases of the disconnected nodes must expire before the surviving nodes have all
-// finished waiting for them. The test varies the speed of the token, and lets the disconnected nodes pass it among
-// themselves for a while.
+// This test checks that, after a network split, the quorum leases of the disconnected nodes have expired by the
+// time the last surviving node ends its wait for those leases. The test varies the speed of the token. After the
+// split, it lets the disconnected nodes pass the token among themselves for a while.
 func TestLeaseExpiresBeforeSurvivorsAct(t *testing.T) {
 	const length = 900 * time.Millisecond
 	rapid.Check(t, func(t *rapid.T) {
@@ -123,8 +123,8 @@ func TestNewRingDoesNotRenewOldLease(t *testing.T) {
 	}
 }
 
-// A ring of four nodes loses node 4. The other three must wait for node 4's lease to
-// expire, no matter how many more rings they form in the meantime.
+// This test checks that a node that has lost a ring member waits until the lost member's lease has expired.
+// Further ring changes during the wait must not shorten the wait.
 func TestRingChangesDoNotShortenWaitForLeaseExpiry(t *testing.T) {
 	for _, viewed := range []bool{false, true} {
 		l := NewLease(time.Second, -time.Hour)
@@ -153,8 +153,9 @@ func TestRingChangesDoNotShortenWaitForLeaseExpiry(t *testing.T) {
 	}
 }
 
-// Ring A may finish counting its votes only after the token of its successor, ring B, has begun to circulate. The
-// lease on ring A's quorum must still be measured from ring A's tokens. Ring B's tokens must not renew it.
+// This test checks the lease of a ring whose vote count finishes late. Ring A ends, and the token of the next
+// ring, B, begins to circulate. Only then does ring A finish counting its votes. The lease on ring A's quorum must
+// be measured from ring A's tokens, and ring B's tokens must not renew the lease.
 func TestNextRingDoesNotRenewLeaseOnLateQuorumView(t *testing.T) {
 	l := NewLease(time.Second, -time.Hour)
 	l.Install(0, false, false)
@@ -180,8 +181,9 @@ func TestNextRingDoesNotRenewLeaseOnLateQuorumView(t *testing.T) {
 	}
 }
 
-// A node must wait for a lost member's quorum lease to expire, even if their ring broke before the node had counted
-// the votes. The lost member may have finished its own count, and may consider itself quorate.
+// This test checks that a node waits for a lost member's quorum lease to expire, even if the ring that they shared
+// ended before the node had counted that ring's votes. The wait is needed because the lost member might have
+// finished its own count, and might consider itself quorate.
 func TestNodeWaitsForLeaseExpiryEvenIfItMissedQuorumView(t *testing.T) {
 	l := NewLease(time.Second, -time.Hour)
 	l.Install(0, false, false)

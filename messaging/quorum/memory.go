@@ -11,17 +11,17 @@ type Memory struct {
 	// The Rule field is the latest rule that this node knows to be in effect. The Next field is a
 	// rule that has been proposed to replace it, and that may already be in effect on other nodes.
 	Rule, Next Rule
-	// The Informed flag is true if the node's knowledge of the quorum rules can be trusted. It is false after a
-	// restart, because the node has forgotten any rule that it confirmed earlier. It becomes true when the node next
-	// confirms a rule and sees that rule take effect.
+	// The Informed flag is true if the node's knowledge of the quorum rules can be trusted. The flag is false
+	// after a restart, because the node has forgotten any rule that it confirmed earlier. The flag becomes true
+	// once the node has confirmed a new rule and has seen that rule take effect.
 	Informed bool
 	// Target is the value to which the expected votes are being lowered, or 0 if they are not being
 	// lowered.
 	Target uint32
 	// The Full field is the total number of votes in the cluster, including those of absent nodes.
 	Full uint32
-	// The Mixed flag marks a rolling upgrade. It is true if, when this node last had quorum, some member ran a
-	// Quorate release that predates [Rule].
+	// The Mixed flag marks a rolling upgrade. It describes the last ring in which this node had quorum, and is
+	// true if a member of that ring ran a Quorate release that predates [Rule].
 	Mixed bool
 }
 
@@ -37,8 +37,9 @@ func (in Info) isInformed() bool {
 // adoptLatestView copies the expected votes and the wait_for_all state from the member that was
 // quorate most recently. All members reach the same result.
 //
-// A member's own claim to be quorate is not enough, because the claim may be stale. For example, a node that was
-// paused still considers itself quorate after the other nodes have formed a ring without it.
+// The method does not simply pick a member that claims to be quorate, because such a claim can be stale. For
+// example, a node that was paused still considers itself quorate after the other nodes have formed a ring without
+// it.
 func (c *Core) adoptLatestView(latest Info) {
 	waits, expected := true, latest.Expected
 	c.target = 0
@@ -82,8 +83,8 @@ func (c *Core) latestQuorateInfo() (out Info) {
 }
 
 // adoptLatestRules brings this node's quorum rules up to date after a membership change. Each member has announced
-// its current rule and any pending proposal, and this node takes the newest of each. The argument is the announcement
-// of the member that had quorum most recently.
+// its current rule and its pending proposal, if any. This node adopts the newest rule and the newest proposal. The
+// argument is the [Info] of the member that had quorum most recently.
 func (c *Core) adoptLatestRules(latest Info) {
 	c.round, c.olderTie = round{}, 0
 	if !c.usesRules() {
@@ -110,9 +111,11 @@ func (c *Core) adoptLatestRules(latest Info) {
 	}
 }
 
-// restrictVoters creates the first quorum rule if a quorate partition expects fewer votes than some member's nodelist has.
-// That happens when a node restarts with a longer nodelist before a reload. Without a rule, that node and the added nodes
-// could reach the lower quorum, and so could the other members.
+// restrictVoters creates the cluster's first quorum [Rule], which limits the nodes that may vote. It does so if
+// this partition is quorate and its expected votes are lower than the total votes in some member's nodelist. This
+// situation arises when nodes are added to the configuration file and a member restarts before the cluster has
+// reloaded the file. Without a rule, two partitions could reach quorum under the old expected votes: the restarted
+// member together with the added nodes, and the remaining members.
 func (c *Core) restrictVoters() {
 	expected := c.nodes[c.cfg.Self].info.Expected
 	if !c.quorate || !c.usesRules() || c.rule.exists() || expected >= c.highestFullVotes() {

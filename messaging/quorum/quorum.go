@@ -40,9 +40,10 @@ type Core struct {
 	target     uint32
 	mixed      bool
 
-	// olderTie is the tie breaker that was chosen by nodes that have not been upgraded yet. It is tracked separately
-	// because older Quorate releases do not record their choice in a [Rule]. The value comes from the most recent
-	// quorate ring, and is 0 if all nodes of that ring were upgraded. It is cleared once the current ring has quorum.
+	// olderTie is the tie breaker that was chosen by members that run an older Quorate release. It is tracked
+	// separately because those releases do not record their choice in a [Rule]. The value comes from the most
+	// recent quorate ring, and is 0 if no member of that ring ran an older release. The field is reset to 0 once
+	// the current ring has quorum.
 	olderTie messaging.NodeID
 
 	accepted bool // this partition satisfies the quorum rules, or an administrator has overridden them
@@ -161,17 +162,18 @@ func (c *Core) countNewMembership() []Action {
 	c.adoptLatestView(latest)
 	c.adoptLatestRules(latest)
 	// With last_man_standing or allow_downscale, ignore the votes of members that have just restarted. Before its
-	// restart, such a member may have helped another partition to lower the expected votes. That partition can stay
-	// quorate without the member, so counting the member here could create a second quorum.
+	// restart, such a member might have helped another partition to lower the expected votes. The other partition
+	// can then stay quorate without the member, so counting the member's votes here could make two partitions
+	// quorate.
 	//
 	// This precaution applies only with wait_for_all. Without that option, a majority of freshly started nodes must
 	// be able to reach quorum.
 	c.accepted = c.isAccepted(c.canShrink() && c.cfg.WaitForAll)
 	out := c.recalculate(nil)
 	c.restrictVoters()
-	// With wait_for_all, a node that loses quorum must wait for all nodes again. Make an exception if the quorum
-	// device has already made other members of this ring quorate. This node then only has to wait for the device's
-	// vote to reach it too.
+	// With wait_for_all, a node that loses quorum must wait for all nodes again. Make an exception if other
+	// members of this ring are already quorate because they have the quorum device's vote. This node then only has
+	// to wait until it gets the device's vote too.
 	c.wfa = c.cfg.WaitForAll && !c.quorate && (c.wfa || !c.accepted || c.orderedTotal() < c.quorum)
 	if c.quorate {
 		c.base = max(c.base, latest.Base)
@@ -196,8 +198,9 @@ func (c *Core) storeInfo(id messaging.NodeID, in Info) {
 	}
 }
 
-// Update applies the votes, device flags and device terms that a member has announced while the membership stayed the
-// same. All members must call it at the same point in the message order.
+// Update applies an [Info] that a member has announced without a membership change. It updates that member's
+// votes, its device flags and the description of its quorum device. All members must call Update at the same point
+// in the message order.
 func (c *Core) Update(from messaging.NodeID, in Info) []Action {
 	n := c.nodes[from]
 	if n == nil || !slices.Contains(c.members, from) {
@@ -209,10 +212,10 @@ func (c *Core) Update(from messaging.NodeID, in Info) []Action {
 	c.compareDevices([]messaging.NodeID{from})
 	out := c.saveAgreedDevice(nil)
 	if in.Memory != nil && c.usesRules() && !c.rule.exists() {
-		// The sender has a quorum rule and this node has none, so copy the rule. This happens when the sender reloads
-		// its configuration later than the others, and saves its old votes as a rule. The outdated rule must then be
-		// replaced. Only the member with the lowest ID can propose that (see proposeIfNeeded), so it needs to learn
-		// of the rule.
+		// This node has no quorum rule, so copy the sender's rule. The sender can have a rule if it reloaded its
+		// configuration later than the other members, because the reload saves the sender's old votes as a rule.
+		// That rule is outdated and must be replaced. Only the member with the lowest ID can propose a replacement
+		// (see proposeIfNeeded), so that member needs a copy of the rule.
 		c.rule = in.Memory.Rule
 	}
 	if c.settling && c.shouldRestoreExpected() {
@@ -222,9 +225,9 @@ func (c *Core) Update(from messaging.NodeID, in Info) []Action {
 	return c.recalculate(out)
 }
 
-// shouldRestoreExpected reports whether to reset the expected votes to the configured value after a reload. An
-// administrator may have given a node extra votes at run time, which also raised the expected votes. Once the reload
-// has removed the extra votes, the higher value is no longer needed.
+// shouldRestoreExpected reports whether to reset the expected votes to the configured value after a reload. The
+// reset is needed if an administrator gave a node extra votes at run time, because doing so also raised the
+// expected votes. The reload removes the extra votes, so the expected votes can return to the configured value.
 func (c *Core) shouldRestoreExpected() bool {
 	votes, _ := c.nodeVotes()
 	if c.device&FlagDeviceRegistered != 0 {
@@ -233,8 +236,8 @@ func (c *Core) shouldRestoreExpected() bool {
 	return votes <= c.cfg.ExpectedVotes && c.nodes[c.cfg.Self].info.Expected > c.cfg.ExpectedVotes
 }
 
-// CancelWaitForAll stops wait_for_all from withholding quorum. It also ends the wait for absent nodes to confirm a change
-// of the quorum device.
+// CancelWaitForAll stops wait_for_all from withholding quorum. If the quorum device was changed, this node also
+// stops waiting for absent nodes to confirm that they use the new device.
 func (c *Core) CancelWaitForAll() []Action {
 	c.wfa = false
 	c.confirmAbsentNodes()
@@ -292,9 +295,10 @@ func (c *Core) setDevice(f Flags) []Action {
 	gained := f&^c.device&FlagDeviceCast != 0
 	c.device = f
 	if c.between && gained {
-		// Do not recalculate quorum yet. The device has voted for the new ring, but the member list still describes
-		// the old ring. For example, an isolated node rejoins the cluster, and the device votes for the merged ring.
-		// Counting that vote now could make the node's old one-node ring appear quorate.
+		// Do not recalculate quorum yet. The device has voted for the new ring, but the member list still
+		// describes the old ring. Suppose that an isolated node rejoins the cluster, and that the device votes for
+		// the merged ring. Counting that vote at this point could make the node's old one-node ring appear
+		// quorate.
 		return []Action{&Tell{}}
 	}
 	return c.recalculate([]Action{&Tell{}})
@@ -324,9 +328,9 @@ func (c *Core) Hopeless(members []messaging.NodeID) bool {
 	return 2*(c.votesOf(members)+c.cfg.Device.Votes) < c.expected
 }
 
-// votesOf sums the votes of the given nodes. For a node that has never been a member, it uses the
-// votes in the nodelist. If there is no nodelist, it assumes that such a node has as many votes as
-// the local node, and at least one.
+// votesOf sums the votes of the given nodes. If one of these nodes has never been a member, its votes are taken
+// from the nodelist. If the nodelist does not have that node, it is assumed to have as many votes as the local
+// node, but at least one vote.
 func (c *Core) votesOf(members []messaging.NodeID) (votes uint32) {
 	for _, id := range members {
 		if n := c.nodes[id]; n != nil {

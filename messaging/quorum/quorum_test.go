@@ -31,7 +31,8 @@ func (b *testCluster) installView(ids []messaging.NodeID) map[messaging.NodeID][
 	return b.finishRounds(ids, b.synchronize(ids, ids))
 }
 
-// synchronize forms a ring, and delivers its sync messages to the given receivers.
+// synchronize forms a ring of the nodes in ids. Only the nodes in receivers get the members' announcements and
+// count the new ring's votes.
 func (b *testCluster) synchronize(ids, receivers []messaging.NodeID) map[messaging.NodeID][]Action {
 	infos, seq := map[messaging.NodeID]Info{}, uint64(0)
 	for _, id := range ids {
@@ -421,8 +422,9 @@ func checkPartitions(t *rapid.T, b *testCluster, cfg Config, parts [][]messaging
 	}
 }
 
-// Node 2 was alone and has just joined a larger ring, whose other members have not announced their
-// votes yet. The quorum device's vote for the new ring must not make node 2 quorate on its own.
+// This test checks that the quorum device's vote for a new ring is not counted for the old ring. Node 2 is alone,
+// and then joins a larger ring. The device votes for the larger ring before the other members have announced their
+// votes. The device's vote must not make node 2 quorate until those announcements arrive.
 func TestDeviceVoteForNewRingDoesNotMakeOldRingQuorate(t *testing.T) {
 	core, err := New(Config{Self: 2, Votes: 1, ExpectedVotes: 7, Device: Device{Name: "Qdevice", Votes: 3}})
 	if err != nil {
@@ -451,9 +453,10 @@ func TestDeviceVoteForNewRingDoesNotMakeOldRingQuorate(t *testing.T) {
 	}
 }
 
-// If the quorum device grants its vote and withdraws it again during a ring change, the node must not announce that
-// vote to the new ring. This can happen when the announcement is delayed, for example until another node's lease has
-// expired.
+// This test checks that a node does not announce a vote that the quorum device has already withdrawn. During one
+// ring change, the device grants its vote and then withdraws it. Both can happen before the node makes its
+// announcement to the new ring, because the announcement can be delayed, for example until another node's lease
+// has expired.
 func TestRingChangeUsesLatestDeviceVote(t *testing.T) {
 	core, err := New(Config{Self: 1, Votes: 1, ExpectedVotes: 3, Device: Device{Name: "Qdevice", Votes: 1}})
 	if err != nil {

@@ -11,8 +11,8 @@ import (
 
 // Errors returned for administrators' requests.
 var (
-	// ErrVotes means that a request to change the votes or the expected votes was rejected. The
-	// number is out of range, is lower than the votes that are present, or would make the partition
+	// ErrVotes means that a request to change a node's votes or the expected votes was rejected. The requested
+	// number is out of range, is lower than the total votes of the current members, or would make the partition
 	// lose quorum.
 	ErrVotes = fmt.Errorf("%w: votes out of range", messaging.ErrInvalid)
 )
@@ -33,8 +33,8 @@ func (c *Core) CheckExpected(v uint32) error {
 	return nil
 }
 
-// SetExpected changes the expected votes. Lowering them also ends the wait for absent nodes to confirm a change of the
-// quorum device. All members must call it at the same point in the message order.
+// SetExpected changes the expected votes. If it lowers them, this node also stops waiting for absent nodes to
+// confirm a change of the quorum device. All members must call SetExpected at the same point in the message order.
 func (c *Core) SetExpected(v uint32) []Action {
 	if v == 0 || v > MaxVotes {
 		return nil
@@ -45,9 +45,10 @@ func (c *Core) SetExpected(v uint32) []Action {
 	return c.saveAgreedDevice(c.setExpected(nil, v))
 }
 
-// setExpected applies the expected votes that an administrator has chosen. By lowering the value, or setting it to
-// the number of votes present, the administrator asserts that the absent nodes are down. In that case, this partition
-// is exempt from the usual check against a second quorate partition (see [Rule]).
+// setExpected applies the expected votes that an administrator has chosen. If the new value is lower than the old
+// one, or equals the total votes of the current members, the request counts as the administrator's assertion that
+// the absent nodes are down. This partition is then exempt from the quorum [Rule], which normally prevents a
+// second quorate partition.
 func (c *Core) setExpected(out []Action, v uint32) []Action {
 	before := c.nodes[c.cfg.Self].info.Expected
 	c.cfg.ExpectedVotes, c.barrier, c.target = v, v, 0
@@ -106,8 +107,9 @@ func (c *Core) SetVotes(id messaging.NodeID, votes uint32) []Action {
 // votes, the quorum device and two_node. A change of two_node also changes the wait_for_all setting
 // that two_node implies. All members must call Reconfigure at the same point in the message order.
 //
-// Reconfigure also resets each node's votes to the configured value, which undoes any [Core.SetVotes] call. If such a
-// call raised the expected votes, they are reset too, once the members have announced their new votes.
+// Reconfigure also resets each node's votes to the configured value, which undoes any [Core.SetVotes] call. If
+// such a call raised the expected votes, the expected votes are reset too. That second reset happens once the
+// members have announced their new votes.
 func (c *Core) Reconfigure(cfg Config) []Action {
 	cfg, _ = cfg.Normalize()
 	if cfg.validate() != nil || cfg.ExpectedVotes == 0 {
@@ -121,9 +123,9 @@ func (c *Core) Reconfigure(cfg Config) []Action {
 		c.cfg.TwoNode = cfg.TwoNode
 	}
 	c.reloadDevice(cfg)
-	// A reload can turn last_man_standing off, for example by giving a node two votes. Apply that change at once. The
-	// option is safe only with the wait_for_all setting that it implies, and a node that restarts with the new
-	// configuration would no longer have that setting.
+	// A reload can turn last_man_standing off, for example by giving a node two votes. Apply that change at once,
+	// because keeping the option would be unsafe. The option implies wait_for_all and is safe only together with
+	// it, but a node that restarts with the new configuration would run without wait_for_all.
 	c.cfg.LastManStanding = c.cfg.LastManStanding && cfg.LastManStanding
 	// A reload can turn auto_tie_breaker on. For example, [Config.Normalize] may have disabled the option because the
 	// total number of votes was odd, and a new node now makes the total even.
@@ -132,7 +134,9 @@ func (c *Core) Reconfigure(cfg Config) []Action {
 	c.accepted = c.accepted || !c.usesRules()
 	c.applyNodeVotes(cfg)
 	self := c.nodes[c.cfg.Self]
-	// A node that has restarted since the file was edited has the new value already, but uses that of the other members.
+	// Do not compare only the configured values. If this node restarted after the configuration file was edited,
+	// it has already read the new expected votes, but it still uses the old value that it adopted from the other
+	// members.
 	changed := c.cfg.ExpectedVotes != cfg.ExpectedVotes || self.info.Expected < cfg.ExpectedVotes && !c.canShrink()
 	c.cfg.Votes, self.info.Votes = cfg.Votes, cfg.Votes
 	c.settling = true
@@ -148,10 +152,12 @@ func (c *Core) Reconfigure(cfg Config) []Action {
 // on both nodes.
 //
 // A node that misses the reload keeps counting with the old votes, which could lead to two quorate partitions. To
-// prevent that, the method saves the old votes in a [Rule]. Until all members have confirmed the change, a new ring
-// needs quorum under both the old and the new votes. So does the current ring, if it had no quorum before the reload.
+// prevent that, the method saves the old votes in a [Rule]. Until all members have confirmed the change, any new
+// ring needs quorum under both the old and the new votes. The same condition applies to the current ring if it had
+// no quorum before the reload.
 //
-// Added nodes need the same care. Otherwise they could form a quorum with a minority that alone has applied the reload.
+// The method also saves the old votes if the reload adds nodes. Otherwise, if only a minority of the members
+// applied the reload, that minority could reach quorum together with the added nodes.
 func (c *Core) applyNodeVotes(cfg Config) {
 	if c.usesRules() && len(c.rule.Voters) == 0 && (cfg.ChangesVotesOf(c.cfg) || c.quorate && cfg.addsNodesTo(c.cfg)) {
 		c.rule.Voters = c.withMemberVotes(c.cfg.NodeVotes)

@@ -16,9 +16,10 @@ import (
 // members. Instead, one member of a quorate partition proposes the new rule. Every member records the proposal and
 // confirms it. A node puts the new rule into effect once it has seen all confirmations.
 //
-// Nodes that missed a rule change cannot form a second quorum under the old rule. The partition that made the change
-// had quorum under that rule, and any two quorums overlap. A second quorum would therefore include a node that
-// recorded the new rule, and that node makes its partition obey the new rule too.
+// Nodes that missed a rule change cannot form a second quorate partition under the old rule. The partition that
+// made the change had quorum under the old rule, and any two quorums under one rule have a node in common. A
+// second quorate partition would therefore include a node that recorded the new rule. That node would announce the
+// new rule, and its partition would have to satisfy the new rule too.
 type round struct {
 	step        uint32             // how many proposals this node has made
 	proposing   bool               // this node's last proposal has not taken effect yet
@@ -41,9 +42,9 @@ func (c *Core) proposeIfNeeded(out []Action) []Action {
 	if p := c.participants(); len(p) == 0 || p[0] != c.cfg.Self {
 		return out
 	}
-	// If a ring change interrupted an earlier proposal, propose the same rule again first, as in Paxos. That rule
-	// must not be forgotten, because absent nodes may already be using it. A different proposal would overwrite it,
-	// since each node stores only one.
+	// If a ring change interrupted an earlier proposal, first propose the interrupted rule again, as in Paxos. The
+	// interrupted rule must not be forgotten, because absent nodes might already be using it. Proposing a
+	// different rule would overwrite it, because each node stores only one proposal.
 	r := c.next
 	if !r.exists() {
 		r = c.wantedRule()
@@ -82,9 +83,10 @@ func (c *Core) wantedVoters(expected uint32) map[messaging.NodeID]uint32 {
 	case len(c.cfg.NodeVotes) > 0 && sumOf(listed) <= uint64(expected):
 		return listed
 	case expected < c.rule.Expected || present >= expected:
-		// When the expected votes are lowered, the absent nodes must lose their votes. For example, nodes 1, 2 and 3
-		// lower the expected votes from four to three while node 4 is absent. The cluster then splits into {1, 2} and
-		// {3, 4}. If node 4's vote counted, both halves would have two of three votes and be quorate.
+		// When the expected votes are lowered, the absent nodes must lose their votes. Suppose that nodes 1, 2 and
+		// 3 lower the expected votes from four to three while node 4 is absent, and that the cluster then splits
+		// into {1, 2} and {3, 4}. If node 4's vote counted, each half would have two of three votes and would be
+		// quorate.
 		return c.withMemberVotes(nil)
 	case len(c.rule.Voters) == 0:
 		return nil
@@ -96,9 +98,10 @@ func (c *Core) wantedVoters(expected uint32) map[messaging.NodeID]uint32 {
 	return c.withMemberVotes(nil)
 }
 
-// mayReplaceVoter reports whether a member that is not a voter may replace an absent voter. Older releases do not read
-// the [Rule], so [Info.Base] must announce the replacement. They count a member as a voter as soon as it has been
-// quorate, so Base must change before the new rule is confirmed.
+// mayReplaceVoter reports whether the next quorum [Rule] might replace an absent voter with a member that is not a
+// voter yet. If so, the caller must announce the replacement in [Info.Base], because older Quorate releases do not
+// read the Rule. Those releases treat a member as a voter as soon as the member has been in a quorate ring. Base
+// must therefore change immediately, without waiting for the new rule to be confirmed.
 func (c *Core) mayReplaceVoter() bool {
 	isNew := func(id messaging.NodeID) bool {
 		_, isVoter := c.rule.Voters[id]
@@ -163,9 +166,9 @@ func (c *Core) Confirmed(from messaging.NodeID, id RuleID) []Action {
 	return c.recalculate(nil)
 }
 
-// The Left method implements allow_downscale for nodes that have shut down cleanly. If this partition is quorate, the
-// method schedules their votes to be subtracted from the expected votes. The subtraction happens only after the
-// remaining nodes have formed a ring that is quorate under the old expected votes.
+// The Left method implements allow_downscale for nodes that have shut down cleanly. If this partition is quorate,
+// the method arranges to subtract the votes of those nodes from the expected votes. The subtraction happens later,
+// once the remaining nodes have formed a ring that is quorate under the old expected votes.
 func (c *Core) Left(ids []messaging.NodeID) []Action {
 	if !c.cfg.AllowDownscale || !c.quorate {
 		return nil
@@ -186,8 +189,8 @@ func (c *Core) Left(ids []messaging.NodeID) []Action {
 	return nil
 }
 
-// WindowExpired ends the last_man_standing window and starts lowering the expected votes to the
-// current members' total. All members must call it at the same point in the message order.
+// WindowExpired ends the last_man_standing window. It starts the process that lowers the expected votes to the
+// total votes of the current members. All members must call WindowExpired at the same point in the message order.
 func (c *Core) WindowExpired() []Action {
 	c.window = false
 	if !c.quorate || !c.cfg.LastManStanding {

@@ -165,8 +165,9 @@ func runInterrupted(t *testing.T, cfg Config, seed uint64) {
 	}
 }
 
-// An administrator lowers the expected votes while nodes 4 and 5 are absent. Node 3 misses that
-// request and then joins nodes 4 and 5. Only one of the two partitions may be quorate.
+// This test checks that only one partition is quorate if a node misses a change of the expected votes. While nodes
+// 4 and 5 are absent, an administrator lowers the expected votes from five to three. Nodes 1 and 2 apply the
+// request, but node 3 misses it. The cluster then splits into {1, 2} and {3, 4, 5}.
 func TestNoSplitBrainIfNodeMissesChangeOfExpectedVotes(t *testing.T) {
 	b := newTestCluster()
 	b.start(t, Config{Votes: 1, ExpectedVotes: 5}, 1, 2, 3, 4, 5)
@@ -177,9 +178,10 @@ func TestNoSplitBrainIfNodeMissesChangeOfExpectedVotes(t *testing.T) {
 	}
 }
 
-// A tie breaker must not give quorum to a second partition after it restarts. Here, node 1 breaks a tie in favor of
-// its own partition, which then lowers the expected votes and no longer needs node 1. Node 1 restarts and joins the
-// losing side, nodes 3 and 5. That side must stay inquorate.
+// This test checks that a tie breaker node cannot give quorum to a second partition after the node restarts. Node
+// 1, the tie breaker, decides a tie in favor of {1, 2, 6}. That partition then lowers the expected votes, so nodes
+// 2 and 6 are quorate even without node 1. Node 1 restarts and joins nodes 3 and 5, which lost the tie. The
+// partition {1, 3, 5} must not become quorate.
 func TestRestartedNodeCannotBreakTie(t *testing.T) {
 	b, all := newTestCluster(), nodeIDs{1, 2, 3, 4, 5, 6}
 	cfg := Config{Votes: 1, ExpectedVotes: 6, LastManStanding: true, WaitForAll: true, AutoTieBreaker: true}
@@ -194,8 +196,9 @@ func TestRestartedNodeCannotBreakTie(t *testing.T) {
 	}
 }
 
-// With last_man_standing, the votes of restarted nodes do not count toward quorum. An
-// administrator's request can make such nodes quorate anyway.
+// This test checks that an administrator can give quorum to nodes that have just started. With last_man_standing,
+// the votes of such nodes normally do not count toward quorum. Canceling wait_for_all or setting the expected
+// votes must make the nodes quorate anyway.
 func TestAdministratorCanMakeRestartedNodesQuorate(t *testing.T) {
 	for name, request := range map[string]func(*Core) []Action{
 		"cancel wait_for_all": (*Core).CancelWaitForAll,
@@ -213,8 +216,9 @@ func TestAdministratorCanMakeRestartedNodesQuorate(t *testing.T) {
 	}
 }
 
-// While node 2 is down for an upgrade, node 1 lowers the expected votes to one. Node 2 must accept that change when
-// it returns, even though node 1 runs an older release that does not record the change in a quorum [Rule].
+// This test checks that an upgraded node accepts expected votes that a node with an older Quorate release has
+// lowered. While node 2 is down for the upgrade, node 1 lowers the expected votes to one. Node 1's release does
+// not record the change in a quorum [Rule]. Node 2 must nevertheless accept the change when it rejoins.
 func TestUpgradedNodeAcceptsExpectedVotesLoweredByOlderRelease(t *testing.T) {
 	b := newTestCluster()
 	b.start(t, Config{Votes: 1, ExpectedVotes: 4, LastManStanding: true, WaitForAll: true, AutoTieBreaker: true}, 2)
@@ -231,8 +235,10 @@ func TestUpgradedNodeAcceptsExpectedVotesLoweredByOlderRelease(t *testing.T) {
 	}
 }
 
-// Node 4 takes the place of node 3 as a voter. Release 70c3bf3 counts every node that has been quorate since the ring
-// that Base names. If node 3 ran that release, it must not count its own vote when it meets node 4.
+// This test checks that [Info.Base] advances when one node replaces another as a voter. Nodes 1, 2 and 3 lower the
+// expected votes to three, and then node 4 takes the place of node 3. Older Quorate releases (such as 70c3bf3)
+// treat a node as a voter if its Epoch is at least Base. The Base that node 4 announces must therefore exceed node
+// 3's Epoch. Otherwise, if node 3 ran such a release, it would count its own vote in a ring with node 4.
 func TestReplacedVoterIsExcludedForOlderReleases(t *testing.T) {
 	b := newTestCluster()
 	all, first, second := nodeIDs{1, 2, 3, 4}, nodeIDs{1, 2, 3}, nodeIDs{1, 2, 4}

@@ -54,17 +54,19 @@ func newerRule(a, b Rule) Rule {
 	return a
 }
 
-// usesRules reports whether partitions must satisfy a [Rule] to be quorate. Rules are not used with a quorum device
-// or two_node. A rule demands a majority of the nodes' votes, and the purpose of those options is to allow quorum
-// without one.
+// usesRules reports whether partitions must satisfy a [Rule] to be quorate. Rules are not used with a quorum
+// device or with two_node. A rule demands a majority of the nodes' votes, whereas those two options exist to allow
+// quorum without such a majority.
 func (c *Core) usesRules() bool { return !c.cfg.Off && !c.cfg.TwoNode && c.cfg.Device.Name == "" }
 
-// canShrink reports whether an option lowers the expected votes automatically.
+// canShrink reports whether last_man_standing or allow_downscale is enabled. Both options lower the expected votes
+// automatically.
 func (c *Core) canShrink() bool { return c.cfg.LastManStanding || c.cfg.AllowDownscale }
 
-// needsRule reports whether the cluster needs a [Rule] from the start, because auto_tie_breaker, last_man_standing or
-// allow_downscale is enabled. Other clusters create their first rule only when an administrator lowers the expected
-// votes, a reload adds a node or changes a node's votes, or a node starts with a longer nodelist.
+// needsRule reports whether the cluster needs a [Rule] from the start, because auto_tie_breaker, last_man_standing
+// or allow_downscale is enabled. Any other cluster creates its first rule only when one of these events occurs: an
+// administrator lowers the expected votes; a reload adds a node or changes a node's votes; or a node starts with a
+// longer nodelist than the other members have.
 func (c *Core) needsRule() bool { return c.cfg.AutoTieBreaker || c.canShrink() }
 
 // isAccepted reports whether this partition has enough votes under the current quorum [Rule]. If a new rule has been
@@ -86,9 +88,9 @@ func (c *Core) isAccepted(informedOnly bool) bool {
 // The satisfies method reports whether the current members have enough votes under a quorum rule. They need either a
 // majority of the rule's expected votes, or exactly half of them plus the tie breaker node.
 //
-// A freshly restarted node may have agreed to a newer rule and then forgotten it (see Memory.Informed). Its votes are
-// therefore always ignored in an even split. If informedOnly is true, they are also ignored when checking for a
-// majority.
+// A freshly restarted node might have agreed to a newer rule and then forgotten it (see Memory.Informed). The
+// votes of such a node therefore never count toward exactly half of the votes. If informedOnly is true, they do
+// not count toward a majority either.
 func (c *Core) satisfies(r Rule, informedOnly bool) bool {
 	if !r.exists() {
 		return true
@@ -158,15 +160,16 @@ func (c *Core) hasTieBreaker(r Rule) bool {
 // when it halves an odd number of votes, so a minority can count as half. Second, each corosync node uses the tie
 // breaker that it remembers, which may be outdated.
 //
-// For example, node 1 is the tie breaker of a four-node corosync cluster and becomes isolated. The other three nodes
-// choose node 2 as their new tie breaker, but node 1 does not know that. If the cluster then splits into {1, 4} and
-// {2, 3}, each half believes that it has the tie breaker.
+// As an example of the second problem, suppose that node 1 is the tie breaker of a four-node corosync cluster and
+// becomes isolated. The other three nodes choose node 2 as their new tie breaker, but node 1 does not know that.
+// If the cluster then splits into {1, 4} and {2, 3}, each half believes that it has the tie breaker.
 func (c *Core) winsTie(total uint32) bool {
 	return c.hasTieBreaker(c.rule) && 2*total == c.nodes[c.cfg.Self].info.Expected
 }
 
-// tieBreaker chooses the tie breaker among the members: the first listed node that is
-// present, or the lowest or highest node if there is no list.
+// tieBreaker chooses the tie breaker among the members. If Config.TieBreakers is not empty, the result is the
+// first listed node that is a member, or 0 if there is none. Otherwise the result is the member with the lowest
+// ID, or with the highest ID if Config.TieHighest is set.
 func (c *Core) tieBreaker() messaging.NodeID {
 	for _, id := range c.cfg.TieBreakers {
 		if slices.Contains(c.members, id) {

@@ -9,9 +9,9 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// A reload adds nodes 5 and 6 to a cluster of four, and node 1 fails before the new nodes start.
-// Once they have started, the five running nodes must be quorate. The subtest "fault" uses
-// auto_tie_breaker, and the subtest "control" does not.
+// This test checks that nodes that a reload has added count toward quorum. A reload adds nodes 5 and 6 to a
+// four-node cluster. Node 1 fails, and then nodes 5 and 6 start. The five running nodes must be quorate. The
+// subtest "fault" uses auto_tie_breaker, and the subtest "control" does not.
 func TestNodesAddedByReloadCountTowardQuorum(t *testing.T) {
 	for name, tieBreaker := range map[string]bool{"control": false, "fault": true} {
 		t.Run(name, func(t *testing.T) {
@@ -37,11 +37,13 @@ func TestNodesAddedByReloadCountTowardQuorum(t *testing.T) {
 	}
 }
 
-// During a rolling upgrade, an upgraded node must respect a tie breaker that the older nodes have chosen.
+// This test checks that, during a rolling upgrade, an upgraded node respects the tie breaker that the nodes with
+// the older release have chosen.
 //
-// In this test, only node 4 is upgraded. Node 1, the original tie breaker, is isolated, so nodes 2 and 3 choose node
-// 2 instead. Before node 4 can record that choice in a quorum rule, the cluster splits into {1, 4} and {2, 3}. Only
-// {2, 3} may be quorate.
+// Only node 4 is upgraded. Node 1, the original tie breaker, is isolated, so nodes 2 and 3 choose node 2 as the
+// new tie breaker. The cluster then splits into {1, 4} and {2, 3}, and {1, 4} must not be quorate. In the subtest
+// "fault", the split happens before node 4 has recorded the new tie breaker in a quorum rule. In the subtest
+// "control", it happens afterwards.
 func TestUpgradedNodeIgnoresOutdatedTieBreaker(t *testing.T) {
 	for name, interrupted := range map[string]bool{"control": false, "fault": true} {
 		t.Run(name, func(t *testing.T) {
@@ -71,8 +73,8 @@ func TestUpgradedNodeIgnoresOutdatedTieBreaker(t *testing.T) {
 	}
 }
 
-// The weighted function returns one node's configuration for a cluster with the given votes. The
-// first number is the votes of node 1, the second is those of node 2, and so on.
+// The weighted function returns the configuration of one node in a cluster whose nodes can have different numbers
+// of votes. The votes parameter lists the votes of node 1, node 2 and so on.
 func weighted(self messaging.NodeID, votes ...uint32) Config {
 	cfg := Config{Self: self, Votes: votes[self-1], NodeVotes: map[messaging.NodeID]uint32{}}
 	for i, v := range votes {
@@ -82,9 +84,10 @@ func weighted(self messaging.NodeID, votes ...uint32) Config {
 	return cfg
 }
 
-// A network split during a reload must leave at most one partition quorate. The reload moves two votes from node 3 to
-// node 1. The test isolates node 3 at each stage in turn: before the reload, before the new quorum rule is proposed,
-// and before each of the three nodes confirms the rule.
+// This test checks that a network split during a reload leaves at most one partition quorate. The reload moves two
+// votes from node 3 to node 1. Each run of the test isolates node 3 at a different stage: before the reload,
+// before the new quorum rule is proposed, before one of the three confirmations of the rule, or after the last
+// confirmation.
 func TestReloadOfVotesNeverLeavesTwoQuorums(t *testing.T) {
 	const messages = 5
 	for received := range messages + 1 {
@@ -108,8 +111,9 @@ func TestReloadOfVotesNeverLeavesTwoQuorums(t *testing.T) {
 	}
 }
 
-// A node that reloads its configuration later than the other nodes must end up counting votes as they do. Here, node
-// 3 starts with outdated votes in its nodelist. After its reload, its quorum rule must contain the new votes.
+// This test checks that a node that reloads its configuration later than the other nodes ends up counting votes in
+// the same way as they do. Node 3 starts with outdated votes in its nodelist. After node 3 has reloaded, its
+// quorum rule must contain the new votes.
 func TestLateReloadReplacesOldVotesInQuorumRule(t *testing.T) {
 	b := newTestCluster()
 	b.start(t, weighted(1, 3, 1, 1), 1)
@@ -122,7 +126,8 @@ func TestLateReloadReplacesOldVotesInQuorumRule(t *testing.T) {
 	}
 }
 
-// A reload adds nodes 5 and 6 to the nodelist. Their votes count as soon as they start.
+// This test checks that nodes that a reload has added to the nodelist count toward quorum as soon as they start. A
+// reload adds nodes 5 and 6 to a four-node cluster. The partition {3, 4, 5, 6} must then be quorate.
 func TestNodesAddedToNodelistCountTowardQuorum(t *testing.T) {
 	b, first := newTestCluster(), nodeIDs{1, 2, 3, 4}
 	config := func(id messaging.NodeID, count int) Config {

@@ -9,8 +9,9 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// A member that fails to announce its votes after a ring change counts as having none. If the local node's own
-// announcement is missing, the node must still remember its votes for the next ring.
+// This test checks that a member counts as having no votes if it fails to announce its votes after a ring change.
+// If the missing announcement is the local node's own, the local node must still remember its votes, so that it
+// can announce them to the next ring.
 func TestMemberThatAnnouncedNothingHasNoVotes(t *testing.T) {
 	ids := []messaging.NodeID{1, 2}
 	c, err := New(Config{Self: 1, Votes: 1, ExpectedVotes: 3})
@@ -32,8 +33,8 @@ func TestMemberThatAnnouncedNothingHasNoVotes(t *testing.T) {
 	}
 }
 
-// The expected votes must be able to rise above MaxVotes. In this test, two nodes have MaxVotes each, and neither may
-// be quorate after a split. If the expected votes were capped at MaxVotes, both would be quorate.
+// This test checks that the expected votes can rise above MaxVotes. Two nodes have MaxVotes each, so neither node
+// may be quorate after a split. If the expected votes were capped at MaxVotes, both nodes would be quorate.
 func TestLargeVoteCountsCannotCauseSplitBrain(t *testing.T) {
 	b := newTestCluster()
 	for id := messaging.NodeID(1); id <= 2; id++ {

@@ -23,6 +23,6 @@
 // returns a specific error if the file is not a recording or is truncated or corrupt. A
 // file contains client messages in plaintext, so protect it like a core dump.
 //
-// The package knows nothing about particular cores. Subpackage tape records and replays
-// those of the messaging layer.
+// The package knows nothing about particular cores. Subpackage tape records and replays the cores of the messaging
+// layer.
 package recorder

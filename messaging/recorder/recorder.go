@@ -68,11 +68,11 @@ func New(size int) *Recorder {
 	return &Recorder{size: max(size, MinSegment)}
 }
 
-// These constants let a segment grow beyond the configured size if its state snapshot is large, for
-// example because queues are full. Without the growth, segments would fill quickly, and each new
-// segment would copy the large state again. A segment may grow to snapshotFactor times the size of
-// its snapshot, but to no more than maxGrowth times the configured size. That limit keeps a burst
-// of large messages from staying in memory for hours.
+// These constants let a segment grow beyond the configured size if its state snapshot is large, for example
+// because queues are full. Without the growth, segments would fill quickly, and each new segment would copy the
+// large state again. A segment may grow to snapshotFactor times the size of its snapshot, but to no more than
+// maxGrowth times the configured size. The maxGrowth limit prevents a burst of large messages from staying in
+// memory for hours.
 const (
 	snapshotFactor = 4
 	maxGrowth      = 2
@@ -160,7 +160,7 @@ func (r *Recorder) Span() (from time.Duration, events uint64) {
 	return r.new.at, r.new.count
 }
 
-// A file starts with magic, followed by the format version.
+// A recording file starts with the magic bytes, followed by the format version.
 var (
 	magic   = []byte("QRREC\x00")
 	version = []byte("2\n")

@@ -21,13 +21,13 @@ func state(s string) func([]byte) []byte {
 	return func(b []byte) []byte { return append(b, s...) }
 }
 
-// event returns an encoder for an event with a body.
+// event returns a function for [Recorder.Event] that encodes an event with the given head and body.
 func event(head, body string) func([]byte) ([]byte, []byte) {
 	return func(b []byte) ([]byte, []byte) { return append(b, head...), []byte(body) }
 }
 
-// The most recent events must be kept in order with their times, together with the
-// state before the first of them.
+// This test checks that a recording contains the most recent events, in order and with their times. The recording
+// must also contain the state from just before the oldest of those events.
 func TestRecordingContainsTheNewestEvents(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		r := New(MinSegment)

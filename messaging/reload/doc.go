@@ -23,11 +23,11 @@
 // A round belongs to one ring and is aborted when that ring ends. Its messages carry the ring ID
 // and are ignored on any other ring, so no node commits late.
 //
-// A node can still miss a commit if it is partitioned just as the deciding vote is delivered. No
-// protocol can prevent that. Committed changes are therefore numbered. Whenever nodes form a ring,
-// they exchange the number and the digest of their configuration ([Stamp]). A node with a lower
-// number rereads its file ([Behind]). If the file contains the missed change, the node applies the
-// file. Otherwise the node logs a warning ([Differs]).
+// A node can still miss a commit if it is partitioned just as the last vote is delivered. No protocol can prevent
+// that. Committed changes are therefore numbered. Whenever nodes form a ring, each node announces the number and
+// the digest of its configuration ([Stamp]). A node whose number is lower than another member's rereads its file
+// ([Behind]). If the file contains the missed change, the node applies the file. Otherwise the node logs a warning
+// ([Differs]).
 //
 // The package does not read files or keep time. Its caller does both.
 package reload

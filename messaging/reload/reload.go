@@ -13,7 +13,7 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// Limits on the errors in a vote.
+// Limits on the configuration errors that a node can report in its Vote message.
 const (
 	MaxFaults = 32  // errors per node
 	MaxFault  = 512 // bytes per error
@@ -83,10 +83,10 @@ type Result struct {
 // An Action is one output of the reload state machine.
 type Action interface{ action() }
 
-// A Read action asks the caller to read this node's configuration file and to pass the result to
-// [Core.Read]. The field named Theirs holds the settings of the node that started the reload. That
-// field is empty on the starting node itself. If the two nodes' settings differ, the caller should
-// describe the differences in Result.Faults.
+// A Read action asks the caller to read this node's configuration file and to pass the result to [Core.Read]. The
+// field named Theirs holds the settings of the origin, which is the node that started the reload. Theirs is empty
+// if this node is the origin. If this node's settings differ from the origin's, the caller should describe the
+// differences in Result.Faults.
 type Read struct {
 	Round  Round
 	Theirs []byte
@@ -365,8 +365,8 @@ func (c *Core) Synced(ring messaging.RingID, members []messaging.NodeID, stamps 
 	return nil
 }
 
-// The Catching method reports whether a [Behind] action is still current, that is, whether this node still has to
-// catch up with that action's configuration. If so, the caller must reread the node's configuration file.
+// The Catching method reports whether this node still has to catch up with the configuration that a [Behind]
+// action names. If so, the caller must reread the node's configuration file.
 func (c *Core) Catching(b Behind) bool {
 	return c.catch != nil && c.catch.Number == b.Stamp.Number && bytes.Equal(c.catch.Digest, b.Stamp.Digest)
 }

@@ -211,8 +211,8 @@ func TestReloadScripts(t *testing.T) {
 	})
 }
 
-// After each delivery, all members of a ring must run the same configuration, and no
-// node may stay in a round forever.
+// This test runs random reloads. After each delivered message, all members of a ring must run the same
+// configuration. In addition, every reload attempt must eventually end on every node.
 func TestReloadIsAppliedOnAllMembersOrNone(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		n := rapid.IntRange(1, 5).Draw(t, "nodes")

@@ -11,12 +11,14 @@ import (
 	"github.com/quorate/quorate/internal/procstate"
 )
 
-// killedCheckInterval is how often the processes in the cluster's own groups are checked.
+// killedCheckInterval is how often the server checks whether a client process has been killed. Only the members of
+// the process groups that are reserved for the cluster's own daemons are checked.
 const killedCheckInterval = 3 * time.Second
 
-// closeWhenKilled closes a client's bus once its process has been sent SIGKILL, unless ctx ends first. A process with a
-// thread in uninterruptible sleep keeps its connections open, although it will never run again. The other members of
-// its group would otherwise keep waiting for it.
+// closeWhenKilled waits until a client process has been sent SIGKILL, and then closes that client's bus. It
+// returns early if ctx is done. A killed process never runs again, but its connections stay open as long as one of
+// its threads is in uninterruptible sleep. If the bus were not closed, the other members of the process group
+// would keep waiting for the killed process.
 func closeWhenKilled(ctx context.Context, pid int, bus Bus) {
 	for !procstate.IsKilled(pid) {
 		t := clock.Runtime().NewTimer(killedCheckInterval)

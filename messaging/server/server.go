@@ -134,8 +134,8 @@ func newMemberStream(s grpc.BidiStreamingServer[pb.JoinRequest, pb.JoinResponse]
 	return memberStream{s, ok && ipc.IsDirect(g.ServerStream)}
 }
 
-// A request is read into a pooled buffer. That is safe because Multicast copies the
-// body.
+// A request is a client request whose body is read into a pooled buffer. Reusing the buffer is safe because
+// Multicast copies the body.
 type request struct {
 	wire.Request
 	ipc.Memory

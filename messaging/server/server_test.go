@@ -16,7 +16,7 @@ import (
 	pb "github.com/quorate/quorate/proto/messaging/v1"
 )
 
-// errJoined is returned by a join that reached the bus.
+// errJoined is returned by the fake bus's Join method. It shows that the server permitted the join.
 var errJoined = errors.New("joined")
 
 type bus struct{ Bus }
@@ -36,9 +36,9 @@ func (j joinStream) Recv() (*pb.JoinRequest, error) {
 	return &pb.JoinRequest{Step: &pb.JoinRequest_Join{Join: &pb.Join{Group: j.group}}}, nil
 }
 
-// An application that may use process groups must not be able to join the cluster's own
-// groups. A member of those groups can read the configuration and can stall the other
-// members.
+// This test checks that only an administrator can join the process groups that are reserved for the cluster's own
+// daemons. Permission to use other process groups must not be enough, because a member of a reserved group can
+// read the cluster configuration and can stall the other members.
 func TestReservedGroupsRequireAdministrator(t *testing.T) {
 	for _, administers := range []bool{true, false} {
 		s := &service{open: func(uint32) Bus { return bus{} }, isAdmin: func(context.Context) bool { return administers }}

@@ -35,9 +35,9 @@ func TestRecommendedTokenTimeout(t *testing.T) {
 	}
 }
 
-// Once the recommended token timeout is configured, the same network delays must not
-// produce another recommendation. This must hold even though a longer timeout increases
-// the default hold time, which lengthens each gap.
+// This test checks that following the recommendation for the token timeout does not cause another warning,
+// provided that the network delays stay the same. This is not obvious, because a longer timeout increases the
+// default hold time, and a longer hold time lengthens each gap between tokens.
 func TestTimeoutRecommendationIsStable(t *testing.T) {
 	const rest = 0.8 / 4.2
 	for worst := 667 * ms; worst <= 3000*ms; worst += ms {
@@ -83,8 +83,8 @@ func TestTheLongestGapOfEachHourIsKept(t *testing.T) {
 	}
 }
 
-// The time between two rings normally does not count as a gap. It counts only if the old
-// ring was abandoned because of a late token and all of its members are in the new ring.
+// This test checks when the wait between two rings counts as a gap between tokens. It counts only if the old ring
+// ended with a token timeout and all members of the old ring are also in the new ring.
 func TestTokenTimeoutCountsAsGapIfNoNodeDied(t *testing.T) {
 	for _, tc := range []struct {
 		name      string

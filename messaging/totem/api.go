@@ -21,15 +21,15 @@ type Event interface{ event() }
 // if it has never persisted one. Ring IDs must never be reused. If the saved number was
 // lost, pass a value that only increases, such as the Unix time shifted left by 8 bits.
 //
-// A node must write a ring's sequence number to disk before it joins that ring. To save a write at startup, the
-// caller may store a number well above SavedRingSeq in advance, and pass that number in the Durable field. Otherwise
-// Durable is 0.
+// A node must write a ring's sequence number to disk before it joins that ring. To avoid one such write at
+// startup, the caller may persist a number well above SavedRingSeq in advance, and pass that number in the Durable
+// field. If the caller has not done so, Durable must be 0.
 type Start struct{ SavedRingSeq, Durable uint64 }
 
-// A Recv event carries a packet from another node. The caller must already have decrypted
-// the packet and authenticated its sender, From. Within a batch of packets, the caller
-// should pass tokens last, because a token can overtake data. The state machine retains
-// Packet, so the caller must not modify it.
+// A Recv event carries a packet from another node. The caller must already have decrypted the packet and
+// authenticated its sender, From. Within a batch of packets, the caller should pass tokens last, because a token
+// can arrive before data packets that were sent earlier. The state machine retains Packet, so the caller must not
+// modify it.
 type Recv struct {
 	From   messaging.NodeID
 	Packet []byte
@@ -77,9 +77,9 @@ type SyncDone struct{}
 // administrator's request.
 type ForceGather struct{}
 
-// An Exclude event removes members from an operational ring. Use it when a member is
-// reachable but the layer above cannot work with it. The member may rejoin, but must wait
-// longer and longer if it is excluded repeatedly.
+// An Exclude event removes members from an operational ring. It is meant for a member that is reachable, but with
+// which the layer above cannot work. An excluded member may rejoin, but the wait before it can rejoin grows with
+// each repeated exclusion.
 type Exclude struct{ Nodes []messaging.NodeID }
 
 // A Reconfigure event changes the timers and limits while the protocol runs, without
@@ -124,9 +124,9 @@ type Send struct {
 	Token bool
 }
 
-// A SetTimer action starts or restarts a timer. The state machine tracks its own
-// deadlines, so an early, late or duplicate expiry is harmless. It restarts a running
-// timer only if the deadline moves earlier.
+// A SetTimer action starts or restarts a timer. The state machine tracks its own deadlines, so an early, late or
+// duplicate expiry is harmless. The state machine restarts a running timer only if the new deadline is earlier
+// than the old one.
 type SetTimer struct {
 	ID    TimerID
 	After time.Duration
@@ -210,6 +210,7 @@ func (*Notice) action()         {}
 //	func (c *Core) Members() []messaging.NodeID // a sorted copy of its members
 //	func (c *Core) Digest() uint64              // a hash of the state, for comparing replays
 //
-// The time passed to Step is monotonic, has any fixed origin, and includes time spent suspended.
-// Step never blocks. The returned slice and its actions are valid until the next call to Step. The
-// slices inside an action (Packet, Body, Members and so on) remain valid after that call.
+// The time that is passed to Step must be monotonic, and must keep advancing while the machine is suspended. Its
+// origin is arbitrary but fixed. Step never blocks. The returned slice and its actions are valid until the next
+// call to Step. The slices inside an action (Packet, Body, Members and so on) remain valid even after the next
+// call.

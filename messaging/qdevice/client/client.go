@@ -37,8 +37,8 @@ type Config struct {
 	Network string
 	// TLS returns the keys and certificates. It is called for each connection.
 	TLS func() (*tls.Config, error)
-	// Timeout is the time after which the engine discards the device's vote. The client
-	// renews the vote twice in that time.
+	// Timeout is how long the engine keeps the device's vote without a renewal. The client renews the vote every
+	// Timeout/2.
 	Timeout time.Duration
 	Checks  *heuristics.Runner
 	// CheckLimit is the timeout of a periodic run of the heuristics. SyncCheckLimit is the

@@ -241,7 +241,7 @@ func TestOneNodeKeepsQuorumAfterSplit(t *testing.T) {
 		t.Error("node 1 lost quorum for a while")
 	}
 
-	// After the nodes merge, both must stay quorate when the server stops.
+	// Let the two nodes form one ring again, and then stop the server. Both nodes must stay quorate.
 	l.Hub.SetDrop(nil)
 	l.Await(1, true, 1, 2)
 	awaitVotes(t, l, 3)
@@ -256,8 +256,8 @@ func TestOneNodeKeepsQuorumAfterSplit(t *testing.T) {
 	l.Await(1, false, 1)
 	l.Await(2, false, 2)
 
-	// When the server is back, exactly one node must become quorate. That may be the node that
-	// connects first or the tie breaker node.
+	// After the server has restarted, exactly one node must become quorate. It can be either node: the one that
+	// connects first, or the tie breaker.
 	s.start(s.addr)
 	awaitAnyQuorate(t, l)
 	if quorate(1) == quorate(2) {

@@ -85,7 +85,8 @@ type Core struct {
 	claimed uint64        // Seq of the pending claim, or 0
 	claimAt time.Duration // start of the claim's write
 	verify  time.Duration // earliest time to verify the claim; 0 while it is being written
-	// Until yieldsUntil, this node prefers any other member as the leader, because its disk was too slow to lead.
+	// yieldsUntil is the time until which this node prefers any other member as the leader. It is set when this
+	// node's disk access has been too slow to claim or keep the leadership.
 	yieldsUntil time.Duration
 }
 
@@ -163,8 +164,8 @@ func (c *Core) Deadline() (at time.Duration, ok bool) {
 }
 
 // earliestTakeover returns the earliest time at which a node of another partition can become the quorum disk's
-// leader. To take over, a node must write a claim to the leader block and then wait for twice maxIOTime. The result
-// is therefore twice maxIOTime after this node last read the block and found no such claim.
+// leader. To take over, a node must write a claim to the leader block and then wait for 2 × maxIOTime. The result
+// is therefore 2 × maxIOTime after this node's last read that showed no claim from another partition.
 func (c *Core) earliestTakeover() time.Duration {
 	unclaimedAt, r := c.lastRead, &c.leader.rec
 	isClaim := c.leader.ok && !r.Lead && r.Node != 0
@@ -271,11 +272,12 @@ func (c *Core) updateBlock(s *blockState, ev *Read, block int, kind uint8) {
 	}
 	rec, ok, _ := decode(data, kind, c.cfg.Cluster)
 	*s = blockState{raw: raw, rec: rec, ok: ok, since: c.now, trusted: c.lastRead, changed: c.reads > 0}
-	// After a long gap between reads, this node may have missed a change of the block. Do not treat
-	// the current content as fresh, because it could be an old write that reached the disk late.
+	// After a long gap between reads, this node might have missed a change of the block. Do not treat the current
+	// content as fresh, because it could come from an old write that reached the disk late.
 	maxGap := 2 * c.cfg.maxIOTime()
 	if kind == kindSlot {
-		// One slow read must not make the leader evict healthy nodes. A longer gap is safe, because a slot grants no vote.
+		// Allow a longer gap for slots, so that one slow read does not make the leader evict healthy nodes. The
+		// longer gap is safe, because a node never gets the vote from the content of a slot.
 		maxGap = c.cfg.leaseDuration()
 	}
 	if c.reads == 0 || c.now-c.lastRead >= maxGap {
@@ -283,7 +285,8 @@ func (c *Core) updateBlock(s *blockState, ev *Read, block int, kind uint8) {
 	}
 }
 
-// ownsLeaderBlock reports whether this node wrote the leader block since its daemon last started.
+// ownsLeaderBlock reports whether the current content of the leader block was written by this node, during the
+// current run of its daemon.
 func (c *Core) ownsLeaderBlock() bool {
 	return c.leader.ok && c.leader.rec.Node == c.cfg.Node && c.leader.rec.Boot == c.cfg.Boot
 }
@@ -351,15 +354,15 @@ func (c *Core) resign() {
 	c.emit(&Write{Block: leaderBlock, Data: r.encode(c.cfg.Cluster)})
 }
 
-// isSlotFresh reports whether the node with index i has recently written its slot, and uses the
-// same node list as the local node.
+// isSlotFresh reports whether the node with index i has recently written its slot. It returns false if that node
+// uses a different node list than the local node.
 func (c *Core) isSlotFresh(i int) bool {
 	s := &c.slots[i]
 	return s.ok && s.changed && s.rec.List == c.list && s.rec.Node == c.ids[i] && c.now-s.since < c.cfg.leaseDuration()
 }
 
-// isOutnumbered reports whether another partition is larger than this node's. It considers only
-// partitions with a node that is still writing its slot and is able to lead.
+// isOutnumbered reports whether another partition has more nodes than this node's partition. Another partition
+// counts only if at least one of its nodes is still writing its slot and is able to become the leader.
 func (c *Core) isOutnumbered() bool {
 	own := c.toBitmap(c.ring.Members)
 	for i := range c.slots {
@@ -371,10 +374,11 @@ func (c *Core) isOutnumbered() bool {
 	return false
 }
 
-// mayBeOutnumberedSoon reports whether nodes that have not noticed a network split yet could form a larger partition
-// than this node's. In that case, the quorum disk's leader delays its use of the disk's vote. Without the delay, it
-// could become quorate and fence those nodes, only to resign a moment later because they outnumber it. The delay is
-// limited so that the vote is still cast within [Config.Failover].
+// mayBeOutnumberedSoon reports whether the nodes that have not yet noticed a network split could form a larger
+// partition than this node's partition. If so, the quorum disk's leader waits before it uses the disk's vote.
+// Without the wait, the leader could become quorate and fence those nodes, and then resign a moment later because
+// their partition is larger. The wait is short enough that the leader still uses the vote within
+// [Config.Failover].
 func (c *Core) mayBeOutnumberedSoon() bool {
 	if c.now-c.ringAt >= c.cfg.Failover()-2*c.cfg.Interval {
 		return false
@@ -398,9 +402,9 @@ func (c *Core) mayBeOutnumberedSoon() bool {
 	return false
 }
 
-// shouldLead reports whether this node should be the leader. The leader should
-// be in the largest partition. Within that partition, it should be the lowest-numbered
-// node whose heuristics pass and whose disk has not been too slow.
+// shouldLead reports whether this node should be the quorum disk's leader. The leader should be in the largest
+// partition. Within that partition, a node is eligible if its heuristics pass and its disk access has not been too
+// slow. The eligible node with the lowest ID should lead.
 func (c *Core) shouldLead() bool {
 	own := c.toBitmap(c.ring.Members)
 	if !c.pass || c.ring.Checking || !own.has(c.index) || c.isOutnumbered() {
@@ -415,7 +419,8 @@ func (c *Core) shouldLead() bool {
 	return true
 }
 
-// abandonClaim drops a pending claim after slow I/O or a failed write, and lets the other members claim first.
+// abandonClaim drops this node's pending claim to the leadership after slow I/O or a failed write. The node then
+// gives the other members a chance to become the leader (see yield).
 func (c *Core) abandonClaim() {
 	if c.claimed != 0 {
 		c.claimed = 0
@@ -423,15 +428,18 @@ func (c *Core) abandonClaim() {
 	}
 }
 
-// yield lets the other members claim the leadership for one failover time. Otherwise they would defer forever to a node
-// whose claims are always too slow. Meanwhile, this node clears Pass in its slot, as it does if its heuristics fail.
+// yield lets the other members claim the leadership ahead of this node, for the duration of Config.Failover.
+// During that time, this node clears the Pass flag in its slot, just as it does when its heuristics fail. Without
+// yielding, the other members could wait forever for a node that has a lower ID but whose claims are always too
+// slow.
 func (c *Core) yield() { c.yieldsUntil = c.now + c.cfg.Failover() }
 
 func (c *Core) yields() bool { return c.now < c.yieldsUntil }
 
 // onWriteDone handles the completion of a write.
 func (c *Core) onWriteDone(ev *Wrote) {
-	// A claim needs a read and two writes within maxIOTime, so keep yielding while a write takes more than a third of that.
+	// Keep yielding as long as a single write takes more than a third of maxIOTime. A claim would fail at that
+	// speed, because it must complete one read and two writes within maxIOTime.
 	if c.yields() && c.now-ev.Start > c.cfg.maxIOTime()/3 {
 		c.yield()
 	}
@@ -483,8 +491,9 @@ func (c *Core) decideVote() {
 			Args: []any{"node", l.rec.Node},
 		})
 	}
-	// Do not mistake an outdated member list for a denied vote. Right after this node has joined the leader's
-	// partition, the leader block still lists only the members of the leader's previous ring.
+	// If this node has just joined the leader's partition, the leader block still lists only the members of the
+	// leader's previous ring. This node's absence from that outdated list does not mean that it has been denied
+	// the vote.
 	merging := l.rec.RingSeq < c.ring.Seq && slices.Contains(c.ring.Members, l.rec.Node)
 	switch {
 	case c.evicted || !l.rec.Members.has(c.index) && !merging:
@@ -494,7 +503,8 @@ func (c *Core) decideVote() {
 	case c.cast:
 		c.vote(false)
 	}
-	// If no case applies, the leader has not written its current ring to the disk yet. Wait for it.
+	// If none of the cases above applies, the leader has not written its current ring to the disk yet. Leave the
+	// vote undecided until the leader does so.
 }
 
 func (c *Core) reportFailure(text string, err error) {

@@ -329,8 +329,9 @@ func (w *simulation) run(d time.Duration) {
 	}
 }
 
-// At most one partition may have the disk's vote, whatever faults occur. Disk writes may be slow,
-// fail or complete only partly. Nodes may be partitioned or paused, and their heuristics may fail.
+// This test checks that at most one partition has the disk's vote, whatever faults occur. In the simulation, disk
+// writes can be slow, fail or complete only partly. Nodes can be partitioned or paused, and their heuristics can
+// fail.
 func TestAtMostOnePartitionGetsDiskVote(t *testing.T) {
 	runSeeds(t, 300, func(w *simulation) {
 		w.populate(w.randomBetween(2, 4))
@@ -344,8 +345,8 @@ func TestAtMostOnePartitionGetsDiskVote(t *testing.T) {
 	})
 }
 
-// Once the faults stop, exactly one partition must get the disk's vote on all its nodes. The time
-// limit is about three times Config.Failover.
+// This test injects random faults and then stops injecting them. Within about three times Config.Failover, all
+// nodes of exactly one partition must have the disk's vote.
 func TestLeaderIsElectedOnceFaultsStop(t *testing.T) {
 	runSeeds(t, 100, func(w *simulation) {
 		w.populate(w.randomBetween(2, 4))
@@ -375,8 +376,8 @@ func TestLeaderIsElectedOnceFaultsStop(t *testing.T) {
 	})
 }
 
-// When the leader dies, the other node must get the vote within Failover, but not
-// before the leader's lease has expired.
+// This test kills the quorum disk's leader in a two-node cluster. The surviving node must get the vote within
+// Config.Failover, but not before the dead leader's lease has expired.
 func TestSurvivorGetsVoteAfterLeaseExpires(t *testing.T) {
 	runSeeds(t, 50, func(w *simulation) {
 		w.populate(2)
@@ -401,10 +402,10 @@ func TestSurvivorGetsVoteAfterLeaseExpires(t *testing.T) {
 	})
 }
 
-// A delayed write from a dead leader must not renew its lease. The leader dies while a write is in
-// flight. A follower in its partition reads the disk, and then another partition claims the
-// leadership. After that, the delayed write reaches the disk. The follower's next read looks as if
-// the old leader were alive, but the follower must not get the vote.
+// This test checks that a delayed write from a dead leader does not renew that leader's lease. The cluster is
+// split into {1, 2} and {3, 4}. Node 1, the leader, dies while one of its writes is in flight. Node 2 stops
+// reading the disk, and node 3 becomes the new leader. Only then does node 1's write reach the disk, and node 2
+// resumes reading. The changed leader block makes node 1 look alive, but node 2 must not get the vote.
 func TestDelayedWriteDoesNotRenewLease(t *testing.T) {
 	runSeeds(t, 50, func(w *simulation) {
 		w.populate(4)

@@ -4,10 +4,10 @@
 // Package disk implements a quorum disk: arbitration through a file or block device
 // that all nodes share, for clusters that have no machine for an arbitration server.
 //
-// The disk has a leader block and one slot per node. At most one node is the leader,
-// and the nodes of its ring have the device's vote. [Core] is a pure state machine. Its
-// inputs are the blocks read, the start and end times of writes, rings and heuristics
-// results. Its outputs are writes and votes.
+// The disk has a leader block and one slot per node. At most one node is the leader, and the members of the
+// leader's ring have the device's vote. [Core] is a pure state machine. Its inputs are the blocks that were read,
+// the start and end time of each write, membership changes and the results of heuristics. Its outputs are writes
+// and votes.
 //
 // Leadership is a lease (the "delta lease" of Chockler and Malkhi). Each node uses only
 // its own clock, and the clocks need only run at similar rates. Let T be Interval ×
@@ -25,9 +25,9 @@
 //     current leader's claim was on the disk for 2D before any such write. A node that reads often
 //     enough has therefore seen the claim and its higher term number, and ignores the delayed write.
 //
-// All nodes therefore stop trusting a leader before the next leader takes over. A partly written
-// (torn) block fails its checksum and is attributed to no node. A disk that hangs or fails gives no
-// vote. Every node other than the leader notices such a failure within 2D.
+// These rules ensure that all nodes stop trusting a leader before the next leader takes over. A partly written
+// (torn) block fails its checksum, and does not count as a write by any node. A node gets no vote from a disk that
+// hangs or fails. Every node other than the leader notices such a failure within 2D.
 //
 // A leader steps down if its heuristics fail or if the disk shows a larger partition than its own.
 // After a network split, the leader withholds the vote from its own new ring until two conditions

@@ -13,9 +13,9 @@ type Ring struct {
 	Rep     uint32
 	Seq     uint64
 	Members []uint32
-	// Checking is set if the heuristics are being run for this ring. Until the next [Checked]
-	// event, the node does not try to become the quorum disk's leader. If it already is the leader,
-	// it does not give the disk's vote to this ring.
+	// Checking is set if the heuristics are still running for this ring. In that case, the node does not try to
+	// become the quorum disk's leader until the next [Checked] event. If the node already is the leader, it
+	// withholds the disk's vote from this ring until that event.
 	Checking bool
 }
 

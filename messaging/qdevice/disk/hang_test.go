@@ -8,9 +8,9 @@ import (
 	"time"
 )
 
-// An isolated node whose disk hangs must quickly conclude that it does not have the disk's vote.
-// Speed matters because, until then, the node keeps the quorum of its old ring and keeps feeding
-// its watchdog.
+// This test checks that an isolated node whose disk access hangs quickly concludes that it does not have the
+// disk's vote. Speed matters because, until it reaches that conclusion, the node keeps the quorum of its old ring
+// and keeps feeding its watchdog.
 func TestIsolatedNodeLosesVoteWhenDiskHangs(t *testing.T) {
 	runSeeds(t, 20, func(w *simulation) {
 		w.calm = true

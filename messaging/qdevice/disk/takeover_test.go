@@ -37,9 +37,10 @@ func (w *simulation) runUntil(done func() bool) {
 	}
 }
 
-// After a ring change, a node keeps the quorum of its previous ring until it learns whether the new
-// ring has the disk's vote. The node must learn that it has lost the vote before another partition
-// uses the vote.
+// This test checks that a node learns that it has lost the disk's vote before another partition gets the vote. The
+// order matters because, after a ring change, a node keeps the quorum of its previous ring until it learns whether
+// the new ring has the vote. In the test, the leader (node 1) dies, node 2 forms a ring alone, and node 3 takes
+// over in another partition.
 func TestWaitingNodeLosesVoteBeforeAnotherPartitionGetsIt(t *testing.T) {
 	runSeeds(t, 20, func(w *simulation) {
 		w.killLeaderOfHalf()
@@ -53,9 +54,10 @@ func TestWaitingNodeLosesVoteBeforeAnotherPartitionGetsIt(t *testing.T) {
 	})
 }
 
-// The quorum disk's leader dies, and its last lease renewal reaches the disk just before another partition claims the
-// leadership. A node in the dead leader's partition reads the renewal, but never sees the claim because its disk
-// access then hangs. That node must lose the vote before the other partition gets it.
+// This test checks that a follower whose disk access hangs loses the vote before another partition gets the vote.
+// The cluster is split into {1, 2} and {3, 4}, and node 1, the quorum disk's leader, dies during a lease renewal.
+// The renewal reaches the disk just as node 3 claims the leadership. Node 2 reads the renewal, and then its disk
+// access hangs, so it never sees node 3's claim.
 func TestFollowerWithHangingDiskLosesVoteBeforeTakeover(t *testing.T) {
 	runSeeds(t, 20, func(w *simulation) {
 		late := w.killLeaderOfHalf()

@@ -29,8 +29,8 @@ func FuzzReply(f *testing.F) {
 	})
 }
 
-// FuzzExec checks that quoting the words of a command line and splitting it again
-// yields the same words.
+// FuzzExec splits a command line into words, quotes each word, and splits the quoted line again. Both splits must
+// yield the same words.
 func FuzzExec(f *testing.F) {
 	f.Add("/bin/echo a  'b c' \"d \\\" e\" f\\ g '' 'x'y")
 	f.Add("/bin/true \\")

@@ -122,8 +122,8 @@ func TestLoopbackAddressAnswersEchoRequest(t *testing.T) {
 }
 
 func TestPingFailsForUnreachableAddress(t *testing.T) {
-	// Never unlock the thread. Go then destroys the thread when the test ends, which also removes
-	// the thread's network namespace.
+	// Leave the goroutine locked to its thread. Go then destroys the thread when the test ends, and the thread's
+	// network namespace is removed with it.
 	runtime.LockOSThread()
 	if err := syscall.Unshare(syscall.CLONE_NEWNET); err != nil {
 		t.Skipf("cannot create a network namespace: %v", err)

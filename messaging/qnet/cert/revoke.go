@@ -20,8 +20,8 @@ import (
 // cluster and the time of revocation.
 const revokedFile = "refused"
 
-// Refuse revokes a certificate on the server whose files are in dir. The revocation
-// affects only new connections.
+// Refuse revokes a certificate. The dir parameter is the server's certificate directory. The revocation affects
+// only new connections.
 func Refuse(dir string, certificate []byte, now time.Time) (cluster string, err error) {
 	c, err := parseCert(certificate)
 	if err != nil {
@@ -75,7 +75,7 @@ func checkRevoked(dir string, c *x509.Certificate) error {
 	return err
 }
 
-// expiryWarning is the remaining validity below which a certificate causes warnings.
+// expiryWarning is how long before a certificate's expiry the warnings about it begin.
 const expiryWarning = 90 * 24 * time.Hour
 
 // Expires looks in a TLS configuration for a certificate that expires soon. It returns that

@@ -38,9 +38,9 @@ func LoadServer(dir string, required bool) (*tls.Config, error) {
 	return cfg, nil
 }
 
-// LoadNode returns the TLS configuration of a client. It accepts any server whose
-// certificate was signed by the CA and issued to [qnet.ServerName]. The certificate
-// does not contain a host name.
+// LoadNode returns the TLS configuration of a client. The configuration accepts any server whose certificate was
+// signed by the CA and issued to [qnet.ServerName]. The server's host name is not checked, because the certificate
+// does not contain one.
 func LoadNode(dir string) (*tls.Config, error) {
 	pair, root, err := load(dir, nodeCert, nodeKey)
 	if err != nil {

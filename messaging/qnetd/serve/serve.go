@@ -100,7 +100,8 @@ func (s *Server) Run(ctx context.Context, lis, status net.Listener) error {
 	}
 }
 
-// Healthy returns nil once the server's main goroutine has responded.
+// Healthy checks that the server's main goroutine is responsive. It waits until that goroutine has handled a
+// request, and then returns nil.
 func (s *Server) Healthy(ctx context.Context) error {
 	ran := make(chan struct{})
 	select {

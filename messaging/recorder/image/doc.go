@@ -13,6 +13,6 @@
 // recursive. Interfaces can be written but not read back. An image has no type
 // information, so the reader must use the same types; [Layout] checks that.
 //
-// Reading never panics and allocates at most a small multiple of the input size. It
-// does not validate the value, so a file can yield a state that no core could reach.
+// Reading an image never panics, and allocates at most a small multiple of the input size. The decoded value is
+// not validated, so a file can contain a state that the recorded state machine could never reach.
 package image

@@ -28,8 +28,8 @@ type Cores struct {
 	Reload *reload.Core
 }
 
-// appendState appends the state of all state machines to b. The caller must already have serialized
-// the state of the process groups, and passes it as the second argument.
+// appendState appends the state of all state machines to b. The groups parameter is the state of the process
+// groups, which the caller must already have serialized.
 func (c *Cores) appendState(b, groups []byte) []byte {
 	at := len(b)
 	b = c.Ring.AppendState(append(b, 0, 0, 0, 0))
@@ -127,9 +127,9 @@ func (t *Tape) Groups(c *cpg.Core) *Groups {
 	return &Groups{c, t}
 }
 
-// Deliver calls [cpg.Core.Deliver] and invalidates the cached snapshot of the groups. It keeps the
-// snapshot for a client's multicast outside a synchronization, because such a message changes no
-// state.
+// Deliver calls [cpg.Core.Deliver] and invalidates the cached snapshot of the process groups. As an exception, the
+// snapshot stays valid if the message is a client's multicast and no synchronization is in progress, because such
+// a message does not change the state of the groups.
 func (g *Groups) Deliver(from messaging.NodeID, body []byte) []cpg.Action {
 	if cpg.KindOf(body) != cpg.KindMcast || g.Syncing() {
 		g.t.groups = nil
@@ -143,7 +143,7 @@ func (g *Groups) Transitional(members []messaging.NodeID) {
 	g.Core.Transitional(members)
 }
 
-// Regular calls [cpg.Core.Regular] and passes no extra data for the sync message.
+// Regular calls [cpg.Core.Regular], with nil as the extra data to include in this node's sync message.
 func (g *Groups) Regular(ring messaging.RingID, members []messaging.NodeID) []cpg.Action {
 	g.t.groups = nil
 	return g.addToChecksum(g.Core.Regular(ring, members, nil))

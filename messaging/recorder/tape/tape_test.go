@@ -218,8 +218,8 @@ func TestOnlyNewestSegmentsAreKept(t *testing.T) {
 	}
 }
 
-// Every call in the table of methods must be recorded under its own name. Every other
-// method of a state machine must be listed in this test as read-only.
+// This test checks that each call in the table named methods is recorded under its own name. Any method of a state
+// machine that is not in that table must be listed in this test as read-only.
 func TestAllMutatingCallsAreRecorded(t *testing.T) {
 	texts := map[string]bool{}
 	for _, r := range parse(t, dump(makeRecording(t, 0, 1))).Segments[0].Records {
@@ -292,9 +292,9 @@ func TestReplayChecksEveryStateMachine(t *testing.T) {
 	}
 }
 
-// A recording stores only a checksum of the process group output, and a replay must
-// compare that checksum. This test removes a group member during the replay, so a message
-// is no longer delivered and the checksum differs.
+// This test checks that a replay detects a difference in the output of the process group state machine, even
+// though a recording stores only a checksum of that output. The test removes a group member during the replay. A
+// message to that member is then not delivered, so the checksum differs from the recorded one.
 func TestReplayDetectsDifferentProcessGroupOutput(t *testing.T) {
 	l := makeRecording(t, 0, 3)
 	r := parse(t, dump(l))
@@ -341,8 +341,8 @@ func TestEachRecordedEventHasTextDescription(t *testing.T) {
 	}
 }
 
-// The event that caused a panic must be the last one recorded, whichever state machine
-// panicked.
+// This test checks that an event is recorded even if it makes a state machine panic. The event must be the last
+// one in the recording, whichever state machine panicked.
 func TestEventIsRecordedDespitePanic(t *testing.T) {
 	for want, die := range map[string]func(*testNode){
 		"submit sync \"\"": func(l *testNode) { l.cores.Ring = nil; l.Step(time.Hour, &totem.Submit{Sync: true}) },

@@ -75,7 +75,7 @@ type Delivery struct {
 	From   messaging.MemberID
 	Body   []byte
 	More   bool // parts of the same message follow
-	// Transitional is [messaging.Message.Transitional].
+	// Transitional has the same meaning as [messaging.Message.Transitional].
 	Transitional bool
 }
 
@@ -246,7 +246,7 @@ func forEachField(b []byte, f func(num protowire.Number, v []byte, n uint64) err
 	return nil
 }
 
-// tagSize is the size of the tag of a field up to number 15.
+// tagSize is the size in bytes of a protobuf tag, for field numbers up to 15.
 const tagSize = 1
 
 // The size and append helpers omit a field that has its zero value, as protobuf does.
@@ -279,8 +279,8 @@ func appendVarint(b []byte, num protowire.Number, v uint64) []byte {
 	return protowire.AppendVarint(protowire.AppendTag(b, num, protowire.VarintType), v)
 }
 
-// appendPart encodes a part of a message as two protobuf fields: the body as field num,
-// and the flag for further parts as field num+1.
+// appendPart encodes one part of a message as two protobuf fields. Field number num holds the body, and field
+// number num+1 is set if more parts follow.
 func appendPart(b []byte, num protowire.Number, body []byte, more bool) []byte {
 	if len(body) > 0 {
 		b = protowire.AppendBytes(protowire.AppendTag(b, num, protowire.BytesType), body)

@@ -13,8 +13,8 @@ import (
 	pb "github.com/quorate/quorate/proto/messaging/v1"
 )
 
-// FuzzAnswers converts arbitrary responses, which may have missing fields. Converting
-// them back and forth must not change them.
+// FuzzAnswers converts arbitrary protobuf responses, in which fields can be missing, to the messaging layer's
+// types. Each converted value must then survive a round trip through its protobuf form.
 func FuzzAnswers(f *testing.F) {
 	members := []messaging.MemberID{{Node: 1, Client: 7}}
 	for _, m := range []proto.Message{

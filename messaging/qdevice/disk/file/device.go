@@ -119,7 +119,7 @@ func (d *Device) Run(ctx context.Context, poll engine.Poll) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	d.poll = poll
-	// The disk may hang forever, so Run does not wait for this goroutine.
+	// Run does not wait for the I/O goroutine to exit, because disk access can hang forever.
 	go d.runIO(ctx)
 	defer d.wg.Wait()
 	due := d.cfg.Clock.NewTimer(time.Hour)
