@@ -22,9 +22,9 @@ func consecutiveIDs(first messaging.NodeID, n int) (out nodeSet) {
 	return out
 }
 
-// A faulty member can list any number of arbitrary nodes in its JOIN packets. This node's
-// own JOIN packets must remain small enough to decode. Otherwise this node could never
-// join a ring again.
+// This test checks that a node's JOIN packets stay small enough for other nodes to decode, even after a faulty
+// member has sent JOIN packets that list thousands of arbitrary nodes. If the node copied all of those nodes into
+// its own JOIN packets, it could never join a ring again.
 func TestFaultyMemberCannotMakeJoinPacketsTooLarge(t *testing.T) {
 	s := formedScript(t, 3, nil)
 	c := s.cores[1]
@@ -49,8 +49,8 @@ func TestFaultyMemberCannotMakeJoinPacketsTooLarge(t *testing.T) {
 	}
 }
 
-// A packet can name any node as its origin. If that node is not a member, the claim must
-// be false, and the receiver must not allocate memory for that node.
+// This test checks that a node allocates no reassembly buffer for a fragment whose origin is not a member of the
+// ring. A faulty sender can put any node ID in the origin field, but only members can originate messages.
 func TestFragmentsFromNonMembersAreSkipped(t *testing.T) {
 	s := formedScript(t, 3, nil)
 	c := s.cores[1]
@@ -69,8 +69,8 @@ func TestFragmentsFromNonMembersAreSkipped(t *testing.T) {
 	}
 }
 
-// In a cluster of the maximum size, one half may be unable to hear the other. Computing
-// the best ring must be fast enough not to cause a token timeout.
+// This test checks that a node chooses the members of the next ring fast enough to avoid a token timeout. The
+// cluster has the maximum size and is split into two halves that cannot hear each other.
 func TestChoosingTheBestRingIsFastInLargeClusters(t *testing.T) {
 	c, err := New(DefaultConfig(1, MaxNodes))
 	if err != nil {
@@ -115,9 +115,9 @@ func TestConnectivityReportsStaySortedWithLargeNodeIDs(t *testing.T) {
 	}
 }
 
-// Compare connectedSubset with a direct implementation of its rule. The rule removes the
-// node with the most broken connections, or the one with the highest ID on a tie, until
-// no broken connection is left.
+// This test compares connectedSubset with a naive implementation of the same rule. The rule repeatedly removes the
+// node with the most broken connections, until no broken connection is left. On a tie, the rule removes the node
+// with the highest ID.
 func TestLeastConnectedNodeIsExcludedFirst(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		c := Core{self: 1}

@@ -11,13 +11,14 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// This file decides which node stays in the ring when two nodes, A and B, can reach all nodes except each other. They
-// cannot both be members. If the first node to report the fault simply won, A would evict B. B would then rejoin
-// through a third node and evict A, and so on forever.
+// This file decides which node stays in the ring when two nodes, A and B, can reach all nodes except each other. A
+// and B cannot both be members. Suppose that the first node to report the fault always won. Then A would evict B,
+// B would rejoin through a third node and evict A, and so on forever.
 //
-// To keep the membership stable, each node lists the peers that it cannot hear in its JOIN and merge detect packets.
-// If these reports show a broken connection between a joining node and a member, the joining node is admitted only if
-// the ring ends up larger. A ring cannot grow forever, so the changes eventually stop.
+// To keep the membership stable, each node includes a connectivity report in its JOIN and merge detect packets.
+// The report lists the peers that the node cannot hear. If the reports show a broken connection between a joining
+// node and a member, the joining node is admitted only if the ring ends up larger. A ring cannot grow forever, so
+// the membership changes eventually stop.
 //
 // In particular, the ring never swaps one member for one joining node. The cluster may be about to fence the joining
 // node, because that node dropped out earlier. After a swap, the cluster would fence the evicted member as well, or
@@ -41,8 +42,8 @@ type report struct {
 	deaf nodeSet
 }
 
-// A doubt value tracks a joining node that cannot communicate with some member of the ring. It records when the
-// problem was first and last seen.
+// A doubt is the record of a joining node that cannot communicate with some member of the ring. The record holds
+// the times at which the broken connection was first and last seen.
 type doubt struct {
 	node        messaging.NodeID
 	since, last time.Duration
@@ -69,7 +70,7 @@ func (c *Core) trackUnreachable(n messaging.NodeID) bool {
 	return false
 }
 
-// deniedNodes returns the newcomers that are currently denied admission.
+// deniedNodes returns the joining nodes that this ring currently refuses to admit.
 func (c *Core) deniedNodes() (set nodeSet) {
 	for i := range c.doubts {
 		if d := &c.doubts[i]; c.now-d.last <= c.cfg.Token && !c.memb.has(d.node) {
@@ -79,9 +80,9 @@ func (c *Core) deniedNodes() (set nodeSet) {
 	return set
 }
 
-// requestReports requests fresh connectivity reports from all nodes. This is needed because the
-// network fault that keeps a newcomer out may have been repaired, and the report of the
-// repair may have been lost.
+// requestReports asks all nodes for fresh connectivity reports. It is called when a joining node is refused
+// because of a broken connection. The connection might work again, and the report that said so might have been
+// lost.
 func (c *Core) requestReports() {
 	if c.now-c.asked < c.cfg.Token && c.asked > 0 {
 		return
@@ -192,12 +193,12 @@ func (c *Core) connectedSubset(set nodeSet) nodeSet {
 // tryAdmit reports whether this ring should merge with the ring of a joining node. The answer is yes if all nodes of
 // both rings can hear each other.
 //
-// If some connections are broken, tryAdmit picks a fully connected subset of the nodes as the merged ring. Both sides
-// must benefit. For this side, the merged ring must be larger and include the local node. For the other side, it must
-// either be larger or keep all of that side's members.
+// If some connections are broken, tryAdmit picks a fully connected subset of the nodes as the merged ring. The
+// merge must benefit both rings. It benefits the local ring if the merged ring is larger and includes the local
+// node. It benefits the joining ring if the merged ring is larger or includes all members of the joining ring.
 //
-// A merge that leaves nodes out is delayed in case their connections recover (see minAdmissionWait). When the merge
-// goes ahead, those nodes are marked as failed.
+// A merge that would leave some nodes out is delayed, because the connections of those nodes might recover (see
+// minAdmissionWait). If the merge goes ahead after the delay, the omitted nodes are marked as failed.
 func (c *Core) tryAdmit(from messaging.NodeID, others nodeSet) bool {
 	if len(c.reports) == 0 && len(c.suspects) == 0 {
 		return true
@@ -212,9 +213,9 @@ func (c *Core) tryAdmit(from messaging.NodeID, others nodeSet) bool {
 	}
 	settled := c.trackUnreachable(from)
 	helpsBoth := len(best) > len(c.memb) && (len(best) > len(others) || others.subsetOf(best))
-	// Record which joining nodes are refused, so that this ring's announcements can tell them to stop trying. They
-	// may lack the connectivity reports to work that out themselves. If the merge would not benefit both rings, all
-	// joining nodes are refused.
+	// Record which joining nodes are refused, so that this ring's merge detect packets can tell those nodes to
+	// stop trying. A refused node might not have the connectivity reports that would tell it the same. If the
+	// merge would not benefit both rings, all joining nodes are refused.
 	refused := all.minus(c.memb)
 	if helpsBoth {
 		refused = refused.minus(best)
@@ -231,10 +232,10 @@ func (c *Core) tryAdmit(from messaging.NodeID, others nodeSet) bool {
 	return true
 }
 
-// shouldDropMembers reports whether to evict the members that a joining node has declared failed. It agrees only if
-// the ring would grow as a result. To find out, it picks a fully connected subset of the members and the joining
-// nodes. That subset must be larger than the current ring, include the local node, and contain none of the accused
-// members.
+// shouldDropMembers reports whether to evict the members that a joining node has declared failed. It returns true
+// only if the ring would grow as a result. To decide, shouldDropMembers picks a fully connected subset of the
+// members and the joining nodes. That subset must be larger than the current ring and must include the local node.
+// It must not include any member that was declared failed.
 func (c *Core) shouldDropMembers(from messaging.NodeID, proc, failed nodeSet) bool {
 	all := c.memb.union(proc.minus(failed)).with(from)
 	if len(all) > MaxNodes {
@@ -253,13 +254,14 @@ func (c *Core) shouldDropMembers(from messaging.NodeID, proc, failed nodeSet) bo
 // node 1 (the accuser) declares nodes 2 and 3 failed, but all other members can still hear them. It is then better to
 // exclude node 1 than to lose two healthy nodes.
 //
-// To find out whether the accused members are alive, this node starts a membership negotiation. It checks their
-// answers one join interval later, when the accuser repeats its JOIN packet. If at most one has answered, this node
-// believes the accuser. If two or more have answered, it keeps ignoring the accuser. The accuser is then excluded,
-// either by one of those members or by the consensus timeout.
+// To find out whether the accused members are alive, this node starts a membership negotiation. One join interval
+// later, when the accuser repeats its JOIN packet, this node counts the accused members that have answered. If at
+// most one has answered, this node believes the accuser. If two or more have answered, this node keeps ignoring
+// the accuser. The accuser is then excluded, either by an accused member or by the consensus timeout.
 //
-// If two members both report that they cannot hear a node, they are believed at once. Excluding one of the two would
-// not save the accused node, because the other cannot withdraw its report. The ring would only lose an extra member.
+// If two members both report that they cannot hear the same node, this node believes them at once. Excluding one
+// accuser would not save the accused node, because the second accuser cannot withdraw its report. The ring would
+// only lose an extra member.
 func (c *Core) isAccuserInDoubt(from messaging.NodeID, theirFailed nodeSet, repeated bool) bool {
 	if !c.memb.has(from) || theirFailed.has(c.self) {
 		return false

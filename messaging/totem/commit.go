@@ -39,9 +39,9 @@ func (c *Core) onCommit(ct *wire.Commit) {
 	switch {
 	case c.state == Gather && !full && ct.Members[ct.Filled].Node == c.self &&
 		ct.Ring.Seq > c.ring.Seq && members.subsetOf(c.candidates()):
-		// Accept the proposed ring even if it lacks nodes that this node has only just discovered. They can join
-		// later. Dropping the commit token would stall the members that have already accepted the ring for a whole
-		// token timeout.
+		// Accept the proposed ring even if it lacks nodes that this node has only just discovered. Those nodes can
+		// join later. If this node dropped the commit token, the members that have already accepted the ring would
+		// stall for a whole token timeout.
 		c.enterCommit(ct)
 	case c.state == Commit && full && ct.Ring == c.ring && members.equal(c.newMemb):
 		c.enterRecovery(ct)
@@ -68,7 +68,8 @@ func (c *Core) enterCommit(ct *wire.Commit) {
 	ct.Speaks = ct.Speaks.And(c.cfg.Speaks)
 	if !ct.Speaks.Valid() {
 		// Abandon the proposed ring, because two of its members have no protocol version in common. Incompatible
-		// nodes normally stay apart by reporting each other as down, but these two have not done so yet.
+		// nodes normally report each other as down, which keeps them in separate rings. These two members have not
+		// reported each other yet.
 		c.notice("no_common_protocol", "", "", "the members of ring "+ct.Ring.String()+" have no protocol version in common")
 		return
 	}

@@ -22,11 +22,11 @@ const (
 	// maxUnreleased limits the number of packets retained per ring. It is a power of
 	// two.
 	maxUnreleased = 16384
-	// minTimer and minHold are the minimum timer values.
+	// minTimer is the lowest value allowed for most timers. minHold is the lowest value allowed for Config.Hold.
 	minTimer = 30 * time.Millisecond
 	minHold  = 14 * time.Millisecond
-	// minMTU is the smallest packet size that leaves room for some payload when a packet
-	// is wrapped in another one during recovery.
+	// minMTU is the lowest value allowed for Config.MTU. During recovery, a packet is wrapped in another packet,
+	// so the MTU must leave room for two headers and some payload.
 	minMTU = 256
 )
 
@@ -40,9 +40,9 @@ type Config struct {
 	// layer reports a failure sooner, this timeout makes up most of the time needed to
 	// detect a dead node.
 	Token time.Duration
-	// Patience extends the token timeout by this much while all members still appear to be alive, so that a slow ring
-	// is not mistaken for a broken one. Token retransmission continues during the extension. Leave the field at 0
-	// unless the caller reports dead nodes with [SuspectDown] events.
+	// Patience is extra time that is added to the token timeout while all members still appear to be alive, so
+	// that a slow ring is not mistaken for a broken one. Token retransmission continues during the extra time.
+	// Leave the field at 0 unless the caller reports dead nodes with [SuspectDown] events.
 	Patience time.Duration
 	// TokenRetransmit is how long to wait for evidence that the next member got the
 	// token before retransmitting it. If it is 0, it is set to
@@ -78,17 +78,17 @@ type Config struct {
 	// the other nodes wait longer for the token. The default in corosync is only 50, but
 	// corosync's packets are up to 64 KiB long, whereas Quorate's fit the network MTU.
 	Window int
-	// MaxMessages bounds the packets that one node sends in one token visit;
-	// corosync's default is 17. A node sends fewer while the network is too slow for that many.
+	// MaxMessages limits the number of packets that one node sends in one token visit. The default in corosync is
+	// 17. A node sends fewer packets if the network is too slow to carry the full number in time.
 	MaxMessages int
 	// MissCount is the number of token visits after which a missing message is
 	// requested. At least MissTime must also have passed.
 	MissCount int
 	// MissTime is how long a message must have been missing before its retransmission is requested.
 	MissTime time.Duration
-	// NoHoldOnRetransmit is corosync's cancel_token_hold_on_retransmit. It stops nodes from holding the token while a
-	// member is missing messages. Without it, a member that also misses the retransmission cannot ask again until the
-	// token is released.
+	// NoHoldOnRetransmit is corosync's cancel_token_hold_on_retransmit. If it is true, no node holds the token
+	// while a member is missing messages. If it is false, a member that loses the retransmission of a message
+	// cannot repeat its request until the holder releases the token.
 	NoHoldOnRetransmit bool
 
 	// MTU is the maximum size of a packet in bytes. In very large clusters, tokens, JOIN

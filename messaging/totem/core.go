@@ -122,7 +122,7 @@ func New(cfg Config) (*Core, error) {
 	}, nil
 }
 
-// Vital reports whether the caller should use all network links for the packets that result from an event, to guard
+// Vital reports whether the packets that result from an event should be sent on all network links, as a guard
 // against packet loss. It returns true while a ring is being formed, and when the token is retransmitted.
 func (c *Core) Vital(on Event) bool {
 	t, ok := on.(*Timer)
@@ -254,8 +254,8 @@ func (c *Core) waitsForDisk(seq uint64) bool {
 	return true
 }
 
-// observeRingSeq records a ring sequence number from another node, and reserves more numbers on
-// disk if needed.
+// observeRingSeq records a ring sequence number that was received from another node. If the numbers reserved on
+// disk are about to run out, it reserves more.
 func (c *Core) observeRingSeq(seq uint64) {
 	c.maxRingSeq = max(c.maxRingSeq, seq)
 	c.reserveRingSeqs()

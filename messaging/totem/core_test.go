@@ -46,7 +46,8 @@ func TestConfigErrorsAreReportedTogether(t *testing.T) {
 	}
 }
 
-// Check the derived timers for corosync's default token timeouts and for ours.
+// This test checks the timer values that are derived from the token timeout. It uses the default token timeouts of
+// both corosync and Quorate.
 func TestDerivedTimersMatchCorosync(t *testing.T) {
 	for _, c := range []struct{ token, retransmit, hold, consensus int }{
 		{3000, 714, 561, 3600}, {3650, 869, 685, 4380}, {1000, 238, 180, 1200}, {1125, 267, 203, 1350},
@@ -101,9 +102,9 @@ func TestTimerRestartsAfterEarlyExpiry(t *testing.T) {
 	}
 }
 
-// While one member receives nothing, the other members must keep their messages for
-// retransmission. Senders must stop before their buffers overflow, and resume when that
-// member catches up.
+// This test checks that senders wait for a member that falls behind. Node 3 receives no data packets for a while,
+// so the other members must keep every message for retransmission. The sender must pause before its retransmission
+// buffer overflows, and must resume when node 3 catches up.
 func TestSendersWaitForLaggingMember(t *testing.T) {
 	s := formedScript(t, 3, func(c *Config) {
 		c.FailToReceive, c.Token, c.MaxMessages, c.Window, c.SendQueue = 1<<30, 10*time.Second, 200, 500, 64<<20
@@ -245,8 +246,9 @@ func TestEventsAreIgnoredAfterNodeLeaves(t *testing.T) {
 	}
 }
 
-// The sender of a packet can put any value in the origin field. A faulty member must not
-// be able to use this to make the other members allocate state for four billion node IDs.
+// This test checks that a node skips messages whose origin is not a member of the ring. A sender can put any value
+// in the origin field. Without the check, a faulty member could make the other members allocate state for four
+// billion node IDs.
 func TestMessagesFromNonMembersAreSkipped(t *testing.T) {
 	s := formedScript(t, 2, nil)
 	c := s.cores[0]

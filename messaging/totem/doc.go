@@ -17,9 +17,9 @@
 //   - recovery: retransmit the old ring's messages that some members are missing;
 //   - operational: install the new ring and resume normal operation.
 //
-// [Core.Step] takes an event and returns actions, which the caller (the shell) must
-// execute in order. The core uses no goroutines, clocks, randomness or I/O, so the same
-// events always produce the same actions. It is not safe for concurrent use.
+// [Core.Step] takes an event and returns actions, which the caller must execute in order. The code also refers to
+// the caller as "the shell". A Core uses no goroutines, clocks, randomness or I/O, so the same events always
+// produce the same actions. A Core is not safe for concurrent use.
 //
 // # Guarantees
 //

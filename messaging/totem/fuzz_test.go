@@ -178,8 +178,8 @@ func checkBounded(t testing.TB, c *Core, acts []Action) {
 	}
 }
 
-// snapshotSeeds returns one seed input per snapshot, containing the packets that followed
-// it.
+// snapshotSeeds returns one seed input for each snapshot. The input contains the packets that the node received
+// after the snapshot was taken.
 func snapshotSeeds(from []snapshot) (out [][]byte) {
 	for i, m := range from {
 		out = append(out, append([]byte{byte(i)}, m.next...))

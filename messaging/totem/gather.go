@@ -87,9 +87,10 @@ func (c *Core) onJoin(from messaging.NodeID, j *wire.Join) {
 		if nodeSet(j.Failed).has(c.self) || (c.memb.has(from) && j.RingSeq < c.ring.Seq) {
 			return
 		}
-		// A restarted node joins with a higher ring number, and this node cannot form a ring with it until that
-		// number is on the local disk. Ignore its JOIN packets during the write, so that the current ring keeps
-		// running. The restarted node keeps retrying and is admitted afterwards.
+		// A restarted node joins with a higher ring number. The local node cannot form a ring with the restarted
+		// node until that number has been written to the local disk. Ignore the restarted node's JOIN packets
+		// during the write, so that the current ring keeps running. The restarted node keeps retrying and is
+		// admitted after the write.
 		if !c.memb.has(from) && (j.Leave || c.waitsForDisk(j.RingSeq+4) || c.penalties.isBlocked(from, c.now) ||
 			!c.tryAdmit(from, nodeSet(j.Proc).minus(j.Failed))) {
 			return
@@ -161,9 +162,9 @@ func (c *Core) mergeJoin(from messaging.NodeID, theirProc, theirFailed nodeSet) 
 	case c.memb.has(from):
 		failed = failed.union(theirs)
 	case len(theirs.minus(c.memb)) < len(theirs) && !c.shouldDropMembers(from, theirProc, theirs):
-		// A node outside the ring has declared some of our members failed. It may be misinformed, and evicting them
-		// would not lead to a larger ring (see shouldDropMembers), so keep them. Exclude the outside node for now,
-		// because it would keep repeating its claim.
+		// The sender is outside this ring and has declared some members of this ring failed. Keep those members,
+		// because the sender might be misinformed and evicting them would not lead to a larger ring (see
+		// shouldDropMembers). Exclude the sender for now, because it would keep repeating its claim.
 		failed = failed.with(from)
 	default:
 		failed = failed.union(theirs)
@@ -201,9 +202,9 @@ func (c *Core) checkConsensus() {
 	c.createRing(cand)
 }
 
-// onConsensusTimeout restarts the membership negotiation without the nodes that have failed to agree in time. If all
-// nodes have agreed, the commit token may merely be late, so the method waits one more token timeout instead. If that
-// wait also expires, the method is called a second time with the again parameter set.
+// onConsensusTimeout restarts the membership negotiation, and leaves out the nodes that have not agreed in time.
+// If all nodes have agreed, the commit token might merely be late, so the method waits for one more token timeout
+// instead. If that wait also expires, the method is called a second time, with the parameter "again" set to true.
 func (c *Core) onConsensusTimeout(why string, again bool) {
 	if c.state != Gather {
 		return
@@ -337,9 +338,9 @@ func (c *Core) broadcastMergeDetect(ask bool) {
 
 func (c *Core) unsuspect(n messaging.NodeID) { c.suspects = c.suspects.minus(nodeSet{n}) }
 
-// sendMergeDetect announces this ring, whether busy or idle, so that other rings can merge with it. Only the member
-// with the lowest ID sends the announcement. Announcements from other members would not help, because a merge
-// succeeds only if the other ring can hear that member.
+// sendMergeDetect announces this ring, whether the ring is busy or idle, so that other rings can merge with it.
+// Only the representative (the member with the lowest ID) sends the announcement. Announcements from other members
+// would not help, because a merge succeeds only if the other ring can hear the representative.
 func (c *Core) sendMergeDetect() {
 	if c.state != Operational || c.memb[0] != c.self {
 		return

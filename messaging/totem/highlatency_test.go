@@ -12,8 +12,10 @@ import (
 	"github.com/quorate/quorate/internal/sim"
 )
 
-// The links have unlimited bandwidth and a fixed delay. Smaller bursts cannot shorten such a rotation, so a message of
-// 700 KB must still arrive within ten rotations. The cases with a delay of 20 ms are the controls.
+// This test checks that a node does not limit itself to small bursts of packets when the token rotates slowly only
+// because of latency. The simulated links have unlimited bandwidth and a fixed delay, so smaller bursts would not
+// speed up the token. A message of 700 KB must arrive within ten rotations. The cases with a low delay of 20 ms
+// are control cases.
 func TestLatencyAloneDoesNotKeepBurstsSmall(t *testing.T) {
 	for _, tc := range []struct{ nodes, delay int }{{3, 20}, {5, 20}, {3, 100}, {5, 70}, {16, 45}} {
 		t.Run(fmt.Sprintf("%d nodes, %d ms", tc.nodes, tc.delay), func(t *testing.T) {

@@ -5,9 +5,10 @@ package totem
 
 import "time"
 
-// The token waits behind the packets that a node has sent. On a slow link, Config.MaxMessages packets can take longer than
-// the token timeout, so a large message would break the ring. Each node therefore starts with small bursts, and adjusts
-// their size to the time that the token takes to return.
+// This file limits the size of a burst, which is the packets that a node sends in one token visit. The token is
+// queued on the link behind the burst. On a slow link, sending Config.MaxMessages packets can take longer than the
+// token timeout, so a large message would break the ring. Each node therefore starts with small bursts, and
+// adjusts the burst size according to how long the token takes to return.
 
 const (
 	// minBurst is the number of packets that a node may send per visit before it has measured a rotation. It equals
@@ -15,7 +16,8 @@ const (
 	minBurst = 17
 )
 
-// A pace limits the packets of one token visit to what the network can carry in time.
+// A pace limits the number of packets that a node sends in one token visit, so that the network can carry them
+// well within the token timeout.
 type pace struct {
 	burst      int           // the limit, or 0 if there is no recent measurement
 	measuredAt time.Duration // when burst was set
@@ -25,9 +27,12 @@ type pace struct {
 // limit returns how many packets this node may send in one visit.
 func (p *pace) limit(cfg *Config) int { return min(max(p.burst, minBurst), cfg.MaxMessages) }
 
-// measure adjusts the limit when the token returns, given the packets of the previous visit and the duration of the
-// rotation. The limit at most doubles, because a link can absorb a short burst faster than a long one. It expires after a
-// token timeout without a large burst, because the traffic may have moved to a slower link.
+// measure adjusts the burst limit when the token returns. It takes the number of packets that were sent in the
+// previous visit and the duration of the rotation.
+//
+// The limit grows to at most twice the size of the previous burst, because a link can absorb a short burst faster
+// than a long one. If no large burst is sent for one token timeout, the limit is reset, because the traffic might
+// have moved to a slower link.
 func (p *pace) measure(now time.Duration, sent int, rotation time.Duration, cfg *Config) {
 	if sent < minBurst {
 		if now-p.measuredAt > cfg.Token {
@@ -39,8 +44,8 @@ func (p *pace) measure(now time.Duration, sent int, rotation time.Duration, cfg 
 	if p.shortest == 0 || rotation < p.shortest {
 		p.shortest = rotation
 	}
-	// A rotation should take a quarter of the token timeout. Allow up to half if even the shortest one is slow, because
-	// the cause may be latency, which smaller bursts do not reduce.
+	// Aim for a rotation that takes a quarter of the token timeout. If even the shortest rotation so far was slow,
+	// allow up to half of the token timeout. The cause might then be latency, which smaller bursts do not reduce.
 	budget := min(max(cfg.Token/4, 2*p.shortest), cfg.Token/2)
 	affordable := int64(sent) * int64(budget) / int64(rotation)
 	p.burst, p.measuredAt = int(min(affordable, int64(max(2*sent, p.limit(cfg))))), now

@@ -14,8 +14,9 @@ import (
 // stall the whole ring each time.
 //
 // While an evicted node is in backoff, the local node does not announce its ring with merge detect packets. An
-// announcement would invite the evicted node to join, only to be ignored. The evicted node would then consider the
-// local node faulty and impose a backoff of its own. The two nodes could take turns refusing each other forever.
+// announcement would invite the evicted node to join, and the local node would then ignore the attempt. The
+// evicted node would conclude that the local node is faulty, and would impose a backoff of its own. The two nodes
+// could take turns refusing each other forever.
 const (
 	penaltyFree   = 4               // evictions per penaltyWindow without backoff
 	penaltyWindow = 2 * time.Minute // measured from the first eviction

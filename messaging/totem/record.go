@@ -153,8 +153,9 @@ var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 const sumEdge = 64
 
 // Sum returns a checksum of the actions from one call of Step, so that a replay can be compared with the recorded
-// run. To stay cheap, it hashes only the length and the two ends of a long packet or message. The bytes in between
-// come straight from a recorded event, and are checked when the replay compares the full state.
+// run. For speed, Sum hashes only the length, the first bytes and the last bytes of a long packet or message. The
+// skipped bytes are copied unchanged from a recorded event, and they are checked when the replay compares the full
+// state.
 func Sum(actions []Action) (sum uint32) {
 	var head [32]byte
 	put := func(kind byte, x uint32, y, z uint64, body []byte) {

@@ -73,9 +73,10 @@ func (c *Core) nextRetrans() *slot {
 	return nil
 }
 
-// recoverCopy stores a message from this node's previous ring that a member has retransmitted during recovery. The
-// message is stored at once, so that it is not lost if recovery has to restart. When rings merge, this node also
-// receives the other rings' retransmissions, and ignores them.
+// recoverCopy stores a message that a member has retransmitted during recovery, if the message belongs to this
+// node's previous ring. The message is stored at once, so that it is not lost if recovery has to restart. When
+// rings merge, this node also receives retransmissions that belong to the other rings, and recoverCopy ignores
+// those.
 func (c *Core) recoverCopy(packet []byte) {
 	m, err := wire.DecodeMcast(packet)
 	if err != nil {
@@ -138,9 +139,8 @@ func (c *Core) install() {
 			LeftClean: left.filter(c.announced.has),
 		})
 	}
-	// Deliver the rest of the old ring's messages, skipping those that are missing. After
-	// the first missing message, drop the messages from nodes that have left, because they
-	// may depend on the missing one.
+	// Deliver the rest of the old ring's messages, and skip the messages that are missing. After the first gap,
+	// also drop the messages from nodes that have left, because those messages might depend on a missing message.
 	for c.cur.delivered < c.cur.high {
 		c.cur.delivered++
 		if m := c.cur.at(c.cur.delivered); m != nil && m.packet != nil && c.transMemb.has(m.origin) {

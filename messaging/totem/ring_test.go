@@ -145,7 +145,7 @@ func (s *script) step(i int, ev Event) {
 	}
 }
 
-// ints parses node numbers and returns them as indexes.
+// ints parses node numbers, which start at 1, and returns them as zero-based indexes.
 func ints(args []string) (out []int) {
 	for _, a := range args {
 		n, err := strconv.Atoi(a)

@@ -32,17 +32,17 @@ func (c *Core) Room(size int) bool {
 	return waits < c.cfg.SendQueue/2 || waits+size+messageCost <= c.cfg.SendQueue
 }
 
-// These constants limit the priority queue, which lets small messages skip the regular send queue (see Core.Quick).
-// The priority queue holds at most maxQuick bytes. After it has filled maxQuickRun packets in a row, the regular
-// queue gets a turn.
+// These constants limit the priority queue, which lets small messages bypass the regular send queue (see
+// Core.Quick). The priority queue holds at most maxQuick bytes. After maxQuickRun consecutive packets have been
+// filled from the priority queue, the regular queue gets a turn.
 const (
 	maxQuick    = 16 << 10
 	maxQuickRun = 32
 )
 
-// Quick reports whether a new message would overtake the messages in the regular send
-// queue. A small message may do so if its sender has no message in that queue. The flow parameter
-// identifies the sender.
+// Quick reports whether a new message would overtake the messages in the regular send queue. A small message is
+// allowed to overtake if its sender has no message waiting in that queue. The flow parameter identifies the
+// sender.
 func (c *Core) Quick(flow uint64, size int) bool {
 	return flow != 0 && c.queue.Len() > 0 && pack.Whole(size, c.payloadSize()) &&
 		c.quick.Bytes()+size <= maxQuick && c.quickRun < maxQuickRun && !c.queue.Holds(flow)
@@ -79,7 +79,8 @@ func (c *Core) canSend() bool {
 	return c.syncQueue.Len() > 0 || !c.waitSync && c.hasQueued()
 }
 
-// hasQueued reports whether any messages other than sync messages are queued.
+// hasQueued reports whether the regular send queue or the priority queue holds any message. It ignores the queue
+// of synchronization messages.
 func (c *Core) hasQueued() bool { return c.queue.Len() > 0 || c.quick.Len() > 0 }
 
 // backlog returns the approximate number of packets queued.
@@ -156,9 +157,10 @@ func (c *Core) onMcast(m *wire.Mcast, packet []byte) {
 	case c.state == Recovery && m.Ring == c.next.ring:
 		s = c.next
 	default:
-		// Drop a data packet from another ring, and do not try to merge with that ring. The packet may be stale, and
-		// it does not prove that the ring's representative (its member with the lowest ID) is reachable. A merge
-		// needs the representative, so wait for its announcement; see sendMergeDetect.
+		// Drop a data packet from another ring, and do not try to merge with that ring. The packet might be stale.
+		// It also does not prove that the other ring's representative (the member with the lowest ID) is
+		// reachable, and a merge needs the representative. Wait for the representative's merge detect packet
+		// instead; see sendMergeDetect.
 		c.stats.Foreign++
 		return
 	}

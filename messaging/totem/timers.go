@@ -23,12 +23,12 @@ const (
 // packets that were queued in the socket during the pause are stale.
 const flushTime = 10 * time.Millisecond
 
-// A timer holds the deadline of one protocol timeout. The state machine has no clock, so its caller runs a real timer
-// for it.
+// A timer holds the deadline of one protocol timeout. The state machine has no clock, so the caller of Step runs a
+// real timer for each deadline.
 //
-// Every token postpones two deadlines, and restarting the real timers each time would be expensive. A real timer is
-// therefore restarted only if its deadline moves earlier. If the deadline is postponed, the real timer fires too
-// early and is then set for the remaining time.
+// Each token visit postpones two deadlines, and restarting the real timers on every visit would be expensive. A
+// real timer is therefore restarted only if its deadline moves earlier. If the deadline moves later, the real
+// timer is left to fire too early, and is then restarted for the remaining time.
 type timer struct {
 	armed   bool
 	at      time.Duration // deadline
@@ -106,12 +106,13 @@ func (c *Core) detectPause() {
 	c.notice("process_paused", "", "", gap.Round(time.Millisecond).String())
 }
 
-// When this process is paused, the token timeout is extended by the length of the pause. The extension is at most
-// minPauseAllowance or one token timeout, whichever is longer.
+// minPauseAllowance limits how far the token timeout is extended after this process was paused. The timeout is
+// extended by the length of the pause, but by no more than minPauseAllowance or one token timeout, whichever is
+// longer.
 //
 // The allowance is several seconds because suspending or migrating a virtual machine takes that long. If all nodes
-// share a host and were paused together, their ring survives. If the other nodes kept running and formed a new ring,
-// this node finds out from their packets when it resumes.
+// share a host and were paused together, the extension keeps their ring intact. If the other nodes kept running
+// and formed a new ring, the paused node learns of the new ring from their packets when it resumes.
 const minPauseAllowance = 4 * time.Second
 
 // extendTokenTimeout extends the token timeout by the time for which this process was paused,

@@ -28,9 +28,9 @@ func (c *Core) onToken(t *wire.Token) {
 	rep := c.members()[0] == c.self
 	if c.state == Operational {
 		// Free the messages that every member has received, according to the token's Aru ("all received up to")
-		// field. Aru can briefly be too high, because one member may raise it before the token reaches another member
-		// that is missing messages. That error is corrected within one rotation, so use the lower Aru of the last two
-		// tokens.
+		// field. Aru can briefly be too high, because one member can raise Aru before the token reaches a member
+		// that is missing messages. The value is corrected within one rotation, so use the lower of the values
+		// from the last two token visits.
 		s.release(min(t.Aru, c.lastAru, s.delivered))
 	}
 	lastAru := c.lastAru
@@ -59,9 +59,10 @@ func (c *Core) onToken(t *wire.Token) {
 	}
 }
 
-// updateAru updates the token's Aru ("all received up to") field, which tracks the member that is furthest behind in
-// receiving messages. A node that is behind lowers Aru to its own position, and puts its ID in AruAddr. Only that
-// node may then raise Aru. Once it has caught up, it clears AruAddr, and any node may raise Aru again.
+// updateAru updates the token's Aru ("all received up to") field, which tracks the member that is furthest behind
+// in receiving messages. A node that is behind lowers Aru to its own position, and puts its ID in AruAddr. Only
+// the node named in AruAddr may then raise Aru. When that node has caught up, it clears AruAddr, and any node may
+// raise Aru again.
 func (c *Core) updateAru(t *wire.Token, s *msgSet) {
 	if s.aru < t.Aru || t.AruAddr == c.self || t.AruAddr == 0 {
 		t.Aru, t.AruAddr = s.aru, c.self
@@ -156,15 +157,15 @@ func (c *Core) isSoleSender(t *wire.Token) bool {
 		t.Seq == c.lastMine && t.Aru == t.Seq && len(t.Missing) == 0
 }
 
-// lossyIdleRotations keeps the token of an idle ring moving while a member is missing messages. No node may hold the
-// token until it has made this many rotations, because the member needs the token to request a retransmission. The
-// number is high because the member waits briefly before its request, and a fast network completes many rotations in
+// lossyIdleRotations is the number of rotations that the token of an idle ring must make before any node may hold
+// it, if a member is missing messages. That member needs the token to request a retransmission. The number is high
+// because the member waits briefly before it makes the request, and a fast network completes many rotations in
 // that time.
 const lossyIdleRotations = 30
 
-// firstHold is how long a node holds the token when the ring first becomes idle. The time doubles with each idle
-// rotation, up to Config.Hold. Starting with a short time limits the delay if another node asks for the token and its
-// request is lost.
+// firstHold is how long a node holds the token when the ring first becomes idle. The hold time doubles with each
+// idle rotation, up to Config.Hold. A short initial time limits the delay in case another node asks for the token
+// and the request is lost.
 const firstHold = 4 * time.Millisecond
 
 func (c *Core) holdTime(t *wire.Token) time.Duration {
@@ -339,14 +340,15 @@ func (c *Core) sendStored() {
 // Config.TokenRetransmit. It is longer than any node may hold the token, so that a held token is not mistaken for a
 // lost one.
 //
-// The normal retransmission interval is too long for a lossy network. Only a few retransmissions fit into one token
-// timeout, and after one loss, more are likely. With that interval, three nodes with 30% packet loss would re-form
-// the ring six times a minute. With 50% loss, they would hardly ever have a ring.
+// The normal retransmission interval is too long for a lossy network. Only a few retransmissions fit into one
+// token timeout, and a network that has lost one packet is likely to lose more. With the normal interval, three
+// nodes with 30% packet loss would form a new ring six times a minute. With 50% loss, they would hardly ever have
+// a ring.
 //
-// A node that has had to retransmit the token therefore switches to a shorter interval: the normal one divided by
-// lossyRetransmitFactor. It switches back after lossyVisits token visits without a retransmission. An early
-// retransmission is not taken as a sign of loss if another node may simply be holding the token. A ring without
-// packet loss is unaffected.
+// A node that has had to retransmit the token therefore switches to a shorter interval, which is the normal
+// interval divided by lossyRetransmitFactor. The node switches back after lossyVisits token visits without a
+// retransmission. A retransmission after the shorter interval does not count as a sign of loss if another node
+// might simply be holding the token. A ring without packet loss always uses the normal interval.
 const (
 	lossyRetransmitFactor = 8
 	lossyVisits           = 32
@@ -383,8 +385,9 @@ func (c *Core) retransmitToken() {
 	c.setTimer(TimerRetransmit, c.retransmitDelay())
 }
 
-// releaseHold stops holding the token: it sends any queued messages and forwards the token. As an exception, if the
-// stay argument is true and no other node is sending, this node may keep the token for its next message.
+// releaseHold ends this node's hold on the token: it sends any queued messages and forwards the token. There is
+// one exception. If the argument "stay" is true and no other node is sending, this node may keep the token for its
+// next message.
 func (c *Core) releaseHold(stay bool) {
 	c.stopTimer(TimerHold)
 	if c.stored == nil || (c.state != Operational && c.state != Recovery) {
@@ -404,8 +407,9 @@ func (c *Core) releaseHold(stay bool) {
 		c.deliverContiguous()
 		return
 	}
-	// Record whether the token may now stop at another node, in which case this node must ask for it before sending.
-	// That can happen before the ring's first message, and just after the ring has become idle.
+	// Record whether another node might hold the token next. If so, this node must ask for the token before it can
+	// send. Another node can hold the token before the ring's first message, and just after the ring has become
+	// idle.
 	c.held = c.storedSeq == 0 || c.unchanged == c.cfg.SeqnoUnchanged
 	c.sendStored()
 	c.awaitTokenArrival()
@@ -425,9 +429,9 @@ func (c *Core) cancelHold() {
 		return
 	}
 	if c.lastMine > 0 && c.lastMine == c.storedSeq {
-		// This node sent the last message, so it would normally hold the token when the token next arrives. Prevent
-		// that, because the HoldCancel packet below makes the other nodes assume that the token keeps moving. They
-		// would wait for the token instead of asking for it.
+		// This node sent the last message, so it would normally hold the token at the next visit. Prevent that
+		// hold. The HoldCancel packet below makes the other nodes assume that the token keeps moving, so they
+		// would wait for a held token instead of asking for it.
 		c.wanted = true
 	}
 	c.stats.HoldCancels++

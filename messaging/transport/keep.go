@@ -14,10 +14,10 @@ import (
 
 // This file keeps the ring's ports open while systemd restarts a daemon that has crashed.
 //
-// Peers take a closed port as evidence that the daemon is gone, and stop waiting for it after
-// about a second. A restart on a busy machine can take longer. The daemon therefore deposits its
-// sockets in systemd's file descriptor store. The ports then stay open for as long as systemd
-// intends to restart the daemon, and the peers wait as long as they do for any silent node.
+// Peers treat a closed port as evidence that the daemon is gone, and stop waiting for the daemon after about a
+// second. A restart on a busy machine can take longer. The daemon therefore puts its sockets into systemd's file
+// descriptor store, which keeps the ports open for as long as systemd intends to restart the daemon. The peers
+// then apply the normal timeout for a node that does not respond.
 
 // KeepPorts controls whether the ports of the active links stay open if this process dies. It must
 // be called again after [UDP.Switch]. Without systemd, it has no effect.
@@ -30,7 +30,8 @@ func (u *UDP) KeepPorts(keep bool) {
 	}
 }
 
-// setKept adds the socket to systemd's store or removes it.
+// setKept adds the socket to systemd's file descriptor store if keep is true, and removes it from the store
+// otherwise.
 func (s *socket) setKept(keep bool) (err error) {
 	switch {
 	case keep == s.kept:

@@ -80,8 +80,8 @@ func TestRestartedDaemonReusesSocketAndDiscardsOldPackets(t *testing.T) {
 		t.Errorf("got packet %q, want the one that was sent after the restart", got)
 	}
 
-	// The link is staged but not used for sending, like a link that a reload has removed. Its
-	// socket must be removed from systemd's store.
+	// The link is open (staged) but is not used for sending, as happens when a reload removes a link. The link's
+	// socket must be removed from systemd's file descriptor store.
 	second.KeepPorts(true)
 	if state, _ := next(); state != "FDSTOREREMOVE=1\nFDNAME="+storedName(link.Bind) {
 		t.Errorf("got notification %q, want the removal of the unused socket", state)

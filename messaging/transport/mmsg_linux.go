@@ -14,11 +14,10 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// The system calls in this file never block. When a socket is empty or full, package net
-// does the waiting. Calls that are expected to be short bypass Go's scheduler. Otherwise
-// the scheduler would wake another thread for each packet of a quiet ring, which costs
-// more than the packet itself. Calls that are expected to be long go through the
-// scheduler, so that other goroutines can run meanwhile.
+// The system calls in this file never block. When a socket is empty or full, package net does the waiting. A call
+// that is expected to be short is made without notifying Go's scheduler. Otherwise, on a ring with little traffic,
+// the scheduler would wake another thread for each packet, and that costs more than handling the packet. A call
+// that is expected to be long does notify the scheduler, so that other goroutines can run meanwhile.
 
 // A send call counts as long if it has more than maxShortSendPackets packets. A receive
 // call counts as long if the previous call returned more than maxShortReceiveBytes bytes.

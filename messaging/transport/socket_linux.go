@@ -140,8 +140,9 @@ func interfaceOf(a netip.Addr) (*net.Interface, error) {
 	return nil, fmt.Errorf("no interface has the address %s", a)
 }
 
-// setMulticastSender sets the interface and TTL for outgoing multicast. It enables
-// loopback only on the loopback interface, where several nodes may share a machine.
+// setMulticastSender sets the interface and TTL for outgoing multicast packets. It enables local delivery of those
+// packets (multicast loopback) only if the link has a loopback address, because several nodes might then share one
+// machine.
 func setMulticastSender(s *socket) error {
 	ifi, err := interfaceOf(s.cfg.Bind.Addr())
 	if err != nil {
@@ -189,8 +190,8 @@ func groupJoinFunc(s *socket) func() error {
 	}
 }
 
-// isPendingICMPError reports whether err may belong to an earlier packet. The kernel reports an
-// ICMP error on the next call that uses the socket.
+// isPendingICMPError reports whether err might have been caused by an earlier packet. The kernel reports an ICMP
+// error on the next system call that uses the socket.
 func isPendingICMPError(err error) bool {
 	return errors.Is(err, unix.ECONNREFUSED) || errors.Is(err, unix.EHOSTUNREACH) || errors.Is(err, unix.ENETUNREACH) ||
 		errors.Is(err, unix.EMSGSIZE) || errors.Is(err, unix.EPROTO) || errors.Is(err, unix.ENOPROTOOPT) || errors.Is(err, unix.EACCES)

@@ -77,9 +77,9 @@ type socket struct {
 	addrs   map[netip.AddrPort]socketName
 	rejoin  func() error
 	closed  chan struct{}
-	// drainMu is held while a goroutine drains the socket's error queue. Senders wait for it, because sends keep
-	// failing until that queue is empty. Each time an error is read, the kernel makes the next queued error pending,
-	// and a pending error fails the next send to any destination.
+	// drainMu is held while a goroutine drains the socket's error queue. Senders wait for the mutex, because sends
+	// keep failing until the error queue is empty. Each time an error is read, the kernel makes the next queued
+	// error pending. A pending error causes the next send to fail, whatever its destination.
 	drainMu sync.Mutex
 }
 
@@ -168,10 +168,10 @@ type packetRun struct {
 	last    int // index of its last datagram in the batch
 }
 
-// Send transmits datagrams on a best-effort basis. Datagrams to the same destination stay in order
-// and are sent together, so that the kernel can process them as one. The batch's last datagram may
-// be a token, which must not overtake the data. Send therefore transmits to that datagram's
-// destination after all other destinations.
+// Send transmits datagrams on a best-effort basis. Datagrams to the same destination stay in order and are sent
+// together, so that the kernel can process them as one unit. The last datagram of the batch might be a token,
+// which must not overtake the data. The destination of the last datagram is therefore served after all other
+// destinations.
 func (u *UDP) Send(batch []Datagram) {
 	for i, d := range batch {
 		s := u.byLink[d.Link]
@@ -192,8 +192,8 @@ func (u *UDP) Send(batch []Datagram) {
 
 // runFor returns the list of packets for a destination, and creates it if needed.
 func (s *socket) runFor(to netip.AddrPort) *packetRun {
-	// Try the entry after the previous match first. When packets go to all nodes, the destinations always come in the
-	// same order, so this usually avoids a search.
+	// First try the entry that follows the one that the previous call returned. When packets go to all nodes, the
+	// destinations always come in the same order, so this guess usually avoids a lookup.
 	s.lastRun++
 	if s.lastRun >= len(s.runs) {
 		s.lastRun = 0

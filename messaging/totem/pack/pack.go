@@ -103,8 +103,8 @@ func (q *Queue) Refill(msgs []Item, offset int) bool {
 // Clear drops all messages.
 func (q *Queue) Clear() { *q = Queue{} }
 
-// Admit moves all messages from another queue to the front of q. If the first message of q is already partly sent, it
-// stays first. The other queue must not contain a partly sent message.
+// Admit moves all messages from the other queue to the front of q. If the first message of q is already partly
+// sent, that message stays first. The other queue must not contain a partly sent message.
 func (q *Queue) Admit(other *Queue) {
 	at := q.head
 	if q.offset > 0 {

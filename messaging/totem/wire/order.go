@@ -15,7 +15,7 @@ type Token struct {
 	AruAddr  messaging.NodeID // the node that lowered Aru, or 0
 	Backlog  uint32           // total packets queued on all members
 	Fcc      uint32           // packets sent in the last rotation
-	// Retransmit is set while a member has messages of its old ring to send.
+	// Retransmit is true during recovery while some member still has messages from its old ring to retransmit.
 	Retransmit bool
 	Missing    []uint64 // retransmission requests, at most MaxRetransmit
 }

@@ -13,11 +13,10 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// Version is the version of the packet formats. Every packet carries its version. A node
-// that supports several versions can therefore read packets of all those versions, and it
-// sends packets in the version that its ring uses. JOIN, merge detect and commit token
-// packets are sent before a version is negotiated, so their formats may change only by
-// appending fields.
+// Version is the version of the packet formats. Every packet carries its version, so a node that supports several
+// versions can read packets in any of them. A node sends packets in the version that its ring has negotiated. JOIN
+// packets, merge detect packets and commit tokens are sent before that negotiation, so their formats may change
+// only by appending fields.
 const Version = 1
 
 // Limits on the counts and sizes in a packet.

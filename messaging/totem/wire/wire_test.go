@@ -116,8 +116,8 @@ func TestMergeDetectRoundTrip(t *testing.T) {
 	})
 }
 
-// The JOIN of the largest cluster must fit in one frame, both with small node IDs and
-// with IDs derived from the addresses of one subnet.
+// This test checks that a JOIN packet that lists the maximum number of nodes fits in one Ethernet frame. It tries
+// both small node IDs and IDs that are derived from the addresses of one subnet.
 func TestLargestJoinPacketFitsInOneFrame(t *testing.T) {
 	for _, first := range []messaging.NodeID{1, 0xc0000200} {
 		j := Join{RingSeq: 1 << 40, Failed: []messaging.NodeID{first}, Deaf: []messaging.NodeID{first}}
@@ -241,8 +241,9 @@ func TestInvalidHeadersAndLengthsAreRejected(t *testing.T) {
 	}
 }
 
-// Nodes of different releases negotiate rings together. Fields that a newer node
-// appends to a membership packet are ignored, but a truncated packet is rejected.
+// This test checks that the decoders ignore extra fields at the end of a membership packet, but reject a truncated
+// packet. Nodes of different releases must be able to form a ring together, and a newer release might append
+// fields.
 func TestMembershipPacketsAllowTrailingFields(t *testing.T) {
 	ring := messaging.RingID{Rep: 1, Seq: 4}
 	for name, c := range map[string]struct {
