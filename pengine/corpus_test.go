@@ -24,8 +24,8 @@ import (
 // corpusDir is the location of the optional conformance corpus, outside the module.
 const corpusDir = "../../shared/conformance/scheduler"
 
-// passingList is the file that lists the passing cases. A listed case that fails is a regression,
-// and a case that starts to pass must be added to the list.
+// passingList is the file that lists the corpus cases that are known to pass. If a listed case fails, that is a
+// regression. If an unlisted case starts to pass, it must be added to the list.
 const passingList = "testdata/corpus-passing.txt"
 
 // A corpusCase is one entry in the corpus's tests.json.

@@ -303,8 +303,8 @@ func (w *clusterGenerator) constraints() string {
 	return b.String()
 }
 
-// maybeRole randomly decides whether a constraint gets a role attribute. If the resource is promotable,
-// it returns the given text half of the time. Otherwise, it returns "".
+// maybeRole randomly decides whether a constraint gets a role attribute. For a promotable resource, it returns the
+// given text half of the time, and "" the other half. For any other resource, it returns "".
 func (w *clusterGenerator) maybeRole(rsc, text string) string {
 	if w.promoted[rsc] && oneIn(w.t, 2, "role") {
 		return text

@@ -16,7 +16,8 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// drawGuestCluster generates a healthy cluster whose resources prefer a remote node or the guest of the container "vm".
+// drawGuestCluster generates a healthy cluster with a remote node and a guest node. The guest node is launched by
+// the resource "vm". Most of the other resources prefer either the remote node or the guest node.
 func drawGuestCluster(t *rapid.T) *etree.Element {
 	w := &clusterGenerator{t: t, promoted: map[string]bool{}, nodes: []string{"node1", "node2", "node3"}}
 	meta := nvpairsXML("meta_attributes", "vm-meta", "remote-node", "guest", "allow-migrate", pick(t, "migrate", "", "true"),
@@ -47,7 +48,9 @@ admin_epoch="0" have-quorum="1" dc-uuid="1"><configuration><crm_config>%s</crm_c
 		options, nodes, resources, constraints, defaults, states))
 }
 
-// failContainer injects a failure of an active container or connection. That includes those of bundles and remote nodes.
+// failContainer injects a failure into an active remote connection, or into the container resource that launches a
+// guest node. The connections and containers of bundles are candidates too. It returns a description of the
+// failure.
 func failContainer(t *rapid.T, root *etree.Element) string {
 	var failures []string
 	for _, r := range primitives(unpack(t, root)) {
@@ -71,7 +74,9 @@ func failContainer(t *rapid.T, root *etree.Element) string {
 	return failure
 }
 
-// The general generator rarely gets as far as the failure of a guest that runs resources, so this test starts there.
+// This test checks the invariants after the failure of a guest or remote node that runs resources. The
+// general-purpose cluster generator (drawCluster) rarely leads to that situation, so this test creates it
+// directly.
 func TestInvariantsHoldAfterContainerFails(t *testing.T) {
 	setMinChecks(t, 200)
 	rapid.Check(t, func(t *rapid.T) {

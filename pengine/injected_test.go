@@ -147,8 +147,9 @@ func TestInvariantsDetectInjectedBugs(t *testing.T) {
 	}
 }
 
-// The tests keep their own model of which resources are active, and compareWithCIB checks that model against the CIB.
-// The check must fail if a resource is active in only one of the two.
+// This test checks that compareWithCIB detects a mismatch. The tests keep their own model of which resources are
+// active, and compareWithCIB compares that model with the CIB. It must return an error if a resource is active
+// only in the model or only in the CIB.
 func TestMismatchBetweenModelAndCIBIsDetected(t *testing.T) {
 	const text = `<cib have-quorum="1" dc-uuid="1"><configuration><crm_config><cluster_property_set id="o"><nvpair id="o1" name="fencing-enabled" value="false"/></cluster_property_set></crm_config>` +
 		`<nodes><node id="1" uname="node1"/></nodes><resources>` + plainA + `</resources></configuration>` +

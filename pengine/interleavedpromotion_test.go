@@ -10,7 +10,9 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// Resource "b" is promoted after "a" is promoted. If "a" can no longer be promoted, "b" must be demoted, but must keep running.
+// This test checks that an ordering between two promotions never stops the dependent clone. The promotion of clone
+// "b" is ordered after the promotion of clone "a". The test then changes the configuration so that "a" cannot be
+// promoted. Clone "b" must be demoted, but must keep running.
 func TestInterleavedPromotionOrderOnlyDemotes(t *testing.T) {
 	for _, interleave := range []string{"false", "true"} {
 		for _, edit := range []string{"promoted-max=0", "promotable=false"} {
@@ -30,7 +32,8 @@ func TestInterleavedPromotionOrderOnlyDemotes(t *testing.T) {
 	}
 }
 
-// An order between interleaved clones must hold if promotion is turned off on either side.
+// This test checks that an ordering between two interleaved promotable clones still holds when the administrator
+// sets promotable=false on one or both of the clones.
 func TestInterleavedOrderHoldsWithoutPromotion(t *testing.T) {
 	for _, a := range []string{"primitive", "group"} {
 		for _, b := range []string{"primitive", "group"} {

@@ -58,13 +58,13 @@ func checkManaged(w *walk, a *graph.Action, r *status.Resource) string {
 	return ""
 }
 
-// checkNode checks that no resource starts on a node that cannot run resources, in particular one
-// that is waiting to be fenced or a guest whose launcher is not active. As in Pacemaker, there are
-// four exceptions:
+// checkNode checks that no resource starts on a node that cannot run resources. Examples are a node
+// that is waiting to be fenced, and a guest node whose launcher (its VM or container resource) is not
+// active. As in Pacemaker, there are four exceptions:
 //   - A live migration to a guest does not wait for the guest.
 //   - A resource with requires=nothing does not wait for a remote node.
 //   - A resource may start again on a guest that is in standby because of a failure.
-//   - Without fencing, a remote node whose connection host is lost is considered connected.
+//   - Without fencing, a remote node counts as connected even if the host of its connection is lost.
 func checkNode(w *walk, a *graph.Action, r *status.Resource) string {
 	if !isActivation(a) && (a.Kind != graph.RscOp || a.Operation != "promote") {
 		return ""
@@ -137,8 +137,8 @@ func checkOnce(w *walk, a *graph.Action, r *status.Resource) string {
 	return ""
 }
 
-// checkLimit checks that a clone does not exceed clone-max or promoted-max. It ignores instances
-// that are about to stop. As in Pacemaker, one instance may start before another has stopped.
+// checkLimit checks that a clone does not exceed clone-max or promoted-max. Instances that are about to stop do
+// not count toward clone-max, because, as in Pacemaker, one instance may start before another has stopped.
 func checkLimit(w *walk, a *graph.Action, r *status.Resource) string {
 	if r == nil || a.Kind != graph.RscOp || r.Top(false).Variant != status.Clone || r.Is(status.Removed) {
 		return ""
@@ -406,9 +406,9 @@ func checkQuorum(w *walk, a *graph.Action, r *status.Resource) string {
 	return ""
 }
 
-// checkCapacity checks that no start exceeds a node's capacity. It ignores unmanaged
-// resources. As in Pacemaker, the utilization of an unmanaged resource affects only the
-// resources that are assigned later.
+// checkCapacity checks that starting a resource never exceeds a node's capacity. It ignores unmanaged resources.
+// The reason is that, as in Pacemaker, the utilization of an unmanaged resource limits only the resources that the
+// scheduler assigns after it.
 func checkCapacity(w *walk, a *graph.Action, r *status.Resource) string {
 	if r == nil || !isActivation(a) || w.c.Options.Placement == "default" {
 		return ""

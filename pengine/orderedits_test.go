@@ -15,8 +15,9 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// resourceEdits returns, by name, the changes that an administrator can make to the definition of a running resource. Its
-// primitives keep their IDs, because no order applies to the stop of a former ID; see docs/operations/limits.md.
+// resourceEdits returns the changes that an administrator can make to the definition of a running resource, keyed
+// by a name for each change. None of the changes renames a primitive, because a renamed resource is stopped under
+// its old ID without regard to its orderings; see docs/operations/limits.md.
 func resourceEdits(kind resourceKind, id string) map[string]func(e *etree.Element) {
 	last := func(e *etree.Element) *etree.Element {
 		if e.Tag == "primitive" {
@@ -42,7 +43,8 @@ func resourceEdits(kind resourceKind, id string) map[string]func(e *etree.Elemen
 	return edits
 }
 
-// TestOrderHoldsWhileAResourceIsEdited changes the definition of either side of an order while both sides run.
+// This test checks that an ordering constraint holds when the administrator changes the definition of one of its
+// two resources while both are running.
 func TestOrderHoldsWhileAResourceIsEdited(t *testing.T) {
 	interleaved := resourceKind{"interleaved", pairClone("b", pairPrimitive("b1"), "interleave", "true"), "start", "b1"}
 	for _, a := range resourceKinds("a") {

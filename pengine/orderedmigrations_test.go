@@ -26,8 +26,8 @@ func isOperationOn(a *graph.Action, resource string, operations ...string) bool 
 	return a.Kind == graph.RscOp && strings.HasPrefix(a.Primitive.ID, resource) && slices.Contains(operations, a.Operation)
 }
 
-// migrateAsEarlyAsPossible executes a transition. It runs the given operations of resource "a" only when nothing else can
-// run, and fails the test if resource "b" begins to migrate before them.
+// migrateAsEarlyAsPossible executes a transition, and delays the given operations of resource "a" until no other
+// action can run. It fails the test if resource "b" begins to migrate before those operations have run.
 func (p *orderedPair) migrateAsEarlyAsPossible(operations ...string) *walk {
 	p.t.Helper()
 	w := newWalk(p.root, unpack(p.t, p.root), schedule(p.t, p.root))
@@ -50,8 +50,9 @@ func (p *orderedPair) migrateAsEarlyAsPossible(operations ...string) *walk {
 	return w
 }
 
-// A migration ends a resource on one node and activates it on another. It must therefore wait for any action that is ordered
-// before the stop or the start.
+// This test checks that a live migration waits for every action that is ordered before the resource's stop or
+// start. A migration deactivates the resource on one node and activates it on another, so it counts as both a stop
+// and a start.
 func TestMigrationWaitsForEveryActionThatIsOrderedBeforeIt(t *testing.T) {
 	for _, a := range resourceKinds("a") {
 		ending := map[string]string{"start": "stop", "promote": "demote"}[a.action]
@@ -82,8 +83,10 @@ func TestMigrationWaitsForEveryActionThatIsOrderedBeforeIt(t *testing.T) {
 	}
 }
 
-// An action that is ordered after the start of a disabled resource cannot run. The order must neither be bypassed by a
-// migration, nor disturb a resource that has no reason to change.
+// This test checks that an asymmetrical ordering blocks the action that it names, and nothing else. The start,
+// stop or demotion of resource "b" is ordered after the start of resource "a", and "a" is disabled. If "b" has to
+// move or restart, the blocked action must not run, and "b" must not bypass the ordering by migrating. If "b" has
+// no reason to change, it must be left alone.
 func TestAsymmetricalOrderAfterADisabledResourceBlocksOnlyItsAction(t *testing.T) {
 	for _, b := range resourceKinds("b") {
 		for _, then := range []string{"start", "stop", "demote"} {
@@ -116,7 +119,9 @@ func TestAsymmetricalOrderAfterADisabledResourceBlocksOnlyItsAction(t *testing.T
 	}
 }
 
-// The demotion of the promoted instance waits for a resource that cannot start. No other instance may be promoted meanwhile.
+// This test checks that no second instance is promoted while an ordering blocks the demotion of the promoted
+// instance. The demotion or stop of clone "b" is ordered after the start of resource "a". The test disables "a"
+// and bans "b" from node1, where "b" is promoted.
 func TestNoInstanceIsPromotedWhileAnOrderBlocksTheDemotion(t *testing.T) {
 	for kind, instance := range map[string]string{"primitive": pairPrimitive("b1"), "group": pairGroup("bg", "b")} {
 		for _, option := range []string{"promotable", "notify", "ordered", "interleave"} {
@@ -142,7 +147,8 @@ func TestNoInstanceIsPromotedWhileAnOrderBlocksTheDemotion(t *testing.T) {
 	}
 }
 
-// A failed demotion leaves the instance promoted until it has stopped.
+// This test checks that no second instance is promoted after a failed demotion, as long as an ordering blocks the
+// stop of the failed instance. An instance whose demotion has failed counts as promoted until it has stopped.
 func TestNoInstanceIsPromotedWhileAnOrderBlocksTheStopAfterAFailedDemotion(t *testing.T) {
 	for kind, instance := range map[string]string{"primitive": pairPrimitive("b1"), "group": pairGroup("bg", "b")} {
 		t.Run(kind, func(t *testing.T) {

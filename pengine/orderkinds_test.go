@@ -22,8 +22,8 @@ import (
 type orderedPair struct {
 	t    *testing.T
 	root *etree.Element
-	// The dependent field is a role of resource "b", and the needed field is a role of resource "a". The ordering
-	// allows "b" to be in its role only while "a" is in the needed role on some node.
+	// The field "needed" is a role of resource "a", and the field "dependent" is a role of resource "b". The
+	// ordering allows "b" to have the dependent role only while "a" has the needed role on some node.
 	needed, dependent status.Role
 }
 
@@ -63,7 +63,7 @@ admin_epoch="0" have-quorum="1" dc-uuid="3"><configuration><crm_config>%s</crm_c
 	return &orderedPair{t, root, roles[firstAction], roles[thenAction]}
 }
 
-// transition executes one transition, and checks the order after each action.
+// transition executes one transition, and checks after each action that the ordering constraint holds.
 func (p *orderedPair) transition() *walk {
 	p.t.Helper()
 	w := newWalk(p.root, unpack(p.t, p.root), schedule(p.t, p.root))
@@ -89,9 +89,9 @@ func (p *orderedPair) settle() {
 	p.t.Fatal("the cluster does not become stable")
 }
 
-// isFirstAvailable reports whether all primitives of resource "a" have the role that the ordering
-// requires. If "a" is a clone, they must all have that role on one node. If "a" is a group, they may be
-// on different nodes, because group members migrate one at a time.
+// isFirstAvailable reports whether all primitives of resource "a" have the role that the ordering requires. If "a"
+// is a clone, the primitives must all have that role on the same node. If "a" is a group, the primitives may be on
+// different nodes, because group members migrate one at a time.
 func (p *orderedPair) isFirstAvailable(w *walk) bool {
 	completeOn := func(nodes ...string) bool {
 		return !slices.ContainsFunc(w.primitivesOf("a"), func(r *status.Resource) bool {
@@ -167,9 +167,10 @@ func TestDependentStopsWhileTheOnlyInstanceMoves(t *testing.T) {
 	}
 }
 
-// A clone's only started or promoted instance restarts because a third resource fails. A resource that
-// is ordered after the clone must stop in the meantime, even though it runs on another node. This must
-// hold however the three resources are arranged in the configuration.
+// This test checks that a dependent resource stops while the clone instance that it needs is restarting. Clone "a"
+// has only one started or promoted instance, and is ordered after resource "c". Resource "b" is ordered after "a"
+// and runs on another node. When "c" fails, "a" restarts, and "b" must stay stopped during that restart. The test
+// lists the three resources in the configuration in every possible order.
 func TestDependentStopsWhileOnlyCloneInstanceRestarts(t *testing.T) {
 	for action, meta := range map[string][]string{"promote": {"promotable", "true"}, "start": {"clone-max", "1"}} {
 		for _, sequence := range []string{"abc", "acb", "bac", "bca", "cab", "cba"} {

@@ -20,9 +20,10 @@ func (p *orderedPair) replaceOrder(xml string) {
 	list.AddChild(parse(p.t, xml))
 }
 
-// minimumOrders returns ordering constraints with require-all=false, which need only one of several
-// prerequisites. One constraint uses a set of two resources: "a" and a resource named "off" that never
-// runs.
+// minimumOrders returns ordering constraints with require-all=false, in which resource "b" needs only one of
+// several prerequisites. In the constraint named "set", the prerequisites are resource "a" and a resource named
+// "off" that never runs. If "a" is a clone, there is a second constraint, in which the prerequisites are the
+// instances of "a".
 func minimumOrders(a, b resourceKind) map[string]string {
 	orders := map[string]string{"set": fmt.Sprintf(`<rsc_order id="order">
 <resource_set id="any" sequential="false" require-all="false" action="%s"><resource_ref id="a"/><resource_ref id="off"/></resource_set>
@@ -65,9 +66,9 @@ func TestDependentKeepsRunningWhileEnoughInstancesRemain(t *testing.T) {
 	}
 }
 
-// Some instances of clone "a" can never start, because an interleaved ordering blocks them. The
-// scheduler still wants to start them in every transition. That must not restart the resources that are
-// ordered after "a".
+// This test checks that a clone instance that cannot start does not cause dependent resources to restart. An
+// interleaved ordering blocks some instances of clone "a" forever, but the scheduler still schedules their starts
+// in every transition. Resource "b" is ordered after "a" and must keep running.
 func TestBlockedInstanceDoesNotRestartDependents(t *testing.T) {
 	for action, meta := range map[string][]string{"start": {"clone-max", "1"}, "promote": {"promotable", "true"}} {
 		for name, instance := range map[string]string{"primitive": pairPrimitive("a1"), "group": pairGroup("ag", "a")} {
@@ -85,8 +86,9 @@ func TestBlockedInstanceDoesNotRestartDependents(t *testing.T) {
 	}
 }
 
-// Changing a parameter of an unmanaged member of a cloned group must not keep restarting the resources that are
-// ordered after the clone.
+// This test checks that a parameter change on an unmanaged resource does not cause a restart loop. The unmanaged
+// resource is a member of the cloned group "a". Resource "b" is ordered after the clone, and must not restart in
+// every transition.
 func TestUnmanagedGroupMemberDoesNotRestartDependents(t *testing.T) {
 	p := newOrderedPair(t, pairClone("a", pairGroup("ag", "a"))+pairPrimitive("b"), "start", "start", "")
 	p.settle()

@@ -23,7 +23,8 @@ type Request struct {
 	// CIB is the XML text of the CIB, including the status section and the have-quorum and dc-uuid
 	// attributes. The caller must not modify it afterward.
 	CIB []byte
-	// Now is the time at which rules are evaluated. It must be set, or no node counts as a member.
+	// Now is the time at which rules are evaluated. The caller must set it. If it is zero, the scheduler does not
+	// consider any node a cluster member.
 	Now time.Time
 	// Reference identifies the request in log messages.
 	Reference string

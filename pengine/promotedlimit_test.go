@@ -13,9 +13,9 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// plannedOperations schedules a two-node cluster and returns the planned operations in the form
-// "promote p n1". The cluster is described in terse notation. The argument n1 holds extra settings for
-// node n1. Node n2 has the higher promotion scores.
+// plannedOperations runs the scheduler on a two-node cluster and returns the planned operations in the form
+// "promote p n1". The argument "cluster" describes the cluster in the notation of package terse, and the argument
+// n1 holds extra settings for node n1. Node n2 has higher promotion scores than node n1.
 func plannedOperations(t *testing.T, n1, cluster string) []string {
 	t.Helper()
 	root, err := terse.CIB("option dc-version=quorate enable-startup-probes=false\n" +

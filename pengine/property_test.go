@@ -34,7 +34,8 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// setMinChecks raises the number of rapid checks for one test.
+// setMinChecks raises the number of random cases that package rapid generates for one test. It has no effect with
+// -short or with a nondefault -rapid.checks.
 func setMinChecks(t *testing.T, n int) {
 	f := flag.Lookup("rapid.checks")
 	if before := f.Value.String(); before == f.DefValue && !testing.Short() {
@@ -126,8 +127,8 @@ func randomWalk(t *rapid.T, root *etree.Element, round int) error {
 const maxTransitionsToStabilize = 3
 
 // TestClusterBecomesStable checks that nothing is left to do after a few transitions. It excludes:
-//   - Anti-colocations. The first resource is assigned without knowing where the second ends up,
-//     and some of these clusters never become stable in Pacemaker either.
+//   - Clusters with anti-colocations. The scheduler assigns one resource before it knows where the
+//     other will run, and some of these clusters never become stable in Pacemaker either.
 //   - Graphs with actions that wait for an unrunnable action.
 //   - Resources without stickiness, which may move again after the other resources have started.
 func TestClusterBecomesStable(t *testing.T) {

@@ -86,7 +86,8 @@ func (d *simulatedDC) begin(res *sched.Result) {
 		d.copyRunningState(w)
 	}
 	if len(d.inFlight) == 0 {
-		// Other tests check the scheduler's own decisions, so only basic invariants apply here.
+		// No action is running, so the plan consists only of the scheduler's own decisions. Other tests check
+		// those decisions, so check only the basic invariants here.
 		w.invariants = []invariant{{"once", checkOnce}, {"role", checkRole}, {"managed", checkManaged}}
 	}
 	d.w = w
@@ -114,9 +115,8 @@ func (d *simulatedDC) begin(res *sched.Result) {
 	d.fireActions(m.Start(0))
 }
 
-// copyRunningState copies the state of each resource that has a running action from the previous
-// transition's model to w. The new model cannot get that state from the CIB, which does not show it
-// yet.
+// copyRunningState copies resource states from the model of the previous transition to the new model, w. It does
+// so for each resource that has a running action, because the CIB does not show the state of such a resource yet.
 func (d *simulatedDC) copyRunningState(w *walk) {
 	busy := map[string]bool{}
 	for _, a := range d.inFlight {
@@ -332,9 +332,9 @@ func (d *simulatedDC) activeResources() string {
 	return strings.Join(list, ", ")
 }
 
-// Replanning must not change the end result. In the absence of other events, the same resources must
-// end up active whether or not the DC replans. As in TestClusterBecomesStable, clusters that may never
-// become stable are skipped.
+// This test checks that replanning does not change the end result. If no other events occur, the same resources
+// must end up active whether or not the DC replans. Like TestClusterBecomesStable, this test skips clusters that
+// might never become stable.
 func TestReplanningKeepsTheSameResourcesActive(t *testing.T) {
 	setMinChecks(t, 300)
 	rapid.Check(t, func(t *rapid.T) {

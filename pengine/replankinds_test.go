@@ -125,8 +125,9 @@ func smallCluster(t *testing.T, resources, constraints string) *etree.Element {
 		`<node_state id="2" uname="node2" in_ccm="true" crmd="online" join="member" expected="member"/></status></cib>`, resources, constraints))
 }
 
-// runUntil executes transitions until the operation op (KEY@NODE) is the only running action. The
-// optional edit triggers that operation, and is applied once the cluster is stable.
+// runUntil executes transitions until the operation op (KEY@NODE) is the only running action. If the argument
+// "first" is not nil, runUntil waits for the cluster to become stable and then applies that edit to trigger the
+// operation.
 func (d *simulatedDC) runUntil(op string, first edit) {
 	for range 5 {
 		d.replan()
@@ -145,9 +146,9 @@ func (d *simulatedDC) runUntil(op string, first edit) {
 	d.t.Fatalf("%s never ran\n%s", op, strings.Join(d.trace(), "\n"))
 }
 
-// If an action succeeds while the scheduler is running, the result is merged into the new
-// plan. If the action fails, its resource waits for the next plan, which is requested
-// immediately.
+// This test checks how a new plan handles an action that finishes while the scheduler is running. If the action
+// succeeds, its result is merged into the new plan. If the action fails, its resource gets no actions in the new
+// plan, and another plan is requested immediately.
 func TestActionResultDuringSchedulingUpdatesNewPlan(t *testing.T) {
 	for _, bad := range []bool{false, true} {
 		d := &simulatedDC{t: t, root: smallCluster(t, dummy("a")+dummy("b")+dummy("x"), `<rsc_order id="o" first="a" then="b" kind="Mandatory"/>`)}
@@ -164,8 +165,8 @@ func TestActionResultDuringSchedulingUpdatesNewPlan(t *testing.T) {
 	}
 }
 
-// A new DC does not know which actions the previous DC fired and sees only their pending history
-// entries. Actions that depend on a pending operation must still wait for it.
+// This test checks that a new DC makes dependent actions wait for an operation that the previous DC fired. The new
+// DC has no record of the fired actions, and sees only their pending entries in the operation history.
 func TestNewDCWaitsForPendingOperations(t *testing.T) {
 	for name, tc := range map[string]struct {
 		resources, constraints string
@@ -244,8 +245,9 @@ func TestPostNotificationsSurviveReplanning(t *testing.T) {
 	}
 }
 
-// A monitor with a start delay must not be scheduled again during that delay, even though its history entry stays
-// pending. The transition does not wait for the monitor's first run, which may be a day away.
+// This test checks that a monitor with a start delay is not scheduled again during the delay, even though its
+// history entry stays pending. The transition does not wait for the monitor's first run, because the delay can be
+// as long as a day.
 func TestDelayedMonitorIsScheduledOnce(t *testing.T) {
 	late := strings.Replace(dummy("a"), `interval="10s"`, `interval="10s" start-delay="1h"`, 1)
 	d := &simulatedDC{t: t, root: smallCluster(t, late, "")}

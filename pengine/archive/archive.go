@@ -35,8 +35,8 @@ const (
 )
 
 const (
-	// The Most constant is the file limit for a series that is configured as unlimited (with a negative
-	// number). Pacemaker lets such a series grow until the disk is full.
+	// Most is the maximum number of files in a series that is configured as unlimited (with a negative number).
+	// Pacemaker lets such a series grow until the disk is full.
 	Most = 5000
 
 	queueSize = 16 // maximum number of inputs waiting to be written
@@ -45,7 +45,8 @@ const (
 	pauseFactor = 3
 	// warnInterval is the minimum time between two warnings about dropped inputs.
 	warnInterval = time.Minute
-	// closeTimeout limits the wait for queued inputs at exit. systemd kills the daemon after 10 s.
+	// closeTimeout limits how long Close waits for queued inputs to be written. It must stay below the 10 s after
+	// which systemd kills a daemon that is stopping.
 	closeTimeout = 5 * time.Second
 )
 
@@ -59,9 +60,9 @@ type Item struct {
 	// Idle is true if the scheduler produced no actions for this input. If the archive cannot keep
 	// up, it drops idle inputs first.
 	Idle bool
-	// If Private is true, only root and the daemons may read this input and all inputs archived before
-	// it. The CIB itself has the same restriction. If Private is false, the operators' group can also
-	// read this input.
+	// Private restricts who can read the input. If it is true, only root and the daemons can read this input and
+	// all inputs that were archived earlier, as is then the case for the CIB itself. If it is false, the
+	// operators' group can also read this input.
 	Private bool
 }
 

@@ -89,8 +89,8 @@ func TestSeriesWrapsAroundAtMaximum(t *testing.T) {
 	}
 }
 
-// If a series has no limit, Pacemaker keeps its inputs until the disk is full. The archive
-// must limit the number of files anyway.
+// This test checks that the archive limits the number of files even in a series that is configured as unlimited.
+// Pacemaker would keep such inputs until the disk is full.
 func TestUnlimitedSeriesIsCapped(t *testing.T) {
 	dir := t.TempDir()
 	if err := os.WriteFile(filepath.Join(dir, "pe-error.last"), []byte(strconv.Itoa(Most)), 0o600); err != nil {

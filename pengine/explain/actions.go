@@ -52,8 +52,8 @@ func (x *search) addQuorumCause(r *status.Resource) {
 	})
 }
 
-// explainClearedFlag finds the actions that caused action a to become required or unrunnable. Pass the
-// flag "optional" to learn why the action is required, or "runnable" to learn why it cannot run.
+// explainClearedFlag finds the actions that made the given action required or unrunnable, by clearing one of its
+// flags. Pass the flag "optional" to learn why the action is required, or "runnable" to learn why it cannot run.
 func (x *search) explainClearedFlag(t *sched.ResourceTrace, a *sched.ActionTrace, flag string, depth int) {
 	for _, l := range a.Losses {
 		if l.Flag == "optional" && l.Resource == t.Resource.ID && l.Task == "" {
@@ -91,8 +91,9 @@ func (x *search) explainClearedFlag(t *sched.ResourceTrace, a *sched.ActionTrace
 	}
 }
 
-// explainViaOwnAction follows a chain of causes within one resource. An action can be required or unrunnable because
-// of a second action of the same resource or of an ancestor. This function finds the causes for that second action.
+// explainViaOwnAction follows a chain of causes within one resource. An action can be required or unrunnable
+// because of a second action, which belongs to the same resource or to one of its ancestors. This function finds
+// the causes of that second action.
 func (x *search) explainViaOwnAction(other *sched.ResourceTrace, l sched.LossTrace, flag string, depth int) {
 	for i := range other.Actions {
 		if b := &other.Actions[i]; b.Task == l.Task && (l.Node == "" || b.Node == l.Node) {

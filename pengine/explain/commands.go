@@ -124,7 +124,7 @@ func (e Edit) command() string {
 				`<constraints><rsc_location id="allow-`+e.Resource+`-on-`+e.Node+`" rsc="`+e.Resource+`" node="`+e.Node+`" score="0"`+more+`/></constraints>`,
 			)
 	case GrantTicket:
-		// Omit --force, so that the tool first warns that another site may hold the ticket.
+		// Omit --force, so that crm_ticket first warns the user that another site might hold the ticket.
 		return "crm_ticket --ticket " + quote.Shell(e.ID) + " --activate --grant"
 	case Prefer:
 		return "crm_resource --move --resource " + rsc + " --node " + node

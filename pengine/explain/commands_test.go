@@ -5,8 +5,8 @@ package explain
 
 import "testing"
 
-// A CIB from an untrusted source can contain names that the schema forbids. Users paste the
-// suggested commands into a shell, so no command may be suggested for such names.
+// This test checks that no shell command is suggested for an edit that contains an unsafe name. A CIB from an
+// untrusted source can contain names that the schema forbids, and users paste the suggested commands into a shell.
 func TestNoCommandIsSuggestedForUnsafeNames(t *testing.T) {
 	for _, e := range []Edit{
 		{Kind: RemoveConstraint, ID: `x"] | //*[@id="y`},

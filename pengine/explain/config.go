@@ -142,8 +142,9 @@ func (x *search) ruleEdits(k *constraint, node *status.Node) []Edit {
 	return out
 }
 
-// setAttr returns an edit that changes a node attribute. The edit changes the permanent attribute,
-// unless a transient attribute of that name exists or the node is missing from the nodes section.
+// setAttr returns an edit that changes a node attribute. The edit normally changes the permanent attribute. It
+// changes the transient attribute instead if one of that name exists, or if the node is missing from the nodes
+// section.
 func (x *search) setAttr(node, name, value string) Edit {
 	e := Edit{Kind: SetNodeAttr, Node: node, Name: name, Value: value}
 	for p := range document.All(document.Child(nodeState(x.in.CIB, node), "transient_attributes"), "nvpair") {

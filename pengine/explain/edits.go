@@ -99,9 +99,9 @@ func (e Edit) setScore(cib *etree.Element) bool {
 	return true
 }
 
-// setPair sets an nvpair under the parent element, and reports whether anything changed. The tag
-// argument selects the type of attribute block, such as "meta_attributes". The nvpair goes into the
-// first such block that has no rule and that no other block overrides. An empty value deletes the nvpair.
+// setPair sets an nvpair under the parent element, and reports whether anything changed. The tag argument selects
+// the type of attribute block, such as "meta_attributes". Among the blocks of that type, setPair uses the first
+// one that has no rule and is not overridden by another block. An empty value deletes the nvpair.
 func setPair(parent *etree.Element, tag, name, value string) bool {
 	if parent == nil {
 		return false

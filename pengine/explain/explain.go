@@ -30,8 +30,9 @@ const (
 // A Question asks about a resource and, optionally, about a specific node.
 type Question struct {
 	Resource, Node string
-	// The Promoted field applies to an unpromoted instance. If it is true, the question is "why is the
-	// instance not promoted?" instead of "why does the instance run on this node?".
+	// Promoted selects the question to ask about an unpromoted instance. If the field is true, the question is
+	// "why is the instance not promoted?". If it is false, the question is "why does the instance run on this
+	// node?".
 	Promoted bool
 }
 
@@ -206,8 +207,9 @@ func rankOf(f Fate, name, node string) int {
 	return rank
 }
 
-// outcomesAt returns the outcomes to include in the answer. The first is f. The rest belong to the
-// other instances that run on the given node before or after the transition.
+// outcomesAt returns the outcomes to include in the answer. The list begins with f, the outcome of the instance
+// that the answer describes. It continues with the outcomes of the other instances that run on the given node
+// before or after the transition.
 func (x *search) outcomesAt(f Fate, node string) []Fate {
 	out := []Fate{f}
 	for _, o := range x.outcomes {

@@ -185,8 +185,8 @@ func (x *search) explainNegativeScore(t *sched.ResourceTrace, p *sched.PlaceTrac
 	}
 }
 
-// explainLowerScore finds out why a node lost to the resource's assigned node. The argument p is
-// the score trace of the losing node.
+// explainLowerScore finds out why the scheduler preferred the resource's assigned node to another node. The
+// argument p is the score trace of the node that was not chosen.
 func (x *search) explainLowerScore(t *sched.ResourceTrace, p *sched.PlaceTrace, depth int) {
 	best := scoreOnNode(t, t.Assigned)
 	if best == nil || best == p || x.shouldSkip("worse "+t.Resource.ID+" "+p.Node, depth) {
@@ -220,9 +220,9 @@ func (x *search) explainLowerScore(t *sched.ResourceTrace, p *sched.PlaceTrace, 
 	x.addUtilizationCause(t.Resource, p.Node)
 }
 
-// suggestHigherScore suggests raising the score of a location constraint so that the resource prefers
-// another node. The argument p describes that other node, and best describes the node that the
-// scheduler chose.
+// suggestHigherScore suggests raising the score of a location constraint, so that the resource would prefer a
+// different node. The argument p is the score trace of the desired node, and the argument "best" is the score
+// trace of the node that the scheduler chose.
 func (x *search) suggestHigherScore(t *sched.ResourceTrace, p, best *sched.PlaceTrace) {
 	need := best.Score - p.Score + 1
 	for i := range p.Steps {

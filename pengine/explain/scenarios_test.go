@@ -203,9 +203,11 @@ func TestExplanationMentionsPendingFencing(t *testing.T) {
 	}
 }
 
-// The answer must not suggest a change whose transition would get stuck. Here, restoring quorum would schedule a
-// restart of the group member "last", but its start could never run. The start needs the resource "base" to recover,
-// that recovery needs the whole group to stop, and the group has an unmanaged member.
+// This test checks that the answer does not suggest a change whose transition could not be completed. The cluster
+// has no quorum, the resource "base" has failed, and a group is ordered after "base". Restoring quorum would
+// schedule a restart of the group member "last", but the start of "last" could never run. That start must wait for
+// "base" to recover, and the recovery must wait for the whole group to stop. The group cannot stop, because its
+// member "first" is unmanaged.
 func TestNoChangeIsSuggestedIfItsPlanCannotBeCompleted(t *testing.T) {
 	s := scenario{
 		rsc:       dummy("base", "") + `<group id="g">` + dummy("first", "is-managed=false") + dummy("last", "") + `</group>`,

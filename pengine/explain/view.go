@@ -215,8 +215,9 @@ func (v *view) addBundle(list []subject, b *status.Resource) []subject {
 	return append(list, s)
 }
 
-// replaceWithContainers replaces each bundled resource in the list with the bundle's containers. It is
-// used when a question names a host node, because only the containers run on hosts.
+// replaceWithContainers replaces each resource that runs inside a bundle with that bundle's containers. It is used
+// when a question names a host node, because the containers run on the hosts, whereas the resources inside them
+// run on guest nodes.
 func (v *view) replaceWithContainers(list []subject) []subject {
 	var out []subject
 	for _, s := range list {

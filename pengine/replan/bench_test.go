@@ -12,8 +12,8 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// BenchmarkNext measures the time to replace a transition that starts and monitors 1000
-// clones on 16 nodes, while 16 of the starts are running.
+// BenchmarkNext measures how long it takes to replace a large transition with a new plan. The transition starts
+// and monitors 1000 clones on 16 nodes, and 16 of its start actions are in progress.
 func BenchmarkNext(b *testing.B) {
 	const nodes, resources = 16, 1000
 	g := &graph.Graph{}

@@ -13,9 +13,10 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// The administrator re-enables a resource while it is still stopping, so its dependent must wait. This
-// must hold even if the resource's ID begins with the ID of an unrelated bundle, as "web-addr" does
-// with "web".
+// This test checks that a resource is not mistaken for a part of a bundle merely because its ID begins with the
+// bundle's ID, as "web-addr" begins with "web". The resource "app" is ordered after the resource under test. The
+// administrator disables the resource under test, and enables it again while its stop is in progress. The new plan
+// must not start "app" yet.
 func TestResourceWithBundleNamePrefixIsNotTreatedAsPartOfBundle(t *testing.T) {
 	for name, c := range map[string]struct{ config, id, active string }{
 		"control":   {"primitive addr", "addr", "addr"},

@@ -14,16 +14,16 @@
 //	engine.Begin(plan.Graph, transition.Options{Running: plan.Running…})
 //	ledger = plan.Ledger
 //
-// The scheduler's input shows a running start as pending, and shows every other running action as
-// not yet begun. The new graph therefore contains each running action that is still wanted.
-// [Ledger.Next] then handles each set of related resources in one of two ways:
+// In the scheduler's input, a start that is in progress appears as pending, and every other running action appears
+// as not yet begun. The new graph therefore contains each running action that is still needed. [Ledger.Next] then
+// handles each set of related resources in one of two ways:
 //
-//   - If the new graph contains all running actions of the set, and orders no unfinished
-//     action before them, the new graph takes those actions over. This is safe because the
-//     new graph could have reached the current state by itself.
-//   - Otherwise, the set only finishes its running actions and the notifications that
-//     follow them. The set gets no new actions in the meantime. When the last of them has
-//     finished, [Ledger.Ended] requests another plan.
+//   - If the new graph contains all running actions of the set, and none of them has to wait
+//     for an unfinished action, the new graph takes those actions over. This is safe because
+//     executing the new graph could have led to the current state.
+//   - Otherwise, the set gets no new actions. Only its running actions and the notifications
+//     that follow them are completed. When all of these have finished, [Ledger.Ended]
+//     requests another plan.
 //
 // See docs/adr/0012-plan-again-while-actions-run.md for the safety argument.
 package replan

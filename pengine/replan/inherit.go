@@ -9,9 +9,9 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// Inherit records a running action that was started outside this transition, and returns a new ID for the action.
-// Until the caller passes that ID to [Ledger.Ended], new plans schedule nothing for the action's resource or for
-// related resources.
+// Inherit adds an action to the ledger that is already running but was not fired by this transition. It returns a
+// new ID for the action. Until the caller passes that ID to [Ledger.Ended], new plans schedule nothing for the
+// action's resource or for related resources.
 func (l *Ledger) Inherit(a *graph.Action) int {
 	a.ID = 1
 	for id := range l.acts {

@@ -117,9 +117,9 @@ func (l *Ledger) State(id int) State {
 	return Waiting
 }
 
-// Show returns the CIB to use as the scheduler's input. In that CIB, a running start appears as
-// pending, and every other running action appears as not yet begun. The returned CIB shares
-// elements with the original, so the caller may only serialize or clone it.
+// Show returns the CIB to use as the scheduler's input. In that CIB, a start that is in progress appears as
+// pending, and every other running action appears as not yet begun. The returned CIB shares elements with the
+// original, so the caller may only serialize or clone it.
 func (l *Ledger) Show(cib *etree.Element) *etree.Element {
 	var running []*trackedAction
 	for _, s := range l.graph.Synapses {
@@ -195,12 +195,12 @@ func (a *trackedAction) restoreHistoryEntry(cib *etree.Element) {
 	}
 }
 
-// hideArrival helps to hide a running migrate_to from the scheduler. It removes the resource from the target node's
-// list of possibly active resources. Otherwise the scheduler would probe the target first, and the new plan could not
-// continue the migration.
+// hideArrival helps to hide a migrate_to that is in progress from the scheduler. It removes the resource from the
+// target node's list of possibly active resources. If the entry stayed, the scheduler would probe the target node
+// first, and the new plan could not take over the migration.
 //
-// Hiding the list entry is safe even if the new plan abandons the migration. That plan waits for the result of the
-// migrate_to, and the plan after it sees the complete list.
+// Hiding the entry is safe even if the new plan abandons the migration. The new plan then waits for the result of
+// the migrate_to, and the following plan is computed from the complete list.
 func (a *trackedAction) hideArrival(cib *etree.Element) {
 	if a.src.Operation != "migrate_to" {
 		return
@@ -214,8 +214,8 @@ func (a *trackedAction) hideArrival(cib *etree.Element) {
 
 func (a *trackedAction) migrationTarget() string { return a.src.Attr("CRM_meta_migrate_target") }
 
-// addPendingEntry makes a running start appear as pending in the operation history. It does nothing
-// if the node has already written the pending entry.
+// addPendingEntry records a start that is in progress as pending in the operation history. It does nothing if the
+// node has already written the pending entry.
 func (a *trackedAction) addPendingEntry(cib *etree.Element) {
 	state := document.ChildWith(document.Child(cib, "status"), "node_state", "uname", a.src.OnNode)
 	if state == nil {

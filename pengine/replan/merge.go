@@ -59,7 +59,7 @@ func (l *Ledger) remainingSynapses() map[*graph.Synapse]bool {
 	return left
 }
 
-// merge builds the plan from the new graph and the remaining actions of the former transition.
+// merge builds the plan from the new graph and the remaining actions of the previous transition.
 func (n *planner) merge() *Plan {
 	p := &Plan{Again: n.again, Held: slices.Sorted(maps.Keys(n.blocked))}
 	out := &graph.Graph{Attributes: n.g.Attributes}

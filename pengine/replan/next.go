@@ -16,8 +16,8 @@ import (
 // A Plan is a new transition that takes over while actions of the previous transition are still
 // running.
 type Plan struct {
-	// Graph contains the actions of the new graph, except those that have to wait for
-	// another plan. It also contains the remaining actions of the former transition.
+	// Graph contains the actions that the scheduler has just computed, except those that have to wait for a later
+	// plan. It also contains the remaining actions of the previous transition.
 	Graph *graph.Graph
 	// Running lists the actions of Graph that are already running.
 	Running []Moved
@@ -130,8 +130,8 @@ func (n *planner) findBlockedSets() {
 		}
 	}
 	for _, a := range begun {
-		// The new graph cannot take over a running action whose prerequisites in that graph have not
-		// finished. Fencing is an exception, because fencing a node earlier than planned does no harm.
+		// The new graph cannot take over a running action if it orders an unfinished action before the running
+		// one. Fencing is an exception, because fencing a node earlier than planned does no harm.
 		if !isFencing(a) && !n.areInputsSatisfied(n.synapse[a.ID], map[int]bool{}) {
 			n.block(n.counterparts[a.ID])
 		}
@@ -145,9 +145,10 @@ func (n *planner) findBlockedSets() {
 	}
 }
 
-// block keeps new actions for a's resource, and for all resources related to it, out of the plan (see
-// [relations.affectedSets]). If a is a node action such as fencing or shutdown, block also keeps out new node
-// actions for that node. If a has already finished, block requests another scheduler run.
+// block keeps new actions that could conflict with the given action out of the plan. These are the actions for the
+// same resource and for all related resources (see [relations.affectedSets]). If the given action is a node
+// action, such as fencing or shutdown, block also keeps out new node actions for the same node. If the given
+// action has already finished, block requests another scheduler run.
 func (n *planner) block(a *trackedAction) {
 	n.again = n.again || a.state >= Done
 	for _, s := range n.rel.affectedSets(a.src) {
@@ -165,7 +166,7 @@ func (n *planner) isBlocked(a *graph.Action) bool {
 		slices.ContainsFunc(n.rel.affectedSets(a), func(s string) bool { return n.blocked[s] })
 }
 
-// isAdopted reports whether the new graph takes over a running action of the former graph.
+// isAdopted reports whether the new graph takes over a running action from the previous transition.
 func (n *planner) isAdopted(a *trackedAction) bool {
 	return a.state == Running && n.hasCounterpart[a] && (isFencing(a.src) || !n.isBlocked(a.src))
 }
@@ -233,13 +234,13 @@ func (n *planner) mustWait(a *graph.Action) bool {
 		// A fencing action waits only for another fencing action against the same node.
 		return n.hasRunningAction(a.OnNode, func(o *trackedAction) bool { return isFencing(o.src) && n.isCarriedOver(o) })
 	case isProbe(a) && n.hasRunningAction(a.OnNode, func(o *trackedAction) bool { return isFencing(o.src) }):
-		// The node has rejoined while its fencing is still in progress, so it may go down at any
-		// moment. Probe it right away to learn which resources run there. If it went down unprobed, the
-		// DC would have to fence it a second time.
+		// The node has rejoined while its fencing is still in progress, so the node might go down at any moment.
+		// Probe the node right away to learn which resources run there. If the node went down before the probes,
+		// the DC would have to fence it a second time.
 		return n.isBlocked(a)
 	case isProbe(a) && a.RouterNode != "" && a.RouterNode != a.OnNode:
-		// Probe a remote node as early as possible: if it loses its connection while unprobed, it may
-		// have to be fenced. The probe therefore waits only for actions that affect the node itself.
+		// Probe a remote node as early as possible. If the node loses its connection before it has been probed, it
+		// might have to be fenced. The probe therefore waits only for actions that affect the remote node itself.
 		return n.blockedNodes[a.OnNode] || n.blocked[n.rel.setOf(a.OnNode)] ||
 			n.isBlocked(a) && (n.migrationNodes[a.OnNode] || n.hasRunningAction(a.OnNode, n.isCarriedOver))
 	case a.Operation == "do_shutdown":

@@ -117,9 +117,10 @@ ran n2 app monitor rc=7`))
 	}
 }
 
-// A promoted instance runs on a remote node in maintenance mode. A refresh has just erased the
-// instance's history, so the scheduler does not know about the instance. A promotion on another
-// node must therefore wait for the probe on the remote node.
+// This test checks that a promotion waits for a probe on a remote node, even while the connection to that node
+// moves to another host. The remote node "far" is in maintenance mode and runs the promoted instance of db. A
+// refresh has just erased that instance's history, so the scheduler does not know about the instance. Promoting db
+// on n2 before the probe on "far" could result in two promoted instances.
 func TestPromotionWaitsForRemoteProbeWhileConnectionMoves(t *testing.T) {
 	for _, tc := range []struct{ name, holder string }{
 		{"control with a connection that stays", "attr.standby=false"},
@@ -149,8 +150,9 @@ ran n2 db start`)
 	}
 }
 
-// A failed resource has been stopped and is now starting again. A new plan must not stop it a second time, even
-// though the pending start has overwritten the stop in the operation history.
+// This test checks that a new plan does not repeat the stop of a resource that is recovering. The resource has
+// failed and has been stopped, and its start is in progress. The pending start has overwritten the stop in the
+// operation history, so the history does not show that the stop has run.
 func TestReplanDuringRecoveryDoesNotStopResourceAgain(t *testing.T) {
 	for _, failure := range []string{"monitor interval=10s rc=1", "start rc=1 last-rc-change=1700000000"} {
 		root := ownCIB(t, `option fencing-enabled=false start-failure-is-fatal=false

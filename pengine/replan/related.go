@@ -17,8 +17,8 @@ import (
 // node or container is in the same set as the resource that creates it.
 type relations struct {
 	parent map[string]string
-	// The bundles field holds the IDs of all bundles. They are used to recognize the resources that a
-	// bundle creates implicitly, whose names begin with the bundle's ID.
+	// The bundles field holds the IDs of all bundles. The resources that a bundle creates implicitly are
+	// recognized by their names, which begin with the bundle's ID.
 	bundles []string
 	// The configured field holds the IDs of the explicitly configured resources.
 	configured map[string]bool
@@ -74,8 +74,9 @@ func findRelations(cib *etree.Element) *relations {
 	return r
 }
 
-// addBundle records a bundle. If one bundle's ID is a prefix of another's, as with "web" and "web-ip",
-// the two are treated as related. The names of their implicit resources cannot always be told apart.
+// addBundle records a bundle. If one bundle's ID is a prefix of another's, as with "web" and "web-ip", the two
+// bundles are treated as related. The reason is that the name of an implicit resource does not always show which
+// of the two bundles created it.
 func (r *relations) addBundle(id string) {
 	for _, other := range r.bundles {
 		if strings.HasPrefix(id, other+"-") || strings.HasPrefix(other, id+"-") {
@@ -102,8 +103,8 @@ func (r *relations) readResource(top *etree.Element, capacityCounts bool) {
 	}
 }
 
-// readContainers puts each container into one set with its guest node and the resources that it
-// hosts. It reads the meta-attributes "remote-node" and "container", including those that come from
+// readContainers puts each container resource into the same set as its guest node and the resources that run
+// inside the container. It reads the meta-attributes "remote-node" and "container", including those that come from
 // a template.
 func (r *relations) readContainers(resources *etree.Element) {
 	for top := range document.Children(resources, "") {
@@ -172,8 +173,8 @@ func (r *relations) setOf(name string) string {
 	if _, has := r.parent[name]; has || r.configured[name] {
 		return r.root(name)
 	}
-	// If the usual name of a bundle replica's node is already taken by another resource, the node is
-	// named after the bundle's primitive instead.
+	// The guest node of a bundle replica is normally named after the bundle. If another resource already has that
+	// name, the node is named after the bundle's primitive instead, with the prefix "pcmk-internal-".
 	if primitive, ok := strings.CutPrefix(name, "pcmk-internal-"); ok {
 		return r.root(primitive)
 	}

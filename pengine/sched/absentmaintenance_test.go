@@ -5,7 +5,8 @@ package sched_test
 
 import "testing"
 
-// withAbsentNode runs a check with n1 in maintenance. The stack of n1 is stopped, except in the control.
+// withAbsentNode runs a check twice on a cluster in which node n1 is in maintenance mode. In the control case, n1
+// is online. In the other case, the cluster services on n1 have been shut down.
 func withAbsentNode(t *testing.T, text string, check func(*testing.T, waitingGraph)) {
 	t.Helper()
 	for title, node := range map[string]string{"control": "", "stopped": "offline"} {
@@ -13,7 +14,9 @@ func withAbsentNode(t *testing.T, text string, check func(*testing.T, waitingGra
 	}
 }
 
-// Everything that the failed resource needs is running on n2, so the absence of n1 must not block its recovery.
+// This test checks that the recovery of a resource does not wait for a node that the resource does not need. Node
+// n1 is in maintenance mode and offline, and the resource "app" has failed on n2. Everything that "app" needs is
+// running on n2, so "app" must restart there.
 func TestRecoveryDoesNotWaitForUnneededNodeInMaintenance(t *testing.T) {
 	const failed = "primitive app\nran n2 app start\nran n2 app monitor interval=10s rc=7\n"
 	for title, config := range map[string]string{

@@ -16,8 +16,8 @@ ran n2 p monitor rc=7 target=7
 xml nodes <node id="far" uname="far" type="remote"/>
 `
 	const state = `xml status <node_state id="far" uname="far" remote_node="true" `
-	// Give both nodes the same load. Resource "p" then leaves n1 only if the connection resource "far" counts as
-	// additional load.
+	// Add a second remote connection on n1, which gives n1 and n2 the same load. Resource "p" then moves from n1
+	// to n2 only if the connection resource "far" counts as additional load on n1.
 	const second = "\nprimitive other ocf:pacemaker:remote\nlocation second other n1 100\nran n1 other start\nlocation ban2 p other -INFINITY"
 	t.Run("the remote node is down", func(t *testing.T) {
 		w := scheduleOnTwoNodes(t, "", config+state+`in_ccm="false" absent="true" node_fenced="1"/>`+second)
@@ -29,7 +29,8 @@ xml nodes <node id="far" uname="far" type="remote"/>
 	})
 }
 
-// The node that hosts the remote connection is lost. The remote node is notified only if another node can take over
+// This test checks that a clone instance on a remote node gets a notification only if the remote node can be
+// reached. Node n1 hosts the remote connection and is lost. The remote node can be reached only if n2 takes over
 // the connection, which requires quorum.
 func TestRemoteNodeIsNotifiedOnlyIfReachable(t *testing.T) {
 	const config = `primitive far ocf:pacemaker:remote
@@ -52,8 +53,9 @@ ran far p start
 	})
 }
 
-// A remote node has been deleted from the configuration, and the cluster node that hosted its connection is lost. The
-// remote node must be fenced before its resource starts elsewhere, but must not be fenced again afterward.
+// This test checks that a remote node that was deleted from the configuration is fenced exactly once. Node n1
+// hosts the remote node's connection and is lost. The remote node must be fenced before its resource "p" starts on
+// n2. After that fencing has been recorded, the remote node must not be fenced again.
 func TestUnconfiguredRemoteNodeIsFencedOnlyOnce(t *testing.T) {
 	const config = `primitive p
 ran n1 far start type=remote

@@ -104,8 +104,8 @@ func (a *action) setReason(why string, force bool) {
 	}
 }
 
-// describeAsCause describes this action as the reason why another action's flag f was cleared. An
-// example of the result is "unrunnable db start".
+// describeAsCause returns a phrase, such as "unrunnable db start", that names this action as the cause of a change
+// to another action. The argument f is the flag that was cleared on the other action.
 func (a *action) describeAsCause(f actionFlags) string {
 	word := "required"
 	switch f {
@@ -391,8 +391,8 @@ func (s *scheduler) updateRunnable(a *action) {
 // It adds none if, for example, the ordering already exists.
 //
 // Pacemaker drops a new ordering if it shares a flag with an existing ordering between the same two actions. An
-// optional ordering can thus hide a mandatory one. This function copies that behavior for a CIB that comes from
-// Pacemaker. In a Quorate cluster, it adds the mandatory ordering.
+// optional ordering can thus hide a mandatory one. For a CIB that comes from Pacemaker, this function behaves the
+// same way. For a CIB from a Quorate cluster, it adds the mandatory ordering despite the optional one.
 func order(first, then *action, rel relation) bool {
 	if rel == 0 || first == nil || then == nil {
 		return false

@@ -5,7 +5,8 @@ package sched_test
 
 import "testing"
 
-// An interleaved clone must avoid every instance of the other clone.
+// This test checks that two clones with a mandatory anti-colocation never share a node. The dependent clone is
+// interleaved, but each of its instances must still avoid every instance of the primary clone.
 func TestAntiColocatedClonesShareNoNode(t *testing.T) {
 	root := settledStack(t, `node n3
 clone a meta.clone-max=2

@@ -8,7 +8,8 @@ import (
 	"testing"
 )
 
-// Parts of the CIBs in this file. The resource m runs on n2, and app depends on it.
+// These constants are fragments of the CIBs that the tests in this file use. The resource "m" can migrate and runs
+// on n2, and the resource "app" is ordered after "m".
 const (
 	migrant = `primitive m meta.allow-migrate=true
 primitive app
@@ -24,7 +25,8 @@ ran n1 app monitor rc=7
 	migratableGuest     = "primitive vm meta.remote-node=g meta.allow-migrate=true\n" + probedGuest
 )
 
-// guestRestarts lists reasons for which a guest is stopped and started although its container may migrate.
+// guestRestarts holds CIB fragments that each force the guest node to stop and start, even though its container
+// resource "vm" is allowed to migrate.
 var guestRestarts = map[string]string{
 	"with new parameters": "ran n1 vm start op-digest=none\nlocation l-vm vm n1 100\n",
 	"in place":            "primitive fs\norder o-fs fs vm\nlocation l-vm vm n1 100\nran n1 fs start\nran n1 fs monitor interval=10s rc=1\n",
@@ -91,8 +93,9 @@ func TestHalfMigratedResourceIsNotMultiplyActive(t *testing.T) {
 	}
 }
 
-// A remote connection has migrated from n1 to n2, and still needs its cleanup stop on n1. That stop must not affect
-// the resources on the remote node: one of them must still migrate away, and the other must keep running.
+// This test checks that the final stop of a migrated remote connection does not affect the resources on the remote
+// node. The connection "far" has migrated from n1 to n2, but its cleanup stop on n1 has not run yet. Resource "a"
+// must still migrate away from the remote node, and resource "b" must keep running there.
 func TestCleanupStopOfMigratedConnectionDoesNotAffectRemoteResources(t *testing.T) {
 	w := scheduleOnTwoNodes(t, "", "primitive far ocf:pacemaker:remote meta.allow-migrate=true\nlocation l-far far n2 100\n"+
 		strings.Replace(runningRemote, `<lrm id="far"/>`, "", 1)+takenOver+remoteWork["migrate away"]+`

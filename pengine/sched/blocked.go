@@ -40,9 +40,9 @@ func (h *roleHolds) add(r *rsc, task string, cause *action) {
 	h.add(r, taskStop, cause)
 }
 
-// isAlreadyEnded reports whether the action stops a clone or bundle that is already stopped, or demotes one that has
-// no promoted instance. These actions are unrunnable only because there is nothing to do, so they must not block
-// other actions.
+// isAlreadyEnded reports whether the action is a stop or demotion of a clone or bundle that has nothing to do. A
+// stop has nothing to do if no instance is active, and a demotion has nothing to do if no instance is promoted.
+// Such an action is unrunnable for that reason alone, so it must not block other actions.
 func (a *action) isAlreadyEnded() bool {
 	if a.rsc == nil || a.rsc.Variant < status.Clone || !a.s.c.IsRunByQuorate() {
 		return false
@@ -52,8 +52,9 @@ func (a *action) isAlreadyEnded() bool {
 	case taskStop, taskStopped:
 		hasRole = func(p *rsc) bool { return len(p.ActiveOn) > 0 }
 	case taskDemote, taskDemoted:
-		// An instance whose demotion failed counts as promoted here only if it is also blocked. Otherwise it will be
-		// stopped, and [scheduler.awaitStopsAfterFailedDemotions] makes dependent actions wait for that stop.
+		// An instance whose demotion failed counts as promoted here only if the instance is also blocked. If it is
+		// not blocked, the scheduler will stop it, and [scheduler.awaitStopsAfterFailedDemotions] makes dependent
+		// actions wait for that stop.
 		hasRole = func(p *rsc) bool { return p.Role == status.RolePromoted || p.Is(status.DemoteFailed|status.Blocked) }
 	default:
 		return false
@@ -61,8 +62,9 @@ func (a *action) isAlreadyEnded() bool {
 	return !slices.ContainsFunc(a.rsc.primitives(), hasRole)
 }
 
-// hasLastingRole reports whether a primitive is active on a node that is not about to be fenced. If the
-// task is a demotion, the primitive must also be promoted, or have failed to demote.
+// hasLastingRole reports whether a primitive has the role that the given task (stop or demote) would end, on a
+// node that is not about to be fenced. For a stop, the primitive must be active. For a demotion, the primitive
+// must also be promoted, or its last demotion must have failed.
 func (r *rsc) hasLastingRole(task string) bool {
 	if task == taskDemote && r.Role != status.RolePromoted && !r.Is(status.DemoteFailed) {
 		return false
@@ -105,10 +107,13 @@ func (s *scheduler) keepPrerequisitesOfBlocked() {
 // is blocked, its node is unreachable, an asymmetrical order blocks the action, or an earlier scheduling round found the
 // action to be unsafe.
 //
-// A primitive on an unreachable node normally keeps its prerequisites running, but there are two exceptions. The
-// first is a partition that must stop its resources for lack of quorum. Nearly every clone then has an unreachable
-// instance, so its prerequisites would keep running here while the other partition starts them. The second is a
-// prerequisite that must stop or be demoted because its ticket was lost.
+// A primitive on an unreachable node normally keeps its prerequisites running, but there are two exceptions.
+//
+// The first exception applies when this partition must stop its resources because it lacks quorum. Nearly every
+// clone then has an instance on an unreachable node. Without the exception, the prerequisites of those clones
+// would keep running in this partition while the other partition starts them too.
+//
+// The second exception applies when a prerequisite has lost its ticket and must be stopped or demoted.
 func (s *scheduler) rolesThatCannotEnd() *roleHolds {
 	h := &roleHolds{causes: map[heldRole]*action{}}
 	for _, top := range s.rscs {
@@ -135,8 +140,10 @@ func (s *scheduler) rolesThatCannotEnd() *roleHolds {
 	return h
 }
 
-// asymmetricalBlocker returns the unrunnable action that an asymmetrical order places before a required stop or demotion of
-// a primitive. The order may name the primitive's group, clone or bundle. The result is nil if there is no such action.
+// asymmetricalBlocker returns the action that blocks this action through an asymmetrical ordering, or nil if there
+// is none. It applies only if this action is a required stop or demotion of a primitive. The blocking action is
+// one that is ordered first and is unrunnable. The ordering may name the primitive itself or its group, clone or
+// bundle.
 func (a *action) asymmetricalBlocker() *action {
 	if !endsRole(a.task) || a.is(optional) || a.is(runnable) || !a.rsc.isVariant(status.Primitive) {
 		return nil
@@ -178,8 +185,9 @@ func anyYieldsTicket(list []*rsc) bool {
 
 func endsRole(task string) bool { return task == taskStop || task == taskDemote }
 
-// ordersAfterEndings returns the mandatory orderings between different resources in which a stop or demotion runs
-// first. The map key is that stop or demotion.
+// ordersAfterEndings returns the mandatory orderings whose first action is a stop or demotion. It omits orderings
+// within one top-level resource. The result maps each such stop or demotion to the actions that are ordered after
+// it.
 func (s *scheduler) ordersAfterEndings() map[heldRole][]heldRole {
 	orders := map[heldRole][]heldRole{}
 	for _, o := range s.orderings {
@@ -196,8 +204,8 @@ func (s *scheduler) ordersAfterEndings() map[heldRole][]heldRole {
 	return orders
 }
 
-// addPrerequisites takes a stop or demotion that must not run, and adds the stops and demotions that
-// are ordered after it.
+// addPrerequisites takes a stop or demotion that must not run. It finds the stops and demotions that are ordered
+// after that action, and records that they must not run either.
 func (h *roleHolds) addPrerequisites(held heldRole, orders map[heldRole][]heldRole) {
 	r, cause := held.rsc, h.causes[held]
 	if g := r.parent; g.isVariant(status.Group) && g.Ordered {
@@ -220,8 +228,8 @@ func (h *roleHolds) addPrerequisites(held heldRole, orders map[heldRole][]heldRo
 }
 
 // instancesNeededBy returns the instances of r that must not be stopped or demoted, because a dependent primitive
-// needs them. Normally these are just the instances on the dependent's host. However, all instances are returned if
-// the transition would otherwise leave too few in the needed role (none, or fewer than clone-min).
+// needs them. Normally it returns only the instances on the dependent's host. It returns all instances if the
+// transition would otherwise leave the needed role with no instance, or with fewer than clone-min instances.
 func (r *rsc) instancesNeededBy(dependent *rsc, task string) []*rsc {
 	if r.Variant < status.Clone {
 		return []*rsc{r}
@@ -261,8 +269,9 @@ func bundleHost(n *node) *node {
 	return n
 }
 
-// enforce marks the primitive's scheduled stops or demotions as unrunnable, and reports whether there
-// were any. If the action was to end the promoted role, no other instance may be promoted.
+// enforce marks the primitive's scheduled stops or demotions as unrunnable, and reports whether there were any. If
+// a blocked action would have ended the promoted role, enforce also blocks the promotion of the clone's other
+// instances.
 func (held heldRole) enforce(cause *action) (changed bool) {
 	r := held.rsc
 	if r == cause.rsc {
@@ -304,9 +313,10 @@ func (held heldRole) blockReplacements(cause *action) (changed bool) {
 	return changed
 }
 
-// blockSuccessors enforces orderings such as "stop A, then start B": if A's stop or demotion is blocked, it blocks
-// B's start or promotion too. It reports whether it has blocked anything. It does nothing if A is merely a
-// prerequisite of a blocked resource and was not scheduled to stop or be demoted.
+// blockSuccessors enforces orderings such as "stop A, then start B", where A is the primitive that must keep its
+// role. Because the stop or demotion of A is blocked, blockSuccessors also blocks the start or promotion of B. It
+// reports whether it has blocked any action. It does nothing if A is merely a prerequisite of a blocked resource
+// and has no stop or demotion scheduled.
 func (held heldRole) blockSuccessors(cause *action, orders map[heldRole][]heldRole) (changed bool) {
 	r := held.rsc
 	if r != cause.rsc && !slices.ContainsFunc(r.findTask(held.task, nil, false), func(a *action) bool { return !a.is(optional) }) {

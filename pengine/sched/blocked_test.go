@@ -27,8 +27,9 @@ func runnableSteps(g *graph.Graph) []string {
 	return stackSteps(&part)
 }
 
-// kindsOf returns test configurations for a resource of each variant, such as a group, clone or bundle.
-// Each resource contains a primitive with the given attributes, whose ID is id followed by "p".
+// kindsOf returns one test configuration for each kind of resource, such as a group, clone or bundle. Each
+// resource contains a primitive that has the given attributes. The primitive's ID is the id argument followed by
+// "p".
 func kindsOf(id, attrs string) map[string]string {
 	p := "primitive Xp " + attrs + "\n"
 	kinds := map[string]string{

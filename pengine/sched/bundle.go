@@ -140,9 +140,9 @@ func (s *scheduler) assignReplica(rep *replica, prefer *node, stopIfFail bool) {
 		switch holder := rep.remote.CurrentNode(); {
 		case host == nil || !host.Remote || s.of[host.Connection] == nil:
 		case holder != nil && isStranded(host) && s.runsUnattended(host):
-			// The container's host is a remote node that has lost its connection, but the replica's own connection
-			// still works. Keep the replica's connection where it is, instead of colocating it with the host's
-			// connection.
+			// The container's host is a remote node, and the cluster has lost its connection to that host. The
+			// connection to the replica itself still works. Keep the replica's connection resource on its current
+			// node, instead of colocating it with the host's connection resource.
 			rep.remote.adjustScore(holder, infinity, s.cause(CauseContainer, "", rep.container))
 		default:
 			s.newColocation(colocation{
@@ -155,7 +155,8 @@ func (s *scheduler) assignReplica(rep *replica, prefer *node, stopIfFail bool) {
 	if rep.child == nil {
 		return
 	}
-	// An instance that waited for a failing replica would hold up the promotion of the other instances.
+	// Do not assign an instance to a replica whose guest node has failed to start and is still offline. The
+	// instance would wait for the guest node, and that would delay the promotion of the other instances.
 	isFailing := rep.Node != nil && !rep.Node.Online && rep.Node.AwaitsConnection()
 	for _, a := range rep.child.allowed.list() {
 		if a.node != rep.Node || isFailing {
@@ -240,8 +241,8 @@ func (b bundleVariant) replicaConstraints(rep *replica) {
 	}
 }
 
-// plannedBundleHost returns the host to which the container of a bundle's guest node is assigned, or n itself for any other
-// node.
+// plannedBundleHost translates a bundle's guest node to the host on which its container is going to run. If n is
+// not a bundle's guest node, it returns n.
 func (s *scheduler) plannedBundleHost(n *node) *node {
 	if n != nil && n.IsGuest() && n.Connection.InBundle() {
 		return s.of[n.Connection.Launcher].assignedTo().on()
@@ -249,9 +250,9 @@ func (s *scheduler) plannedBundleHost(n *node) *node {
 	return n
 }
 
-// compatibleContainer selects the container with which a dependent resource is colocated when the
-// primary is a bundle. It returns the container on the dependent's assigned node. If the dependent
-// has no node yet, it tries the dependent's allowed nodes, best first.
+// compatibleContainer selects one container of the bundle "primary" for a dependent resource to be colocated with.
+// It returns the container that is on the dependent's assigned node. If the dependent has no node yet,
+// compatibleContainer looks for a container on each of the dependent's allowed nodes, starting with the best node.
 func compatibleContainer(dependent, primary *rsc) *rsc {
 	host := dependent.s.plannedBundleHost
 	on := func(n *node) *rsc {
@@ -321,8 +322,9 @@ func (b bundleVariant) applyColocation(dependent, primary *rsc, col *colocation,
 	return sum
 }
 
-// colocatePromotedRole applies a colocation of an instance's promoted role with the bundle. The replica on the instance's host
-// must have the role that the colocation names. Pacemaker accepts any replica, and stops the instance if there is none.
+// colocatePromotedRole applies a colocation in which the promoted role of a clone instance depends on this bundle.
+// The colocation is satisfied only if the instance's host runs a replica in the role that the colocation names.
+// Pacemaker, in contrast, accepts a replica in any role, and stops the instance if its host has no replica.
 func (b bundleVariant) colocatePromotedRole(instance *rsc, col *colocation) score {
 	if instance.has(unassigned) {
 		return 0

@@ -18,9 +18,11 @@ func (b bundleVariant) actionFlags(a *action, n *node) actionFlags {
 	}
 	parts := b.bundle.containers()
 	if k := b.bundle.child; k != nil && (a.task == taskStop || a.task == taskStopped) && b.s.c.IsRunByQuorate() {
-		// An instance that runs outside the replicas, for example on a host, stops as a part of the bundle too.
+		// An instance of the bundle's primitive might be running outside the replicas, for example directly on a
+		// host. Count the stop of that instance as a part of the bundle's stop.
 		parts = slices.Concat(parts, slices.DeleteFunc(slices.Clone(k.children), func(r *rsc) bool { return !r.Is(status.Removed) }))
-		// So does an instance in an unmanaged container. That container's stop is unrunnable, and cannot stand for it.
+		// Also count the stop of a managed instance that runs in an unmanaged container. The container's stop
+		// normally represents the instance's stop, but the stop of an unmanaged container is unrunnable.
 		for _, rep := range b.bundle.replicas {
 			if !rep.container.Is(status.Managed) && rep.child.Is(status.Managed) {
 				parts = append(parts, rep.child)
@@ -35,15 +37,16 @@ func (b bundleVariant) actionFlags(a *action, n *node) actionFlags {
 	return flags
 }
 
-// isCompletedStart reports whether the action is a bundle's "running" pseudo action and also covers the start of the
-// primitive inside the containers. In Pacemaker, "running" means only that the containers have started, so the result
-// is always false for a CIB that comes from Pacemaker.
+// isCompletedStart reports whether the action is a bundle's "running" pseudo action that signals that the
+// primitive inside the containers has started. In Pacemaker, "running" means only that the containers have
+// started, so the result is always false for a CIB that comes from Pacemaker.
 func (r *rsc) isCompletedStart(a *action) bool {
 	return a.task == taskStarted && r.bundle != nil && r.bundle.child != nil && r.s.c.IsRunByQuorate()
 }
 
-// willRun reports whether an instance of the bundle's primitive can be running after the transition. An unmanaged
-// instance cannot if its container stops, because nothing starts it in the new container.
+// willRun reports whether an instance of the bundle's primitive can be running after the transition. It returns
+// false for an unmanaged instance whose container stops, because nothing would start the instance in the new
+// container.
 func (b bundleVariant) willRun(instance *rsc) bool {
 	return instance.canStart() && !slices.ContainsFunc(b.bundle.replicas, func(rep *replica) bool {
 		if rep.child != instance || instance.Is(status.Managed) {
@@ -61,8 +64,9 @@ func (r *rsc) canStart() bool {
 }
 
 // restartsInReplicaFor reports whether the primitive inside a bundle restarts in a way that affects a dependent
-// resource on node n. As with a clone, that is the case if no instance keeps running, or if the instance on n starts or restarts.
-// The receiver must be the bundle's "running" action, and the argument "then" is the dependent's action.
+// resource on node n. The rule is the same as for a clone: the dependent is affected if no instance keeps running,
+// or if the instance on n starts or restarts. The receiver must be the bundle's "running" action, and the argument
+// "then" is the dependent's action.
 func (a *action) restartsInReplicaFor(then *action, n *node) bool {
 	if a.rsc == nil || !a.rsc.isCompletedStart(a) || then.rsc == nil || then.rsc.Top(true) == a.rsc.Resource {
 		return false
@@ -157,8 +161,10 @@ func (b bundleVariant) createProbe(n *node) bool {
 		if probe := rep.remote.latestAction(rep.remote.key(taskMonitor), "", n); probe != nil {
 			any = true
 			if rep.remote.isReportedBy(n) {
-				// The replica was connected from this node until its history was erased. If the connection were probed
-				// only after the container, the plan in between would take the replica for lost and fence it.
+				// The node reports that it may still hold the connection to the replica, although the connection's
+				// history has been erased. Probe the connection without waiting for the container. Otherwise, a
+				// plan that is computed between the container's probe and the connection's probe would consider
+				// the replica lost and fence it.
 				continue
 			}
 			b.s.addOrdering(ordering{

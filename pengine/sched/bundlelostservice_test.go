@@ -5,7 +5,10 @@ package sched_test
 
 import "testing"
 
-// The only instance of db has lost its history and has to be started. The resource that is ordered after it must restart.
+// This test checks that a dependent resource restarts when the primitive inside a bundle has to be started again
+// in a container that is still running. The test erases the history of the only instance of db, and a probe then
+// reports db as stopped. The resource "app" is ordered after the bundle, so it must restart. The control case uses
+// a clone instead of the bundle.
 func TestDependentRestartsWhenServiceStartsInRunningReplica(t *testing.T) {
 	for name, c := range map[string]struct{ config, node string }{
 		"control: clone": {"clone box meta.clone-max=1\n  primitive db\nlocation prefer box n1 10\n", "n1"},
@@ -23,7 +26,9 @@ func TestDependentRestartsWhenServiceStartsInRunningReplica(t *testing.T) {
 	}
 }
 
-// A colocation of only the promoted role must not stop the unpromoted instance.
+// This test checks that a colocation that applies only to the promoted role does not stop unpromoted instances.
+// The promoted role of the clone "disks" is colocated with a bundle that runs only on n1. The instance of the
+// clone on n2 must keep running.
 func TestColocationOfPromotedRoleWithBundleKeepsUnpromotedInstance(t *testing.T) {
 	for name, primary := range map[string]string{
 		"control: clone": "clone box meta.clone-max=1\n  primitive db\nlocation prefer box n1 10\n",

@@ -66,8 +66,9 @@ func TestAsymmetricalOrderingBlocksBundlePromotion(t *testing.T) {
 	}
 }
 
-// The bundle's replica on n2 can never start, because its prerequisite is not promoted there. This must not cause the
-// resources that depend on the bundle to restart in every transition.
+// This test checks that a bundle replica that cannot start does not cause dependent resources to restart. The
+// replica on n2 can never start, because it needs a promoted instance of drbd on the same node. The resource "app"
+// is ordered after the bundle, and must not restart in every transition.
 func TestBlockedReplicaDoesNotRestartDependents(t *testing.T) {
 	root := settledStack(t, dbBundle("podman.replicas=2 meta.interleave=true", "")+`clone lower meta.promotable=true
   primitive drbd
@@ -79,8 +80,9 @@ order o2 box app`)
 	}
 }
 
-// The promoted instance should move, but it cannot be demoted because a resource that depends on it is
-// blocked. Later transitions must not keep restarting the other dependent instances.
+// This test checks that a blocked demotion does not cause a restart loop. The promoted role of drbd should move
+// from n1 to n2. However, the clone of fs is ordered after the promotion, and fs has failed to stop on n1, so drbd
+// cannot be demoted. The instance of fs on n2 must not restart in every transition.
 func TestBlockedDemotionCausesNoRestartLoop(t *testing.T) {
 	root := settledStack(t, `clone lower meta.promotable=true
   primitive drbd

@@ -16,8 +16,10 @@ const (
 	topBundleOption = "bundle top podman.image=i network.control-port=9998 podman.replicas=2 podman.promoted-max=1 "
 )
 
-// The instance of db on n1 has crashed and lost its history. Its start must wait until the dependent instance on n1 has
-// stopped or been demoted, because a plan that is made after that start finds nothing wrong.
+// This test checks that an interleaved dependent is stopped or demoted before its crashed prerequisite starts
+// again. The instance of db on n1 has crashed, and its history has been erased. The instance of drbd on n1 is
+// ordered after db. The start of db must wait for the stop or demotion of drbd. If db started first and the
+// transition were interrupted, the next plan would see both resources running and would leave drbd alone.
 func TestInterleavedDependentEndsBeforeLostInstanceStarts(t *testing.T) {
 	const order, promotionOrder = "order o box top", "order o box top then-action=promote"
 	const clone = "clone top meta.interleave=true\n  primitive drbd\n"
@@ -64,7 +66,9 @@ func TestInterleavedDependentEndsBeforeLostInstanceStarts(t *testing.T) {
 	}
 }
 
-// A bundle must run and be promoted if its promoted role is colocated with a clone that runs on all nodes.
+// This test checks that adding a colocation that is already satisfied causes no actions. The promoted role of the
+// bundle "top" is colocated with a clone that runs on all nodes. The bundle must keep running and stay promoted,
+// even if it is interleaved.
 func TestInterleavedBundleRunsWhenItsPromotedRoleIsColocatedWithClone(t *testing.T) {
 	for name, option := range map[string]string{"control: not interleaved": "", "interleaved": "meta.interleave=true"} {
 		t.Run(name, func(t *testing.T) {
@@ -78,8 +82,10 @@ func TestInterleavedBundleRunsWhenItsPromotedRoleIsColocatedWithClone(t *testing
 	}
 }
 
-// The promoted role of top is colocated with that of box, which is on n1. After a ban from n1, top must not be promoted
-// on n2 unless db is promoted too.
+// This test checks a colocation between two promoted roles when the primary resource is a bundle. The promoted
+// role of the clone "top" (primitive drbd) is colocated with the promoted role of the bundle "box" (primitive db).
+// Both are promoted on n1. The test then bans the promoted role of "top" from n1. The scheduler must not promote
+// drbd on n2 unless it also promotes db there.
 func TestPromotedRoleStaysWithPromotedReplica(t *testing.T) {
 	for name, primary := range map[string]string{
 		"control: clone": "clone box meta.promotable=true\n  primitive db" + roleMonitors,
@@ -97,7 +103,9 @@ func TestPromotedRoleStaysWithPromotedReplica(t *testing.T) {
 	}
 }
 
-// The instance of db on n2 restarts. That must not repeat the promotion of drbd on n1.
+// This test checks that an instance that is already promoted is not promoted again without a demotion. The
+// promotion of drbd is ordered after the clone of db, and drbd is promoted on n1. The instance of db on n2 then
+// fails and restarts.
 func TestColocatedInstanceIsNotPromotedAgainWithoutDemotion(t *testing.T) {
 	for name, colocation := range map[string]string{"control: no colocation": "", "colocation": "colocation c top box INFINITY"} {
 		t.Run(name, func(t *testing.T) {

@@ -11,7 +11,8 @@ import (
 	"github.com/beevik/etree"
 )
 
-// permutations returns the concatenations of the parts in every possible sequence.
+// permutations returns one string for each possible order of the parts. Each string is the concatenation of the
+// parts in that order.
 func permutations(parts ...string) (all []string) {
 	if len(parts) == 1 {
 		return parts

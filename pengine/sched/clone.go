@@ -121,10 +121,13 @@ func (c clone) applyColocation(dependent, primary *rsc, col *colocation, _ bool)
 	}
 	if col.score >= infinity && col.dependentRole == status.RolePromoted && !dependent.has(unassigned) &&
 		c.s.c.IsRunByQuorate() {
-		// Restrict only the promotion. Pacemaker ignores this colocation unless the clones are interleaved.
+		// The colocation applies to the dependent's promoted role, so restrict where the dependent is promoted and
+		// not where it runs. Pacemaker ignores such a colocation unless the clones are interleaved.
 		return col.applyToPromotionPriority(dependent, primary)
 	}
-	// A mandatory anti-colocation has to ban the nodes of all instances, and not only the node of one partner.
+	// Pair each instance with one instance of the primary clone, except for a mandatory anti-colocation in a
+	// Quorate cluster. That colocation must ban the dependent from the nodes of all instances of the primary
+	// clone.
 	if c.s.isInterleaved(col) && (col.score > -infinity || !c.s.c.IsRunByQuorate()) {
 		if k := findPairedInstance(dependent, primary, status.RoleUnknown, false, ""); k != nil {
 			return dependent.v.applyColocation(dependent, k, col, true)
@@ -183,8 +186,9 @@ func (c clone) applyLocation(l *location) {
 	}
 }
 
-// completeActions settles the flags of the clone's own actions, and creates its notifications. It must be called after
-// the orderings have been applied, and may be called again.
+// completeActions computes the final flags of the actions that belong to the clone as a whole, and creates the
+// clone's notifications. It must be called after the orderings have been applied. It is safe to call more than
+// once.
 func (c clone) completeActions() {
 	for _, v := range slices.Backward(c.actions) {
 		c.v.actionFlags(v, nil)

@@ -30,8 +30,8 @@ const (
 	selectActive
 )
 
-// newColocation records a colocation. A mandatory anti-colocation also orders the stop of each
-// resource before the start of the other on the same node.
+// newColocation records a colocation. For a mandatory anti-colocation, it also adds orderings: before either
+// resource starts on a node, the other resource must have stopped on that node.
 func (s *scheduler) newColocation(c colocation) {
 	if c.score == 0 {
 		return
@@ -100,9 +100,9 @@ func compareSides(a, b *rsc) int {
 	return strings.Compare(a.ID, b.ID)
 }
 
-// addColocations adds colocations to a list. If the list is not empty, it reproduces a Pacemaker quirk
-// that affects scores: adding A, B and C inserts A three times. In a Quorate cluster, mandatory
-// colocations are exempt from this quirk and are inserted correctly.
+// addColocations adds colocations to a list. If the list is not empty, the function reproduces a Pacemaker quirk
+// that affects scores: when asked to add the colocations A, B and C, it inserts A three times. In a Quorate
+// cluster, mandatory colocations are exempt from this quirk and are inserted correctly.
 func addColocations(list *[]*colocation, more []*colocation, dependent bool) {
 	if len(*list) == 0 {
 		*list = append([]*colocation(nil), more...)

@@ -148,9 +148,9 @@ func (s *scheduler) colocateSets(set1, set2 *etree.Element, c colocation, inf op
 	}
 }
 
-// boundaryMembers returns the members of a resource set that are colocated with a neighboring set. For
-// a sequential set, that is only the first member, or the last one if "last" is true. For any other
-// set, it is every member that exists.
+// boundaryMembers returns the members of a resource set that are colocated with a neighboring set. For a
+// sequential set, it returns only the first member, or only the last member if the argument "last" is true. For
+// any other set, it returns every member that exists.
 func (s *scheduler) boundaryMembers(set *etree.Element, last bool) (list []*rsc, ok bool) {
 	var ids []string
 	for ref := range document.Children(set, "resource_ref") {

@@ -187,9 +187,9 @@ func scaleScore(factor float32, v score) score {
 	return d
 }
 
-// propagateScores adds node preferences to the score table of a target resource. The preferences
-// come from resource r and from all resources that are colocated with r. A nil table starts as a
-// copy of r's table.
+// propagateScores adds node preferences to the score table of a target resource. The preferences come from
+// resource r and from all resources that are colocated with r. If the table is nil, it is initialized with a copy
+// of r's table.
 func (r *rsc) propagateScores(target *rsc, nodes *scoreTable, c *colocation, factor float32, flags selectFlags) {
 	if r.has(updatingScores) {
 		return

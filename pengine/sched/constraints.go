@@ -55,8 +55,8 @@ func (s *scheduler) errorf(text string) {
 // resource returns the resource that an ID in a constraint refers to, or nil. If the ID names a group
 // or primitive inside a clone, it returns the clone.
 //
-// Pacemaker resolves such an ID only if it appears in the operation history, and otherwise ignores the
-// constraint. This function does the same for a CIB that comes from Pacemaker.
+// Pacemaker resolves the ID of a resource inside a clone only if that ID appears in the operation history.
+// Otherwise, Pacemaker ignores the constraint. This function does the same for a CIB that comes from Pacemaker.
 func (s *scheduler) resource(id string) *rsc {
 	if id == "" {
 		return nil
@@ -261,7 +261,8 @@ type location struct {
 	probe status.ProbeMode
 	nodes []place
 	named []*node // the nodes that the constraint selects by name
-	// usesAttributes is set if the result depends on node attributes that can be lost with the status section.
+	// usesAttributes is true if the scores depend on node attributes, which might be missing after the CIB's
+	// status section has been lost.
 	usesAttributes bool
 }
 

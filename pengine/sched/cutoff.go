@@ -10,9 +10,9 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// This file handles nodes that have not been unfenced yet. A node that was fenced by cutting it off from its disks can
-// rejoin with its services still running. It must not be unfenced until those services have stopped, and stopping them
-// may need an administrator's help.
+// This file handles nodes that have not been unfenced yet. If fencing only cut a node off from its disks, the node
+// can rejoin with its services still running. The node must not be unfenced until those services have stopped, and
+// stopping them might need an administrator's help.
 
 // avoidCutOffNodes keeps resources from moving to a node that was cut off from its disks and has not
 // been unfenced yet. Otherwise, a resource could be stopped for a move that never completes. A resource
@@ -44,8 +44,8 @@ func (s *scheduler) avoidCutOffNodes() {
 // resource can stay where it is. Otherwise the resource would stop first and stay down for as long as the unfencing
 // fails. The move happens in the transition after the unfencing.
 //
-// Moving a clone's promoted role is postponed too. To achieve that, the clone gets no new instance on a node until
-// the node has been unfenced.
+// The move of a clone's promoted role is postponed too. To postpone it, the scheduler starts no new instance of
+// the clone on a node until that node has been unfenced.
 func (s *scheduler) holdMovesUntilUnfenced() {
 	if !s.c.EnableUnfencing || !s.c.IsRunByQuorate() {
 		return
@@ -84,8 +84,8 @@ func (s *scheduler) isCutOff(n *node) bool {
 	return document.Get(state, "cut_off") == "true"
 }
 
-// orderProbeAndUnfencing orders a probe relative to the unfencing of its node. The unfencing normally
-// comes first. If the resource may still be active on the node, the probe comes first, because its result
+// orderProbeAndUnfencing orders a probe relative to the unfencing of the same node. The unfencing normally comes
+// first. If the resource might still be active on the node, the probe comes first, because the probe's result
 // decides whether unfencing is safe.
 func (r *rsc) orderProbeAndUnfencing(n *node, probe *action) {
 	if n.IsGuest() || isUnfenced(n) || !r.Is(status.NeedsUnfencing) || !r.isReportedBy(n) {
@@ -96,9 +96,10 @@ func (r *rsc) orderProbeAndUnfencing(n *node, probe *action) {
 	r.s.unfence(nil, n, "required by "+r.ID)
 }
 
-// breakUnfencingCycles breaks ordering cycles between a probe and the unfencing of its node, by letting the probe run
-// first. A probe normally waits for the unfencing. But the unfencing may wait for a resource to stop, and that stop
-// waits for the probes of the resource's dependents, which might be active. Pacemaker leaves this cycle in the graph.
+// breakUnfencingCycles breaks ordering cycles between a probe and the unfencing of the same node, by letting the
+// probe run first. A cycle arises as follows. A probe normally waits for the unfencing. The unfencing might wait
+// for a resource to stop. That stop in turn waits for the probes of the resource's dependents, because the
+// dependents might be active. Pacemaker leaves this cycle in the graph.
 func (s *scheduler) breakUnfencingCycles() {
 	if !s.c.EnableUnfencing || !s.c.IsRunByQuorate() {
 		return
