@@ -28,7 +28,7 @@ type site struct {
 	server        *lab.Node
 }
 
-// newSite boots the machines and creates certificates, using our tool on the server and
+// newSite boots the machines and creates their certificates. It uses Quorate's certificate tool on the server, and
 // corosync's NSS tool on the nodes.
 func newSite(t *testing.T) *site {
 	t.Helper()
@@ -167,9 +167,9 @@ func (s *site) splitAndCheckVotes(first, second int) {
 	s.awaitVotes(3, 3)
 }
 
-// Our quorum server must work with corosync-qdevice. The test covers both kinds of
-// certificates and the output of both status tools. It also checks which side wins a
-// network split for each algorithm, tie-breaker and heuristics setting.
+// This test checks that Quorate's quorum server works with corosync-qdevice. The test covers both kinds of
+// certificates and the output of both status tools. It also checks which side wins a network split, for each
+// algorithm, each tie-breaker and each heuristics setting.
 func TestCorosyncQdeviceWorksWithOurServer(t *testing.T) {
 	s := newSite(t)
 	s.start("algorithm: ffsplit", "}")

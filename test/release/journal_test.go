@@ -19,9 +19,9 @@ func operationKey(op lrmd.Op) string {
 	return fmt.Sprintf("%s_%s_%d", op.Resource, op.Action, op.Interval.Milliseconds())
 }
 
-// This test reads the executor journal that each release wrote. The journal was saved while one
-// resource was being monitored and another was starting. Its contents must match the operation
-// history that the release reported at that moment.
+// This test reads the executor journal that each release wrote. The journal was saved while one resource was being
+// monitored and another resource was starting. The journal's contents must match the operation history that the
+// release reported at that moment.
 func TestExecutorJournalOfEachReleaseCanBeRead(t *testing.T) {
 	eachRelease(t, func(t *testing.T, dir string) {
 		if !hasLogs(t) {

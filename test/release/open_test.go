@@ -78,8 +78,9 @@ func TestCIBOfEachReleaseCanBeRead(t *testing.T) {
 			if root == nil {
 				t.Fatalf("no CIB was loaded: %v", notes)
 			}
-			// Skip the comparison if the backup CIB was loaded and the release has no change log, because the backup
-			// may be outdated. With a change log, replaying the log must bring even the backup up to date.
+			// If the release has no change log and the backup CIB was loaded, skip the comparison, because the
+			// backup might be outdated. If the release has a change log, replaying the log must bring even the
+			// backup up to date.
 			complete := len(notes) == 0 || hasLogs(t)
 			if got := document.Child(root, "configuration"); complete && !document.Equal(got, want) {
 				t.Errorf("loaded configuration:\n%s\nwant the one that the release reported:\n%s", document.Format(got), document.Format(want))

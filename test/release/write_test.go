@@ -20,7 +20,7 @@ import (
 	"github.com/quorate/quorate/messaging/qdevice/disk"
 )
 
-// conf is the corosync.conf of a one-node cluster that has quorum only with the quorum disk's vote.
+// conf is the corosync.conf of a one-node cluster that needs the vote of a quorum disk to have quorum.
 const conf = `totem {
 	version: 2
 	cluster_name: state
@@ -110,8 +110,9 @@ func TestWriteState(t *testing.T) {
 	}
 }
 
-// cibWithLogOnlyChanges makes two CIB writes and returns the CIB's files as they are immediately
-// afterward. Both writes are in the change log but not yet in cib.xml, as after a power loss.
+// cibWithLogOnlyChanges makes two CIB writes, and returns the contents of the CIB's files immediately after those
+// writes. Both writes are in the change log but not yet in cib.xml. A power loss would leave the files in the same
+// state.
 func (n *node) cibWithLogOnlyChanges() map[string][]byte {
 	n.t.Helper()
 	const attempts = 10
@@ -126,8 +127,8 @@ func (n *node) cibWithLogOnlyChanges() map[string][]byte {
 		}
 		files[backup] = n.read(cibDir + "/" + backup)
 		files[changeLog] = n.read(cibDir + "/" + changeLog)
-		// Check that cib.xml still lacks the writes. On a busy machine, it may have been
-		// updated in the meantime.
+		// Check that cib.xml still lacks the writes. On a busy machine, cib.xml might have been updated in the
+		// meantime.
 		if !bytes.Contains(n.read(cibDir+"/cib.xml"), []byte(marker)) {
 			return files
 		}

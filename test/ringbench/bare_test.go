@@ -21,10 +21,10 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// bareLab is a lightweight lab whose machines are only namespaces. The machines have no
-// systemd and no root overlay, and run little besides the daemon. They use few resources,
-// so 32 of them fit on a small host. They also boot in milliseconds, so the measured
-// startup time covers only the daemon.
+// bareLab is a lightweight lab in which each machine is only a set of Linux namespaces. The machines have no
+// systemd and no overlay of the root file system, and they run little besides the messaging daemon. They use few
+// resources, so 32 machines fit on a small host. They also boot in milliseconds, so a measured startup time covers
+// only the daemon.
 type bareLab struct {
 	stack stackKind
 	dir   string
@@ -58,9 +58,9 @@ type bareNode struct {
 	watcher *watcher // nil if no client was started
 }
 
-// The namespaces type holds the Linux namespaces of one machine. A helper process keeps them alive.
-// The helper exits when its pipe from this program closes, so the namespaces never outlive this
-// program.
+// The namespaces type holds the Linux namespaces of one machine. A helper process keeps the namespaces alive. The
+// helper is connected to the test program by a pipe and exits when the pipe closes, so the namespaces never
+// outlive the test program.
 type namespaces struct {
 	cmd    *exec.Cmd
 	stdin  io.Closer

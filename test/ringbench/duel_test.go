@@ -21,10 +21,10 @@ import (
 // stack.
 const turnLength = time.Second
 
-// BenchmarkDuel compares Quorate's throughput and latency with corosync's. To cancel out changes in
-// the machine's speed, it keeps all rings running and measures them in turn, b.N times each. It
-// reports Quorate's median results and the median ratio to corosync's results. Corosync is measured
-// both with default settings and with aes256 and sha256.
+// BenchmarkDuel compares Quorate's throughput and latency with corosync's. To cancel out changes in the host's
+// speed, the benchmark keeps the rings of all stacks running, and measures them in turn, b.N times each. It
+// reports Quorate's median results, and the median ratio of Quorate's results to corosync's. Corosync is measured
+// twice: with its default settings, and with aes256 and sha256.
 //
 //	BENCH_PEER=… go test ./test/ringbench -run - -bench Duel -benchtime 7x
 func BenchmarkDuel(b *testing.B) {
@@ -52,9 +52,9 @@ func BenchmarkDuel(b *testing.B) {
 	}
 }
 
-// stacksToCompare returns the stacks to compare. The list always includes Quorate. It includes
-// corosync, with and without encryption, if corosync is available, and another Quorate
-// checkout if $BENCH_TREE names one.
+// stacksToCompare returns the stacks to compare. The list always includes Quorate. If corosync is available, the
+// list includes corosync with and without encryption. If $BENCH_TREE names another checkout of Quorate, the list
+// includes that checkout too.
 func stacksToCompare(tb testing.TB) []stackKind {
 	tb.Helper()
 	all := availableStacks(tb)

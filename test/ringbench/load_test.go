@@ -41,10 +41,10 @@ type loadedRing struct {
 // TestRingsUnderLoad compares the stability of Quorate and corosync on a saturated CPU, with the
 // daemons at normal priority. Quorate must not have more ring changes than corosync.
 //
-// Each stack runs two three-node rings, one with default settings and one with a token timeout of
-// one second. The daemons share one cgroup with the busy loops. That cgroup is limited to one CPU,
-// and has a high weight so that it gets the whole CPU. The ring changes are read from the daemons'
-// own counters.
+// Each stack runs two three-node rings, one with default settings and one with a token timeout of one second. The
+// daemons share one cgroup with several busy loops that create the load. That cgroup is limited to one CPU, and
+// has a high weight so that it gets the whole CPU. The test reads the number of ring changes from the daemons' own
+// counters.
 func TestRingsUnderLoad(t *testing.T) {
 	asked := os.Getenv(LoadVariable)
 	if asked == "" {
@@ -190,8 +190,9 @@ func (l *loadedRing) sample(t *testing.T, at time.Duration) {
 	}
 }
 
-// countChanges returns how many new rings were formed since the load began, and how often the
-// membership protocol entered its gather state. Each result is the highest count of any node.
+// countChanges returns the number of new rings since the load began, and the number of times that the membership
+// protocol entered its gather state. Each node counts separately, and each result is the highest count among the
+// nodes.
 func (l *loadedRing) countChanges() (rings, gathers int64) {
 	for i := range l.nodes {
 		rings = max(rings, l.last[i].rings-l.baseline[i].rings)

@@ -178,8 +178,8 @@ func (l *bareLab) logIfSlow(tb testing.TB, what string, took time.Duration) time
 	return took
 }
 
-// SlowVariable is the environment variable that sets a duration such as 300ms.
-// BenchmarkMembership prints the nodes' logs for events that take longer.
+// SlowVariable is the environment variable that sets a threshold such as 300ms. BenchmarkMembership prints the
+// nodes' logs for each event that takes longer than this threshold.
 const SlowVariable = "QUORATE_SLOW"
 
 // awaitFullRing waits until all nodes are on one ring.

@@ -27,10 +27,10 @@ var sizes = []int{2, 3, 4, 6, 8, 12, 16, 24, 32}
 // must stay unchanged. Its value is a duration such as 5m.
 const HoldVariable = "QUORATE_HOLD"
 
-// BenchmarkScale measures rings of 2 to 32 nodes. It reports the time from starting the
-// daemons until all clients know of one ring, the throughput from one sender to all
-// nodes, the token rotation time under that load, and the latency of a single message.
-// It then watches the 32-node ring, which must not change.
+// BenchmarkScale measures rings of 2 to 32 nodes. For each size, it reports four results. The first is the time
+// from the start of the daemons until all clients know of one ring. The others are the throughput from one sender
+// to all nodes, the token rotation time under that load, and the latency of a single message. Finally, the
+// benchmark checks that the 32-node ring does not change.
 //
 //	go test ./test/ringbench -run - -bench Scale -benchtime 1x
 func BenchmarkScale(b *testing.B) {
@@ -60,7 +60,8 @@ func BenchmarkScale(b *testing.B) {
 	}
 }
 
-// checkRingStays checks that the ring does not change for the time that HoldVariable sets.
+// checkRingStays checks that the ring does not change during the period that is set in the environment variable
+// named by HoldVariable.
 func (l *bareLab) checkRingStays(tb testing.TB) {
 	tb.Helper()
 	period, err := time.ParseDuration(os.Getenv(HoldVariable))

@@ -42,8 +42,9 @@ func isRingOf(nodes []*node) bool {
 	return !slices.ContainsFunc(nodes, func(n *node) bool { return n.ring != nodes[0].ring || len(n.membs) != len(nodes) })
 }
 
-// One node loses its links to two peers at once. Only that node may leave the ring, because all other nodes can still
-// reach each other. They must form the new ring before the shortest recommended quorum lease expires.
+// This test checks that a node that loses its links to two peers at once is the only node to leave the ring. All
+// other nodes can still reach each other, so they must stay together. They must form their new ring before the
+// shortest recommended quorum lease expires.
 func TestOnlyTheNodeWithTwoBrokenLinksLeavesTheRing(t *testing.T) {
 	for _, bothWays := range []bool{true, false} {
 		for seed := range uint64(40) {
@@ -65,9 +66,10 @@ func TestOnlyTheNodeWithTwoBrokenLinksLeavesTheRing(t *testing.T) {
 	}
 }
 
-// Crashed nodes must be removed without waiting for the consensus timeout. If a member reports one peer as dead, the
-// others must accept that at once. If it reports two peers, they must accept the report once it is repeated. The
-// reporting member must stay in the ring.
+// This test checks that crashed nodes are removed from the ring without waiting for the consensus timeout. If a
+// member reports one peer as dead, the other members must accept the report immediately. If a member reports two
+// peers as dead, the other members must accept the report once it has been repeated. The reporting member must
+// stay in the ring.
 func TestDeadNodesAreRemovedWithoutWaitingForConsensus(t *testing.T) {
 	const formation = 10 * time.Millisecond
 	for seed := range uint64(40) {
@@ -88,8 +90,9 @@ func TestDeadNodesAreRemovedWithoutWaitingForConsensus(t *testing.T) {
 	}
 }
 
-// Two sites with two nodes each are cut off from each other, but a fifth node can still reach all four nodes. The
-// fifth node must form a three-node ring with one site, even though it keeps receiving packets from the other site.
+// This test checks that a majority ring forms when one node can reach both sides of a split. Two sites with two
+// nodes each are cut off from each other, but a fifth node can still reach all four nodes. The fifth node must
+// form a three-node ring with one site, even though the fifth node keeps receiving packets from the other site.
 func TestNodeThatReachesBothSitesFormsMajorityWithOne(t *testing.T) {
 	for seed := range uint64(40) {
 		c, nodes := formStaggeredRing(t, seed, 5)

@@ -18,17 +18,17 @@ import (
 	"github.com/quorate/quorate/messaging/totem"
 )
 
-// An adversary drops specific packets while a ring recovers from a disturbance, such as a
-// membership change. Random loss would rarely hit these packets, because a recovery needs so few. A
-// packet is identified by its number, counted from the start of the disturbance.
+// An adversary drops specific packets while a ring recovers from a disturbance, such as a membership change.
+// Random loss would rarely hit these packets, because a recovery involves very few packets. A packet is identified
+// by its number, counted from the start of the disturbance.
 type adversary struct {
 	disturb disturbance
 	lost    []int
 	late    time.Duration // delay the packets by this much; 0 drops them
 }
 
-// A disturbance is the situation in which a test drops packets. It is the formation of a ring,
-// normal operation or a membership change.
+// A disturbance is the situation in which a test drops packets: the formation of a ring, normal operation, or a
+// membership change.
 type disturbance struct {
 	nodes int
 	what  string
@@ -163,8 +163,8 @@ func (c *cluster) isDrained() bool {
 	return true
 }
 
-// tripleLossPercent returns what percentage of the combinations of three lost packets to test.
-// Combinations of one or two lost packets are not sampled this way.
+// tripleLossPercent returns the percentage of all three-packet losses that the test samples. The percentage does
+// not apply to losses of one or two packets.
 func tripleLossPercent(t *testing.T) int {
 	percent := 5
 	if testing.Short() {
@@ -203,10 +203,10 @@ func (s *lossSweep) runWithLosses(count *atomic.Int64, late time.Duration, lost 
 	return packets
 }
 
-// sweepFrom tests the loss of packet i, alone and combined with up to two later packets. Each loss
-// changes the traffic that follows. The sweep therefore first runs with the earlier losses only,
-// and picks the next packet to lose from that run. It ignores packets that are sent once the ring
-// is stable, because losing them makes no difference.
+// sweepFrom tests the loss of packet i, both alone and combined with the loss of up to two later packets. Each
+// loss changes the traffic that follows. The sweep therefore first runs the scenario with only the earlier losses,
+// and picks the next packet to drop from the packets of that run. The sweep ignores packets that are sent after
+// the ring has become stable, because losing those packets makes no difference.
 func (s *lossSweep) sweepFrom(i int) {
 	n := s.runWithLosses(&s.singles, 0, i)
 	for late := 500 * time.Microsecond; late < 20*time.Millisecond; late = late * 3 / 2 {
@@ -223,10 +223,10 @@ func (s *lossSweep) sweepFrom(i int) {
 	}
 }
 
-// TestRingRecoversFromEveryPacketLoss checks that a ring recovers from a disturbance, such as a
-// membership change, no matter which packets are lost during the recovery. It tries losing each
-// single packet, each pair of packets and some triples. QUORATE_SIM_DEPTH=100 tries all triples. It
-// also tries delaying single packets and pairs instead of dropping them.
+// TestRingRecoversFromEveryPacketLoss checks that a ring recovers from a disturbance, such as a membership change,
+// no matter which packets are lost during the recovery. The test drops each single packet, each pair of packets
+// and some triples. With QUORATE_SIM_DEPTH=100, it drops all triples. The test also delays single packets and
+// pairs instead of dropping them.
 func TestRingRecoversFromEveryPacketLoss(t *testing.T) {
 	percent := tripleLossPercent(t)
 	step := int64(1)

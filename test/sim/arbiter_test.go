@@ -14,7 +14,7 @@ import (
 	"github.com/quorate/quorate/messaging/totem"
 )
 
-// Timers of the quorum device.
+// These constants are the timeouts and intervals of the simulated quorum device.
 const (
 	deviceTimeout = 4 * time.Second
 	deviceSync    = 3 * time.Second
@@ -38,7 +38,7 @@ type conn struct {
 	id          qnetd.Client
 	n           *node
 	incarnation int
-	// dead is set if the connection silently drops all messages.
+	// The dead flag is set if the connection silently drops all messages.
 	dead           bool
 	client, server bool          // whether each side considers the connection open
 	up, down       time.Duration // arrival time of the last message in each direction

@@ -28,9 +28,9 @@ type stream struct {
 	flow uint64
 }
 
-// configRecord records what a node saw during one regular ring configuration and the transitional
-// configuration that followed it. It keeps a separate list of delivered messages for each of the
-// two.
+// configRecord records what a node saw during one regular ring configuration and during the transitional
+// configuration that followed it. The record has a separate list of delivered messages for each of the two
+// configurations.
 type configRecord struct {
 	ring      messaging.RingID
 	number    int32
@@ -47,8 +47,8 @@ type configRecord struct {
 type history struct {
 	id      incarnationID
 	configs []*configRecord
-	// The seen slice is indexed by message. An entry is 0 if the message was not delivered, and
-	// otherwise 1 plus the number of the ring that delivered it.
+	// The seen slice has one entry for each message. An entry is 0 if the node has not delivered the message.
+	// Otherwise, the entry is the number of the ring on which the message was delivered, plus 1.
 	seen    []int32
 	last    map[stream]uint64 // counter of the latest delivered message in each stream
 	crashed bool
@@ -61,9 +61,8 @@ func (h *history) currentConfig() *configRecord {
 	return h.configs[len(h.configs)-1]
 }
 
-// A checker records what applications see and detects violations of the messaging
-// invariants, which are called rules. Violations found during the run and after the run go
-// into the same list.
+// A checker records what applications see, and detects violations of the messaging invariants, which this package
+// calls rules. The checker keeps a single list of violations, whether it finds them during the run or afterward.
 type checker struct {
 	sent         []sentMessage
 	incarnations map[incarnationID]*history
@@ -373,9 +372,9 @@ func (k *checker) hasSuccessor(id incarnationID, s *configRecord) bool {
 	return s.inTrans && k.at(id, s.next) != nil
 }
 
-// checkSelfDelivery checks that a sender delivers its own messages. If any node delivered a message
-// on a ring, and the sender went on to another ring, the sender must have delivered that message
-// too.
+// checkSelfDelivery checks that a sender delivers its own messages. Suppose that some node delivered a message on
+// a ring, and that the message's sender later installed another ring. The sender must then have delivered that
+// message too.
 func (k *checker) checkSelfDelivery() {
 	for m := range k.sent {
 		from := &k.sent[m]

@@ -18,9 +18,9 @@ import (
 // oneWayCuts is a set of (sender, receiver) pairs of node indexes whose packets are dropped.
 type oneWayCuts [][2]int
 
-// runUntilStable forms a ring with the real encryption and link layer, blocks the one-way paths in
-// o, and runs for 120 s. It returns the resulting rings, and the number of ring changes in the last
-// 60 s.
+// runUntilStable forms a ring with the real encryption and link layer, blocks the one-way paths that are listed in
+// the set o, and then runs the simulation for 120 s. It returns the resulting rings, and the number of ring
+// changes in the last 60 s.
 func (o oneWayCuts) runUntilStable(t *testing.T, seed uint64, nodes int) (rings string, changes int) {
 	t.Helper()
 	cfg := totem.DefaultConfig(1, nodes)
@@ -61,9 +61,10 @@ func (o oneWayCuts) runUntilStable(t *testing.T, seed uint64, nodes int) (rings 
 	return fmt.Sprint(all), len(c.check.rings) - before
 }
 
-// The test blocks every combination of one-way paths between three nodes. The sizes of the
-// resulting rings must not depend on which node notices the fault first. All members of a ring must
-// be able to receive from each other, and the rings must be stable after a minute.
+// This test checks that three nodes form stable rings when some links work in only one direction. It blocks every
+// combination of one-way paths between the nodes. The sizes of the resulting rings must not depend on which node
+// notices the fault first. All members of a ring must be able to receive from each other, and the rings must be
+// stable after a minute.
 func TestOneWayLinksProduceStableRings(t *testing.T) {
 	directions := [][2]int{{0, 1}, {1, 0}, {0, 2}, {2, 0}, {1, 2}, {2, 1}}
 	step, seeds := 1, uint64(3)
@@ -102,8 +103,9 @@ func ringSizes(rings string) []int {
 	return sizes
 }
 
-// If the link between two nodes fails, one of them is excluded from the ring. That choice must be stable: the cluster
-// starts to fence the excluded node, so that node must not later rejoin and displace the other.
+// This test checks that an excluded node does not later replace a member of the ring. If the link between two
+// nodes fails, one of the two is excluded from the ring. The cluster then starts to fence the excluded node. The
+// excluded node must therefore not rejoin and push out the node at the other end of the failed link.
 func TestExcludedNodeDoesNotReplaceAMember(t *testing.T) {
 	for seed := range uint64(40) {
 		c, _ := formEncryptedRing(t, seed, 3)
@@ -121,8 +123,9 @@ func TestExcludedNodeDoesNotReplaceAMember(t *testing.T) {
 	}
 }
 
-// Four nodes are partitioned into two pairs, and then all links but one are repaired. Three of the nodes must form a
-// ring, instead of staying in two rings that refuse to merge.
+// This test checks that two rings merge into a majority even if one link stays broken. Four nodes are partitioned
+// into two pairs, and then all links except one are repaired. Three of the nodes must form a ring. The nodes must
+// not stay in two rings that refuse to merge.
 func TestTwoPairsFormAMajorityDespiteABrokenLink(t *testing.T) {
 	for seed := range uint64(20) {
 		c, _ := formEncryptedRing(t, seed, 4)
@@ -143,14 +146,13 @@ func TestTwoPairsFormAMajorityDespiteABrokenLink(t *testing.T) {
 	}
 }
 
-// maxRingChanges limits the number of new rings per minute when several links work in only one
-// direction. The rings do not always become stable in that situation, but backoff limits
-// how often they change.
+// maxRingChanges limits the number of new rings per minute when several links work in only one direction. The
+// rings do not always become stable in that situation, but a backoff limits how often the rings change.
 const maxRingChanges = 12
 
-// The test blocks up to three one-way paths in clusters of more than three nodes. All
-// members of a ring must be able to receive from each other. If the rings do not become
-// stable, they must at least change rarely.
+// This test checks that rings change only rarely when some links work in only one direction. It blocks up to three
+// one-way paths in clusters of more than three nodes. All members of a ring must be able to receive from each
+// other. The rings do not have to become stable, but the number of ring changes must stay low.
 func TestRingsChangeRarelyWithOneWayLinks(t *testing.T) {
 	count := 60
 	if testing.Short() {
@@ -237,8 +239,8 @@ func formEncryptedRing(t *testing.T, seed uint64, nodes int) (*cluster, time.Dur
 	return c, c.w.Now()
 }
 
-// After a machine is suspended, its clock has jumped ahead and all its timers fire at
-// once. The node must not declare its peers dead.
+// This test checks that a node does not declare its peers dead when its machine resumes from a suspend. At that
+// moment, the node's clock has jumped ahead, and all of the node's timers fire at once.
 func TestResumedNodeDoesNotDeclarePeersDead(t *testing.T) {
 	c, _ := formEncryptedRing(t, 1, 3)
 	c.w.Run(c.w.Now()+time.Second, nil)

@@ -10,8 +10,8 @@ import (
 	"github.com/quorate/quorate/messaging/totem"
 )
 
-// coverage counts the situations that occurred in a run. It counts why nodes entered
-// Totem's gather state, and which events and faults occurred in each protocol state.
+// coverage counts the situations that occurred in a run. It counts each reason for which nodes entered Totem's
+// gather state, and each kind of event and fault that occurred in each protocol state.
 type coverage struct {
 	counts  map[string]uint64
 	packets [5][8]uint64 // indexed by protocol state and packet type

@@ -12,7 +12,8 @@ import (
 	"github.com/quorate/quorate/messaging/totem"
 )
 
-// checkDefaultRings runs a scenario on three nodes, with one link and with two. The scenario returns true if it fails.
+// checkDefaultRings runs a scenario on a three-node ring with default timers, first with one link and then with
+// two links. The function "fails" runs the scenario for one seed, and reports whether the scenario failed.
 func checkDefaultRings(t *testing.T, title string, fails func(c *cluster, nodes []*node) bool) {
 	seeds := 30
 	if testing.Short() {
@@ -50,7 +51,8 @@ func delayFor(c *cluster, period, delay time.Duration, matches func(from, to int
 	}
 }
 
-// A member whose packets are late is excluded alone, stays out, and returns when the delay ends.
+// This test checks that a member whose packets are delayed is the only node to be excluded from the ring. The
+// member must stay out of the ring while the delay lasts, and must rejoin when the delay ends.
 func TestDelayedMemberIsExcludedUntilItRecovers(t *testing.T) {
 	for _, direction := range []string{"in", "out"} {
 		for _, percent := range []time.Duration{85, 220, 500} {
@@ -77,7 +79,8 @@ func TestTolerableDelayExcludesNoMember(t *testing.T) {
 	})
 }
 
-// A node whose packets are late must not keep the others from forming a ring when it joins them.
+// This test checks that a joining node whose packets are delayed does not keep the other nodes from forming a
+// ring.
 func TestDelayedNodeDoesNotBlockTheRing(t *testing.T) {
 	for _, percent := range []time.Duration{50, 120, 250} {
 		title := fmt.Sprintf("delay=%d%%", percent)
@@ -96,7 +99,8 @@ func TestDelayedNodeDoesNotBlockTheRing(t *testing.T) {
 	}
 }
 
-// A node that receives packets only in short bursts must not split the other two.
+// This test checks that two healthy nodes stay in one ring while the third node receives packets only in short
+// bursts.
 func TestFlappingNodeDoesNotSplitTheOthers(t *testing.T) {
 	for _, gap := range []time.Duration{100 * time.Millisecond, 150 * time.Millisecond} {
 		checkDefaultRings(t, fmt.Sprint("gap=", gap), func(c *cluster, nodes []*node) bool {
@@ -112,7 +116,8 @@ func TestFlappingNodeDoesNotSplitTheOthers(t *testing.T) {
 	}
 }
 
-// A node that stops receiving must not split the other two, even if the links have a timeout of their own.
+// This test checks that two healthy nodes stay in one ring when the third node stops receiving packets. This must
+// hold even if a separate timeout is configured for each link.
 func TestDeafNodeWithTunedLinks(t *testing.T) {
 	for _, limit := range []time.Duration{0, 450 * time.Millisecond} {
 		checkDefaultRings(t, fmt.Sprint("limit=", limit), func(c *cluster, nodes []*node) bool {
@@ -124,7 +129,9 @@ func TestDeafNodeWithTunedLinks(t *testing.T) {
 	}
 }
 
-// Half of a cluster keeps a late member, because both halves would otherwise lose the ring. It keeps out a late newcomer.
+// This test checks how a two-node cluster treats a node whose packets are delayed. If the delayed node is already
+// a member, it must stay in the ring, because excluding it would split a ring that might still work into two
+// halves. If the delayed node leaves and starts again, the healthy node must keep it out of the ring.
 func TestDelayBetweenTwoNodes(t *testing.T) {
 	for seed := range uint64(5) {
 		c, nodes := formDefaultRing(t, seed, 2, 1, true)

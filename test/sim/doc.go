@@ -4,11 +4,10 @@
 // Package sim simulates whole rings of messaging/totem state machines from a random seed
 // and checks what their applications see.
 //
-// A seed determines the number of nodes, the timers, the packet sizes, the load and a
-// random subset of faults. Network faults are loss, delay, duplication, reordering,
-// one-way cuts and partitions. Node faults are pauses, crashes, and restarts with and
-// without the saved ring number. The failure detector also reports nodes as down,
-// sometimes wrongly. Some seeds give each node two or three links, which can fail
+// A seed determines the number of nodes, the timers, the packet sizes, the load and a random subset of faults. The
+// network faults are loss, delay, duplication, reordering, one-way cuts and partitions. The node faults are
+// pauses, crashes and restarts. A restart can keep or lose the saved ring number. The failure detector also
+// reports nodes as down, sometimes wrongly. Some seeds give each node two or three links, which can fail
 // individually.
 //
 // A run starts with a fault phase. Then all faults are healed and any crashed nodes are

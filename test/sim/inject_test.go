@@ -116,7 +116,8 @@ func (s *scenario) resume(n *node) {
 	}
 }
 
-// dropDataTo drops data packets to a node but lets tokens through, as a wrong MTU does.
+// dropDataTo drops the data packets that are sent to a node, but lets tokens through. An incorrect MTU has the
+// same effect.
 func (s *scenario) dropDataTo(c *cluster, n *node, d time.Duration) {
 	until := c.w.Now() + d
 	before := c.net.Drop

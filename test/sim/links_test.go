@@ -64,8 +64,8 @@ func (b *linkLayout) String() string {
 func (b *linkLayout) config(s *scenario) {
 	s.link.Mode, s.link.Priority = b.mode, b.priority
 	s.link.NodeLimit = link.NodeLimit(s.cfg.Token, s.link)
-	// Use the default FailToReceive limit. With a lower limit, a node could leave the ring just
-	// because a failed link lost some messages.
+	// Use the default FailToReceive limit. With a lower limit, a node might leave the ring merely because some
+	// messages were lost on a failed link.
 	s.cfg.FailToReceive = totem.DefaultConfig(1, s.nodes).FailToReceive
 }
 
@@ -93,7 +93,7 @@ type direction struct{ link, from, to int }
 
 func (w direction) back() direction { return direction{w.link, w.to, w.from} }
 
-// A state records the packet loss in one direction of a link.
+// The state type records the packet loss in one direction of a link.
 type state struct {
 	loss  float64
 	since time.Duration // when the loss ended
@@ -182,9 +182,9 @@ func (w *multiNetwork) hasSpareLink(y direction) bool {
 	return false
 }
 
-// injectLoss makes the given one-way paths lose packets for the duration d. It does nothing if one
-// of the paths is already lossy. If w.spare is set, it also does nothing if two nodes would be left
-// without a working link.
+// injectLoss makes the given one-way paths lose packets for the duration d. It does nothing if one of the paths is
+// already losing packets. If w.spare is set, it also does nothing if the loss would leave two nodes without a
+// working link between them.
 func (w *multiNetwork) injectLoss(ways []direction, loss float64, d time.Duration) {
 	if slices.ContainsFunc(ways, func(y direction) bool { s := w.ways[y]; return s != nil && s.loss > 0 || w.spare && !w.hasSpareLink(y) }) {
 		return

@@ -60,7 +60,7 @@ func runUnderLoss(t *testing.T, n int, loss float64) lossyRun {
 	return run
 }
 
-// A ring must survive 30% packet loss, and must still deliver messages at 50%.
+// This test checks that a ring survives 30% packet loss, and that it still delivers messages at 50% packet loss.
 func TestRingSurvivesHeavyPacketLoss(t *testing.T) {
 	for _, c := range []struct {
 		nodes, percent int

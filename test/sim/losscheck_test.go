@@ -10,7 +10,8 @@ import (
 	"time"
 )
 
-// separatesWithin reports whether one of the nodes installs a ring that lacks another of them.
+// separatesWithin runs the simulation for at most the given period. It reports whether the given nodes were
+// separated, which means that one of them had a ring that lacked another one of them.
 func separatesWithin(c *cluster, period time.Duration, nodes []*node) bool {
 	return c.w.Run(c.w.Now()+period, func() bool {
 		return slices.ContainsFunc(nodes, func(a *node) bool {
@@ -19,7 +20,9 @@ func separatesWithin(c *cluster, period time.Duration, nodes []*node) bool {
 	})
 }
 
-// checkSeeds runs a scenario on three nodes, with and without a condition. The scenario returns true if it fails.
+// checkSeeds runs a scenario on three nodes for many seeds, both with and without the named condition. The
+// function "fails" runs the scenario for one seed, and reports whether the scenario failed. Its argument "applies"
+// is true if the condition is in effect.
 func checkSeeds(t *testing.T, condition string, seeds uint64, fails func(c *cluster, nodes []*node, applies bool) bool) {
 	if testing.Short() {
 		seeds /= 10
@@ -48,7 +51,8 @@ func setLossCheck(c *cluster, isOn bool) {
 	}
 }
 
-// An earlier restart of a healthy node's daemon must not let a lossy node split the healthy ones.
+// This test checks that two healthy nodes stay in one ring when the third node loses most of its incoming packets.
+// This must hold even if the daemon on one of the healthy nodes has recently restarted.
 func TestLossCheckAfterAQuickRestart(t *testing.T) {
 	checkSeeds(t, "restart", 10, func(c *cluster, nodes []*node, restarts bool) bool {
 		c.w.Run(c.w.Now()+3*time.Minute, nil)
@@ -62,7 +66,8 @@ func TestLossCheckAfterAQuickRestart(t *testing.T) {
 	})
 }
 
-// Two seconds of congestion on the switch must not leave every node alone.
+// This test checks that two seconds of congestion on the network switch do not split the cluster into single-node
+// rings.
 func TestLossCheckDuringBriefCongestion(t *testing.T) {
 	checkSeeds(t, "check", 20, func(c *cluster, nodes []*node, checks bool) bool {
 		setLossCheck(c, checks)
@@ -74,7 +79,8 @@ func TestLossCheckDuringBriefCongestion(t *testing.T) {
 	})
 }
 
-// A node receives nothing twice, each time for less than node_down_timeout. Its peers must stay together.
+// This test checks that two healthy nodes stay in one ring while the third node has two short outages. During each
+// outage, the third node receives no packets. Each outage is shorter than node_down_timeout.
 func TestLossCheckDuringTwoShortOutages(t *testing.T) {
 	checkSeeds(t, "check", 100, func(c *cluster, nodes []*node, checks bool) bool {
 		setLossCheck(c, checks)
@@ -92,7 +98,8 @@ func TestLossCheckDuringTwoShortOutages(t *testing.T) {
 	})
 }
 
-// A node that boots with a bad network port, as it does after its fencing, must not split the healthy nodes.
+// This test checks that the healthy nodes stay in one ring when another node boots with a faulty network port.
+// That situation arises when a node with a faulty port is rebooted by fencing.
 func TestLossCheckOfABootingNode(t *testing.T) {
 	checkSeeds(t, "reboot", 40, func(c *cluster, nodes []*node, reboots bool) bool {
 		loss := []float64{0.7, 0.8, 0.9, 0.95}[c.w.Rand().IntN(4)]
@@ -105,7 +112,8 @@ func TestLossCheckOfABootingNode(t *testing.T) {
 	})
 }
 
-// The check must not cost a returning node its first packets, which would stall the merge for a token timeout.
+// This test checks that the packet loss check does not delay a merge after an outage. If the loss check discarded
+// the first packets from a returning node, the merge would stall for one token timeout.
 func TestLossCheckDoesNotDelayMerge(t *testing.T) {
 	checkSeeds(t, "check", 60, func(c *cluster, nodes []*node, checks bool) bool {
 		setLossCheck(c, checks)

@@ -39,7 +39,7 @@ func formDefaultRing(t *testing.T, seed uint64, size, links int, checks bool) (*
 	return c, nodes
 }
 
-// loseFor drops a share of the matching packets on all links for a period.
+// loseFor drops the given fraction of the matching packets on all links for a period.
 func loseFor(c *cluster, period time.Duration, share float64, matches func(from, to int) bool) {
 	end := c.w.Now() + period
 	for _, l := range c.net.links {
@@ -49,7 +49,8 @@ func loseFor(c *cluster, period time.Duration, share float64, matches func(from,
 	}
 }
 
-// compareLossCheck runs a scenario without and with the loss check. The scenario returns true if it fails.
+// compareLossCheck runs a scenario for many seeds, first without and then with the link layer's packet loss check.
+// The function "fails" runs the scenario for one seed, and reports whether the scenario failed.
 func compareLossCheck(t *testing.T, size int, fails func(c *cluster, nodes []*node) bool) {
 	seeds := 40
 	if testing.Short() {
@@ -73,7 +74,8 @@ func compareLossCheck(t *testing.T, size int, fails func(c *cluster, nodes []*no
 
 func everyPacket(_, _ int) bool { return true }
 
-// Loss that the ring tolerates must not split the survivors when a node goes away at the same time.
+// This test checks that two nodes stay in one ring if the third node crashes or leaves during a period of packet
+// loss. The loss rate is low enough for the ring to tolerate.
 func TestSurvivorsStayTogetherDuringModerateLoss(t *testing.T) {
 	for name, stop := range map[string]func(*node){"stay": func(*node) {}, "crash": (*node).crash, "leave": (*node).leave} {
 		t.Run(name, func(t *testing.T) {
@@ -86,7 +88,8 @@ func TestSurvivorsStayTogetherDuringModerateLoss(t *testing.T) {
 	}
 }
 
-// Outages in one direction that are each shorter than node_down_timeout must not split two nodes.
+// This test checks that two nodes stay in one ring during repeated outages in one direction. Each outage is
+// shorter than node_down_timeout.
 func TestTwoNodesSurviveShortOutages(t *testing.T) {
 	compareLossCheck(t, 2, func(c *cluster, nodes []*node) bool {
 		for range 3 {
@@ -100,7 +103,9 @@ func TestTwoNodesSurviveShortOutages(t *testing.T) {
 	})
 }
 
-// The probes that follow a crash must not congest a slow network so much that the survivors split.
+// This test checks that the surviving nodes stay in one ring after a node crashes on a slow network. The crash
+// makes the link layer send probe packets, and these packets must not congest the network so much that the ring
+// splits.
 func TestSurvivorsStayTogetherOnASlowNetwork(t *testing.T) {
 	compareLossCheck(t, 9, func(c *cluster, nodes []*node) bool {
 		slow := lan
@@ -111,7 +116,8 @@ func TestSurvivorsStayTogetherOnASlowNetwork(t *testing.T) {
 	})
 }
 
-// Loss below the limit for an outage of the network must not split two nodes.
+// This test checks that two nodes stay in one ring at 75% packet loss. When all peers are affected, the loss check
+// tolerates this rate, because the whole network might be congested.
 func TestTwoNodesSurviveHeavyLoss(t *testing.T) {
 	compareLossCheck(t, 2, func(c *cluster, nodes []*node) bool {
 		loseFor(c, 10*time.Second, 0.75, everyPacket)

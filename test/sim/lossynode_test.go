@@ -10,8 +10,9 @@ import (
 	"time"
 )
 
-// A node with a bad network port must leave the ring, stay out of it, and return when the port has been repaired. The
-// other nodes must stay together throughout.
+// This test checks that a node with a faulty network port is the only node to leave the ring. The node must stay
+// out of the ring until the port has been repaired, and must then rejoin. The other nodes must stay together
+// throughout.
 func TestLossyNodeIsExcludedAlone(t *testing.T) {
 	for way, losses := range map[string][]float64{"out": {0.8, 0.9}, "in": {0.9, 0.95}, "both": {0.8, 0.9}} {
 		for _, loss := range losses {

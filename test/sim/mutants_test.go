@@ -68,7 +68,8 @@ var plans = map[string]plan{
 	"half is a majority":                                  {kind: "plain"},
 }
 
-// defaultTests are run in this order until one fails. The second can take very long with a mutant that slows the ring down.
+// defaultTests lists the tests that are run against a mutant by default. They run in this order until one fails.
+// The second test can take a very long time if the mutant slows the ring down.
 var defaultTests = []string{"^TestRings$", "^TestRingRecoversFromEveryPacketLoss$"}
 
 // diskVoteTest selects the simulation of nodes that share a quorum disk.
@@ -107,7 +108,7 @@ var mutants = []mutant{
 	{"a second attempt forgets the old ring", "commit.go", "c.markRingDead(c.ring)\n", "c.markRingDead(c.ring)\nif c.ring != c.oldRing {\nc.cur = newMsgSet(c.oldRing)\n}\n", "", ""},
 	{"every fragment has the data of the first", "pack/pack.go", "msg[q.offset:q.offset+n]...", "msg[:n]...", "no creation", ""},
 	{"a message is delivered when it is sent", "submit.go", "s.put(seq, packet, c.self, m.Recovery)", "if s.put(seq, packet, c.self, m.Recovery); c.state == Operational {\nc.deliver(s.ring, s.at(seq))\n}", "", ""},
-	// Bugs that corosync has or used to have.
+	// These mutants imitate bugs from current or past versions of corosync.
 	{"recovery messages are stored by their flag", "submit.go", "case c.state == Recovery && m.Ring == c.next.ring:", "case c.state == Recovery && m.Ring == c.next.ring && !m.Recovery:\ns = c.cur\ncase c.state == Recovery && m.Ring == c.next.ring:", "", "^TestNewMessageDuringRecoveryIsStoredForTheNewRing$"},
 	{"counters change before the duplicate check", "token.go", "	if t.TokenSeq <= c.tokenSeq {", "	c.acceptToken(t)\n	if t.TokenSeq <= c.tokenSeq {", "", "^TestDuplicatesDoNotDisturbAnIdleRing$"},
 	{"recovery accepts the commit token of any ring", "commit.go", "case c.state == Recovery && full && ct.Ring == c.ring && members[0] == c.self &&\n\t\tct.TokenSeq >= c.lastCommitSeq && !c.originated:", "case c.state == Recovery && full && !c.originated:", "", ""},
@@ -256,7 +257,8 @@ func (m *mutant) path() string {
 	return filepath.Join("totem", m.file)
 }
 
-// seedsToCatch returns how many seeds ran until one failed.
+// seedsToCatch reads a test's output, and returns the number of seeds up to and including the first seed that
+// failed. It returns "another test" if the output names no seed.
 func seedsToCatch(out string) string {
 	least := -1
 	for line := range strings.Lines(out) {
@@ -290,8 +292,8 @@ func firstRule(out string) string {
 	return "no reason given"
 }
 
-// The text that a mutant replaces must appear exactly once in its file. This test checks
-// that without building the mutants, so it is fast enough to always run.
+// This test checks that the text that a mutant replaces appears exactly once in the mutant's source file. The test
+// does not build the mutants, so it is fast enough to be part of every test run.
 func TestMutantsMatchCurrentSource(t *testing.T) {
 	for _, m := range mutants {
 		testkit.Changed(t, filepath.Join("..", "..", "messaging", m.path()), m.old, m.new)

@@ -32,15 +32,14 @@ type options struct {
 	// The static flag is set if vote counts are fixed and nothing else affects quorum. In such a
 	// run, any two quorate memberships must have a node in common.
 	static bool
-	// The mayBreak flag is set if this run may have two quorate partitions, according to the
-	// documentation. That applies to two_node, to master_wins, and to last_man_standing without
-	// wait_for_all. It also applies after an administrator has lowered the expected votes.
+	// The mayBreak flag is set if the documentation allows two quorate partitions with this run's options. That
+	// applies to two_node, to master_wins, and to last_man_standing without wait_for_all. It also applies after an
+	// administrator has lowered the expected votes.
 	mayBreak bool
 }
 
-// maxDriftWithLease is the maximum clock drift in runs that use a quorum lease, in parts per
-// million. It keeps the rates of any two clocks within 1/64 of each other, which is the lease's
-// safety margin.
+// maxDriftWithLease is the maximum clock drift, in parts per million, in runs that use a quorum lease. With this
+// drift, the rates of any two clocks differ by at most 1/64, which is the lease's safety margin.
 const maxDriftWithLease = 7000
 
 // optionKinds lists the quorum configurations that seeds choose from.
@@ -149,9 +148,9 @@ func (o *options) lastManTie(intn func(int) int, n int, window time.Duration) {
 	o.cfg.LastManStanding, o.cfg.Window, o.cfg.WaitForAll = true, window, true
 }
 
-// lowerExpectedVotes sets the expected votes to one less than the number of nodes, if that number
-// is odd. This is safe because the majority does not change. For example, the majority of both 4
-// and 5 votes is 3. The cluster raises the expected votes again once all nodes have joined.
+// lowerExpectedVotes reduces the expected votes by one if the number of nodes is odd. The reduction is safe
+// because the number of votes for a majority does not change. For example, a majority is 3 votes both out of 4 and
+// out of 5. The cluster raises the expected votes again once all nodes have joined.
 func (o *options) lowerExpectedVotes(n int) {
 	if n%2 == 1 && n > 1 {
 		o.cfg.ExpectedVotes--

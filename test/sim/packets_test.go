@@ -16,7 +16,7 @@ import (
 	"github.com/quorate/quorate/messaging/totem/wire"
 )
 
-// packetCount returns how many packets each of these tests tries.
+// packetCount returns how many packets each test in this file tries.
 func packetCount() int {
 	if testing.Short() {
 		return 30_000
@@ -156,8 +156,8 @@ func TestReplayedPacketsAreRejected(t *testing.T) {
 	finishChecks(t, c)
 }
 
-// An authenticated packet may come from a faulty member. It may disrupt the ring, but
-// must not cause a panic or unbounded growth.
+// This test checks that a malformed packet causes neither a panic nor unbounded memory growth. A faulty member can
+// send such a packet with valid authentication. The packet is allowed to disrupt the ring.
 func TestMalformedPacketsCauseNoPanicOrMemoryGrowth(t *testing.T) {
 	var states [][]byte
 	var packets [][]byte
@@ -199,9 +199,9 @@ func TestMalformedPacketsCauseNoPanicOrMemoryGrowth(t *testing.T) {
 		for range 500 {
 			p := bytes.Clone(packets[r.IntN(len(packets))])
 			if r.IntN(8) > 0 {
-				// Try to get the packet past the receiver's header checks, so that the rest of it
-				// is processed too. The mutation usually leaves the header intact, and half of the
-				// packets also get the receiver's ring ID.
+				// Try to get the packet past the receiver's header checks, so that the receiver also processes the
+				// packet's body. The mutation usually leaves the header intact, and half of the packets are also
+				// given the receiver's ring ID.
 				p = mutate(r, p)
 			}
 			if len(p) >= 16 && r.IntN(2) == 0 && p[1] != byte(wire.TypeJoin) {

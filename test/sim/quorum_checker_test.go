@@ -115,8 +115,9 @@ func (k *quorumChecker) checkCountsAgree(b *voteState) {
 // must be quorate if and only if it contains the current tie breaker node. If a change of the tie
 // breaker is in progress, the ring must contain both the old and the new one.
 //
-// There are two exceptions. The ring must not be quorate if a member has restarted and may have
-// forgotten the tie breaker. While wait_for_all applies, the ring is allowed to be inquorate.
+// There are two exceptions to this rule. First, the ring must not be quorate if a member has restarted and might
+// have forgotten which node is the tie breaker. Second, the ring is allowed to be inquorate while wait_for_all
+// applies.
 func (k *quorumChecker) checkTie(b *voteState, words map[messaging.NodeID]syncPayload) {
 	m, informed, waits := b.core.Info().Memory, true, false
 	for _, id := range b.members {
@@ -128,9 +129,9 @@ func (k *quorumChecker) checkTie(b *voteState, words map[messaging.NodeID]syncPa
 	k.c.check.expect("auto_tie_breaker", quorate == wins || waits && !quorate, "node %d: quorate=%v on ring %v of %v with %+v", b.n.id, quorate, b.ring, b.members, m)
 }
 
-// checkDownscale checks the allow_downscale option after members have left a ring cleanly. If the
-// ring was quorate and expected more votes than are configured, the node must plan to lower the
-// expected votes. In any other case, it must not.
+// checkDownscale checks the allow_downscale option after members have left a ring cleanly. The node must plan to
+// lower the expected votes if and only if the ring was quorate and its expected votes exceeded the configured
+// value.
 func (k *quorumChecker) checkDownscale(b *voteState, clean []messaging.NodeID, before quorum.Result) {
 	isMember := func(id messaging.NodeID) bool { return slices.Contains(b.members, id) }
 	if !k.o.cfg.AllowDownscale || !slices.ContainsFunc(clean, isMember) || k.votesChanged {
@@ -159,8 +160,8 @@ func (k *quorumChecker) checkRuleInEffect(b *voteState) {
 	}
 }
 
-// checkQuorumKept checks that an administrator's accepted request did not make the node
-// lose quorum.
+// checkQuorumKept checks that the node has not lost quorum because of an administrator's request that was
+// accepted.
 func (k *quorumChecker) checkQuorumKept(b *voteState, before bool, format string, args ...any) {
 	k.c.check.expect("requests keep quorum", !before || b.core.Result().Quorate || b.moving, "node %d ring %v: "+format, append([]any{b.n.id, b.ring}, args...)...)
 }
@@ -195,8 +196,8 @@ func (k *quorumChecker) checkQuorateViews(b *voteState) {
 		}
 		v := n.groups.votes
 		if k.o.lease > 0 {
-			// The other node may already be on a newer ring that this node has not installed yet.
-			// That is allowed if the newer ring includes this node.
+			// The other node might already be on a newer ring that this node has not installed yet. That is
+			// allowed if the newer ring includes this node.
 			invited := v.ring.Seq > b.ring.Seq && slices.Contains(v.members, b.n.id)
 			k.c.check.expect("lease", v.ring == b.ring || invited || slices.Contains(b.members, n.id), "node %d is quorate on ring %v of %v while node %d is on ring %v of %v",
 				b.n.id, b.ring, b.members, n.id, v.ring, v.members)

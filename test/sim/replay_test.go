@@ -30,7 +30,7 @@ func (n *node) recording() *recorder.Recording {
 // because group messages have an extra header in the simulation.
 func player(show func(tape.Played)) *tape.Player { return &tape.Player{Show: show, Head: bodyHead} }
 
-// replay replays a node's recording and requires the same outputs and state.
+// replay replays the node's recording, and checks that the replay produces the recorded outputs and state.
 func (n *node) replay() {
 	if rec := n.recording(); rec != nil {
 		_, err := player(nil).Replay(rec)
@@ -51,8 +51,8 @@ func runRecordedScenarios(count int, f func(seed uint64, c *cluster)) {
 	}
 }
 
-// The test records a node during a random run and replays the recording. After every step,
-// the state machines must be in the recorded state.
+// This test checks that a replay reproduces a recorded run. It records a node during a random run and replays the
+// recording. After every step of the replay, the state machines must be in the recorded state.
 func TestReplayReproducesRecordedRun(t *testing.T) {
 	events, segments := 0, 0
 	cores := map[string]int{}
@@ -94,9 +94,9 @@ func TestReplayReproducesRecordedRun(t *testing.T) {
 	}
 }
 
-// This test alters one state machine during a replay, and the replay must report a difference from
-// the recording. It may notice the difference at the next output, or when it compares the state at
-// the end of the recorded segment.
+// This test checks that a replay reports a difference from the recording if one state machine is altered during
+// the replay. The replay can detect the difference either at the next output, or when it compares the state at the
+// end of the recorded segment.
 func TestReplayDetectsInjectedDifference(t *testing.T) {
 	injected := map[string]int{}
 	injections := map[string]func(*tape.Cores){

@@ -35,8 +35,8 @@ func testFuncs(t *testing.T, dirs ...string) map[string]bool {
 	return found
 }
 
-// Every test, script, rule, fault and mutant named in docs/design/messaging-checks.md
-// must exist.
+// This test checks that every test, script, rule, fault and mutant that docs/design/messaging-checks.md names
+// really exists.
 func TestInvariantTableInDocsNamesExistingTests(t *testing.T) {
 	table, err := os.ReadFile("../../docs/design/messaging-checks.md")
 	if err != nil {
@@ -51,9 +51,8 @@ func TestInvariantTableInDocsNamesExistingTests(t *testing.T) {
 		kind := ""
 		for i, part := range strings.Split(line, "`") {
 			if i%2 == 0 {
-				// Determine what kind of name comes next from the last keyword before it, such as
-				// "rule" or "mutant". The keyword applies to all following names until another
-				// keyword appears.
+				// Find the last keyword in this piece of text, such as "rule" or "mutant". The keyword says what
+				// kind of name follows, and applies to all following names until another keyword appears.
 				last := -1
 				for _, k := range []string{"rule", "mutant", "fault ", "script"} {
 					if at := strings.LastIndex(part, k); at > last {

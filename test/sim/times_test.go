@@ -190,8 +190,9 @@ func TestRejoinAndMergeTakeMilliseconds(t *testing.T) {
 	}
 }
 
-// The first JOIN is lost because the links are not up yet. When they come up, the nodes
-// must form one ring immediately, without forming single-node rings first.
+// This test checks that the nodes form one ring immediately when their links come up late, without forming
+// single-node rings first. The nodes start before the links are up, so the first JOIN message of each node is
+// lost.
 func TestNodesFormOneRingDirectlyWhenLinksComeUpLate(t *testing.T) {
 	c := newCluster(1, 3, totem.DefaultConfig(1, 3))
 	c.net.SetFaults(lan)
@@ -257,7 +258,7 @@ func TestDuplicatesDoNotDisturbAnIdleRing(t *testing.T) {
 	finishChecks(t, c)
 }
 
-// The test forms large rings on a network that loses one packet in a thousand.
+// This test checks that many nodes can form one ring on a network that loses one packet in a thousand.
 func TestManyNodesFormOneRing(t *testing.T) {
 	for _, nodes := range []int{32, 64, 128} {
 		if testing.Short() && nodes > 32 {

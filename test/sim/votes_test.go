@@ -34,7 +34,7 @@ type voteState struct {
 	settled uint64             // the token count at which the new ring may begin to renew the quorum lease
 	holding bool               // the sync message is being held back
 
-	// State used by the checker.
+	// The checker uses the following fields.
 	ring        messaging.RingID // ring of the last view
 	members     []messaging.NodeID
 	ops         int              // number of vote changes delivered since the last view

@@ -32,8 +32,8 @@ func (w *watcher) sent(n *node, a *totem.Send) {
 	}
 }
 
-// checkFewDiskWrites checks that a node does not write its ring number to disk for every new ring.
-// It allows about one write for each start of any node.
+// checkFewDiskWrites checks that a node does not write its ring number to disk for every new ring. The allowed
+// number of writes is roughly the total number of node starts in the cluster.
 func (n *node) checkFewDiskWrites() {
 	starts := 0
 	for _, o := range n.c.nodes {

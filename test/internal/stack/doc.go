@@ -1,14 +1,15 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package stack simulates a whole cluster in one goroutine, from one seed, and checks the
-// five guarantees against what really happens on the simulated machines.
+// Package stack simulates a whole cluster in one goroutine. A single seed determines the course of a run. The
+// simulation checks Quorate's five guarantees (G1 to G5, listed under "Checkers") against what really happens on
+// the simulated machines.
 //
 // # What is real
 //
-// The CIB replicas with their attributes and file format (cib/replica, cib/disk), the
-// controllers (crmd/core), the scheduler (pengine/sched), the transition machine
-// (transition/machine), and the executor's queue, journal and certificate check are the
+// The simulation runs the product's own code for the CIB replicas, including their attributes and file format
+// (cib/replica, cib/disk), for the controllers (crmd/core), for the scheduler (pengine/sched) and for the
+// transition state machine (transition/machine). The executor's queue, journal and certificate check are also the
 // product's own code.
 //
 // # What is modeled
@@ -18,21 +19,25 @@
 // independently. The simulation also uses models for the daemons' I/O code, the service manager,
 // clocks, disks, resource agents, the link to remote nodes, watchdogs and fence devices.
 //
-// The simulation does not cover the Totem protocol itself, quorum devices, SBD, utilization, access control or torn
-// writes. Scenarios cannot describe bundles, but a few tests edit the CIB to add one. A node that imitates an older
-// release runs the current code. It only announces an older protocol version, and has neither a
-// watchdog nor a boot ID.
+// The simulation does not cover the Totem protocol itself, quorum devices, SBD, utilization, access control or
+// torn writes. Scenarios cannot describe bundles, but a few tests edit the CIB to add a bundle. A simulated node
+// can imitate an older release, but the node still runs the current code. The only differences are that the node
+// announces an older protocol version, and that it has neither a watchdog nor a boot ID.
 //
 // # Scenarios
 //
-// [Generate] creates a random [Scenario] from a seed, [Run] runs the scenario, and [Shrink] reduces a
-// scenario that fails. [GenerateFencing] creates scenarios with fencing levels and storage fencing,
-// [GenerateLateAnswers] creates some whose fence devices answer long after they have acted,
-// [GenerateRemoteStorage] creates some with storage fencing of a remote node,
-// [GenerateUnmanaged] creates some with an unmanaged resource or a node in maintenance,
-// [GenerateFailures] creates some in which several actions fail,
-// [GenerateDegraded] creates some whose monitors report "degraded" instead of success, and
-// [GenerateRoutine] creates long series of everyday commands. A scenario is written as text:
+// [Generate] creates a random [Scenario] from a seed, [Run] runs the scenario, and [Shrink] reduces a scenario
+// that fails. Other generators create special kinds of scenarios:
+//
+//   - [GenerateFencing] adds fencing levels and storage fencing.
+//   - [GenerateLateAnswers] uses fence devices that answer long after they have acted.
+//   - [GenerateRemoteStorage] applies storage fencing to a remote node.
+//   - [GenerateUnmanaged] makes a resource unmanaged, or puts a node into maintenance.
+//   - [GenerateFailures] makes several actions fail.
+//   - [GenerateDegraded] makes the monitors report "degraded" instead of success.
+//   - [GenerateRoutine] creates a long series of everyday commands.
+//
+// A scenario is written as text:
 //
 //	cluster nodes=3 token=3s
 //	resource name=db kind=promotable demote=10s
@@ -54,7 +59,7 @@
 //	          pull=yes if migrate_from moves the service instead of migrate_to, and the name
 //	          of an action with the time that it takes
 //
-// The file generate_options.go lists further settings of "cluster" and "resource".
+// The file generate_options.go lists further arguments for the "cluster" and "resource" lines.
 //
 // A cluster without "device" lines has one power switch. The device kind "strips" stands for two redundant power
 // strips, so a machine is off only while both are off. The kinds "fabric" and "reservation" cut a machine off from
@@ -62,8 +67,10 @@
 // access to the disks. With reservations, each node must register itself, and only a registered node can fence
 // another. Devices are named after their kind, with the suffixes "-a" and "-b" if there are two.
 //
-// A device acts after "fence-time", and its agent ends "fence-lag" later. A device that "lies" reports a success without
-// acting, and one that "denies" acts but reports a failure. A "late" one acts in time, but answers late.
+// A fence device acts on its target when the duration "fence-time" has passed, and the fence agent exits after the
+// additional duration "fence-lag". The step "break-device" can make a device misbehave. With how=lies, the device
+// reports success without acting. With how=denies, the device acts but reports a failure. With how=late, the
+// device acts in time but answers late.
 //
 // These steps are faults:
 //
@@ -78,7 +85,7 @@
 //	fail-action             resource action how=error|timeout|unkillable times
 //	break-device            device for how=fails|hangs|slow|late|lies|denies
 //
-// These steps are administrator commands, which run on the node that "via" names:
+// These steps are administrator commands. The argument "via" names the node on which a command runs:
 //
 //	write times             refresh, cleanup resource node    clear-history
 //	fence node action       maintenance for                   standby node for
@@ -86,11 +93,11 @@
 //	set resource reload     ticket revoke                     add-node, remove-node node
 //	unmanage resource node for                                connection do
 //
-// By default, a step waits until the cluster is idle. With the argument "healed", the step also waits
-// for the end of all earlier faults. With "after", it waits for a fixed time instead. With "on", it
-// first waits for an event, which this package calls a moment. A moment is the beginning of an agent's
-// action (start, stop, promote, demote, migrate_to, migrate_from, probe), or one of the events
-// "queued", "fence", "switched" (a fence device has acted), "unfence", "join" and "merge".
+// By default, a step waits until the cluster is idle. With the argument "healed", the step also waits for the end
+// of all earlier faults. With "after", the step waits for a fixed time instead of waiting for an idle cluster.
+// With "on", the step first waits for an event, which this package calls a moment. A moment is the beginning of an
+// agent's action (start, stop, promote, demote, migrate_to, migrate_from, probe), or one of the events "queued",
+// "fence", "switched" (a fence device has acted), "unfence", "join" and "merge".
 //
 // A step selects a machine by name, or with "dc", "host:RESOURCE", "spare:RESOURCE" (a healthy
 // node other than the host), "fenced" (the machine that was fenced last), "it" (the machine where the
@@ -125,8 +132,9 @@
 // two more rules. A machine must not be unfenced while it still runs a resource that was recovered elsewhere. A
 // member without disk access must not start a resource, unless its fencing is still in progress.
 //
-// G3 requires that unfencing restart no resource on a machine that was never the target of storage fencing. For a
-// fencing level with several devices, the reason to fence is checked only when the level begins.
+// Under G3, unfencing a machine may restart that machine's resources only if the machine has been the target of
+// storage fencing. If a fencing level has several devices, the G3 checker looks for a reason to fence only when
+// the level begins.
 //
 // Random scenarios sometimes hit one of eight known limitations, which docs/operations/limits.md describes. [Run] then
 // returns a failure, and [Failure.Limit] names the limitation. The tests with random seeds count these failures but

@@ -5,8 +5,10 @@ package stack
 
 import "testing"
 
-// A clone's migrate_to times out, but delivers the instance later. A refresh has the target probed before that, and a
-// configuration change interrupts the recovery. The probe must not hide the instance. Each control omits the refresh.
+// This test checks that the cluster does not overlook a clone instance that arrives on a migration's target after
+// the target has been probed. The migrate_to action times out, but its agent cannot be killed and delivers the
+// instance later. Before the instance arrives, a refresh causes a probe on the target, and a configuration change
+// interrupts the recovery. Each control case runs the same scenario without the refresh.
 func TestProbeBeforeLateArrivalDoesNotHideInstance(t *testing.T) {
 	const refresh = "\nrefresh resource=vm after=22s"
 	for _, target := range []string{"node4", "far"} {

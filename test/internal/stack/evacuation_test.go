@@ -8,9 +8,9 @@ import (
 	"testing"
 )
 
-// The tests in this file examine the traces, because the checkers are too lenient when fencing is
-// disabled. The checkers then let the cluster assume that a failed node runs nothing. They also
-// require no recovery while the failed node is still in the ring.
+// The tests in this file examine the traces, because the checkers are too lenient when fencing is disabled.
+// Without fencing, the checkers allow the cluster to assume that a failed node runs nothing. The checkers also do
+// not require a recovery while the failed node is still in the ring.
 
 const crashLoopAfterJoins = "crash-loop node=node1 daemon=crmd lives=20ms down=0s for=3m\n"
 

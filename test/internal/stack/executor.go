@@ -114,7 +114,8 @@ func (e *executor) save(out []queue.Output) {
 	}
 }
 
-// reap unblocks the resources of an unkillable agent after that agent has finally exited.
+// reap is called when an agent that could not be killed has finally exited. It unblocks the resources that the
+// agent was blocking.
 func (e *executor) reap(run *agentRun) {
 	for _, name := range e.blocked[run] {
 		e.apply(e.core.Unblock(e.w.now, name))

@@ -10,7 +10,8 @@ import (
 	"testing"
 )
 
-// generateFailedGuestStarts returns a scenario in which a guest fails to start while commands and one more fault occur.
+// generateFailedGuestStarts returns a scenario in which the container of a guest node fails to start. The scenario
+// also contains administrator commands and one more fault.
 func generateFailedGuestStarts(seed uint64) Scenario {
 	rng := rand.New(rand.NewPCG(seed, 15))
 	pick := func(list ...string) string { return list[rng.IntN(len(list))] }

@@ -14,8 +14,8 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// applyPolicies adds the unit arguments "ACTION-fail" (an on-fail policy), "expire" (a failure timeout) and "clone-min" to
-// the first CIB.
+// applyPolicies writes three optional arguments of the scenario's "unit" lines into the initial CIB. The arguments
+// are "ACTION-fail" (the on-fail policy of an action), "expire" (the failure timeout) and "clone-min".
 func (o *orderWorld) applyPolicies() {
 	for p := range document.All(o.nodes[0].disk.stored, "primitive") {
 		id := document.ID(p)
@@ -43,8 +43,8 @@ func (o *orderWorld) applyPolicies() {
 	}
 }
 
-// roleStep is like [orderWorld.step], but can also make the first member of a unit unmanaged. With the argument "whole",
-// that applies to all members.
+// roleStep is like [orderWorld.step], but it also handles an "unmanage" step that names a unit. That step makes
+// the unit's first member unmanaged, or all members if the step has the argument "whole".
 func (o *orderWorld) roleStep(l Line) {
 	if l.Verb != "unmanage" || !l.has("resource") {
 		o.step(l)
@@ -65,7 +65,8 @@ func (o *orderWorld) roleStep(l Line) {
 	})
 }
 
-// watchRoles plays a scenario for a time, and calls observe after each event. The steps begin after one minute.
+// watchRoles runs a scenario and calls observe after each event. The cluster first runs for one minute. The steps
+// then begin, and the scenario continues for the given length of time.
 func watchRoles(text string, length time.Duration, observe func(*orderWorld)) *orderWorld {
 	o, steps := newOrderWorld(orderLines(text), nil)
 	o.applyPolicies()
@@ -81,8 +82,9 @@ func watchRoles(text string, length time.Duration, observe func(*orderWorld)) *o
 	return o
 }
 
-// An action of db fails while db is unmanaged or its node is in maintenance. A resource that is ordered after that action
-// must not start.
+// This test checks that a dependent resource does not start after its unmanaged prerequisite has failed. The
+// resource app is ordered after the start or the promotion of db. That action of db fails while db is unmanaged,
+// or while db's node is in maintenance. The cluster must not start app.
 func TestDependentWaitsAfterFailureOfUnmanagedPrerequisite(t *testing.T) {
 	const promotion = `cluster nodes=3
 unit name=db kind=promotable promote=10s
@@ -115,7 +117,8 @@ set resource=db at=31s
 			seen := map[*agentRun]bool{}
 			watchRoles(c.text, 2*time.Minute, func(o *orderWorld) {
 				for _, m := range o.nodes {
-					// The simulation decides at random whether a failed action takes effect. In this test, it never does.
+					// The simulation normally decides at random whether a failed action takes effect. This test
+					// undoes any effect of the failed action.
 					if s := m.services["db"]; s != nil && m.fencingStatus.inDoubt["db"] && len(m.agents) == 0 && o.now < 103*time.Second {
 						s.promoted, s.started = false, s.spec.kind == "promotable"
 					}
@@ -133,8 +136,10 @@ set resource=db at=31s
 	}
 }
 
-// A parameter change restarts db, and the demotion fails. With on-fail=stop, the cluster may leave db stopped if the status
-// shows the failure, or it may clear the failure and start db. It must not clear the failure and leave db stopped.
+// This test checks that a failed demotion does not leave a resource stopped without a visible reason. A parameter
+// change restarts db, and the demotion in that restart fails. With on-fail=stop, two outcomes are acceptable: db
+// stays stopped and the status shows the failure, or the cluster clears the failure and starts db. The cluster
+// must not clear the failure and leave db stopped.
 func TestFailedDemotionDuringParameterChangeIsShownOrRecovered(t *testing.T) {
 	const head = "cluster nodes=3\nunit name=db kind=promotable demote=2s stop=2s "
 	const failure = "\nfail-action resource=db action=demote\n"
@@ -176,8 +181,10 @@ func TestFailedDemotionDuringParameterChangeIsShownOrRecovered(t *testing.T) {
 	}
 }
 
-// The monitor of the promoted instance keeps failing until the instance is restarted. The failure expires during the
-// demotion, which must not cancel the restart.
+// This test checks that the expiry of a failure does not cancel a recovery that is in progress. The monitor of the
+// promoted instance fails, and keeps failing until the instance is restarted. The failure expires while the
+// cluster is demoting the instance. The cluster must still restart the instance instead of just promoting it
+// again.
 func TestFailureThatExpiresDuringDemotionIsRecovered(t *testing.T) {
 	for _, c := range []struct{ name, options string }{
 		{"control/no expiry", "demote=25s"},
@@ -207,8 +214,10 @@ func TestFailureThatExpiresDuringDemotionIsRecovered(t *testing.T) {
 	}
 }
 
-// The promoted instance's node is in maintenance. After a refresh, one of its daemons dies and stays away, so the probe has
-// no recorded result. The administrator then stops that node's stack. No other instance may be promoted.
+// This test checks that the cluster does not promote a second instance when it has no probe result for the
+// promoted instance. The promoted instance of db runs on node1, which is in maintenance. An administrator
+// refreshes db. A daemon on node1 then dies and stays down, so the result of the probe is never recorded. Finally,
+// the administrator stops the cluster stack on node1, which leaves the instance promoted there.
 func TestUnprobedInstanceStaysPromotedWhenItsNodeLeavesInMaintenance(t *testing.T) {
 	const (
 		head = `cluster nodes=3
@@ -245,7 +254,10 @@ unmanage node=node1 at=15s for=20m
 	}
 }
 
-// Too few instances of the unmanaged resource db are running, but a failure makes one more count as started.
+// This test checks that a failed instance of an unmanaged resource does not satisfy an ordering constraint. The
+// resource app is ordered after db, which is unmanaged. Too few instances of db are running to satisfy the
+// constraint. A failed probe or start makes one more instance appear to be started, but the cluster must not start
+// app.
 func TestFailedUnmanagedInstanceSatisfiesNoOrder(t *testing.T) {
 	const dependent = "cluster nodes=3\nunit name=app prefer=node3\norder first=db then=app\ndisable resource=db at=1s for=30s\n"
 	for name, text := range map[string]string{
@@ -271,7 +283,9 @@ unmanage resource=db at=35s for=5m`,
 	}
 }
 
-// The instance is restarted after its monitor has failed, and is demoted later for another reason.
+// This test checks that the fail count of a recovered instance expires even if the instance is demoted later. The
+// monitor of the promoted instance on node1 fails, and the cluster restarts the instance. A ban later demotes the
+// instance. No fail count may remain at the end.
 func TestRecoveredFailureExpiresAfterLaterDemotion(t *testing.T) {
 	o := watchRoles(`cluster nodes=3
 unit name=db kind=promotable expire=60s

@@ -252,7 +252,8 @@ func (w *world) failAction(l Line) {
 	}
 }
 
-// breakDevice injects a fault into the device that the step names, or to all devices.
+// breakDevice injects a fault into the fence device that the step names. If the step names no device, all devices
+// get the fault.
 func (w *world) breakDevice(l Line) {
 	for _, d := range w.cfg.devices {
 		if l.text("device", d.name) == d.name {

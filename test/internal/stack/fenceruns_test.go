@@ -10,8 +10,8 @@ import (
 )
 
 func TestMessagingRestartOnFencingNodeDoesNotRepeatFencing(t *testing.T) {
-	// The fence agent finishes either long after messagingd restarts (5s) or at about the same time
-	// (1s).
+	// With a fence time of 5s, the fence agent finishes long after messagingd has restarted. With 1s, the agent
+	// finishes at about the time of the restart.
 	for _, fenceTime := range []string{"5s", "1s"} {
 		v := variant{text: "cluster nodes=4 fence-time=" + fenceTime + "\nresource name=web prefer=node4\n" +
 			"power-off node=node4\nkill node=peer daemon=messagingd on=fence after=1s"}
@@ -24,6 +24,8 @@ func TestMessagingRestartOnFencingNodeDoesNotRepeatFencing(t *testing.T) {
 	}
 }
 
+// This test checks that several stored fencing scenarios keep the guarantees with different seeds for their random
+// delays.
 func TestFencingScenariosKeepGuaranteesWithVariedTiming(t *testing.T) {
 	for _, name := range []string{
 		"slow-fence-agent-resets-a-node-that-booted-after-a-shutdown",

@@ -8,9 +8,13 @@ import (
 	"testing"
 )
 
-// The controller of a migration's target dies before it has listed the VM, and the VM arrives. The target is cut off from
-// its disks, the VM is recovered elsewhere, and the target's stack is restarted. The target must not get its disks back
-// under the old copy, even if a second fault has made the DC drop the migration's order before the fencing.
+// This test checks that the cluster remembers that a VM might have migrated to a node until storage fencing has
+// cut that node off. The VM migrates from node1 to node3. The controller on node3 dies before it has listed the VM
+// as active there, but the VM still arrives. The cluster cuts node3 off from the shared disks and recovers the VM
+// on another node. The cluster stack on node3 is then restarted.
+//
+// The cluster must not unfence node3 while the old copy of the VM still runs there. This must hold even if a
+// second fault makes the DC stop tracking the migrate_to action before node3 is fenced.
 func TestArrivalIsRememberedUntilTheTargetIsCutOff(t *testing.T) {
 	for name, second := range map[string]struct{ before, after string }{
 		"control":                      {},

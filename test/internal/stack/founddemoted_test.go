@@ -9,7 +9,8 @@ import (
 	"time"
 )
 
-// reportEarlyStarts plays a scenario, and reports each start of app that breaks an order. It calls adjust after each event.
+// reportEarlyStarts runs a scenario, and reports a test error for each start of the resource app that violates an
+// ordering constraint. It calls adjust after each event.
 func reportEarlyStarts(t *testing.T, text string, adjust func(*orderWorld)) {
 	t.Helper()
 	seen := map[*agentRun]bool{}
@@ -30,8 +31,10 @@ func reportEarlyStarts(t *testing.T, text string, adjust func(*orderWorld)) {
 	})
 }
 
-// The promoted instance of the unmanaged resource db loses its role, and its monitor reports that. The dependent is
-// enabled half a minute later.
+// This test checks that a dependent resource does not start after its unmanaged prerequisite has lost the promoted
+// role. The resource app is ordered after the promotion of db. While db is unmanaged, its promoted instance
+// becomes unpromoted, and the monitor reports the change. An administrator enables app about 40 seconds later, but
+// app must not start.
 func TestDependentWaitsAfterMonitorFindsUnmanagedPrerequisiteDemoted(t *testing.T) {
 	const text = `cluster nodes=3
 unit name=db kind=promotable

@@ -20,16 +20,16 @@ type generator struct {
 	others    []string // the names of remote nodes and guests
 	devices   []string // the names of the fence devices, if the scenario concentrates on fencing
 	scenario  Scenario
-	// deviceFaults lists the ways in which those devices can break, separated by spaces.
+	// deviceFaults lists the ways in which the fence devices can break, separated by spaces.
 	deviceFaults string
 	// Most steps of a scenario use the same machine, resource and daemon, so that they interact.
 	machine, resource, daemon string
-	// If focused is true, nearly all steps target the machine named above, and the resources prefer
+	// If focused is true, nearly all steps target the machine in the field "machine", and the resources prefer
 	// that machine.
 	focused bool
 }
 
-// Generate returns the scenario of a seed.
+// Generate returns a random scenario. The same seed always yields the same scenario.
 func Generate(seed uint64) Scenario {
 	g := &generator{rng: rand.New(rand.NewPCG(seed, 2))} //nolint:gosec // a seed must be repeatable
 	g.drawTheme()
@@ -179,8 +179,9 @@ func (g *generator) addResource(name string, extra Line) {
 	g.resources = append(g.resources, l)
 }
 
-// withDurations makes some actions of a resource slow, so that other steps can happen while they
-// run. Promotions, demotions and migrations are slow more often, as they are in real clusters.
+// withDurations makes some actions of a resource slow, so that steps of the scenario can happen while those
+// actions run. Promotions, demotions and migrations are more likely to be slow than other actions, as in real
+// clusters.
 func (g *generator) withDurations(l Line, actions []string) Line {
 	for _, action := range actions {
 		heavy := l.has("copies") || action != "start" && action != "stop"

@@ -5,8 +5,8 @@ package stack
 
 import "math/rand/v2"
 
-// GenerateDegraded returns a scenario of another generator in which every monitor reports a running service as degraded.
-// That result is not a failure, so the cluster must treat it like a success.
+// GenerateDegraded takes a scenario from another generator and changes it so that every monitor reports a running
+// service as degraded. A degraded result is not a failure, so the cluster must treat the result like a success.
 func GenerateDegraded(seed uint64) Scenario {
 	g := &generator{rng: rand.New(rand.NewPCG(seed, 12))} //nolint:gosec // a seed must be repeatable
 	s := oneOf(g, Generate, GenerateOptions, GenerateUnmanaged, GenerateRoutine, GenerateFailures)(g.rng.Uint64())

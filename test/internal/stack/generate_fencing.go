@@ -28,7 +28,7 @@ var fencingTheme = theme{
 	interferences: "kill kill kill hang fence partition partition shutdown power-off freeze break-device refresh move",
 }
 
-// GenerateFencing returns the scenario of a seed for a cluster with fencing levels, storage fencing or both.
+// GenerateFencing returns a random scenario for a cluster that has fencing levels, storage fencing or both.
 func GenerateFencing(seed uint64) Scenario {
 	g := &generator{rng: rand.New(rand.NewPCG(seed, 3)), theme: &fencingTheme} //nolint:gosec // a seed must be repeatable
 	g.focused = g.percent(50)
@@ -46,8 +46,8 @@ func GenerateFencing(seed uint64) Scenario {
 	return g.scenario
 }
 
-// spareCIBOfMigrations removes the faults of cibd from the theme if resources can migrate. A source node without cibd
-// cannot record its migration, which limits.md lists as a known limitation.
+// spareCIBOfMigrations removes the faults of cibd from the theme if resources can migrate. Without cibd, the
+// source node of a migration cannot record the migration, and limits.md lists that problem as a known limitation.
 func (g *generator) spareCIBOfMigrations() {
 	if g.has("vm") {
 		g.theme = new(*g.theme)

@@ -14,9 +14,9 @@ var lateAnswerTheme = theme{
 	interferences: "kill kill kill hang fence fence partition partition shutdown power-off freeze refresh move",
 }
 
-// GenerateLateAnswers returns the scenario of a seed for a cluster whose fence devices answer some time after they have
-// acted. The target can then boot, rejoin and fail again before the answer arrives. Some devices act and then report a
-// failure.
+// GenerateLateAnswers returns a random scenario for a cluster whose fence devices answer some time after they have
+// acted. The fenced node can therefore boot, rejoin and fail again before the answer arrives. Some devices act and
+// then report a failure.
 func GenerateLateAnswers(seed uint64) Scenario {
 	g := &generator{rng: rand.New(rand.NewPCG(seed, 5)), theme: &lateAnswerTheme} //nolint:gosec // a seed must be repeatable
 	g.focused = g.percent(60)

@@ -8,7 +8,8 @@ import (
 	"slices"
 )
 
-// The checkers ignore these settings. Each is listed with a value other than its default.
+// These lists hold the less common settings that [GenerateOptions] can add to a scenario. Each setting has a value
+// other than its default. The checkers ignore these settings.
 var (
 	extraClusterOptions = []Arg{
 		{"start-failure-is-fatal", "false"},
@@ -25,8 +26,9 @@ var (
 	extraOperationOptions = []Arg{{"record-pending", "false"}}
 )
 
-// GenerateOptions returns a scenario of [Generate] or [GenerateRoutine] with a random selection of less common settings.
-// Many faults show only if two such settings meet, as with live migration and a promotable clone.
+// GenerateOptions takes a scenario from [Generate] or [GenerateRoutine] and adds a random selection of less common
+// settings. Many bugs appear only when two of these settings are combined, for example live migration and a
+// promotable clone.
 func GenerateOptions(seed uint64) Scenario {
 	g := &generator{rng: rand.New(rand.NewPCG(seed, 6))} //nolint:gosec // a seed must be repeatable
 	s := oneOf(g, Generate, Generate, Generate, GenerateRoutine)(g.rng.Uint64())
@@ -52,7 +54,7 @@ func (g *generator) withSomeOf(l Line, p int, args []Arg) Line {
 	return l
 }
 
-// pairsOf adds an nvpair element for each of the options that a line sets.
+// pairsOf adds an nvpair element for each of the given options that has a value in the line l.
 func (x *xmlText) pairsOf(owner string, l Line, options []Arg) {
 	for _, o := range options {
 		x.pair(owner, o.Name, l.text(o.Name, ""))

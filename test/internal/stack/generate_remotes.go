@@ -14,11 +14,13 @@ var remoteStorageTheme = theme{
 	interferences: "kill kill hang fence partition shutdown power-off cold-start cold-start cleanup cleanup refresh move maintenance",
 }
 
-// remoteStorageLayouts have no reservations, because a remote node cannot register itself.
+// remoteStorageLayouts lists the fencing layouts for scenarios with a remote node. The layouts do not use disk
+// reservations, because a remote node cannot register itself.
 var remoteStorageLayouts = []string{"fabric", "fabric", "fabric", "fabric,switch", "fabric strips", "switch fabric"}
 
-// GenerateRemoteStorage returns the scenario of a seed for a cluster with a remote node and storage fencing. A remote
-// node that is cut off keeps its services running, so the cluster must remember the fencing until they have ended.
+// GenerateRemoteStorage returns a random scenario for a cluster with a remote node and storage fencing. The
+// services on a remote node keep running after the node has been cut off from its disks, so the cluster must
+// remember the fencing until those services have stopped.
 func GenerateRemoteStorage(seed uint64) Scenario {
 	g := &generator{rng: rand.New(rand.NewPCG(seed, 7)), theme: &remoteStorageTheme} //nolint:gosec // a seed must be repeatable
 	g.features = []string{"remote", g.word(g.theme.features), g.word(g.theme.features)}
@@ -26,7 +28,8 @@ func GenerateRemoteStorage(seed uint64) Scenario {
 		g.scenario, g.others = nil, nil
 		g.drawCluster()
 	}
-	// The cluster keeps trying to connect to a node that it has cut off. A short interval would exceed maxTransitions.
+	// The cluster keeps trying to connect to a remote node after cutting the node off from storage. With a short
+	// reconnect interval, these attempts would exceed maxTransitions.
 	g.scenario[1] = Line{Verb: "remote"}.withArg("reconnect", g.maybeOneOf(60, "60s"))
 	g.addDevices(oneOf(g, remoteStorageLayouts...))
 	g.deviceFaults = "fails fails hangs slow"

@@ -13,9 +13,9 @@ var routineTheme = theme{
 		"refresh cleanup set disable maintenance cold-start crash-service",
 }
 
-// GenerateRoutine returns a scenario of everyday administration: a long series of commands, restarts of daemons and
-// orderly reboots, each of which waits until the cluster is idle. Such a series leaves behind a history of many
-// operations and DCs. The scenarios of [Generate] are too short for that.
+// GenerateRoutine returns a scenario of everyday administration: a long series of commands, daemon restarts and
+// orderly reboots. Each step waits until the cluster is idle. The series builds up a long history, with many
+// operations and many changes of DC. The scenarios from [Generate] are too short to build up such a history.
 func GenerateRoutine(seed uint64) Scenario {
 	g := &generator{rng: rand.New(rand.NewPCG(seed, 4)), theme: &routineTheme} //nolint:gosec // a seed must be repeatable
 	for range 1 + g.rng.IntN(3) {

@@ -81,8 +81,8 @@ func (g *generator) drawTheme() {
 
 func (g *generator) word(list string) string { return oneOf(g, strings.Fields(list)...) }
 
-// drawThemedSteps generates episodes from the theme's verbs. An episode usually waits until the
-// cluster has recovered from the previous one, so that it tests the state that was left behind.
+// drawThemedSteps generates episodes from the theme's verbs. An episode usually waits until the cluster has
+// recovered from the previous episode, and therefore tests the state that the previous episode left behind.
 func (g *generator) drawThemedSteps() {
 	t := g.theme
 	g.daemon = g.word(t.daemons)
@@ -92,9 +92,9 @@ func (g *generator) drawThemedSteps() {
 	}
 }
 
-// drawAftermath appends one simple fault to some scenarios, to be injected after everything has
-// healed. The fault exposes incorrect state that earlier steps left behind, which stays hidden until
-// the cluster relies on it.
+// drawAftermath appends one simple fault to some scenarios. The fault is injected after all earlier faults have
+// ended. Its purpose is to expose any incorrect state that earlier steps left behind, because incorrect state
+// stays hidden until the cluster relies on it.
 func (g *generator) drawAftermath() {
 	if g.percent(60) {
 		return

@@ -8,8 +8,9 @@ import (
 	"slices"
 )
 
-// GenerateUnmanaged returns a scenario of [Generate] or [GenerateRoutine] in which one resource is unmanaged, or one node is
-// in maintenance, during some of the steps. A service crashes at the end, which shows whether it is monitored again.
+// GenerateUnmanaged takes a scenario from [Generate] or [GenerateRoutine] and adds a period in which one resource
+// is unmanaged or one node is in maintenance. The last step crashes a service, to test whether the cluster has
+// resumed monitoring that service.
 func GenerateUnmanaged(seed uint64) Scenario {
 	g := &generator{rng: rand.New(rand.NewPCG(seed, 8))} //nolint:gosec // a seed must be repeatable
 	s := oneOf(g, Generate, Generate, Generate, GenerateRoutine)(g.rng.Uint64())
@@ -26,7 +27,8 @@ func GenerateUnmanaged(seed uint64) Scenario {
 		l = Line{Verb: "unmanage"}.withArg("node", oneOf(g, "host:"+resource, "host:"+resource, "spare:"+resource, "dc"))
 	}
 	l = l.withArg("for", oneOf(g, "3s", "20s", "1m", "4m")).withArg("after", g.maybeOneOf(30, "20ms", "1s"))
-	// The step must not come between another step and the event that it waits for.
+	// Do not insert the "unmanage" step directly before a step with the argument "on". Such a step waits for an
+	// event that the preceding step causes.
 	at := firstStep + g.rng.IntN(len(s)-firstStep)
 	for at > firstStep && s[at].has("on") {
 		at--

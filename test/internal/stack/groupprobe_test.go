@@ -9,8 +9,10 @@ import (
 	"time"
 )
 
-// The second member of a cloned group is refreshed, and one of its probes fails. The copy that really runs must still be
-// found and be stopped in order before the group starts or is promoted elsewhere.
+// This test checks that the cluster still finds a running member of a cloned group after a failed probe. An
+// administrator refreshes dbx, the second member of the group, and one of the resulting probes fails. The cluster
+// must still find the copy of dbx that is really running. That copy must be stopped in the correct order before
+// the group starts or is promoted on another node.
 func TestRefreshedMemberOfClonedGroupIsFoundAfterFailedProbe(t *testing.T) {
 	for _, kind := range []string{"promotable max=1", "clone max=2"} {
 		for _, c := range []struct{ name, fault string }{{"control", ""}, {"failed probe", "fail-action resource=dbx action=probe at=4s\n"}} {
@@ -49,7 +51,9 @@ func TestRefreshedMemberOfClonedGroupIsFoundAfterFailedProbe(t *testing.T) {
 	}
 }
 
-// Both members of a cloned group are refreshed, the second one a little later, and one probe of the first member fails.
+// This test checks that a failed probe does not lead to two promoted instances of a cloned group. An administrator
+// refreshes the group's first member, and refreshes the second member 10 ms later. One probe of the first member
+// fails.
 func TestRefreshedClonedGroupIsFoundAfterFailedProbe(t *testing.T) {
 	for _, c := range []struct{ name, fault string }{{"control", ""}, {"failed probe", "fail-action resource=db action=probe at=4s\n"}} {
 		t.Run(c.name, func(t *testing.T) {
@@ -72,7 +76,9 @@ func TestRefreshedClonedGroupIsFoundAfterFailedProbe(t *testing.T) {
 	}
 }
 
-// The administrator lowers clone-max and refreshes a member before the surplus instance has stopped. Nothing fails.
+// This test checks that a refresh does not keep a surplus instance of a cloned group running. An administrator
+// lowers clone-max from 3 to 2, and refreshes a member of the group before the surplus instance has stopped. No
+// action fails. At the end, each member must run on exactly two nodes.
 func TestRefreshedMemberOfSurplusGroupIsStopped(t *testing.T) {
 	const head = `cluster nodes=3
 unit name=db members=2 kind=clone

@@ -5,9 +5,13 @@ package stack
 
 import "testing"
 
-// A guest with a partly unmanaged group fails, and its container stays stopped. An unrelated write makes the DC plan
-// again while the container stops. That stop fences the guest and erases its history, so the DC must plan once more.
-// The last step changes nothing, and only keeps the simulation running.
+// This test checks that the DC runs the scheduler again after it has fenced a guest node, so that a group from
+// that guest is recovered. One member of the group is unmanaged. The guest's container fails, and stays stopped
+// because of on-fail=stop. While the container is stopping, an unrelated CIB write makes the DC run the scheduler.
+// Stopping the container fences the guest and erases the guest's operation history, so the DC must run the
+// scheduler once more.
+//
+// The last step of the scenario changes nothing, and only keeps the simulation running.
 func TestReplanAfterFencingOfGuestRecoversGroup(t *testing.T) {
 	const failure = `cluster
 resource name=box guest=guest prefer=node2 stop=15s on-fail=stop

@@ -9,9 +9,9 @@ import (
 	"testing"
 )
 
-// The administrator moves a resource again while it is still migrating. The resource must reach the
-// new target by a second live migration. This must work at every stage of the first migration, and
-// even if the DC changes meanwhile.
+// This test checks that a resource can be moved again while it is still migrating. The first live migration must
+// finish, and a second live migration must take the resource to the new target. This must work at every stage of
+// the first migration, and even if the DC changes during that migration.
 func TestInterruptedMigrationIsCompleted(t *testing.T) {
 	const cluster = "cluster nodes=4\nresource name=vm migrate_to=20s migrate_from=20s stop=20s prefer=node2 "
 	kinds := map[string]variant{
@@ -57,9 +57,10 @@ func actionsAfterMove(trace string) string {
 	return strings.Join(list, ", ")
 }
 
-// A brief standby makes a remote connection migrate away from its node. The standby ends before the
-// migration target has connected. The migration must still finish, without a restart of the
-// connection.
+// This test checks that the migration of a remote connection finishes even if the reason for the migration
+// disappears. The node that holds the connection goes into standby briefly, so the connection begins to migrate to
+// another node. The standby ends before the target node has connected. The migration must still finish, and the
+// connection must not be restarted.
 func TestInterruptedMigrationOfConnectionIsCompleted(t *testing.T) {
 	trace, failure := variant{text: `cluster nodes=3
 remote

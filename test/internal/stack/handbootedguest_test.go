@@ -10,8 +10,9 @@ import (
 	"testing"
 )
 
-// playWithManualBoot runs a scenario. At its "write" step, an administrator boots the guest "inner" on node2, and starts
-// the service "web" in that guest.
+// playWithManualBoot runs a scenario. At the scenario's first "write" step, if there is one, the function
+// simulates an administrator who boots the guest node "inner" on node2 by hand and starts the service "web" in
+// that guest.
 func playWithManualBoot(t *testing.T, text string) {
 	t.Helper()
 	s, err := Parse(text)
@@ -42,14 +43,17 @@ func playWithManualBoot(t *testing.T, text string) {
 	}
 }
 
-// stepsAndActions returns the lines of a trace that show steps, and the beginning of an agent's start or stop.
+// stepsAndActions returns the lines of a trace that show a step of the scenario, or the beginning of a start or
+// stop action.
 func stepsAndActions(trace string) string {
 	return strings.Join(regexp.MustCompile(`.*(STEP|agent: (start|stop)).*`).FindAllString(trace, -1), "\n")
 }
 
-// A guest and its service are stopped. In maintenance mode, an administrator starts both by hand and refreshes all
-// resources. The container's probe ends while its host cannot report to the DC, which stays the same. When the
-// maintenance ends, the service must not start elsewhere before the container has stopped.
+// This test checks that a service in a manually booted guest node does not start a second time if the DC receives
+// the container's probe result late. The guest and its service are stopped at first. In maintenance mode, an
+// administrator starts both by hand and refreshes all resources. The container's probe finishes while the
+// container's host, node2, cannot report to the DC. The DC does not change. When maintenance mode ends, the
+// service must not start on another node before the container has stopped.
 func TestServiceWaitsForGuestBootedByHandIfProbeIsReportedLate(t *testing.T) {
 	const before = `cluster nodes=3
 resource name=box guest=inner prefer=node2 monitor=2s stop=5s
@@ -71,8 +75,10 @@ refresh after=5s
 	}
 }
 
-// A guest runs, and its service is stopped. In maintenance mode, the guest crashes. An administrator boots it, starts the
-// service in it and refreshes all resources. The service must not start elsewhere when the maintenance ends.
+// This test checks that a service in a manually rebooted guest node does not start a second time. At first, the
+// guest is running and its service is stopped. The guest then crashes in maintenance mode. An administrator boots
+// the guest by hand, starts the service in the guest and refreshes all resources. When maintenance mode ends, the
+// service must not start on another node while it still runs in the guest.
 func TestServiceWaitsForGuestRebootedByHand(t *testing.T) {
 	const before = `cluster nodes=3
 resource name=box guest=inner prefer=node2 stop=5s
@@ -93,8 +99,9 @@ refresh after=5s
 	}
 }
 
-// A probe once found the container of a guest that runs nothing. The host reports that old result again while the guest is
-// disconnected. All guarantees must hold nevertheless.
+// This test checks that an outdated probe result for a guest's container does not break any guarantee. The guest
+// node runs no resources. After a refresh, a probe finds the container running. Later, while the guest is
+// disconnected, the container's host reports that old probe result again.
 func TestOldProbeOfContainerKeepsTheGuarantees(t *testing.T) {
 	const before = `cluster nodes=3
 resource name=box kind=vm guest=inner prefer=node2 migrate_to=8s stop=3s

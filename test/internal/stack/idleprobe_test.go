@@ -10,8 +10,10 @@ import (
 	"time"
 )
 
-// The idle node3 loses its CIB daemon while it probes web, and web then crashes on node1. The recovery must begin within 30 s
-// of the outage, even if an unrelated resource is unmanaged.
+// This test checks that a recovery does not wait for a probe whose result cannot be recorded. The CIB daemon on
+// node3, which runs no resources, dies while node3 is probing the resource web. Then web crashes on node1. The
+// cluster must begin to start web within 30 s after the CIB daemon died, even if an unrelated resource is
+// unmanaged.
 func TestRecoveryDoesNotWaitForAProbeThatBeganBeforeTheOutage(t *testing.T) {
 	for name, isManaged := range map[string]bool{"control": true, "unmanaged": false} {
 		t.Run(name, func(t *testing.T) {

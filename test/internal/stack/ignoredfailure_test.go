@@ -8,8 +8,10 @@ import (
 	"testing"
 )
 
-// A monitor with on-fail=ignore fails once, and succeeds from then on. A minute later, an administrator refreshes the service
-// and changes a parameter that identifies it. The service must still be stopped with its old parameters.
+// This test checks that an ignored failure in the past does not hide a later parameter change. A monitor with
+// on-fail=ignore fails once, and succeeds from then on. A minute later, an administrator refreshes the resource,
+// and then changes a parameter that identifies the service. The cluster must still stop the service with the old
+// parameters.
 func TestPastIgnoredFailureDoesNotHideParameterChange(t *testing.T) {
 	const (
 		failure = "\nfail-action resource=web action=monitor how=error"
@@ -21,7 +23,8 @@ disable resource=app for=30s after=70s` + refresh + `
 set resource=web after=3s
 move resource=web to=node3 after=90s`
 	)
-	// The simulated agent normally accepts the new parameters after a refresh. A real agent does not.
+	// After a refresh, the simulated agent normally stops the service even if it is called with the new
+	// parameters. A real agent needs the old parameters, so this test requires them.
 	requireOldParams := func(w *world) {
 		if s := w.machine("node2").services["web"]; s != nil {
 			s.forgotten = false

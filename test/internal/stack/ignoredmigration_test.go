@@ -12,8 +12,9 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// playWithPolicy runs a scenario in which only the operation with the given ID has an on-fail policy. A policy in the
-// scenario's text would also apply to the monitors, and "ignore" would turn off the check of G4.
+// playWithPolicy runs a scenario in which only the operation with the given ID has an on-fail policy. The policy
+// cannot be part of the scenario's text, because it would then apply to the monitors too, and on-fail=ignore in
+// the text would disable the recovery check (G4).
 func playWithPolicy(t *testing.T, text, opID, policy string) (w *world, trace string) {
 	t.Helper()
 	s, err := Parse(text)
@@ -32,8 +33,9 @@ func playWithPolicy(t *testing.T, text, opID, policy string) (w *world, trace st
 	return w, out.String()
 }
 
-// A migrate_to with on-fail=ignore fails once, and the VM crashes two minutes later. Its monitor has the default
-// policy, so the cluster must restart the VM.
+// This test checks that a VM is still monitored after a failure of migrate_to has been ignored. The migrate_to
+// operation has on-fail=ignore and fails once. The VM crashes two minutes later. The VM's monitor has the default
+// on-fail policy, so the cluster must restart the VM.
 func TestVMIsMonitoredAfterMigrateToFailsWithOnFailIgnore(t *testing.T) {
 	const (
 		start = "cluster nodes=3 timing=%d\nresource name=vm kind=vm prefer=node1 migrate_to=3s\n"

@@ -8,14 +8,16 @@ import (
 	"testing"
 )
 
-// The ways in which the holder of a connection dies. The first is the control case.
+// holderDeaths lists the situations in which the cluster node that holds a remote connection loses power. The
+// first entry is the control case, in which the connection is not being moved.
 var holderDeaths = []struct{ name, steps string }{
 	{"control at rest", "power-off node=host:far for=30s\n"},
 	{"during a move", "disable do=move-connection\npower-off node=host:far for=30s after=10ms\n"},
 }
 
-// afterHolderDeath runs a check for each of holderDeaths with several timings. Fencing takes 8 s, and the last step comes
-// while the dead holder is being fenced.
+// afterHolderDeath runs a scenario for each entry of holderDeaths, with several timings, and calls check after
+// each run. In each scenario, the cluster node that holds the remote connection loses power, and fencing that node
+// takes 8 s. The step lastStep happens during that fencing.
 func afterHolderDeath(t *testing.T, options, lastStep string, check func(t *testing.T, timing int, far *machine)) {
 	t.Helper()
 	for _, death := range holderDeaths {
@@ -38,7 +40,9 @@ func TestConnectionIsTakenOverOnceWhileItsFormerHolderIsFenced(t *testing.T) {
 	})
 }
 
-// "systemctl stop pacemaker_remote" waits until the resources have moved, and the machine is not fenced.
+// This test checks that a remote node can shut down cleanly while the cluster is fencing the node that held its
+// connection. The shutdown ("systemctl stop pacemaker_remote") waits until the resources have moved away, and the
+// remote node must not be fenced.
 func TestRemoteNodeShutsDownUnfencedWhileItsFormerHolderIsFenced(t *testing.T) {
 	afterHolderDeath(t, "", "shutdown node=far for=60s", func(t *testing.T, timing int, far *machine) {
 		t.Helper()

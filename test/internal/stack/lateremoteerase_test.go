@@ -8,8 +8,10 @@ import (
 	"testing"
 )
 
-// The holder of a connection erases the history of a fenced remote node. If its CIB daemon hangs, that write arrives
-// after another node has connected and started a resource there. The resource must not start a second time.
+// This test checks that a resource does not start twice if the history of a remote node is erased late. After a
+// remote node has been fenced, the cluster node that holds the connection erases the remote node's operation
+// history. In this test, the CIB daemon of that cluster node hangs. The erasure therefore takes effect only after
+// another cluster node has connected to the remote node and started a resource there.
 func TestFormerHoldersLateErasureDoesNotDuplicateAResource(t *testing.T) {
 	const (
 		loss  = "power-off node=host:far for=3s\n"

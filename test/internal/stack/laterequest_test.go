@@ -5,9 +5,11 @@ package stack
 
 import "testing"
 
-// A partitioned node is rebooted through two power strips, and boots as soon as the first strip is on again. An
-// administrator asks for a reboot while the second strip is being switched on (fault), or afterward (control). The
-// request must not succeed unless the running machine is switched off.
+// This test checks that a fencing request is not satisfied by an earlier fencing if the target has already booted
+// again. The cluster reboots the partitioned node3 through two power strips, and node3 boots as soon as the first
+// strip is on again. An administrator then requests another reboot of node3. In the "fault" case, the request
+// arrives while the second strip is being switched on. In the "control" case, the request arrives later. The
+// request may succeed only if the running machine is switched off again.
 func TestRequestWhilePowerIsRestoredAppliesToNewBoot(t *testing.T) {
 	for name, wait := range map[string]string{"control": "110s", "fault": "85s"} {
 		t.Run(name, func(t *testing.T) {
@@ -26,8 +28,9 @@ fence node=node3 via=node1 after=` + wait)
 	}
 }
 
-// A client asks for a reboot of the DC just as the DC loses power. The request is delivered only to the DC's next boot,
-// while the client is told that the target has restarted. The DC must not execute the request either.
+// This test checks that a delayed fencing request does not reboot a DC that has already restarted. A client
+// requests a reboot of the DC just as the DC loses power. The client is told that the target has restarted. The
+// request itself reaches the DC only after the DC has booted again, and the DC must not execute it.
 func TestDelayedRequestSparesNewBootOfDC(t *testing.T) {
 	s, err := Parse(`cluster nodes=2 timing=486
 device kind=reservation level=1 time=2s

@@ -11,11 +11,12 @@ import (
 	"github.com/quorate/quorate/crmd"
 )
 
-// This file recognizes failures that are caused by the known limitations in docs/operations/limits.md. The checkers
-// report them like any other failure. They depend on races, so the scenario generators could avoid them only by never
-// partitioning the network.
+// This file recognizes failures that are caused by the known limitations in docs/operations/limits.md. The
+// checkers report these failures like any other failure. The limitations depend on races, so the scenario
+// generators could avoid them only by never partitioning the network.
 
-// Each of these values of [Failure.Limit] stands for one entry under "Known limits".
+// These constants are the values of [Failure.Limit]. Each stands for one known limitation in
+// docs/operations/limits.md.
 const (
 	limitRestartAfterAbandon = "a member whose fencing was abandoned can be unfenced although no device acted"
 	limitRestartInSplit      = "a node is unfenced again if its controller restarts between a split and its next join"
@@ -33,16 +34,19 @@ type limitStatus struct {
 	// restartedInSplitAt is the last time that the node's controller started or exited during a network split. For
 	// this purpose, a split lasts until the node has rejoined.
 	restartedInSplitAt time.Duration
-	// isAnswerLate describes the last fence agent that acted on the node. It is set if the node rebooted between the agent's
-	// start and its action, and the agent answers more than maxAnswerDelay after that action.
+	// isAnswerLate describes the last fence agent that acted on the node. The flag is set if two conditions hold.
+	// First, the node rebooted after the agent had started but before the agent acted. Second, the agent answers
+	// more than maxAnswerDelay after acting.
 	isAnswerLate bool
 }
 
-// maxAnswerDelay is how soon a fence agent has to answer after the loss of a rebooted target. The cluster does not attribute
-// the loss to an agent that answers later.
+// maxAnswerDelay applies when a node reboots and rejoins while a fence agent is running, and the agent then takes
+// the node down again. The cluster attributes the loss of the node to the agent only if the agent answers within
+// maxAnswerDelay.
 const maxAnswerDelay = 5 * time.Second
 
-// limitOfStopUnder returns the known limitation that explains a stop under a running dependent, or "" if there is none.
+// limitOfStopUnder is called when a resource stops although a dependent resource is still running. It returns the
+// known limitation that explains the stop, or "" if there is none.
 func (w *world) limitOfStopUnder(dependent *service, m *machine) string {
 	if n := m.managingNode(); n != nil && n.procs[cibDaemon].alive() {
 		w.recovery.indexSettings(n.cib.core.Root()) // The node may have no quorum, and thus a configuration of its own.
@@ -61,7 +65,8 @@ func (m *machine) noteControllerChange() {
 	}
 }
 
-// noteReturns records which nodes return from a split when rings merge.
+// noteReturns is called for a new ring. If the ring ends a network split, noteReturns records the time for each
+// node that was on a side without a majority.
 func (w *world) noteReturns(r *ring, previous map[*bus]*ring) {
 	for _, b := range r.members {
 		companions := slices.DeleteFunc(slices.Clone(r.members), func(o *bus) bool { return previous[o] != previous[b] })
@@ -74,8 +79,8 @@ func (w *world) noteReturns(r *ring, previous map[*bus]*ring) {
 	}
 }
 
-// limitOfRestart returns the known limitation that explains a needless restart of a service, or "" if there is none.
-// The time argument is when the service was originally started.
+// limitOfRestart returns the known limitation that explains a needless restart of a service, or "" if there is
+// none. The argument startedAt is the time at which the service was originally started.
 func (m *machine) limitOfRestart(r *resource, startedAt time.Duration) string {
 	if r.cloned() && r.maxInstances() < len(m.w.nodes) && m.storage.unfencedAt < m.storage.stoppedAt {
 		return limitSurplusInstance // No unfencing came between the stop and the start.
@@ -103,8 +108,8 @@ func (w *world) limitOfSecondFencing(by, target *machine) string {
 	if target.limits.isAnswerLate && target.fencingStatus.downBy != orderlyShutdown {
 		return limitLateAnswer
 	}
-	// The remaining limitations apply only if some controller did not see the node go down, and must learn that from
-	// the CIB.
+	// The remaining limitations apply only if some controller did not see the node go down, and therefore has to
+	// learn from the CIB that the node is down.
 	st := &target.fencingStatus
 	if !slices.ContainsFunc(controllersOf(by.bus), func(c *controller) bool { return !slices.Contains(st.knownDownBy, c) }) {
 		return ""

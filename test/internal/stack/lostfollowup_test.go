@@ -8,15 +8,16 @@ import (
 	"testing"
 )
 
-// unmanageApp takes the resource "app" out of the cluster's control after the first step.
+// unmanageApp makes the resource "app" unmanaged after the scenario's first step.
 func unmanageApp(w *world) {
 	if w.script.next == 1 && w.ledger.last == 1 {
 		w.configure(Line{}, "", w.cfg.resource("app").attribute("meta_attributes", "meta", "is-managed", "false"))
 	}
 }
 
-// sweepWrites plays an outage with several delays of its write, because the times of the device and the scheduler vary.
-// Some of these delays make the scheduler run while the fencing ends.
+// sweepWrites runs an outage scenario several times, each time with a different delay before the scenario's CIB
+// write. Several delays are needed because the run times of the fence device and the scheduler vary. With some of
+// the delays, the fencing finishes while the scheduler is running.
 func sweepWrites(t *testing.T, writingAfter func(delay string) outage) {
 	t.Helper()
 	t.Run("control with an earlier write", writingAfter("1s").mustEnd)
@@ -27,10 +28,14 @@ func sweepWrites(t *testing.T, writingAfter func(delay string) outage) {
 	}
 }
 
-// A node with a partly unmanaged group loses power. An unrelated write makes the DC plan again, and the fencing succeeds
-// while the scheduler runs. The old transition is still stopping the proxy, so it is replaced and never ends. The new
-// one lacks the fencing, but the DC must still plan once more, because the scheduler has not seen the erased history.
-// In the controls, the write comes earlier or later.
+// This test checks that the DC runs the scheduler again if a fencing finishes during a scheduler run. Node2 runs a
+// group with one unmanaged member, and loses power. While node2 is being fenced, an unrelated CIB write makes the
+// DC run the scheduler, and the fencing succeeds during that run.
+//
+// The old transition is still stopping the resource "proxy", so the new transition replaces the old one before the
+// old one can end. The new transition does not contain the fencing. The DC must nevertheless run the scheduler
+// once more, because the scheduler has not yet seen that the fencing erased node2's history. In the control cases,
+// the write comes earlier or later.
 func TestReplanAfterFencingThatEndsDuringSchedulerRun(t *testing.T) {
 	writingAfter := func(delay string) outage {
 		return outage{service: "db", watch: unmanageApp, text: `cluster fence-time=2s compute-time=300ms
@@ -46,7 +51,8 @@ write on=fence after=` + delay}
 	sweepWrites(t, writingAfter)
 }
 
-// The fencing frees a partly unmanaged group. Its recovery must not wait for the slow start of an unrelated resource.
+// This test checks that the recovery of a group does not wait for the slow start of an unrelated resource. The
+// group has one unmanaged member, and can be recovered only after its node has been fenced.
 func TestReplanAfterFencingDoesNotWaitForUnrelatedStart(t *testing.T) {
 	outage{service: "db", watch: unmanageApp, text: `cluster
 resource name=disk group=g prefer=node2
@@ -57,7 +63,9 @@ write
 power-off node=node2 for=1h after=10s`}.mustEndByItself(t)
 }
 
-// A resource fails to start on every node. The expiry of those failures must not wait for the slow start of an unrelated resource.
+// This test checks that failures expire on time while an unrelated resource is starting slowly. The resource db
+// fails to start on every node. The cluster must start db after the failure timeout, without waiting for the
+// unrelated start to finish.
 func TestFailureExpiresDuringUnrelatedStart(t *testing.T) {
 	outage{service: "db", text: `cluster
 resource name=db failure-timeout=30s

@@ -10,8 +10,9 @@ import (
 	"testing"
 )
 
-// migrationWithLostHolder returns a scenario in which the holder of a remote node's connection is lost while a VM
-// migrates to or from that node. The result also reports whether the migrations have ended by then, and left the node idle.
+// migrationWithLostHolder returns a scenario in which a VM migrates to or from a remote node, and the cluster node
+// that holds the remote connection loses power. The result isIdle is true if all migrations end before the power
+// loss and leave the remote node without resources.
 func migrationWithLostHolder(seed uint64) (v variant, isIdle bool) {
 	r := rand.New(rand.NewPCG(seed, 78))
 	one := func(list ...string) string { return list[r.IntN(len(list))] }
@@ -50,7 +51,9 @@ func migrationWithLostHolder(seed uint64) (v variant, isIdle bool) {
 	return variant{text: strings.Join(lines, "\n")}, isIdle
 }
 
-// The -seeds and -first flags select other seeds. With -seeds 1, the test also logs the trace.
+// This test checks the guarantees in random scenarios from migrationWithLostHolder. It also checks that a remote
+// node without resources is not fenced. The -seeds and -first flags select other seeds. With -seeds 1, the test
+// also logs the trace.
 func TestMigrationsWithLostHolderKeepTheGuarantees(t *testing.T) {
 	for i := range uint64(cmp.Or(*seedCount, 20)) {
 		seed := *firstSeed + i
@@ -67,8 +70,10 @@ func TestMigrationsWithLostHolderKeepTheGuarantees(t *testing.T) {
 	}
 }
 
-// A VM migrates away from a remote node, which becomes unreachable before the final stop there. The holder of its
-// connection is lost too. The cluster must fence the remote node, or that stop would block every later move.
+// This test checks that the cluster fences a remote node that becomes unreachable at the end of a migration. A VM
+// migrates away from the remote node, and the remote node becomes unreachable before the migration's final stop
+// has run there. The cluster node that holds the connection loses power too. Without the fencing, the outstanding
+// stop would block every later move of the VM.
 func TestUnreachableRemoteSourceOfFinishedMigrationIsFenced(t *testing.T) {
 	const partition = "partition node=far for=600s after=10ms\n"
 	for name, cluster := range map[string]string{

@@ -71,7 +71,8 @@ type machine struct {
 	limits        limitStatus
 }
 
-// A crashLoop kills a daemon a fixed time after each start, and then keeps it down for a time.
+// A crashLoop describes a daemon that crashes repeatedly. The daemon is killed a fixed time after each start, and
+// then stays down for a fixed time.
 type crashLoop struct{ until, lives, down time.Duration }
 
 var epoch = time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
@@ -136,7 +137,7 @@ func (m *machine) reset(why string) {
 	m.bootLater()
 }
 
-// bootLater starts the machine after the boot time, unless its power has failed by then.
+// bootLater powers the machine on after the configured boot time, unless the machine is unplugged at that point.
 func (m *machine) bootLater() {
 	m.w.afterFault(m.w.cfg.bootTime+m.w.randomBetween(0, time.Second), func() {
 		if !m.fencingStatus.unplugged {
@@ -206,8 +207,8 @@ func (m *machine) kill(d daemon) {
 	m.w.noteFencingCause(m, d.String()+" died")
 	m.procs[d].exit()
 	m.startLater(d, restartDelay+m.w.randomBetween(10*time.Millisecond, 100*time.Millisecond))
-	// If the node is shutting down, the controller's death lets the remaining daemons stop. On a
-	// remote node, the death of its only daemon has the same effect.
+	// If the node is shutting down and its controller has died, the remaining daemons can be stopped. The same
+	// applies when the only daemon of a remote node dies.
 	if m.stopping && (d == controllerDaemon || m.remote != nil) {
 		m.stopDaemons()
 	}

@@ -9,8 +9,9 @@ import (
 	"testing"
 )
 
-// TestMain makes the garbage collector run less often. A run allocates quickly and keeps little, so
-// with the default setting it spends a large share of its time on collections.
+// TestMain makes the garbage collector run less often. A simulation allocates memory at a high rate but retains
+// little of it. With the default setting, the tests would therefore spend a large share of their time on garbage
+// collection.
 func TestMain(m *testing.M) {
 	if os.Getenv("GOGC") == "" {
 		debug.SetGCPercent(800)

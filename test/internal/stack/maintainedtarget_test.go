@@ -8,9 +8,10 @@ import (
 	"testing"
 )
 
-// The target of a live migration is put into maintenance while migrate_to runs, so migrate_from never runs. Its stack
-// is then stopped, which leaves the machine running there. The machine must not be started on another node. In the
-// controls, the maintenance begins after the migration.
+// This test checks that a VM does not start a second time after its migration target has left the cluster in
+// maintenance. The target node is put into maintenance while migrate_to is running, so migrate_from never runs.
+// The cluster stack on the target is then stopped, which leaves the VM running there. The cluster must not start
+// the VM on another node. In the control cases, the maintenance begins after the migration has finished.
 func TestMachineIsNotRestartedAfterTargetLeavesInMaintenance(t *testing.T) {
 	plain := variant{text: `cluster fencing=device
 resource name=vm prefer=node1 kind=vm migrate_to=15s
@@ -41,9 +42,11 @@ shutdown node=node2 for=3m after=30s`}
 	}
 }
 
-// A machine becomes unmanaged while it migrates to a remote node, so migrate_from never runs. The remote daemon is then
-// stopped, which leaves the machine running there. Once it is managed again, the machine must not start on its source.
-// In the controls, it becomes unmanaged after the migration.
+// This test checks that an unmanaged VM does not start a second time after its remote migration target has shut
+// down. The VM becomes unmanaged while it is migrating to a remote node, so migrate_from never runs. The daemon on
+// the remote node is then stopped, which leaves the VM running there. When the VM is managed again, the cluster
+// must not start it on the source node. In the control case, the VM becomes unmanaged after the migration has
+// finished.
 func TestUnmanagedMachineIsNotRestartedAfterRemoteTargetIsDrained(t *testing.T) {
 	const (
 		begin = `cluster nodes=3
@@ -58,8 +61,9 @@ move resource=vm to=far
 	keepsGuarantees(t, variant{text: begin + "unmanage resource=vm for=2m on=migrate_to after=25s\n" + shutdown}, v, nil)
 }
 
-// cloneTargetLeaves returns a scenario in which a clone instance migrates from the source to node4. That node is put into
-// maintenance after the given delay, and its stack is then stopped.
+// cloneTargetLeaves returns a scenario in which a clone instance migrates from the given source node to node4.
+// After migrate_to has begun, the scenario waits for the given delay and puts node4 into maintenance. The cluster
+// stack on node4 is then stopped.
 func cloneTargetLeaves(kind, source, delay, last string) variant {
 	return variant{text: `cluster nodes=5
 resource name=vm migrate_to=15s allow-migrate=true ` + kind + `
@@ -71,8 +75,11 @@ shutdown node=node4 for=3m after=30s
 ` + last}
 }
 
-// The source loses its record of the migration. The instance that has migrated must be held, not the clone's first one.
-// In the controls, the maintenance begins after the migration.
+// This test checks that the cluster knows which clone instance has migrated, even after the source node has lost
+// its record of the migration. The instance migrates from node3 to node4, and node4 leaves the cluster in
+// maintenance. A refresh or a power loss then removes node3's record. The cluster must keep the migrated instance,
+// rather than the clone's first instance, from starting on another node. In the control cases, the maintenance
+// begins after the migration has finished.
 func TestMigratedCloneInstanceIsHeldAfterSourceLosesItsRecord(t *testing.T) {
 	for kind, args := range map[string]string{"unique": "kind=unique", "anonymous": "kind=clone max=2"} {
 		for name, last := range map[string]string{
@@ -86,7 +93,8 @@ func TestMigratedCloneInstanceIsHeldAfterSourceLosesItsRecord(t *testing.T) {
 	}
 }
 
-// An anonymous clone must not exceed clone-max while an instance runs on a target that has left in maintenance.
+// This test checks that an anonymous clone does not exceed clone-max after a migration target has left the cluster
+// in maintenance. The migrated instance keeps running on the target, so the cluster must not start a replacement.
 func TestAnonymousInstanceIsHeldAfterTargetLeavesInMaintenance(t *testing.T) {
 	const kind = "kind=clone max=2"
 	keepsGuarantees(t, cloneTargetLeaves(kind, "node2", "25s", ""), cloneTargetLeaves(kind, "node2", "5s", ""), nil)

@@ -62,7 +62,9 @@ func interruptedMigration(seed uint64) (v variant, faults int) {
 	return v, faults
 }
 
-// The -seeds and -first flags select other seeds. With -seeds 1, the test also logs the trace.
+// This test checks the guarantees in random scenarios from interruptedMigration. It also checks that no node is
+// fenced in a scenario without faults. The -seeds and -first flags select other seeds. With -seeds 1, the test
+// also logs the trace.
 func TestInterruptedMigrationsKeepTheGuarantees(t *testing.T) {
 	for i := range uint64(cmp.Or(*seedCount, 30)) {
 		seed := *firstSeed + i
@@ -79,8 +81,10 @@ func TestInterruptedMigrationsKeepTheGuarantees(t *testing.T) {
 	}
 }
 
-// The DC is a migration's target, and shuts down as soon as it has fenced the source and probed the resource. The next DC
-// still remembers the order for the migration, but must not fence the former DC.
+// This test checks that a new DC does not fence the former DC because of a migration that has already been
+// resolved. Node1 is both the DC and the target of a migration. Node1 fences the source node, probes the resource,
+// and then shuts down immediately. The next DC still remembers that the migrate_to action was sent, but must not
+// fence node1.
 func TestFormerDCIsNotFencedForMigrationThatItHasSettled(t *testing.T) {
 	const shutdown = "\nshutdown for=3m node=node1 after=2s"
 	v := variant{text: `cluster nodes=3 compute-time=300ms

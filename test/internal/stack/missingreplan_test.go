@@ -24,8 +24,9 @@ type outage struct {
 	watch   func(w *world) // optional; runs after each event
 }
 
-// mustEnd plays the scenario, and checks that the service runs five minutes after the last step. It ignores the
-// simulation's own check of G4, which expects unmanaged resources to be recovered too.
+// mustEnd runs the scenario, and checks that the service is running five minutes after the last step. It ignores
+// failures of the simulation's own recovery check (G4), because that check expects unmanaged resources to be
+// recovered too.
 func (o outage) mustEnd(t *testing.T) {
 	t.Helper()
 	s, err := Parse(o.text)
@@ -67,7 +68,8 @@ func (o outage) mustEnd(t *testing.T) {
 		plan.Warnings, plan.Changes)
 }
 
-// mustEndByItself checks an outage, and a control in which an unrelated write makes the DC plan again.
+// mustEndByItself checks that the service is recovered without any further event. It also runs a control case, in
+// which an unrelated CIB write makes the DC run the scheduler again.
 func (o outage) mustEndByItself(t *testing.T) {
 	t.Helper()
 	control := o
@@ -80,8 +82,9 @@ func addSetting(w *world, tag, set, name, value string) {
 	document.Add(document.ByID(w.nodes[0].disk.stored, tag, set), "nvpair", "id", set+"-"+name, "name", name, "value", value)
 }
 
-// The administrator takes the last member of a group out of the cluster's control, and the group's node then loses
-// power. Once the node has been fenced, the managed members must start elsewhere.
+// This test checks that a group with an unmanaged member is recovered after fencing. An administrator makes the
+// group's last member unmanaged, and the group's node then loses power. Once the node has been fenced, the managed
+// members must start on another node.
 func TestReplanAfterFencingRecoversGroupWithUnmanagedMember(t *testing.T) {
 	const text = `cluster
 resource name=disk group=g prefer=node2
@@ -99,7 +102,9 @@ power-off node=node2 for=1h after=10s`
 	}
 }
 
-// The target of a live migration loses power during migrate_from. Only one copy ever ran, and that one is gone.
+// This test checks that multiple-active=block and multiple-active=stop_only do not prevent the recovery of a VM
+// after an interrupted migration. The target node loses power during migrate_from. Only one copy of the VM was
+// ever running, and the power loss has ended that copy, so the cluster must start the VM again.
 func TestReplanAfterFencingRecoversMigrationWithMultipleActivePolicy(t *testing.T) {
 	const text = `cluster
 resource name=vm kind=vm prefer=node2 migrate_from=5s
@@ -113,8 +118,10 @@ power-off node=node3 for=1h on=migrate_from after=2s`
 	}
 }
 
-// All settings are the defaults. A monitor on a dying node reports "not configured", and the node then loses power.
-// The fencing erases the failure, so nothing forbids the service any longer, and nothing shows why it is stopped.
+// This test checks that a service is recovered after fencing has erased the service's fatal error. All settings
+// have their default values. A monitor on node2 reports "not configured", which forbids the service on all nodes.
+// Node2 then loses power, and the fencing erases the failure. If the DC did not run the scheduler again, the
+// service would stay stopped, and the status would show no reason.
 func TestReplanAfterFencingRecoversServiceWhoseFatalErrorIsErased(t *testing.T) {
 	seen := map[*agentRun]bool{}
 	outage{service: "web", text: `cluster

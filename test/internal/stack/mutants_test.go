@@ -8,8 +8,8 @@ package stack
 // true only while the mutant is being tested.
 type edit struct{ file, old, replacement string }
 
-// These edits are shared by several mutants. The product has more than one safeguard against some
-// faults, and a mutant must disable them all.
+// These edits are shared by several mutants. The product has more than one safeguard against some faults, and a
+// mutant must disable all of those safeguards.
 var (
 	ignoreTerms     = edit{"cib/replica/sync.go", "var ch choice\n\tif c.hasTerms()", "$0 && !MUTANT"}
 	trustQuorumFlag = edit{
@@ -31,8 +31,8 @@ var (
 	}
 )
 
-// The mutants map holds edits that inject bugs, most of which earlier releases had. Each mutant is
-// named after the scenario in testdata that catches it.
+// The mutants map holds edits that inject bugs. Most of these bugs existed in earlier releases. Each mutant is
+// named after the scenario in testdata that catches the mutant.
 var mutants = map[string][]edit{
 	"stale-cib-boots-first":                          {ignoreTerms, trustQuorumFlag},
 	"empty-disks-boot-first":                         {ignoreTerms, trustQuorumFlag},
@@ -148,7 +148,8 @@ var mutants = map[string][]edit{
 		{"crmd/calls/fence.go", "!b.CutsOff(e.Device)", "$0 && !MUTANT"},
 	},
 
-	// The remaining mutants show that the checks of late answers, fencing levels and storage fencing can fail.
+	// The remaining mutants show that the checkers can detect bugs in the handling of late answers from fence
+	// devices, in fencing levels and in storage fencing.
 	"late-answer-confirms-a-later-loss": {
 		{"crmd/internal/nodes/late.go", "func (r *Record) Heard() {", "$0\nif MUTANT { return }\n"},
 		{"crmd/internal/nodes/late.go", "explained := late.answered.At", "if MUTANT { r.Fence(late.Report, now); return true }\n$0"},

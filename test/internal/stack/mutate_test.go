@@ -75,7 +75,7 @@ func TestMutantsStillApply(t *testing.T) {
 	}
 }
 
-// buildMutants builds this package's tests with all mutants, and returns the program.
+// buildMutants compiles this package's tests together with all mutants, and returns the path of the test binary.
 func buildMutants(t *testing.T) string {
 	t.Helper()
 	dir, replace := t.TempDir(), map[string]string{}

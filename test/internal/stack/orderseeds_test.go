@@ -14,7 +14,8 @@ import (
 	"time"
 )
 
-// generateOrders returns a chain or tree of ordered units, and steps that interrupt their slow actions.
+// generateOrders returns a scenario whose units (top-level resources) form a chain or a tree of ordering
+// constraints. The scenario's steps interrupt slow actions of those units.
 func generateOrders(seed uint64) []Line {
 	g := &generator{rng: rand.New(rand.NewPCG(seed, 31))} //nolint:gosec // a seed must be repeatable
 	var x xmlText
@@ -78,7 +79,7 @@ func generateOrders(seed uint64) []Line {
 // begins with the kind of problem and a colon.
 type orderPlayer func(lines []Line, trace io.Writer) string
 
-// shrinkOrders removes the steps and arguments that a problem does not need.
+// shrinkOrders removes the steps and arguments that are not needed to reproduce a problem.
 func shrinkOrders(lines []Line, kind string, play orderPlayer) []Line {
 	fails := func(c []Line) bool { return strings.HasPrefix(play(c, nil), kind+":") }
 	for i := len(lines) - 1; i > 0; i-- {

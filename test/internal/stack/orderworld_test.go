@@ -14,14 +14,15 @@ import (
 	"github.com/quorate/quorate/pengine/sched"
 )
 
-// This file plays scenarios with more kinds of ordering constraints than the simulation knows. Its scenarios have these
-// lines:
+// This file runs scenarios that have more kinds of ordering constraints than the general scenario language
+// supports. These scenarios use the following lines:
 //
 //	cluster  as in other scenarios
 //	unit     name kind members interleave ordered notify max prefer, and the durations of actions
 //	order    first then first-action then-action beside
 //
-// Each other line is a step, which runs "at" a fixed time after the cluster has settled.
+// Every other kind of line is a step. The step's argument "at" says how long after the cluster has settled the
+// step runs.
 
 // A unit is a top-level resource: a primitive, a group, or a clone of either.
 type unit struct {
@@ -59,12 +60,12 @@ type orderWorld struct {
 	units  map[string]*unit
 	orders []Line
 	serial int
-	// outlived holds a description of the latest outage of each dependent's prerequisite. The entry is deleted when the
-	// dependent is started or promoted again.
+	// outlived maps each dependent to a description of the most recent period in which the dependent's
+	// prerequisite had no usable instance. An entry is deleted when the dependent is started or promoted again.
 	outlived map[dependent]string
 }
 
-// A dependent is a resource on a machine, with the action that an ordering constraint restricts.
+// A dependent identifies the "then" side of an ordering constraint: a resource, one of its actions, and a machine.
 type dependent struct {
 	m            *machine
 	name, action string
@@ -207,8 +208,9 @@ func isRunningAction(m *machine, resource, action string) bool {
 	return slices.ContainsFunc(m.agents, func(r *agentRun) bool { return r.op.Resource == resource && r.op.Action == action })
 }
 
-// isReady reports whether all members of a unit have completed an action on a machine, and have not begun its inverse.
-// The inverse action that the agent run "except" has just begun is ignored.
+// isReady reports whether all members of a unit have completed an action (start or promote) on a machine, and have
+// not begun the inverse action (stop or demote). If the argument "except" is not nil, it is an agent run that has
+// just begun, and that run does not count as an inverse action.
 func isReady(m *machine, u *unit, action string, except *agentRun) bool {
 	return !slices.ContainsFunc(u.members, func(name string) bool {
 		s := m.services[name]
@@ -220,7 +222,8 @@ func isReady(m *machine, u *unit, action string, except *agentRun) bool {
 	})
 }
 
-// brokenOrder returns a description of the ordering constraint that a new agent run breaks, or "" if it breaks none.
+// brokenOrder checks an agent run that has just begun. It returns a description of the ordering constraint that
+// the run violates, or "" if the run violates none.
 func (o *orderWorld) brokenOrder(r *agentRun) string {
 	inverse := map[string]string{"start": "stop", "promote": "demote"}
 	for _, l := range o.orders {
@@ -256,7 +259,8 @@ func playOrders(lines []Line, trace io.Writer) string {
 	for _, l := range steps {
 		o.after(settled+l.duration("at", 0), func() { o.step(l) })
 	}
-	// The cluster cannot notice a crash at once, so scenarios with crashes are checked only for missing restarts.
+	// The cluster cannot notice a crash immediately. In a scenario with a crash, the order of actions is therefore
+	// not checked. Such a scenario is still checked for missing restarts.
 	hasCrash := slices.ContainsFunc(steps, func(l Line) bool { return l.Verb == "power-off" || l.Verb == "crash-service" && !l.has("sick") })
 	seen, nextSample := map[*agentRun]bool{}, settled
 	for o.now < settled+55*time.Second || o.now < o.faultsUntil+20*time.Second || !o.isQuietFor(22*time.Second) {

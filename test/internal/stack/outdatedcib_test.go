@@ -8,9 +8,9 @@ import (
 	"testing"
 )
 
-// Node3 is down when the resource "db" is disabled, so its CIB is outdated. It later forms a quorum
-// with node2, whose cibd is down for a while. Node3 must not start or fence anything until that cibd
-// is back.
+// This test checks that a DC with a possibly outdated CIB waits for a current copy. Node3 is down when an
+// administrator disables the resource "db", so node3's CIB is outdated. Node3 later forms a quorum with node2,
+// whose cibd is down for a while. Node3 must not start any resource or fence any node until node2's cibd is back.
 func TestDCWaitsForCurrentCIB(t *testing.T) {
 	trace, failure := variant{text: `cluster nodes=3 boot-time=2s start-spread=3s
 resource name=db prefer=node1
@@ -34,8 +34,9 @@ kill node=node2 daemon=cibd for=150s after=20001ms`}.play(t, 0)
 	}
 }
 
-// The DC waits for a current CIB for longer than a recovery may normally take. Node3 must start the
-// resource "db" once the missing cibd is back.
+// This test checks that a DC recovers resources after a long wait for a current CIB. Node3 is the DC, and waits
+// for node2's cibd for longer than a recovery is normally allowed to take. The status must show the wait, and
+// node3 must start the resource "db" once node2's cibd is back.
 func TestDCReportsLongWaitForCurrentCIBAndThenRecovers(t *testing.T) {
 	trace, failure := variant{text: `cluster nodes=3 boot-time=2s start-spread=3s
 resource name=db prefer=node1

@@ -5,11 +5,16 @@ package stack
 
 import "testing"
 
-// In each scenario, four nodes split in half. The idle half survives its watchdog fencing. The other half has quorum, and
-// one of its nodes stops its stack in maintenance mode, which leaves "db" running and retracts the node's watchdog
-// record. When the idle half regains quorum, it must not rely on its old copy of that record.
+// In each scenario of this file, a network split divides four nodes into two halves. One half runs no resources,
+// and therefore is not reset by its watchdogs. The active half has quorum. A node in the active half stops its
+// cluster stack in maintenance mode, which leaves "db" running on that node. The node therefore retracts its
+// watchdog record, which is the CIB entry that allows other nodes to rely on the node's watchdog for fencing.
+//
+// The idle half still has an outdated CIB in which the record is set. When the idle half regains quorum, it must
+// not rely on that record, or it would start "db" a second time.
 
-// Node2 is replaced by a machine with an empty disk. In the baseline, it keeps its disk.
+// In this test, the idle half loses the tie-break, and node2 of the active half is later replaced by a machine
+// with an empty disk. The idle half must not start "db" a second time. In the control case, node2 keeps its disk.
 func TestLosersOfATieBreakDoNotStartAServiceTwiceAfterADiskIsReplaced(t *testing.T) {
 	faulty := variant{text: `cluster nodes=4 fencing=watchdog auto-tie-breaker=yes
 resource name=db prefer=node1
@@ -20,7 +25,9 @@ power-off node=node2 for=4m disk=empty after=1m`}
 	keepsGuarantees(t, faulty.without(" disk=empty"), faulty, nil)
 }
 
-// The split is the only fault. Node2 is stopped, and removed after the split has ended. In the baseline, it starts again.
+// In this test, the idle half loses the tie-break, and the network split is the only fault. Node2 of the active
+// half is shut down, and is removed from the cluster after the split has ended. The idle half must not start "db"
+// a second time. In the control case, node2 starts again instead of being removed.
 func TestLosersOfATieBreakDoNotStartAServiceTwiceAfterANodeIsRemoved(t *testing.T) {
 	const steps = `cluster nodes=4 fencing=watchdog auto-tie-breaker=yes
 resource name=db prefer=node1
@@ -33,7 +40,9 @@ shutdown node=node1 for=30m after=30s
 		variant{text: steps + "shutdown node=node2 for=30m after=1m\nremove-node node=node2 via=node3 after=4m"}, nil)
 }
 
-// There is no tie breaker. A fifth node gives quorum to one half, and is removed again. Node4 is then replaced.
+// In this test, the cluster has no tie breaker. An administrator adds a fifth node, which gives quorum to the
+// active half, and later removes that node again. Node4 of the active half is then replaced by a machine with an
+// empty disk. The idle half must not start "db" a second time.
 func TestIdleHalfDoesNotStartAServiceTwiceAfterTheOtherHalfRanWithAnAddedNode(t *testing.T) {
 	faulty := variant{text: `cluster nodes=4 fencing=watchdog
 resource name=db prefer=node3

@@ -8,9 +8,10 @@ import (
 	"testing"
 )
 
-// A live migration completes, the target node later shuts down, and then the source node loses power. Only the source
-// may be fenced. The test cases try different events that make the source rewrite its operation history during the
-// migration.
+// This test checks that the loss of a migration's source node does not cause the fencing of the former target
+// node. A VM migrates successfully from node2 to node3, and later moves on to node4. Node3 then shuts down, and
+// node2 loses power. Only node2 may be fenced. The test cases try different events that make node2 rewrite its
+// operation history during the migration.
 func TestLosingSourceAfterMigrationDoesNotFenceTarget(t *testing.T) {
 	for name, step := range map[string]string{
 		"no event":            "write",
@@ -39,8 +40,10 @@ func TestLosingSourceAfterMigrationDoesNotFenceTarget(t *testing.T) {
 	}
 }
 
-// A live migration fails, and the resource is recovered on the source node. When that node later loses power, the DC
-// must not probe the old migration target again. The recovery has already shown that the resource is not there.
+// This test checks that the DC does not probe the target of a failed migration again after the resource has been
+// recovered. A live migration from node2 to node3 fails, and the resource is recovered on node2. When node2 later
+// loses power, the DC must not probe node3, because the recovery has already shown that the resource is not on
+// node3.
 func TestTargetIsNotReprobedAfterRecoveryFromFailedMigration(t *testing.T) {
 	v := variant{text: `cluster nodes=5
 		resource name=vm kind=vm prefer=node2

@@ -17,7 +17,8 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// generatePolicies returns ordered units with on-fail policies, at most two faults, and some commands.
+// generatePolicies returns a scenario whose units have ordering constraints and on-fail policies. The scenario
+// contains at most two faults, and some administrator commands.
 func generatePolicies(seed uint64) []Line {
 	g := &generator{rng: rand.New(rand.NewPCG(seed, 40))} //nolint:gosec // a seed must be repeatable
 	var x xmlText
@@ -123,8 +124,10 @@ func playPolicies(lines []Line, trace io.Writer) string {
 	return o.unreportedOutage()
 }
 
-// unreportedOutage describes a resource that has no healthy instance in its role although the status shows no failure and
-// no block. It returns "" if there is none. Only the first unit is checked, because the others may be waiting for it.
+// unreportedOutage looks for an outage that the cluster status does not explain. In such an outage, a resource has
+// no healthy instance in its intended role, but the status shows neither a failure nor a blocked action. The
+// method returns a description of the outage, or "" if there is none. It checks only the first unit, because the
+// other units might be waiting for the first unit.
 func (o *orderWorld) unreportedOutage() string {
 	root := o.dc().cib.core.Root()
 	state, err := status.Unpack(root, status.Settings{Now: o.dc().wall()})
@@ -148,7 +151,8 @@ func (o *orderWorld) unreportedOutage() string {
 	return ""
 }
 
-// brokenRole reports a second copy or promotion, or an action that breaks the order of a group.
+// brokenRole checks an agent run that has just begun. It describes the problem if the run starts a second copy of
+// a resource, promotes a second instance, or violates the order of a group's members. Otherwise it returns "".
 func (o *orderWorld) brokenRole(r *agentRun) string {
 	name, action := r.op.Resource, r.op.Action
 	u := o.units[strings.TrimRight(name, "x")]

@@ -10,8 +10,8 @@ import (
 	"testing"
 )
 
-// generatePowerFencing returns a scenario with one cause for a power fencing, and then at most one more fault and two
-// commands while the devices run.
+// generatePowerFencing returns a scenario in which one event causes a node to be fenced through a power device.
+// While the fence devices are running, at most one more fault and at most two administrator commands follow.
 func generatePowerFencing(seed uint64) Scenario {
 	rng := rand.New(rand.NewPCG(seed, 9))
 	pick := func(list ...string) string { return list[rng.IntN(len(list))] }
@@ -70,6 +70,7 @@ func generatePowerFencing(seed uint64) Scenario {
 	return s
 }
 
+// This test checks the guarantees in random scenarios from generatePowerFencing.
 func TestCommandsAndOneFaultDuringPowerFencingKeepTheGuarantees(t *testing.T) {
 	family{generate: generatePowerFencing, quick: 50, short: 4}.test(t)
 }

@@ -10,9 +10,10 @@ import (
 
 var dbMayMigrate = [][3]string{{"db-meta", "allow-migrate", "true"}}
 
-// The node of a promoted instance goes into standby, and loses power after the instance has migrated away. The instance
-// must be demoted or stopped before another one is promoted. The control does not allow live migration, and loses the
-// node during the demotion.
+// This test checks that the live migration of a promoted instance does not lead to two promoted instances. The
+// node with the promoted instance goes into standby, and loses power after the instance has migrated to another
+// node. The migrated instance must be demoted or stopped before another instance is promoted. In the control case,
+// live migration is not allowed, and the node loses power during the demotion.
 func TestMigrationOfPromotedInstanceDoesNotCauseSecondPromotion(t *testing.T) {
 	const text = `cluster nodes=3
 resource name=db kind=promotable max=2 migrate_to=5s migrate_from=3s
@@ -23,8 +24,9 @@ standby node=host:db
 		variant{text: text + "power-off node=peer on=migrate_from after=1s for=1m", meta: dbMayMigrate}, nil)
 }
 
-// An unpromoted instance migrates away from node2. Later an instance is started and promoted there. The old migration
-// must not make the cluster stop that instance. Nothing fails. The control does not allow live migration.
+// This test checks that an old migration does not disturb a new instance on the migration's source node. An
+// unpromoted instance migrates away from node2. Later, an instance is started and promoted on node2, and the
+// cluster must not stop that instance. No action fails. In the control case, live migration is not allowed.
 func TestInstanceCanBePromotedOnSourceOfEarlierMigration(t *testing.T) {
 	const text = `cluster nodes=3
 resource name=db kind=promotable max=2 stop=2s

@@ -15,8 +15,9 @@ func mustPlayOrders(t *testing.T, text string) {
 	}
 }
 
-// The only remaining instance fails its promotion once, and is restarted. The DC must then promote it again without
-// waiting for cluster-recheck-interval.
+// This test checks that the DC retries a failed promotion without waiting for cluster-recheck-interval. The
+// promotion of the only remaining instance fails once, and the cluster restarts the instance. The DC must then
+// promote the instance again.
 func TestInstanceIsPromotedAgainAfterFailedPromotion(t *testing.T) {
 	const text = `cluster nodes=2
 unit name=db kind=promotable
@@ -27,8 +28,8 @@ standby node=node1 at=1s
 	t.Run("no further event", func(t *testing.T) { mustPlayOrders(t, text) })
 }
 
-// A reloadable parameter changes while an order blocks the promotion of an instance. The monitor must not get the new
-// value before the reload has applied it.
+// This test checks that a monitor does not get the new value of a reloadable parameter before the reload has
+// applied that value. The parameter changes while an ordering constraint blocks the promotion of an instance.
 func TestMonitorWaitsForReloadWhilePromotionIsBlocked(t *testing.T) {
 	const text = `cluster nodes=3
 unit name=disk
@@ -40,8 +41,9 @@ set parameter=tune resource=db at=10s
 	t.Run("stopped prerequisite", func(t *testing.T) { mustPlayOrders(t, text+"disable resource=disk for=30s") })
 }
 
-// One instance of a prerequisite clone stops and starts again while two others keep running. The dependent instance must
-// not be promoted a second time without a demotion.
+// This test checks that a promoted instance is not promoted a second time without a demotion in between. The
+// promotion of db is ordered after the start of the clone dlm. One instance of dlm stops and starts again, while
+// the other two instances keep running.
 func TestPromotedInstanceIsNotPromotedAgainWithoutDemotion(t *testing.T) {
 	const text = `cluster nodes=3
 unit name=dlm kind=clone start=2s

@@ -8,9 +8,10 @@ import (
 	"testing"
 )
 
-// Some agents move the service in migrate_from rather than in migrate_to, which these tests call a
-// pulled migration. The resource then still runs on the source after migrate_to has succeeded. Like
-// any node with an active resource, the source must stop the resource or reset itself when it fails.
+// Some agents move the service in migrate_from rather than in migrate_to. The tests in this file call that a
+// pulled migration. In a pulled migration, the resource still runs on the source node after migrate_to has
+// succeeded. If the source node has a fault at that point, the node must stop the resource or reset itself, like
+// any other node with an active resource.
 func TestResourceCountsAsActiveOnSourceUntilMigrateFromEnds(t *testing.T) {
 	faults := map[string]string{
 		"cut off":          "partition node=node2 for=5m",
@@ -38,9 +39,9 @@ func TestResourceCountsAsActiveOnSourceUntilMigrateFromEnds(t *testing.T) {
 	}
 }
 
-// A source node that loses its cibd can still stop the resource, and must do so before the resource
-// starts elsewhere. The test examines the trace, because the checkers tolerate a second copy when
-// fencing is disabled.
+// This test checks that the source node of a pulled migration stops the resource after losing its cibd. The stop
+// must happen before the resource starts on another node. The test examines the trace, because the checkers
+// tolerate a second copy of a resource when fencing is disabled.
 func TestMigrationSourceStopsResourceWhenItLosesCIBDaemon(t *testing.T) {
 	pulled := variant{text: `cluster nodes=3 fencing=none
 resource name=vm kind=vm pull=yes prefer=node2 migrate_to=2s
@@ -54,8 +55,9 @@ kill node=node2 daemon=cibd for=5m on=migrate_to after=1s`}
 	})
 }
 
-// The source node of a migration shuts down in maintenance mode before migrate_from has run. The resource is still
-// running there, so the cluster must not treat the node as cleanly stopped.
+// This test checks that the source node of a pulled migration does not count as cleanly stopped while it still
+// runs the resource. The source node shuts down in maintenance mode before migrate_from has run, so the resource
+// keeps running on that node.
 func TestSourceThatLeavesMidMigrationDoesNotCountAsStopped(t *testing.T) {
 	trace, failure := variant{text: `cluster nodes=3 fencing=watchdog
 resource name=vm kind=vm pull=yes prefer=node2 migrate_to=2s

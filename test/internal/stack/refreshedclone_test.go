@@ -8,8 +8,10 @@ import (
 	"testing"
 )
 
-// An administrator refreshes a resource during its migrate_to. Nothing fails, so the migrated service must keep running,
-// and its dependent must not start without it. Each control omits the refresh.
+// This test checks that a refresh does not disturb a live migration. An administrator refreshes the resource vm
+// while its migrate_to action is running. No action fails, so vm must keep running on the target node. The
+// dependent resource app must not start unless vm is running. Each control case runs the same scenario without the
+// refresh.
 func TestRefreshDuringMigrationKeepsInstanceAndOrder(t *testing.T) {
 	const refresh = "\nrefresh resource=vm node=node3 after=10ms"
 	for _, kind := range []string{"vm", "clone max=1"} {

@@ -13,7 +13,7 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// Timing of the link to a remote node.
+// These constants define the timing of the simulated link to a remote node.
 const (
 	linkPoll    = 500 * time.Millisecond
 	linkSilence = 5 * time.Second // a session ends after this long without an answer
@@ -52,9 +52,9 @@ func (r *remoteSide) wentDown() {
 	r.host, r.holder, r.session = nil, nil, nil
 }
 
-// shutDown shuts the remote machine down. It asks the cluster node that holds the connection to
-// stop the machine's resources first. If no node holds the connection or the remote daemon is dead,
-// the machine's daemons stop at once.
+// shutDown shuts the remote machine down. The method first asks the cluster node that holds the connection to stop
+// the machine's resources. If no node holds the connection, or if the remote daemon is dead, the machine's daemons
+// stop immediately.
 func (r *remoteSide) shutDown() {
 	r.m.stopping = true
 	if r.holder == nil || !r.m.procs[executorDaemon].alive() {
@@ -73,9 +73,9 @@ func (m *machine) managingNode() *machine {
 	return nil
 }
 
-// bootGuest powers on the guest node that runs inside a container resource. It does nothing if the guest already runs
-// on another host, because the simulation has only one machine per guest. That can happen only if fencing is disabled
-// or a fence device falsely reported success.
+// bootGuest powers on the guest node that runs inside a container resource. It does nothing if the guest already
+// runs on another host, because the simulation has only one machine per guest. A container can run on two hosts
+// only if fencing is disabled, or if a fence device has falsely reported success.
 func (w *world) bootGuest(host *machine, container *resource) {
 	if guest := w.machine(container.guest); guest != nil && !guest.on {
 		guest.remote.host = host
@@ -97,8 +97,8 @@ func (w *world) haltGuest(host *machine, container *resource) {
 	}
 }
 
-// connect simulates the agent of a connection resource. It waits for the remote machine
-// until the deadline.
+// connect simulates the agent of a connection resource. The agent waits until the remote machine is reachable or
+// the deadline has passed.
 func (r *agentRun) connect(deadline time.Duration) {
 	r.after(r.w.randomBetween(5*time.Millisecond, 50*time.Millisecond), func() {
 		code, answered := r.askRemote()
@@ -207,9 +207,10 @@ func (s *session) poll() {
 	c.after(linkPoll, s.poll)
 }
 
-// isEndlessReconnect reports whether an operation tries to reach a remote node that will
-// never return, or that is refused until someone reboots it. With reconnect_interval set, such attempts repeat forever by design. The
-// simulation therefore does not wait for them to end.
+// isEndlessReconnect reports whether an operation is an attempt to connect to a remote node that cannot come back
+// by itself. Either the node will never return, or the cluster refuses the node until someone reboots it. If
+// reconnect_interval is set, these attempts repeat forever by design, so the simulation does not wait for them to
+// end.
 func (w *world) isEndlessReconnect(op lrmd.Op) bool {
 	if !w.script.done() || w.now <= w.faultsUntil {
 		return false

@@ -8,9 +8,9 @@ import (
 	"testing"
 )
 
-// runWithRemoteCommands runs a scenario, and returns the world as it is at the end. The scenario can contain commands for
-// remote nodes and their connections. They are written as "disable do=COMMAND", because a "disable" step without a
-// resource does nothing by itself.
+// runWithRemoteCommands runs a scenario, and returns the final state of the simulation. The scenario can contain
+// extra commands for remote nodes and their connections. Such a command is written as "disable do=COMMAND". The
+// verb "disable" is used because a "disable" step without a resource has no effect of its own.
 func runWithRemoteCommands(t *testing.T, text string) *world {
 	t.Helper()
 	s, err := Parse(text)
@@ -31,7 +31,8 @@ func runWithRemoteCommands(t *testing.T, text string) *world {
 	return w
 }
 
-// remoteCommand runs "do=move-connection", which bans the connection of "far" from its present holder.
+// remoteCommand executes the extra command in a step, if there is one. The only command is "do=move-connection",
+// which bans the connection of the remote node "far" from the cluster node that currently holds the connection.
 func (w *world) remoteCommand(l Line) {
 	if l.text("do", "") != "move-connection" {
 		return

@@ -8,8 +8,9 @@ import (
 	"testing"
 )
 
-// expectNoFencing runs a scenario in which no fault justifies a fencing. The G3 check would accept one, because it
-// counts a fault of the connection's holder as a cause to fence the remote node.
+// expectNoFencing runs a scenario and fails the test if any machine is fenced. The G3 checker is not strict enough
+// for this purpose. If the cluster node that holds a remote connection has a fault, the checker accepts that fault
+// as a reason to fence the remote node.
 func expectNoFencing(t *testing.T, text string, timing int) {
 	t.Helper()
 	trace, failure := variant{text: text}.play(t, timing)
@@ -21,8 +22,10 @@ func expectNoFencing(t *testing.T, text string, timing int) {
 	}
 }
 
-// The holder empties and disconnects a remote node while the cluster nodes cannot reach each other. The merge must
-// not bring back the node's earlier state.
+// This test checks that a remote node is not fenced after it was cleanly disconnected during a network split.
+// While the cluster nodes cannot reach each other, the node that holds the connection stops the remote node's
+// resources and closes the connection. When the partitions merge, the remote node's earlier state must not
+// reappear in the CIB.
 func TestRemoteNodeEmptiedDuringAnOutageIsNotFenced(t *testing.T) {
 	const (
 		cluster = "cluster nodes=3\nremote\nresource name=web prefer=far stop=3s\nwrite\n"
@@ -42,7 +45,8 @@ func TestRemoteNodeEmptiedDuringAnOutageIsNotFenced(t *testing.T) {
 	}
 }
 
-// The reload of a connection changes nothing, so its interruption says nothing about the remote node.
+// This test checks that no node is fenced if the executor dies while it is reloading a remote connection. The
+// reload has no effect on the remote node, so an interrupted reload is not a sign that the remote node has failed.
 func TestInterruptedReloadOfAConnectionFencesNoNode(t *testing.T) {
 	for _, after := range []string{"10ms", "15ms", "20ms"} {
 		expectNoFencing(t, `cluster nodes=3
@@ -53,7 +57,9 @@ kill daemon=lrmd node=host:far after=`+after, 1)
 	}
 }
 
-// The remote daemon is stopped during an outage, and is back long before the maintenance of the holder ends.
+// This test checks that a remote node is not fenced if its daemon is stopped during a network split between the
+// cluster nodes. The cluster node that holds the connection is in maintenance throughout. The remote daemon is
+// running again long before that maintenance ends.
 func TestRemoteNodeThatLeavesInMaintenanceDuringAnOutageIsNotFenced(t *testing.T) {
 	for timing := range 8 {
 		expectNoFencing(t, `cluster nodes=3
@@ -68,7 +74,9 @@ shutdown node=far for=100s after=5s`, timing)
 	}
 }
 
-// Node1 is cut off while it tries to reach the remote node. It must not displace the node that connects in its place.
+// This test checks that an isolated cluster node does not cause the fencing of a remote node. Node1 is cut off
+// from the other cluster nodes while it is trying to connect to the remote node. Another cluster node then
+// connects instead, and node1 must not take the connection away from that node.
 func TestIsolatedNodeDoesNotGetARemoteNodeFenced(t *testing.T) {
 	for _, split := range []string{"3s", "5s", "60s"} {
 		for timing := range 8 {

@@ -8,8 +8,10 @@ import (
 	"testing"
 )
 
-// A remote node that runs nothing is cut off from its disks during a network outage. It needs no reboot, so it returns
-// with its history and is not probed. A resource that moves there must still wait for the unfencing.
+// This test checks that a resource does not move to a remote node before that node has been unfenced. During a
+// network outage, storage fencing cuts the remote node off from its disks. The remote node runs no resources, so
+// it needs no reboot. It therefore returns with its operation history and is not probed. A resource that then
+// moves to the remote node must still wait for the unfencing.
 func TestMoveToACutOffRemoteNodeWaitsForTheUnfencing(t *testing.T) {
 	const scenario = `
 		cluster nodes=3 fence-time=5s

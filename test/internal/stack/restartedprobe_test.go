@@ -5,9 +5,11 @@ package stack
 
 import "testing"
 
-// The controller of a migration's target restarts during migrate_to, and an administrator refreshes the resource. The
-// migrate_to times out, the target is probed, and the resource arrives after that probe. The resource must not start
-// elsewhere. The controls omit either the restart or the refresh.
+// This test checks that the cluster does not overlook a resource that arrives on a migration's target after the
+// target has been probed. During migrate_to, the controller on the target node restarts, and an administrator
+// refreshes the resource. The migrate_to action times out, and the cluster probes the target. The resource arrives
+// on the target after that probe, so the resource must not start on another node. The control cases omit either
+// the controller restart or the refresh.
 func TestEarlyProbeOnRestartedTargetDoesNotHideArrival(t *testing.T) {
 	const (
 		restart = "\nkill daemon=crmd node=node3 after=2s"

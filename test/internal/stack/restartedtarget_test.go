@@ -5,8 +5,9 @@ package stack
 
 import "testing"
 
-// An isolated node has missed a migration to itself. Its watchdog must reset it, even if its controller restarts and
-// its stack then stops.
+// This test checks that the watchdog resets an isolated node to which a VM might have migrated. Node3 is the
+// target of a migration, but has missed that migration and is then cut off from the other nodes. The watchdog must
+// reset node3, even if node3's controller restarts and its cluster stack is then stopped.
 func TestRestartedMigrationTargetIsResetAfterItsStackStops(t *testing.T) {
 	restarted := variant{text: `cluster fencing=watchdog
 resource name=vm kind=vm prefer=node2 migrate_to=200ms

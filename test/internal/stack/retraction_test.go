@@ -8,9 +8,10 @@ import (
 	"testing"
 )
 
-// A node that shuts down in maintenance mode has to tell the cluster that its watchdog is no longer armed. Here node2
-// cannot do so at first, because it has no DC and the ring is stalled by a lost node. Node2 must wait for the new
-// ring, and must not be reset.
+// This test checks that a stalled ring does not cause the reset of a node that is shutting down. A node that shuts
+// down in maintenance mode has to tell the cluster that its watchdog will be disarmed. Node2 cannot do so at
+// first, because node2 has no DC, and because the loss of node5 has stalled the ring. Node2 must wait for the new
+// ring, and its watchdog must not reset it.
 func TestWatchdogDoesNotResetNodeThatShutsDownWhileRingIsStalled(t *testing.T) {
 	for _, token := range []string{"1s", "20s"} {
 		trace, failure := variant{text: "cluster nodes=5 fencing=watchdog token=" + token + `

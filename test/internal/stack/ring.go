@@ -23,8 +23,8 @@ type network struct {
 	forming []*pendingRing
 }
 
-// A ring is a set of messaging daemons that order messages together. A change of members
-// creates a new ring.
+// A ring is a set of messaging daemons that agree on the order of messages. Each membership change creates a new
+// ring.
 type ring struct {
 	id       messaging.RingID
 	members  []*bus
@@ -60,7 +60,7 @@ func startBus(p *process) *bus {
 	return b
 }
 
-// isWorking reports whether the daemon is in a ring that orders messages.
+// isWorking reports whether the daemon is in a ring that can currently deliver messages.
 func (b *bus) isWorking() bool { return b != nil && b.running() && b.ring != nil && !b.ring.stalled }
 
 // deliverInOrder runs f as the next event in the ring's total order. If the ring is stalled, f is
@@ -115,7 +115,8 @@ func (b *bus) quorate() bool {
 	return b.w.isMajority(len(b.ring.members)) || b.winsTie()
 }
 
-// winsTie reports whether auto_tie_breaker gives quorum to the ring, which must have half of the nodes and the first one.
+// winsTie reports whether auto_tie_breaker gives quorum to the daemon's ring. For that, the ring must contain
+// exactly half of the configured nodes, including the first configured node.
 func (b *bus) winsTie() bool {
 	configured := slices.DeleteFunc(slices.Clone(b.w.nodes), func(m *machine) bool { return !m.configured })
 	return b.w.cfg.line.has("auto-tie-breaker") && 2*len(b.ring.members) == len(configured) &&
@@ -206,7 +207,8 @@ func (n *network) timeToNotice(b, missing *bus) time.Duration {
 	case b.m.side == missing.m.side && missing.left:
 		return 0
 	case b.m.side == missing.m.side && missing.dead && missing.m.on:
-		// The peers wait for a restart, because systemd keeps the dead daemon's port open meanwhile.
+		// The peers wait for the dead daemon to restart, because systemd keeps the daemon's port open in the
+		// meantime.
 		return n.w.randomBetween(restartGrace, max(restartGrace, token))
 	}
 	return n.w.randomBetween(token, token*5/4)

@@ -29,8 +29,8 @@ func TestStoredScenariosKeepTheGuarantees(t *testing.T) {
 	}
 }
 
-// withEachTiming returns a scenario, followed by copies that have other seeds for their random delays. A race shows with
-// only some seeds, and any new message in the product changes which ones.
+// withEachTiming returns the given scenario, followed by copies that use other seeds for their random delays. A
+// race occurs with only some of the seeds, and adding any message to the product changes which seeds those are.
 func withEachTiming(s Scenario) []Scenario {
 	const timings = 40
 	list := []Scenario{s}
@@ -44,7 +44,8 @@ func withEachTiming(s Scenario) []Scenario {
 	return list
 }
 
-// Each file in testdata/unfixed reproduces a known limit of docs/operations/limits.md. This test keeps that list true.
+// Each file in testdata/unfixed reproduces a known limitation from docs/operations/limits.md. This test checks
+// that those scenarios still fail, so that the document does not list a limitation that has been fixed.
 func TestUnfixedScenariosStillFail(t *testing.T) {
 	files, err := filepath.Glob("testdata/unfixed/*.txt")
 	if err != nil || len(files) == 0 {

@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// Bounds on how long a step waits.
+// These constants limit how long a step waits.
 const (
 	maxMomentWait = time.Minute
 	maxRestWait   = 10 * time.Minute
@@ -26,8 +26,8 @@ type script struct {
 	fenced  *machine // the machine that was fenced last
 }
 
-// A moment is an event that a step can wait for, so that a fault hits at a critical time. Examples are
-// the beginning of an agent's action, of a fencing or of a join, and a merge of rings.
+// A moment is an event that a step can wait for, so that a fault hits at a critical time. Examples are the start
+// of an agent's action, the start of a fencing, the start of a join, and a merge of rings.
 type moment struct {
 	kind       string
 	node, peer *machine // peer is the other end of a migration or a fencing

@@ -30,7 +30,8 @@ var (
 		"name other generators")
 )
 
-// A family is a generator of scenarios, with its default numbers of seeds without and with -short.
+// A family is a scenario generator together with the number of seeds that the tests run by default. The field
+// "short" applies with the -short flag, and the field "quick" applies otherwise.
 type family struct {
 	generate     func(seed uint64) Scenario
 	quick, short int
@@ -45,7 +46,8 @@ func TestRandomScenariosKeepTheGuarantees(t *testing.T) {
 	family{generate: Generate, quick: 450, short: 20}.test(t)
 }
 
-// The next eight names match "-run Random" on purpose, so that a long run covers all families of scenarios.
+// The names of the next eight tests contain "Random" on purpose, so that a long run with "-run Random" covers all
+// families of scenarios.
 func TestRandomFencingScenariosKeepTheGuarantees(t *testing.T) {
 	family{generate: GenerateFencing, quick: 35, short: 4}.test(t)
 }

@@ -8,10 +8,11 @@ import (
 	"testing"
 )
 
-// A live migration has ended, and an administrator erases the resource's history. The target of that migration stops
-// its resources and shuts down cleanly. A slow start keeps the DC busy throughout, so the controllers still remember the
-// order for the migration. No node may be fenced when the DC changes or another node joins. Each control omits the
-// command that erases the history.
+// This test checks that the target of a finished migration is not fenced after a clean shutdown. A live migration
+// ends, and an administrator erases the resource's operation history. The migration's target node then stops its
+// resources and shuts down. The slow start of a resource keeps the DC busy throughout, so the controllers still
+// remember that the migrate_to action was sent. No node may be fenced when the DC changes or when another node
+// joins. Each control case omits the command that erases the history.
 func TestFormerMigrationTargetIsNotFencedAfterCleanShutdown(t *testing.T) {
 	const busyCluster = `cluster nodes=5
 resource name=vm kind=vm prefer=node2
@@ -49,8 +50,9 @@ cleanup resource=vm after=5s`, "\ncleanup resource=vm after=5s"},
 	}
 }
 
-// An administrator refreshes a resource during migrate_to, and shuts the target down. The target must not be fenced,
-// however the migration ends.
+// This test checks that the target of a migration can shut down without being fenced. During migrate_to, an
+// administrator refreshes the resource and then shuts the target node down. The target must not be fenced,
+// regardless of whether the migration succeeds or fails.
 func TestTargetShutsDownAfterRefreshDuringMigration(t *testing.T) {
 	const refresh = "\nrefresh resource=vm after=10ms"
 	for _, options := range []string{"pull=yes", "pull=yes stop=5s", "stop=5s"} {

@@ -5,9 +5,9 @@ package stack
 
 import "slices"
 
-// Shrink reduces s to a minimal scenario that fails with the same signature. It removes lines and
-// arguments one at a time for as long as the failure remains. It always keeps the cluster line and the
-// arguments that name a step's subject.
+// Shrink reduces s to a minimal scenario that fails with the same signature. It removes lines and arguments one at
+// a time, as long as the scenario still fails. It always keeps the "cluster" line, and the arguments that say what
+// a step acts on.
 func Shrink(s Scenario, signature string) Scenario {
 	return shrink(s, func(candidate Scenario) bool {
 		f := Run(candidate, nil)
@@ -40,8 +40,7 @@ func dropLines(s Scenario, fails func(Scenario) bool) Scenario {
 func dropArguments(s Scenario, fails func(Scenario) bool) Scenario {
 	for i := range s {
 		for j := range slices.Backward(s[i].Args) {
-			// Keep the arguments that name a step's subject, because the step is easier to
-			// read with them.
+			// Keep the arguments that say what a step acts on, because they make the step easier to read.
 			if slices.Contains([]string{"name", "node", "daemon", "action"}, s[i].Args[j].Name) {
 				continue
 			}

@@ -45,6 +45,7 @@ func generateShutdownsAndLoss(seed uint64) Scenario {
 	return s
 }
 
+// This test checks the guarantees in random scenarios from generateShutdownsAndLoss.
 func TestOverlappingShutdownsAndOneLossKeepTheGuarantees(t *testing.T) {
 	family{generate: generateShutdownsAndLoss, quick: 50, short: 4}.test(t)
 }

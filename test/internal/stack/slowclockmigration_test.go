@@ -10,8 +10,9 @@ import (
 
 const slowClock = "step-clock node=node2 by=-30s\n"
 
-// In migrationAcrossDCs, the DC changes during a migration to node2, whose clock is behind. The migration succeeds. The
-// resource later migrates to node3, and node2 shuts down without resources.
+// migrationAcrossDCs is a scenario in which the DC changes while a VM migrates from node1 to node2. The clock of
+// node2 is 30 s behind. The migration succeeds. The VM later migrates on to node3, and node2 shuts down without
+// any resources.
 const migrationAcrossDCs = `cluster nodes=3
 resource name=vm kind=vm
 move resource=vm to=node1
@@ -21,19 +22,25 @@ move resource=vm to=node3
 shutdown node=node2
 `
 
-// A later DC stops the resource on the first source. The old migration must not look unfinished after that stop.
+// This test checks that node2, whose clock is behind, is not fenced because of its old migration from node1. After
+// the steps of migrationAcrossDCs, a later DC stops the VM on node1. That stop must not make the old migration
+// look unfinished.
 func TestFormerMigrationTargetWithSlowClockIsNotFencedAfterStopOnSource(t *testing.T) {
 	v := variant{text: migrationAcrossDCs + "shutdown node=node3 for=10s"}
 	keepsGuarantees(t, v.without(slowClock), v, nil)
 }
 
-// A refresh erases the source's record of the old migration, which must not count as interrupted.
+// This test checks that node2, whose clock is behind, is not fenced because of its old migration from node1. After
+// the steps of migrationAcrossDCs, a refresh erases node1's record of that migration. The cluster must not
+// conclude that the migration was interrupted.
 func TestFormerMigrationTargetWithSlowClockIsNotFencedAfterRefresh(t *testing.T) {
 	v := variant{text: migrationAcrossDCs + "refresh"}
 	keepsGuarantees(t, v.without(slowClock), v, nil)
 }
 
-// A migration from another source replaces the target's record of the old migration, which must still count as finished.
+// This test checks that node2, whose clock is behind, is not fenced because of its old migration from node1. A
+// second migration to node2, this time from node3, replaces node2's record of the old migration. The cluster must
+// still treat the old migration as finished.
 func TestFormerMigrationTargetWithSlowClockIsNotFencedAfterSecondMigration(t *testing.T) {
 	const slowerClock = "step-clock node=node2 by=-300s\n"
 	again := strings.NewReplacer(slowClock, slowerClock, "shutdown", "move resource=vm to=node2\nmove resource=vm to=node3\nshutdown")

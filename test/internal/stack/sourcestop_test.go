@@ -9,9 +9,10 @@ import (
 	"testing"
 )
 
-// One clone instance has migrated away from node2, and the stop that ends the migration is still running there.
-// Another instance must not migrate to node2 meanwhile, because that stop would kill it. For comparison, the
-// "control" case lets the stop finish first.
+// This test checks that a clone instance does not migrate to a node on which another instance is still stopping.
+// One instance has migrated away from node2, and the stop that ends this migration is still running on node2. If a
+// second instance migrated to node2 now, the stop would kill the second instance. In the control case, the stop
+// finishes first.
 func TestCloneInstanceDoesNotMigrateToNodeWithPendingStop(t *testing.T) {
 	for kind, delay := range map[string]string{"control": "60s", "scenario": "8s"} {
 		v := variant{meta: [][3]string{{"vm-meta", "allow-migrate", "true"}}, text: `cluster nodes=3

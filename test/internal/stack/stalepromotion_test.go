@@ -9,8 +9,8 @@ import (
 	"time"
 )
 
-// reportBrokenOrders plays a scenario, and reports each action that breaks an order. It also reports if app ends up running
-// without a promoted instance of db.
+// reportBrokenOrders runs a scenario, and reports a test error for each action that violates an ordering
+// constraint. It also reports an error if, at the end, app is running although no instance of db is promoted.
 func reportBrokenOrders(t *testing.T, text string) {
 	t.Helper()
 	seen := map[*agentRun]bool{}
@@ -40,8 +40,9 @@ func reportBrokenOrders(t *testing.T, text string) {
 	}
 }
 
-// The instance on node1 is promoted, and is then demoted and stopped by a standby. A later failure on node1 must not make
-// that instance count as promoted again. In the controls, node1 has never had the promoted instance.
+// This test checks that a failure does not make a formerly promoted instance count as promoted again. The instance
+// on node1 is promoted at first. Node1 then goes into standby, so the instance is demoted and stopped. Later, an
+// action of the instance on node1 fails. In the control cases, the instance on node1 has never been promoted.
 func TestFormerPrimaryDoesNotCountAsPromotedAfterFailure(t *testing.T) {
 	const (
 		head = `cluster nodes=3
@@ -70,7 +71,9 @@ standby node=node1 at=30s for=30s
 	}
 }
 
-// The start of the former primary fails while db is unmanaged. No instance is promoted, so app must not start.
+// This test checks that the failed start of a formerly promoted instance does not satisfy an ordering constraint.
+// The resource app is ordered after the promotion of db. The instance of db on node1 was promoted earlier, and now
+// fails to start while node1 is in maintenance. No instance is promoted, so app must not start.
 func TestFailedStartOfFormerPrimarySatisfiesNoPromotionOrder(t *testing.T) {
 	const head = `cluster nodes=3
 unit name=db kind=promotable start=4s stop=4s promote=2s demote=2s
@@ -91,7 +94,9 @@ ban resource=db node=node3 at=60s for=30s
 	}
 }
 
-// A failure that blocks the former primary must not demote the healthy primary on another node.
+// This test checks that a blocked instance does not affect the promoted instance on another node. The instance on
+// node1 was promoted earlier. Its start or stop then fails with on-fail=block. The cluster must not demote the
+// healthy instance that is now promoted on another node.
 func TestBlockedFormerPrimaryLeavesHealthyPrimaryAlone(t *testing.T) {
 	const head = `cluster nodes=3
 unit name=db kind=promotable start=4s stop=4s start-fail=block stop-fail=block

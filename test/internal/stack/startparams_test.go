@@ -11,8 +11,10 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// The start operation of a service has a parameter of its own. The stack of the service's node is restarted in maintenance
-// mode. The configuration has not changed, so the service must keep running when the maintenance ends.
+// This test checks that a parameter of the start operation is not mistaken for a configuration change. The start
+// operation of a service has its own parameter. In maintenance mode, the cluster stack is restarted on the node
+// that runs the service. The configuration has not changed, so the service must keep running when maintenance mode
+// ends.
 func TestParameterOfStartOperationCausesNoRestartAfterStackRestart(t *testing.T) {
 	const text = `cluster nodes=3
 resource name=web prefer=node2 start=1s

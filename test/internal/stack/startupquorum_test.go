@@ -8,8 +8,10 @@ import (
 	"testing"
 )
 
-// All stacks restart in maintenance mode, which ends before node3 has started. An administrator then stops both running
-// nodes while the DC still waits for node3. Node1 must stop its resources and leave without being fenced for lack of quorum.
+// This test checks that nodes can shut down cleanly while the DC is waiting for another node to start. All nodes
+// restart their cluster stacks in maintenance mode, and maintenance mode ends before node3 has started. While the
+// DC is still waiting for node3, an administrator shuts down node1 and node2. Node1 must stop its resources and
+// leave the cluster, and must not be fenced for lack of quorum.
 func TestStopOfAllNodesDuringStartupWaitFencesNoNode(t *testing.T) {
 	const both = "\nshutdown node=node2 after=1ms"
 	for _, c := range []struct{ name, gap, steps string }{

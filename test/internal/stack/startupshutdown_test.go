@@ -5,9 +5,10 @@ package stack
 
 import "testing"
 
-// All stacks restart in maintenance mode, so "db" keeps running on node1 and its dependent "web" on node2. Maintenance
-// ends once both nodes have joined and have quorum. When node1 then shuts down, "web" must stop before "db", even if
-// the DC is still waiting for node3 to start.
+// This test checks that a shutdown respects ordering constraints while the DC is waiting for a node to start. All
+// nodes restart their cluster stacks in maintenance mode, so "db" keeps running on node1, and the dependent
+// resource "web" keeps running on node2. Maintenance mode ends once node1 and node2 have joined and have quorum.
+// When node1 then shuts down, "web" must stop before "db", even if the DC is still waiting for node3.
 func TestShutdownRespectsOrderingWhileDCWaitsForStartingNode(t *testing.T) {
 	for _, c := range []struct{ name, gap, shutdown string }{
 		{"control in which node3 has started earlier", "2s", "14s"},
@@ -25,8 +26,9 @@ shutdown node=node1 after=`+c.shutdown)
 	}
 }
 
-// Both controllers crash, and node1 shuts down before the controller of node2 has restarted. Node2 is back within its
-// grace period, so "web" must still stop there before "db" stops on node1.
+// This test checks that a shutdown respects ordering constraints after the controllers of both nodes have crashed.
+// Node1 begins to shut down before the controller on node2 has restarted. That controller returns within the grace
+// period for a restart, so "web" must still stop on node2 before "db" stops on node1.
 func TestShutdownRespectsOrderingAfterAllControllersRestart(t *testing.T) {
 	for _, c := range []struct{ name, fault string }{
 		{"control in which only node2 restarts", "write"},

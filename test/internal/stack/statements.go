@@ -14,7 +14,8 @@ import (
 type statements struct {
 	isFenced bool     // the controller has heard of its own fencing
 	gaveUpOn []string // the targets that have reached stonith-max-attempts, until their fencing is requested again
-	// gaveUpUnfencing is like gaveUpOn, but lists the targets of unfencings.
+	// gaveUpUnfencing lists the nodes that the controller has stopped trying to unfence. It is the counterpart of
+	// gaveUpOn.
 	gaveUpUnfencing []string
 }
 

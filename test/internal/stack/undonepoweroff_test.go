@@ -9,8 +9,9 @@ import (
 	"testing"
 )
 
-// checkPowerOff runs a scenario in which a client switches off a node, whose name replaces %[1]s in the text. It fails
-// the test unless the request succeeds, and the machine is down by then.
+// checkPowerOff runs a scenario in which a client asks the cluster to power off the given node. The node's name
+// replaces %[1]s in the scenario's text. The test fails unless the request succeeds and the machine is down at the
+// time of that success.
 func checkPowerOff(t *testing.T, text, node string) {
 	t.Helper()
 	trace, failure := variant{text: fmt.Sprintf(text, node)}.play(t, 0)
@@ -27,8 +28,11 @@ func checkPowerOff(t *testing.T, text, node string) {
 	}
 }
 
-// A client's power-off is postponed after its first outlet, and a client's reboot switches that outlet on again. When the
-// power-off succeeds, the machine must be down. The controls use a cluster node, or omit the reboot.
+// This test checks that the power-off of a remote node repeats an outlet that has been switched on again. The node
+// has two power outlets. A client requests a power-off, which switches off the first outlet and is then postponed.
+// Meanwhile, a client requests a reboot, which switches the first outlet on again. When the power-off finally
+// succeeds, the machine must be down. One control case uses a cluster node instead of a remote node, and the other
+// omits the reboot.
 func TestPowerOffOfRemoteNodeRepeatsAnOutletAfterReboot(t *testing.T) {
 	const (
 		powerOff = `cluster nodes=4 boot-time=10s
@@ -51,8 +55,10 @@ fence node=%[1]s action=off via=node1 after=1s
 	}
 }
 
-// A client's power-off is postponed after its first outlet, and a client's reboot switches that outlet on again. The DC
-// is then shut down cleanly. When the power-off succeeds, the machine must be down. The controls keep the DC.
+// This test checks that a new DC repeats an outlet that was switched on again during a power-off. The target has
+// two power outlets. A client requests a power-off, which switches off the first outlet and is then postponed.
+// Meanwhile, a client requests a reboot, which switches the first outlet on again. The DC then shuts down cleanly.
+// When the power-off finally succeeds, the machine must be down. In the control cases, the DC does not change.
 func TestNewDCRepeatsAnOutletThatWasSwitchedOnAgain(t *testing.T) {
 	const (
 		sameDC = `cluster nodes=4 boot-time=10s
@@ -77,9 +83,11 @@ fence node=%[1]s via=node2 after=70s
 	}
 }
 
-// The first outlet of a client's power-off answers late, and a client's reboot switches that outlet on again meanwhile.
-// The power-off repeats the first outlet, which now hangs. The DC is then shut down cleanly. The new DC must not count
-// the outlet as off. The controls keep the DC, or let the repeated run succeed.
+// This test checks that a new DC does not assume that an outlet is off if the last attempt to switch the outlet
+// off has hung. A client requests a power-off, and the device for the target's first outlet answers late.
+// Meanwhile, a client requests a reboot, which switches that outlet on again. The power-off therefore tries to
+// switch the outlet off a second time, and this attempt hangs. The DC then shuts down cleanly. In the control
+// cases, either the DC does not change or the second attempt succeeds.
 func TestNewDCDoesNotTrustAnOutletWhoseRepetitionFailed(t *testing.T) {
 	const (
 		begin = `cluster nodes=4 boot-time=10s

@@ -5,9 +5,10 @@ package stack
 
 import "testing"
 
-// A migrate_to fails and leaves the machine on its source. With multiple-active=stop_unexpected, the cluster must not
-// assume that the machine runs on the target: it has to start it before the application that is ordered after it. The
-// control has the default policy.
+// This test checks that multiple-active=stop_unexpected does not prevent the restart of a VM after a failed
+// migration. The migrate_to action fails and leaves the VM on the source node. The cluster must not assume that
+// the VM runs on the target node. The cluster has to start the VM before it starts app, which is ordered after the
+// VM. The control case uses the default value of multiple-active.
 func TestFailedMigrationIsRestartedWithStopUnexpected(t *testing.T) {
 	const text = `cluster nodes=3
 resource name=vm kind=vm prefer=node2 migrate_to=5s pull=yes

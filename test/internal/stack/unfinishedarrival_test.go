@@ -5,8 +5,9 @@ package stack
 
 import "testing"
 
-// A pending or failed migrate_from names a migrate_to whose source has stopped the resource since. The target's own
-// history must then be enough to recover the resource.
+// This test checks that a resource is recovered after a migrate_from action that is pending or has failed. The
+// record of that action refers to a migrate_to action on the source node, but the source node has stopped the
+// resource in the meantime. The operation history of the target node alone must be enough to recover the resource.
 func TestResourceIsRecoveredAfterUnfinishedMigrateFrom(t *testing.T) {
 	const cluster = "cluster nodes=4\nresource name=vm kind=vm migrate_from=10s stop=5s\nmove resource=vm to=node1\n"
 	for visit, earlier := range map[string]string{

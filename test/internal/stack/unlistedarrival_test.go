@@ -8,8 +8,10 @@ import (
 	"testing"
 )
 
-// The holder of a connection is lost before it has listed an incoming migration in was_active. The VM arrives on the
-// remote node, so it must not start elsewhere until that node has been fenced or has stopped it.
+// This test checks that a remote node does not count as idle if a VM has migrated there but the CIB has no record
+// of the arrival. The cluster node that holds the remote connection loses power before it has added the incoming
+// VM to was_active, the list in the CIB of resources that might be active on a node. The VM still arrives on the
+// remote node. The VM must not start elsewhere until the remote node has been fenced or has stopped the VM.
 func TestRemoteTargetIsNotTakenForIdleIfItsLostHolderNeverListedTheMigration(t *testing.T) {
 	const (
 		resources = "remote\nresource name=web prefer=node2 kind=vm migrate_to=5s\nwrite\n"
@@ -21,7 +23,8 @@ func TestRemoteTargetIsNotTakenForIdleIfItsLostHolderNeverListedTheMigration(t *
 		disable   = "connection do=disable via=node2 after=100ms\n"
 	)
 	for _, c := range []struct{ name, control, faulty string }{
-		// In the first two controls, the order arrives before the holder has noticed the outage.
+		// In the control cases of the first two entries, the DC sends the migrate_to action before the node that
+		// holds the connection has noticed the network outage.
 		{"session is interrupted", slow + strings.Replace(outage, "after=6s", "after=1s", 1) + loss, slow + outage + loss},
 		{
 			"session is interrupted and connection is disabled",
@@ -33,7 +36,9 @@ func TestRemoteTargetIsNotTakenForIdleIfItsLostHolderNeverListedTheMigration(t *
 	}
 }
 
-// The only fault is that the holder loses power just as the migration is ordered. In the control, it does so a second later.
+// This test checks that a remote node does not count as idle when a VM is just beginning to migrate there. The
+// only fault is that the cluster node that holds the connection loses power just as the DC sends the migrate_to
+// action. In the control case, that node loses power one second later.
 func TestRemoteTargetIsNotTakenForIdleIfItsHolderDiesAsTheMigrationIsOrdered(t *testing.T) {
 	text := func(delay string) variant {
 		return variant{text: `cluster nodes=4
@@ -55,10 +60,11 @@ connection do=disable after=100ms`}
 	}
 }
 
-// The source of a migration to a remote node is fenced. A probe then shows that the VM has not arrived, and it
-// starts on another node. Much later, the holder of the connection loses power, and the connection is not started
-// elsewhere. The remote node is healthy and idle, so it must not be fenced. In the controls, the migration completes
-// before the source is fenced.
+// This test checks that an old, interrupted migration does not cause the fencing of its remote target. While a VM
+// is migrating to a remote node, the source node is fenced. A probe shows that the VM has not arrived on the
+// remote node, and the VM starts on another node. Much later, the cluster node that holds the connection loses
+// power, and no other node starts the connection. The remote node is healthy and runs no resources, so it must not
+// be fenced. In the control cases, the migration completes before the source node is fenced.
 func TestIdleRemoteNodeIsNotFencedLongAfterProbeFoundNoArrival(t *testing.T) {
 	const (
 		start = `cluster nodes=4

@@ -9,7 +9,8 @@ import (
 	"time"
 )
 
-// An outageCase is a scenario, and a line that its trace must contain soon after a certain step.
+// An outageCase is a test case that runs a scenario, and checks that a certain text appears in the trace soon
+// after a certain step.
 type outageCase struct {
 	scenario string        // the word TRIGGER stands for the trigger or the control
 	trigger  string        // the text that exposes the fault
@@ -51,7 +52,9 @@ func (c outageCase) run(t *testing.T) {
 	}
 }
 
-// Node3 stops web but cannot record the stop, and the DC then changes. Node3 must not block the start of web.
+// This test checks that an unrecorded stop does not block a recovery under a new DC. Node3 stops the resource web,
+// but cannot record the stop because its CIB daemon is down. The DC then changes. The new DC must still start web
+// on another node within 40 s.
 func TestUnrecordedStopDoesNotBlockANewDC(t *testing.T) {
 	outageCase{
 		scenario: `cluster nodes=3
@@ -66,7 +69,9 @@ func TestUnrecordedStopDoesNotBlockANewDC(t *testing.T) {
 	}.run(t)
 }
 
-// Node2 stops web but cannot record the stop. It must withdraw even if its other resource is unmanaged.
+// This test checks that a node withdraws from the cluster if the DC is waiting for a result that the node cannot
+// record. Node2 stops the resource web, but its CIB daemon is down. Node2 must withdraw so that web can start
+// elsewhere, even if node2 also runs an unmanaged resource.
 func TestNodeWithAnUnmanagedResourceWithdrawsIfTheDCAwaitsItsStop(t *testing.T) {
 	outageCase{
 		scenario: `cluster nodes=3
@@ -80,7 +85,8 @@ func TestNodeWithAnUnmanagedResourceWithdrawsIfTheDCAwaitsItsStop(t *testing.T) 
 	}.run(t)
 }
 
-// limits.md tells the administrator to stop the stack of an idle node whose CIB daemon has failed.
+// This test checks that the cluster stack of a node without resources can be stopped after the node's CIB daemon
+// has failed. limits.md tells the administrator to stop the stack in this situation.
 func TestStackOfAnIdleNodeStopsWithoutCIBDaemon(t *testing.T) {
 	outageCase{
 		scenario: `cluster nodes=3
@@ -94,7 +100,9 @@ func TestStackOfAnIdleNodeStopsWithoutCIBDaemon(t *testing.T) {
 	}.run(t)
 }
 
-// limits.md gives the same advice for a failed executor. The idle node must then leave cleanly, so that it is not fenced.
+// This test checks that a node without resources leaves the cluster cleanly if its stack is stopped after its
+// executor has failed. The clean exit keeps the node from being fenced. limits.md tells the administrator to stop
+// the stack in this situation.
 func TestIdleNodeLeavesCleanlyWithoutExecutor(t *testing.T) {
 	outageCase{
 		scenario: `cluster nodes=3
@@ -108,7 +116,9 @@ func TestIdleNodeLeavesCleanlyWithoutExecutor(t *testing.T) {
 	}.run(t)
 }
 
-// While a resource is unmanaged, even an idle node must be reset when it is cut off, because the other nodes count it as fenced.
+// This test checks that the watchdog resets an isolated node that runs no resources, even if the node's CIB daemon
+// is down. The reset is required while any resource is unmanaged, because the other nodes assume that the isolated
+// node has been fenced.
 func TestIsolatedIdleNodeWithoutCIBDaemonIsReset(t *testing.T) {
 	outageCase{
 		scenario: `cluster nodes=3 fencing=watchdog
@@ -123,7 +133,9 @@ func TestIsolatedIdleNodeWithoutCIBDaemonIsReset(t *testing.T) {
 	}.run(t)
 }
 
-// Without fencing, node3 stops web on its own. It must then leave, or the other nodes would never start web.
+// This test checks that a node leaves the cluster after it has stopped its resources on its own. Fencing is
+// disabled, so node3 stops the resource web by itself when its CIB daemon stays down. Node3 must then leave,
+// because otherwise the other nodes would never start web.
 func TestNodeLeavesAfterStoppingItsResourcesOnItsOwn(t *testing.T) {
 	outageCase{
 		scenario: `cluster nodes=3 fencing=none

@@ -16,9 +16,10 @@ partition node=far for=400s on=migrate_to after=1s
 	holderDies = "power-off node=host:far for=60s after=100ms\n"
 )
 
-// A remote node becomes unreachable while a machine migrates to it, and the holder of its connection is lost too. The
-// machine arrives, so it must not start elsewhere until the remote node has been fenced. In the controls, the holder
-// stays up.
+// This test checks that a VM is not recovered before its unreachable migration target has been fenced. A remote
+// node becomes unreachable while the VM is migrating there, and the cluster node that holds the connection loses
+// power too. The VM arrives on the remote node, so the VM must not start elsewhere until the remote node has been
+// fenced. In the control cases, the node that holds the connection stays up.
 func TestUnreachableMigrationTargetIsFencedAfterItsHolderIsLost(t *testing.T) {
 	const slowDevice = "device kind=switch time=2s delay=30s\n"
 	for name, text := range map[string]string{
@@ -32,8 +33,9 @@ func TestUnreachableMigrationTargetIsFencedAfterItsHolderIsLost(t *testing.T) {
 	}
 }
 
-// The migration target becomes unreachable, and its holder is lost. The cluster must fence the target instead of
-// retrying a refused start indefinitely.
+// This test checks that the cluster fences an unreachable migration target instead of retrying a refused start
+// forever. The target is a remote node. It becomes unreachable during the migration, and the cluster node that
+// holds its connection loses power.
 func TestStartIsNotRefusedForeverAfterMigrationTargetAndHolderAreLost(t *testing.T) {
 	v := variant{text: "cluster nodes=3\nremote reconnect=10s\n" + cutOffTarget + holderDies}
 	keepsGuarantees(t, v.without(holderDies), v, func(trace string) string {
@@ -44,9 +46,11 @@ func TestStartIsNotRefusedForeverAfterMigrationTargetAndHolderAreLost(t *testing
 	})
 }
 
-// A migration to a remote node is abandoned, and the machine is stopped there. Much later, the holder of the connection
-// loses power, and the connection is not started elsewhere. The remote node is healthy and idle, so it must not be
-// fenced. In the controls, the migration completes before the machine moves on.
+// This test checks that an old, abandoned migration does not cause the fencing of its remote target. The migration
+// of a VM to a remote node is abandoned, and the cluster stops the VM on the remote node. Much later, the cluster
+// node that holds the connection loses power, and no other node starts the connection. The remote node is healthy
+// and runs no resources, so it must not be fenced. In the control cases, the migration completes before the VM is
+// moved again.
 func TestIdleRemoteNodeIsNotFencedLongAfterAbandonedMigration(t *testing.T) {
 	const (
 		start = `cluster nodes=3

@@ -10,15 +10,18 @@ import (
 	"time"
 )
 
-// An unseenStart is a cold start after a power failure in maintenance mode. The last node boots outside the cluster and
-// runs the service, so its watchdog must not count as a fencing. The simulation fails if the service runs twice.
+// An unseenStart simulates a cold start after all nodes have lost power in maintenance mode. The highest-numbered
+// node boots without joining the cluster, and an administrator starts the service there by hand. The other nodes
+// must therefore not assume that the watchdog has fenced that node. The simulation fails if the service runs
+// twice.
 type unseenStart struct {
 	*world
 	t     *testing.T
 	trace bytes.Buffer
 }
 
-// newUnseenStart returns a cluster with the given settings, whose nodes have all lost power.
+// newUnseenStart creates a cluster with the given settings, runs it in maintenance mode, and then cuts the power
+// of all nodes.
 func newUnseenStart(t *testing.T, settings string) *unseenStart {
 	t.Helper()
 	s, err := Parse("cluster fencing=watchdog " + settings + "\nresource name=web\nmaintenance")
@@ -53,7 +56,9 @@ func (u *unseenStart) bootWithout(name string, delay time.Duration, late ...daem
 	m.restorePower()
 }
 
-// bootLastNode boots the last node and starts the service there by hand. If the node starts its stack, it is cut off.
+// bootLastNode boots the highest-numbered node and starts the service there by hand. If withStack is true, the
+// node starts its cluster stack but is cut off from the other nodes. Otherwise, the node starts no cluster
+// daemons.
 func (u *unseenStart) bootLastNode(withStack bool) {
 	last := u.nodes[len(u.nodes)-1]
 	if withStack {
@@ -73,8 +78,11 @@ func (u *unseenStart) endMaintenanceOnNode1() {
 	u.configure(Line{}.withArg("via", "node1"), x.String(), "")
 }
 
-// Node1 starts its whole stack and node2 only corosync, which gives them quorum. After the maintenance, the fencing of
-// node4 waits only for the CIB to be current. It must not succeed before node4's record is retracted.
+// This test checks that watchdog fencing of a node that has not been seen since a cold start does not succeed when
+// the CIB becomes current. Node1 starts its whole cluster stack, and node2 starts only its messaging daemon, which
+// gives the two nodes quorum. After maintenance mode has ended, the fencing of node4 waits only for a current CIB.
+// The cluster must first retract node4's watchdog record (the CIB entry that allows relying on node4's watchdog),
+// and the fencing must not succeed before that retraction.
 func TestWatchdogDoesNotFenceAnUnseenNodeWhenTheCIBBecomesCurrent(t *testing.T) {
 	for name, cibDelay := range map[string]time.Duration{"control": 40 * time.Second, "after the maintenance": 2 * time.Minute} {
 		for timing := range 2 {
@@ -92,8 +100,10 @@ func TestWatchdogDoesNotFenceAnUnseenNodeWhenTheCIBBecomesCurrent(t *testing.T) 
 	}
 }
 
-// The maintenance is ended on node1 while it is alone, and node1 is then restarted. Node2 starts meanwhile, still in
-// maintenance mode. It must remember that it has not seen node3, although the CIB of node1 replaces its own.
+// This test checks that a node still remembers an unseen peer after adopting a CIB in which maintenance mode has
+// ended. An administrator ends maintenance mode on node1 while node1 is alone, and then restarts node1. Node2
+// starts during that restart, with a CIB that is still in maintenance mode. Node1's CIB later replaces node2's
+// CIB, but node2 must remember that it has not seen node3 since the cold start.
 func TestUnseenNodeIsRememberedIfTheWinningCIBHasEndedTheMaintenance(t *testing.T) {
 	for name, restarts := range map[string]bool{"control": false, "node1 is restarted": true} {
 		for state, withStack := range map[string]bool{"has no stack": false, "is cut off": true} {

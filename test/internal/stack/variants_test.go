@@ -46,10 +46,10 @@ func (v variant) without(part string) variant {
 	return v
 }
 
-// keepsGuarantees checks that two scenarios keep the guarantees: one that provokes a bug, and a
-// similar baseline that does not. Each runs with several seeds for its random delays, because timing
-// decides whether an agent does its work before it fails. The optional callback examines the trace of
-// each run.
+// keepsGuarantees checks that two scenarios keep the guarantees. The scenario "faulty" is designed to provoke a
+// bug, and "control" is a similar scenario that lacks the trigger for the bug. Each scenario runs with several
+// seeds for its random delays, because the timing decides whether a failing agent does its work before it fails.
+// If check is not nil, it examines the trace of each run.
 func keepsGuarantees(t *testing.T, control, faulty variant, check func(trace string) string) {
 	t.Helper()
 	for i, v := range []variant{control, faulty} {
@@ -89,9 +89,10 @@ write on=start after=3s`
 	keepsGuarantees(t, variant{text: text}, variant{text: text, meta: [][3]string{{"db-clone-meta", "clone-min", "2"}}}, nil)
 }
 
-// A remote connection fails on node1 and is recovered on another node. That node then loses power, so
-// the connection returns to node1, where it takes a few seconds to start. The old failure on node1
-// must not get the remote node fenced again.
+// This test checks that an old failure of a remote connection does not cause a second fencing of the remote node.
+// The connection fails on node1 and is recovered on another cluster node. That other node then loses power, so the
+// connection returns to node1, where it takes a few seconds to start. The remote node must not be fenced during
+// that start.
 func TestOldConnectionFailureDoesNotFenceRemoteNodeAgain(t *testing.T) {
 	v := variant{text: `cluster nodes=3 boot-time=5s
 remote

@@ -8,8 +8,9 @@ import (
 	"testing"
 )
 
-// reportReset returns the first line of a trace that shows a machine going down, or "". Tests use it to detect
-// needless resets, because the general checkers allow the reset of any node that has had a daemon outage.
+// reportReset returns the first line of a trace in which a machine goes down, or "" if there is none. Tests use
+// reportReset to detect needless resets, because the general checkers allow the reset of any node that has had a
+// daemon outage.
 func reportReset(trace string) string {
 	for line := range strings.Lines(trace) {
 		if strings.Contains(line, "goes down") {
@@ -32,8 +33,9 @@ move resource=web to=node3 after=25s`}
 	keepsGuarantees(t, v.replacing("60s", "30s"), v, reportReset)
 }
 
-// The DC must be able to shut down in maintenance mode while a daemon on node2 is down. The outage keeps node2 from
-// recording that its monitor was canceled, and the DC must not wait forever for that record.
+// This test checks that the DC can shut down in maintenance mode while a daemon on node2 is down. Without that
+// daemon, node2 cannot record that its recurring monitor was canceled. The DC must not wait forever for that
+// record.
 func TestDCShutsDownWhilePeerLacksADaemon(t *testing.T) {
 	const (
 		setup       = "cluster fencing=watchdog\nresource name=web prefer=node2\nresource name=db prefer=node1\n"
@@ -58,8 +60,9 @@ func TestDCShutsDownWhilePeerLacksADaemon(t *testing.T) {
 	})
 }
 
-// A node stops a service while its CIB daemon is down, and then leaves the cluster. The CIB still shows the service
-// on that node, but the cluster must recover the service anyway.
+// This test checks that a service is recovered if its node leaves without recording the service's stop. Node2
+// stops the service while node2's CIB daemon is down, and then leaves the cluster. The CIB still shows the service
+// on node2, but the cluster must recover the service anyway.
 func TestServiceRecoversIfNodeLeavesWithoutRecordingStop(t *testing.T) {
 	for name, steps := range map[string]string{
 		"standby":  "kill node=node2 daemon=cibd for=5m\nstandby node=node2 after=2s",
@@ -80,8 +83,10 @@ kill node=node3 daemon=cibd for=5m`}
 	keepsGuarantees(t, v.without(" kind=vm"), v, reportReset)
 }
 
-// The executor is down when the node withdraws because of its CIB daemon, but returns before its own outage has lasted
-// 18 s. The test examines the trace, because the general checkers allow a second start if fencing is disabled.
+// This test checks that a node that withdraws from the cluster waits for its executor, so that the node can stop
+// its resources first. Node2 withdraws because its CIB daemon has been down for 18 s. The executor on node2 is
+// also down at that time, but has failed later, and returns before its own outage reaches the limit of 18 s. The
+// test examines the trace, because the general checkers allow a second copy of a resource if fencing is disabled.
 func TestWithdrawalWaitsForExecutorThatFailedLater(t *testing.T) {
 	v := variant{text: `cluster fencing=none
 resource name=web prefer=node2

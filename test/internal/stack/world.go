@@ -14,14 +14,14 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// These are the limits of a run. Exceeding one is reported as a failure to recover (G4).
+// These constants limit the length of a run. A run that exceeds a limit is reported as a failure to recover (G4).
 const (
 	maxTransitions = 1000
 	maxEvents      = 2_000_000
 	maxSettleTime  = time.Hour // how long a run may continue after the last fault
 )
 
-// A Failure is a broken guarantee.
+// A Failure describes the violation of a guarantee.
 type Failure struct {
 	// Checker is "G1" to "G5", or "panic" if the product or the model panicked.
 	Checker string
@@ -31,7 +31,7 @@ type Failure struct {
 	Detail string
 	// At is the virtual time since the start of the run.
 	At time.Duration
-	// Limit describes the known limit of the guarantees that explains the failure. It is "" if there is none.
+	// Limit describes the known limitation that explains the failure. It is "" if no known limitation applies.
 	Limit string
 }
 
@@ -156,12 +156,12 @@ func (w *world) tick() {
 	w.after(tickInterval, w.tick)
 }
 
-// isQuietFor reports whether the cluster has done nothing for a time, and no ring is forming.
+// isQuietFor reports whether the cluster has been inactive for the given duration and no new ring is forming.
 func (w *world) isQuietFor(d time.Duration) bool {
 	return w.now > max(w.activeAt, w.busyUntil)+d && len(w.network.forming) == 0
 }
 
-// afterFault schedules the end of a fault. The run continues at least until then.
+// afterFault schedules the end of a fault. The simulation keeps running at least until the fault has ended.
 func (w *world) afterFault(d time.Duration, end func()) {
 	w.faultsUntil = max(w.faultsUntil, w.now+d)
 	w.after(d, func() {

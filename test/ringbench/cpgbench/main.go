@@ -6,10 +6,9 @@
 //
 //	cpgbench send|recv|lat SIZE SECONDS MEMBERS [GROUP]
 //
-// In send mode it multicasts messages of SIZE bytes as fast as the ring accepts them.
-// In recv mode it only receives. In lat mode it sends one message, waits for its
-// delivery, and repeats. A run ends when every sender's last message has been
-// delivered.
+// In "send" mode, the program multicasts messages of SIZE bytes as fast as the ring accepts them. In "recv" mode,
+// it only receives. In "lat" mode, it sends one message, waits for the delivery of that message, and repeats. A
+// run ends when the last message of every sender has been delivered.
 //
 // Cpgbench prints one line of JSON. The line holds the local delivery rate in messages and in
 // megabytes (10⁶ bytes) per second, and the latency from send to delivery in µs. The latency covers
@@ -144,9 +143,9 @@ func (b *bench) run(ctx context.Context, d time.Duration) (*result, error) {
 		}
 		switch ev := ev.(type) {
 		case *messaging.ConfigChange:
-			// Send the hello message again whenever a member joins. The participants of a run find
-			// each other through these messages. They cannot use the member list, because it may
-			// still include processes from the previous run.
+			// Send the hello message again whenever a member joins. The participants of a run find each other
+			// through the hello messages. The participants cannot use the group's member list, because the list
+			// might still include processes from the previous run.
 			if len(ev.Joined) > 0 && started != nil {
 				if err := b.multicast(ctx, headSize, hello, sender); err != nil {
 					return nil, err
@@ -240,7 +239,7 @@ func (b *bench) result() *result {
 	}
 }
 
-// now reads the host's monotonic clock, which nodes in containers share.
+// now reads the host's monotonic clock. Nodes that run in containers on the same host share this clock.
 func now() time.Duration {
 	var ts unix.Timespec
 	_ = unix.ClockGettime(unix.CLOCK_MONOTONIC, &ts) // cannot fail
