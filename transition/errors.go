@@ -5,7 +5,7 @@ package transition
 
 import "errors"
 
-// Errors of the transition engine.
+// The transition engine returns these errors.
 var (
 	// ErrClosed is returned if the engine or the [Run] has been closed, or if the daemon
 	// has gone away. The caller must still handle the results of actions that were started

@@ -31,8 +31,8 @@ type Options struct {
 	Running []Running
 }
 
-// A Running is an action that an earlier transition started and that is still in progress.
-// The engine does not start it again, and the caller confirms its result as usual.
+// A Running describes an action that an earlier transition started and that is still in progress. The engine does
+// not start the action again, and the caller confirms the action's result as usual.
 type Running struct {
 	ActionID int
 	// The For field says how long the action has already been running. The engine deducts that time
@@ -74,7 +74,7 @@ type Done struct {
 	// for the abort, if there was one.
 	Follow Completion
 	Why    string
-	// The number of synapses in each state. Fired includes those that have completed.
+	// These fields count the synapses in each state. Fired includes the synapses that have completed.
 	Completed, Pending, Fired, Skipped, Incomplete int
 }
 
@@ -97,7 +97,7 @@ type Confirm struct {
 // precedence.
 type Completion int
 
-// The completion actions. They correspond to Pacemaker's pcmk__graph_next.
+// These constants are the values of [Completion]. They correspond to Pacemaker's pcmk__graph_next.
 const (
 	FollowDone Completion = iota
 	FollowWait

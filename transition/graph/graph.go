@@ -8,7 +8,7 @@ import "strconv"
 // Kind is the type of an action. It is also the action's XML element name.
 type Kind string
 
-// The types of action.
+// These constants are the types of action.
 const (
 	RscOp       Kind = "rsc_op"       // an agent operation on a node
 	CrmEvent    Kind = "crm_event"    // a controller action, such as fencing or clearing a failure

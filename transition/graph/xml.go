@@ -16,7 +16,7 @@ import (
 // ErrBadGraph is returned for input that is not a valid transition graph.
 var ErrBadGraph = errors.New("graph: not a transition graph")
 
-// Limits on the graphs that Parse accepts.
+// These constants limit the graphs that Parse accepts.
 const (
 	MaxSize    = 256 << 20 // bytes
 	MaxActions = 1 << 20   // total number of XML elements

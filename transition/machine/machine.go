@@ -41,8 +41,8 @@ type synapse struct {
 	waiting int // number of inputs that have not completed
 	open    int // number of its own actions that have not completed
 	state   synState
-	// afterFailure is set if one of the synapse's inputs has failed. It is also set if the failure
-	// happened further upstream and was passed on by synapses with infinite priority.
+	// afterFailure is set if one of the synapse's inputs has failed. The flag is also set if an earlier action
+	// failed and synapses with infinite priority passed that failure on to this synapse.
 	afterFailure bool
 }
 
@@ -301,9 +301,9 @@ func (m *Machine) finish(a *action, failed bool) {
 	m.notifyDependents(a)
 }
 
-// notifyDependents updates the synapses that wait for a finished action. If the action failed, only
-// synapses with infinite priority may proceed. They pass the failure on to their own dependents, so
-// that a clone's "running" action cannot signal a start that did not happen.
+// notifyDependents updates the synapses that wait for a finished action. If the action failed, only synapses with
+// infinite priority may proceed. Those synapses pass the failure on to their own dependents. Otherwise, a clone's
+// "running" pseudo action could signal that the clone has started although the start failed.
 func (m *Machine) notifyDependents(a *action) {
 	failed := a.failed || a.syn.afterFailure
 	for _, dep := range m.dependents[a.src.ID] {
@@ -347,8 +347,9 @@ func (m *Machine) fireReady(now time.Duration, out *Output) bool {
 	return again
 }
 
-// isBatchFull reports whether batch-limit is reached. An attempt to connect a remote node does not count, because it only
-// waits for that node. The attempts to reach a dead node follow each other without end, and would starve other actions.
+// isBatchFull reports whether the number of actions in flight has reached batch-limit. An attempt to connect to a
+// remote node does not count toward the limit, because the attempt only waits for that node. If the remote node is
+// dead, such attempts repeat endlessly, and counting them would starve other actions.
 func (m *Machine) isBatchFull() bool {
 	return m.opts.BatchLimit > 0 && m.pending-m.load.connecting >= m.opts.BatchLimit
 }

@@ -150,9 +150,9 @@ func drawGraph(t *rapid.T) *graph.Graph {
 	return g
 }
 
-// Each action must fire at most once, only after its inputs have completed, and only
-// within the concurrency limits. Every transition must end, and a transition without
-// failures or aborts must execute all actions.
+// This test checks the machine on random graphs. Each action must fire at most once, only after its inputs have
+// completed, and only within the concurrency limits. Every transition must end, and a transition without failures
+// or aborts must execute all actions.
 func TestRandomTransitionsRespectOrderAndLimits(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		g := drawGraph(t)

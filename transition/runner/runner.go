@@ -16,8 +16,8 @@ import (
 	"github.com/quorate/quorate/transition/machine"
 )
 
-// maxCalls is the number of confirmations and aborts that can be queued for a run's goroutine.
-// Further callers block.
+// maxCalls is the number of confirmations and aborts that can be queued for a run's goroutine. When the queue is
+// full, callers block.
 const maxCalls = 64
 
 // An Observer receives the results of transitions and actions, for metrics. Its methods
@@ -114,8 +114,8 @@ type run struct {
 	began    time.Duration
 	fired    map[int]time.Duration // when each action was fired; owned by the loop goroutine
 
-	// wake is signaled when steps are queued for [transition.Run.Next]. The size of the
-	// graph bounds that queue, because each action fires once and times out at most once.
+	// wake is signaled when steps are queued for [transition.Run.Next]. The length of that queue is limited by the
+	// size of the graph, because each action fires once and times out at most once.
 	wake  chan struct{}
 	mu    sync.Mutex
 	steps []transition.Step // guarded by mu

@@ -90,9 +90,8 @@ func send(st stream, step transition.Step) (done bool, err error) {
 	return done, st.Send(resp)
 }
 
-// forwardRequests forwards the caller's confirmations and abort requests to the engine. If the
-// caller disconnects, it aborts the transition, because nobody would execute further
-// actions.
+// forwardRequests forwards the caller's confirmations and abort requests to the engine. If the caller disconnects,
+// forwardRequests aborts the transition, because nobody would execute further actions.
 func forwardRequests(ctx context.Context, cancel context.CancelFunc, st stream, run transition.Run) {
 	defer cancel()
 	for {

@@ -1,7 +1,7 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package throttle computes how many actions a node may run at once from its CPU load.
+// Package throttle uses a node's CPU load to compute how many actions the node may run at once.
 //
 // Deprecated: Quorate does not throttle by load and does not use this package, which remains only
 // for compatibility. Use transition.Options.NodeLimit or NodeLimits to limit the actions on a node.
