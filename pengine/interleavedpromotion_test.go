@@ -13,7 +13,7 @@ import (
 // This test checks that an ordering between two promotions never stops the dependent clone. The promotion of clone
 // "b" is ordered after the promotion of clone "a". The test then changes the configuration so that "a" cannot be
 // promoted. Clone "b" must be demoted, but must keep running.
-func TestInterleavedPromotionOrderOnlyDemotes(t *testing.T) {
+func TestPromotionOrderingDoesNotStopDependentClone(t *testing.T) {
 	for _, interleave := range []string{"false", "true"} {
 		for _, edit := range []string{"promoted-max=0", "promotable=false"} {
 			t.Run("interleave="+interleave+"/"+edit, func(t *testing.T) {
@@ -34,7 +34,7 @@ func TestInterleavedPromotionOrderOnlyDemotes(t *testing.T) {
 
 // This test checks that an ordering between two interleaved promotable clones still holds when the administrator
 // sets promotable=false on one or both of the clones.
-func TestInterleavedOrderHoldsWithoutPromotion(t *testing.T) {
+func TestInterleavedOrderingHoldsAfterPromotionIsDisabled(t *testing.T) {
 	for _, a := range []string{"primitive", "group"} {
 		for _, b := range []string{"primitive", "group"} {
 			for _, actions := range []string{"promote-start", "promote-promote", "start-promote"} {

@@ -21,7 +21,7 @@ import (
 // random order. Every loop over a map in the packages sched and status must therefore
 // explain why the order does not matter, in a comment on the same line that starts with
 // "any order:".
-func TestEveryMapLoopHasAnOrderingComment(t *testing.T) {
+func TestMapLoopsExplainWhyOrderIsIrrelevant(t *testing.T) {
 	list, err := exec.Command("go", "list", "-export", "-deps", "-f", "{{.ImportPath}}={{.Export}}", "./status", "./sched").Output()
 	if err != nil {
 		t.Fatal(err)

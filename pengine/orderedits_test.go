@@ -45,7 +45,7 @@ func resourceEdits(kind resourceKind, id string) map[string]func(e *etree.Elemen
 
 // This test checks that an ordering constraint holds when the administrator changes the definition of one of its
 // two resources while both are running.
-func TestOrderHoldsWhileAResourceIsEdited(t *testing.T) {
+func TestOrderingHoldsWhenResourceDefinitionChanges(t *testing.T) {
 	interleaved := resourceKind{"interleaved", pairClone("b", pairPrimitive("b1"), "interleave", "true"), "start", "b1"}
 	for _, a := range resourceKinds("a") {
 		for _, b := range append(resourceKinds("b"), interleaved) {

@@ -53,7 +53,7 @@ func (p *orderedPair) migrateAsEarlyAsPossible(operations ...string) *walk {
 // This test checks that a live migration waits for every action that is ordered before the resource's stop or
 // start. A migration deactivates the resource on one node and activates it on another, so it counts as both a stop
 // and a start.
-func TestMigrationWaitsForEveryActionThatIsOrderedBeforeIt(t *testing.T) {
+func TestMigrationObeysStartAndStopOrderings(t *testing.T) {
 	for _, a := range resourceKinds("a") {
 		ending := map[string]string{"start": "stop", "promote": "demote"}[a.action]
 		for _, b := range resourceKinds("b") {
@@ -87,7 +87,7 @@ func TestMigrationWaitsForEveryActionThatIsOrderedBeforeIt(t *testing.T) {
 // stop or demotion of resource "b" is ordered after the start of resource "a", and "a" is disabled. If "b" has to
 // move or restart, the blocked action must not run, and "b" must not bypass the ordering by migrating. If "b" has
 // no reason to change, it must be left alone.
-func TestAsymmetricalOrderAfterADisabledResourceBlocksOnlyItsAction(t *testing.T) {
+func TestAsymmetricalOrderingWithDisabledPrerequisite(t *testing.T) {
 	for _, b := range resourceKinds("b") {
 		for _, then := range []string{"start", "stop", "demote"} {
 			if then == "demote" && b.action != "promote" {
@@ -122,7 +122,7 @@ func TestAsymmetricalOrderAfterADisabledResourceBlocksOnlyItsAction(t *testing.T
 // This test checks that no second instance is promoted while an ordering blocks the demotion of the promoted
 // instance. The demotion or stop of clone "b" is ordered after the start of resource "a". The test disables "a"
 // and bans "b" from node1, where "b" is promoted.
-func TestNoInstanceIsPromotedWhileAnOrderBlocksTheDemotion(t *testing.T) {
+func TestBlockedDemotionPreventsSecondPromotion(t *testing.T) {
 	for kind, instance := range map[string]string{"primitive": pairPrimitive("b1"), "group": pairGroup("bg", "b")} {
 		for _, option := range []string{"promotable", "notify", "ordered", "interleave"} {
 			for _, blocked := range [][]string{{"demote"}, {"stop"}, {"demote", "stop"}} {
@@ -149,7 +149,7 @@ func TestNoInstanceIsPromotedWhileAnOrderBlocksTheDemotion(t *testing.T) {
 
 // This test checks that no second instance is promoted after a failed demotion, as long as an ordering blocks the
 // stop of the failed instance. An instance whose demotion has failed counts as promoted until it has stopped.
-func TestNoInstanceIsPromotedWhileAnOrderBlocksTheStopAfterAFailedDemotion(t *testing.T) {
+func TestBlockedStopAfterFailedDemotionPreventsPromotion(t *testing.T) {
 	for kind, instance := range map[string]string{"primitive": pairPrimitive("b1"), "group": pairGroup("bg", "b")} {
 		t.Run(kind, func(t *testing.T) {
 			p := newOrderedPair(t, pairPrimitive("a")+pairClone("b", instance, "promotable", "true"), "start", "start", "")
@@ -167,7 +167,7 @@ func TestNoInstanceIsPromotedWhileAnOrderBlocksTheStopAfterAFailedDemotion(t *te
 	}
 }
 
-func TestMembersOfAClonedGroupRestartInsteadOfMigrating(t *testing.T) {
+func TestClonedGroupRestartsInsteadOfMigrating(t *testing.T) {
 	b := pairClone("b", pairGroup("bg", "b", "allow-migrate", "true"), "clone-max", "1")
 	p := newOrderedPair(t, pairPrimitive("a")+b, "start", "start", "")
 	p.settle()

@@ -145,7 +145,7 @@ func TestGroupOrCloneMigrationWaitsForPrerequisite(t *testing.T) {
 	}
 }
 
-func TestPromotedInstanceIsDemotedBeforeItsPrerequisiteStops(t *testing.T) {
+func TestInstanceIsDemotedBeforePrerequisiteStops(t *testing.T) {
 	for name, a := range map[string]string{"primitive": pairPrimitive("a"), "clone": pairClone("a", pairPrimitive("a1"))} {
 		t.Run(name, func(t *testing.T) {
 			p := newOrderedPair(t, a+pairClone("b", pairPrimitive("b1"), "promotable", "true"), "start", "promote", "")
@@ -156,7 +156,7 @@ func TestPromotedInstanceIsDemotedBeforeItsPrerequisiteStops(t *testing.T) {
 	}
 }
 
-func TestDependentStopsWhileTheOnlyInstanceMoves(t *testing.T) {
+func TestDependentStopsWhileSoleCloneInstanceMoves(t *testing.T) {
 	for action, meta := range map[string][]string{"promote": {"promotable", "true"}, "start": {"clone-max", "1"}} {
 		t.Run(action, func(t *testing.T) {
 			p := newOrderedPair(t, pairClone("a", pairPrimitive("a1"), meta...)+pairPrimitive("b"), action, "start", "")
@@ -171,7 +171,7 @@ func TestDependentStopsWhileTheOnlyInstanceMoves(t *testing.T) {
 // has only one started or promoted instance, and is ordered after resource "c". Resource "b" is ordered after "a"
 // and runs on another node. When "c" fails, "a" restarts, and "b" must stay stopped during that restart. The test
 // lists the three resources in the configuration in every possible order.
-func TestDependentStopsWhileOnlyCloneInstanceRestarts(t *testing.T) {
+func TestDependentStopsWhileSoleCloneInstanceRestarts(t *testing.T) {
 	for action, meta := range map[string][]string{"promote": {"promotable", "true"}, "start": {"clone-max", "1"}} {
 		for _, sequence := range []string{"abc", "acb", "bac", "bca", "cab", "cba"} {
 			for _, then := range []string{"start", action} {
@@ -200,7 +200,7 @@ func TestUnorderedGroupRestartsOnlyTheFailedMember(t *testing.T) {
 	}
 }
 
-func TestDependentIsDemotedBeforeMemberOfPromotedGroup(t *testing.T) {
+func TestDependentIsDemotedWhenPromotedGroupMemberFails(t *testing.T) {
 	p := newOrderedPair(t, pairClone("a", pairGroup("ag", "a"), "promotable", "true")+
 		pairClone("b", pairPrimitive("b1"), "promotable", "true"), "promote", "promote", "")
 	p.settle()
@@ -217,7 +217,7 @@ func TestOptionalOrderingDoesNotHideMandatoryOrdering(t *testing.T) {
 	p.settle()
 }
 
-func TestGroupBlockedByCloneMinLeavesNoStuckActions(t *testing.T) {
+func TestClusterSettlesWhenCloneMinBlocksGroup(t *testing.T) {
 	p := newOrderedPair(t, pairClone("a", pairPrimitive("a1"), "clone-min", "2")+pairGroup("b", "b"), "start", "start", "")
 	p.settle()
 	p.disableFirst()

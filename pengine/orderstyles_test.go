@@ -35,7 +35,7 @@ func minimumOrders(a, b resourceKind) map[string]string {
 	return orders
 }
 
-func TestOrderingIsEnforcedWhenAnyPrerequisiteSuffices(t *testing.T) {
+func TestOrderingHoldsWithRequireAllFalse(t *testing.T) {
 	off := pairClone("off", pairPrimitive("off1"), "promotable", "true", "target-role", "Stopped")
 	for _, a := range resourceKinds("a") {
 		for _, b := range resourceKinds("b") {
@@ -114,7 +114,7 @@ func TestAsymmetricalOrderingBlocksInterleavedClone(t *testing.T) {
 	}
 }
 
-func TestMembersOfPromotedGroupKeepTheirOrder(t *testing.T) {
+func TestPromotedGroupKeepsMemberOrdering(t *testing.T) {
 	const group = "clone c meta.promotable=true\n  group g\n    primitive p op.monitor=9s,role=Promoted,on-fail=demote\n" +
 		"    primitive q op.monitor=9s,role=Promoted\nlocation l c n2 -INFINITY\nran n1 p promote\nran n1 q promote\n"
 	for name, c := range map[string]struct{ cluster, want string }{

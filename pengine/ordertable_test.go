@@ -115,7 +115,7 @@ func TestOrderHoldsBetweenAllKindsOfResources(t *testing.T) {
 
 // An ordering constraint must not turn a live migration into a restart if the prerequisite resource stays available
 // throughout.
-func TestMigrationIsKeptIfThePrerequisiteStaysAvailable(t *testing.T) {
+func TestDependentMigratesIfPrerequisiteStaysAvailable(t *testing.T) {
 	for _, a := range resourceKinds("a") {
 		for _, b := range resourceKinds("b") {
 			if a.name != "vm" && a.name != "clone" || !strings.HasPrefix(b.name, "vm") {

@@ -89,7 +89,7 @@ func TestRunHandlesInputOutputAndExitCode(t *testing.T) {
 	}
 }
 
-func TestProgramMayIgnoreItsInput(t *testing.T) {
+func TestRunSucceedsIfProgramIgnoresStdin(t *testing.T) {
 	c := sh("exit 3")
 	c.Stdin = bytes.Repeat([]byte("x"), 4<<20)
 	if o := (Runner{}).Run(t.Context(), c); o.Code != 3 || o.Err != nil {
@@ -328,7 +328,7 @@ func TestLeftoverProcessIsKilledOnlyIfStartTimeMatches(t *testing.T) {
 	}
 }
 
-func TestSearchForLeftoverAgentsSkipsTheirDaemons(t *testing.T) {
+func TestFindMarkedSkipsDaemons(t *testing.T) {
 	path, line := fifo(t)
 	agent := filepath.Join(t.TempDir(), "agent")
 	script := "#!/bin/sh\nsetsid sleep 1000 & echo $! >" + path + "\nwait\n"

@@ -14,7 +14,7 @@ import (
 
 // This test checks that the resource name does not appear on the subreaper's command line. Many agents find their
 // daemon by searching all command lines for the daemon's name, and a resource is often named after its daemon.
-func TestAgentDoesNotMistakeItsSubreaperForTheService(t *testing.T) {
+func TestSubreaperCommandLineOmitsResourceName(t *testing.T) {
 	if _, err := osexec.LookPath("pgrep"); err != nil {
 		t.Skip("pgrep is not available")
 	}
@@ -26,7 +26,7 @@ func TestAgentDoesNotMistakeItsSubreaperForTheService(t *testing.T) {
 	}
 }
 
-func TestSearchForSubreapersReturnsTheirResourceAndAction(t *testing.T) {
+func TestFindSubreapersReportsResourceAndAction(t *testing.T) {
 	c := belowSubreaper(script("sleep 60 & exit 1"))
 	c.Subreaper.Mark = "TEST=" + strconv.Itoa(os.Getpid())
 	c.Subreaper.Lingers = func(p agents.Process) { t.Cleanup(func() { KillDescendants(p) }) }

@@ -73,7 +73,7 @@ func TestProgramUnderSubreaperCanBeCanceled(t *testing.T) {
 	}
 }
 
-func TestProgramIsKilledIfItsSubreaperDies(t *testing.T) {
+func TestProgramIsKilledIfSubreaperDies(t *testing.T) {
 	var program agents.Process
 	c := belowSubreaper(script("sleep 1000"))
 	c.Started = func(p agents.Process) {
@@ -98,7 +98,7 @@ func BenchmarkSubreaper(b *testing.B) {
 	}
 }
 
-func TestSubreaperReleasesDaemonOfDegradedService(t *testing.T) {
+func TestSubreaperExitsIfAgentReportsDegraded(t *testing.T) {
 	for _, tc := range []struct {
 		action, code string
 		ocf, lingers bool

@@ -13,7 +13,7 @@ import (
 // This test checks that a fence agent gets exactly one PCMK_service and one HA_service variable, and that both
 // name Pacemaker's fencer. The agent prints its raw environment in order to reveal duplicate entries, because
 // programs differ in which of two duplicates they use.
-func TestAgentIsToldThatTheFencerRunsIt(t *testing.T) {
+func TestFenceAgentEnvironmentNamesPacemakerFencer(t *testing.T) {
 	dir := t.TempDir()
 	const agent = "#!/bin/sh\ngrep -z _service= /proc/$$/environ | tr '\\0' ' '\n"
 	if err := os.WriteFile(filepath.Join(dir, "fence_env"), []byte(agent), 0o755); err != nil {

@@ -26,7 +26,7 @@ func TestDeviceWithMalformedHostListCannotFenceUnlistedNodes(t *testing.T) {
 
 // This test checks that pcmk_host_list keeps node names that look like a power state or an error message. Such
 // words are filtered out only from the output of an agent.
-func TestConfiguredHostListIsNotFilteredLikeAgentOutput(t *testing.T) {
+func TestConfiguredHostListIsNotFiltered(t *testing.T) {
 	for _, name := range []string{"node1.cluster.invalid", "variable-1", "on"} {
 		o, _ := ParseOptions(map[string]string{"pcmk_host_list": name + " node2"})
 		if !o.InStatic(name) || !o.InStatic("node2") {

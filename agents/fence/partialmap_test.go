@@ -8,7 +8,7 @@ import "testing"
 // This test checks that a device does not fence a node whose list of outlets is split by a stray space or
 // semicolon in the host map. The map must also be reported as invalid. If the device switched off only the outlets
 // before the stray separator, the node would keep running but count as fenced.
-func TestInvalidHostMapDoesNotSwitchOnlySomeOutlets(t *testing.T) {
+func TestHostMapWithSplitOutletListExcludesNode(t *testing.T) {
 	for name, hostMap := range map[string]string{
 		"control":       "node1:1,2;node2:3,4",
 		"named outlets": "node1:AA1, AA2",
@@ -29,7 +29,7 @@ func TestInvalidHostMapDoesNotSwitchOnlySomeOutlets(t *testing.T) {
 
 // This test checks that the entry for node1 is kept if the next entry in the host map, node2, lacks an outlet. The
 // map must still be reported as invalid.
-func TestHostMapKeepsEntryBeforeNodeWithoutOutlet(t *testing.T) {
+func TestHostMapWithMissingOutletKeepsPreviousEntry(t *testing.T) {
 	if m, ok := ParseHostMap("node1:1;node2"); ok || m["node1"] != "1" {
 		t.Errorf("got %v and %t, want the outlet of node1 and false", m, ok)
 	}
@@ -37,7 +37,7 @@ func TestHostMapKeepsEntryBeforeNodeWithoutOutlet(t *testing.T) {
 
 // This test checks that the entry for node1 is kept if a lone comma separates it from a complete entry for node2.
 // No further outlet follows the comma, so node1's list of outlets is complete.
-func TestHostMapEntryBeforeLoneCommaIsKept(t *testing.T) {
+func TestHostMapWithStrayCommaKeepsPreviousEntry(t *testing.T) {
 	for name, text := range map[string]string{"control": "node1:1 ; node2:2", "comma": "node1:1 , node2:2"} {
 		t.Run(name, func(t *testing.T) {
 			if m, _ := ParseHostMap(text); m["node1"] != "1" {
@@ -49,7 +49,7 @@ func TestHostMapEntryBeforeLoneCommaIsKept(t *testing.T) {
 
 // This test checks that a host map is reported as invalid if an entry ends in a comma. The map in the test is
 // ambiguous: the word "1:2" after the comma could be another outlet of node1, or an entry for a node named "1".
-func TestHostMapEntryThatEndsInCommaIsInvalid(t *testing.T) {
+func TestHostMapEntryWithTrailingCommaIsInvalid(t *testing.T) {
 	if m, ok := ParseHostMap("node1:1:1, 1:2"); ok {
 		t.Errorf("the map %v counts as valid", m)
 	}

@@ -72,7 +72,7 @@ func TestScriptsFollowHeartbeatConventions(t *testing.T) {
 	}
 }
 
-func TestSecretArgumentIsResolvedAndHidden(t *testing.T) {
+func TestSecretArgumentIsSubstitutedAndRedacted(t *testing.T) {
 	dir, secrets := t.TempDir(), t.TempDir()
 	const text = "#!/bin/sh\n[ \"$1\" = swordfish ] && echo \"running with $1\"\n"
 	if err := os.WriteFile(filepath.Join(dir, "pump"), []byte(text), 0o755); err != nil {

@@ -83,7 +83,7 @@ X=y
 	}
 }
 
-func TestOCFRootIsDirectoryThatContainsShellLibrary(t *testing.T) {
+func TestOCFRootContainsShellLibrary(t *testing.T) {
 	own, bare := t.TempDir(), t.TempDir()
 	if err := os.MkdirAll(filepath.Join(own, "lib/heartbeat"), 0o755); err != nil {
 		t.Fatal(err)
@@ -318,7 +318,7 @@ func TestMetadataIsReadEachTime(t *testing.T) {
 // This test checks the directories that Dirs returns. An explicit agent path replaces the distribution's
 // directory. If the node has its own root directory, the directories below that root come before those of the host
 // machine.
-func TestAgentSearchPathDependsOnRootAndOverride(t *testing.T) {
+func TestAgentSearchPath(t *testing.T) {
 	for _, c := range []struct{ root, path, want string }{
 		{"", "", "/usr/lib/ocf/resource.d /usr/lib/quorate/ocf"},
 		{"", "/a:/b:c", "/a /b /usr/lib/quorate/ocf"},

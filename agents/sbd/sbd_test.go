@@ -83,7 +83,7 @@ func TestConcurrentSendersDoNotDelayEachOther(t *testing.T) {
 	}
 }
 
-func TestSendingTestMessageRevealsWhetherWatcherRuns(t *testing.T) {
+func TestOnlyRunningWatcherAnswersTestMessage(t *testing.T) {
 	w := newSimCluster(1, 3)
 	wantError(t, w.deliver(Test), "")
 	wantError(t, w.deliver(Off), "")
@@ -119,7 +119,7 @@ func TestNodeIgnoresStalePoisonPillAfterDiskRecovery(t *testing.T) {
 	}
 }
 
-func TestNodeInCleanStartModeWaitsUntilPillIsCleared(t *testing.T) {
+func TestPoisonPillBlocksStartupInCleanStartMode(t *testing.T) {
 	w := newSimCluster(1, 2)
 	n := w.nodes[1]
 	wantError(t, w.deliver(Reset), "")
@@ -203,7 +203,7 @@ func TestRestartedWatcherIgnoresStalePillWhenDiskReturns(t *testing.T) {
 	}
 }
 
-func TestHealthyNodeNeedsItsDisksIfMsgWaitIsShort(t *testing.T) {
+func TestHealthConfirmationIsIgnoredIfMsgWaitIsShort(t *testing.T) {
 	for msgWait, fed := range map[time.Duration]bool{8 * second: false, 9 * second: true} {
 		w := NewWatcher(Settings{Devices: []string{"/a"}, OnTimeout: Reset}, 0)
 		w.Resume(Timeouts{Watchdog: 5 * second, Loop: second, MsgWait: msgWait})

@@ -10,7 +10,7 @@ import (
 
 // This test checks that a secret is readable at every moment of an update. Otherwise a monitor could fail, and the
 // cluster would stop the resource.
-func TestSecretStaysReadableWhileItIsChanged(t *testing.T) {
+func TestSecretStaysReadableDuringUpdate(t *testing.T) {
 	dir, key := t.TempDir(), Key{Resource: "db", Param: "password"}
 	if err := Folder(dir).Set(key, "first"); err != nil {
 		t.Fatal(err)

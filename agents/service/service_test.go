@@ -31,7 +31,7 @@ func (m *fakeManager) Run(_ context.Context, req agents.Request) agents.Result {
 	return agents.Result{}
 }
 
-func TestStopFailsIfTheScriptOfARunningServiceIsGone(t *testing.T) {
+func TestStopFailsIfInitScriptWasRemoved(t *testing.T) {
 	for name, tc := range map[string]struct {
 		before, after []string // the actions before and after the script is removed
 		unit          fakeManager

@@ -8,7 +8,7 @@ import "testing"
 // This test checks that parseAddress returns no address if the address of a clone instance is out of range, as it
 // is here for instance 2. The parser must not fall back to the configured address. That address belongs to
 // instance 0, and a stop of instance 2 would remove it.
-func TestCloneInstanceDoesNotUseAnotherInstancesAddress(t *testing.T) {
+func TestOutOfRangeCloneAddressIsRejected(t *testing.T) {
 	env := map[string]string{
 		"OCF_RESKEY_ip": "192.0.2.254", "OCF_RESKEY_unique_clone_address": "true",
 		"OCF_RESKEY_CRM_meta_globally_unique": "true", "OCF_RESKEY_CRM_meta_clone": "2",

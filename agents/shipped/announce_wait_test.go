@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-func TestWaitingForReadableDescriptorEndsAtDeadline(t *testing.T) {
+func TestAwaitReadableReturnsAtDeadline(t *testing.T) {
 	r, w, err := os.Pipe()
 	if err != nil {
 		t.Fatal(err)

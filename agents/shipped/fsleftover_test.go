@@ -42,7 +42,7 @@ func startWriter(t *testing.T, path string) {
 // This test checks that a Filesystem resource does not count as stopped while its file system is still active. In
 // each case, the file system is unmounted from the resource's mount point, but a bind mount, an open file or a
 // container keeps it active. Mounting the disk on another node in that state would corrupt the file system.
-func TestFilesystemIsActiveUntilItsDiskIsReleased(t *testing.T) {
+func TestFilesystemIsActiveUntilDiskIsReleased(t *testing.T) {
 	if !inNamespace(t) {
 		return
 	}
@@ -78,7 +78,7 @@ func TestFilesystemIsActiveUntilItsDiskIsReleased(t *testing.T) {
 
 // This test checks that a second stop, like the first, fails while the disk is in use. A stop can run twice if the
 // executor restarts or an administrator retries the stop.
-func TestRepeatedFilesystemStopFailsWhileTheDiskIsInUse(t *testing.T) {
+func TestSecondFilesystemStopFailsIfDiskIsBusy(t *testing.T) {
 	if !inNamespace(t) {
 		return
 	}

@@ -15,7 +15,7 @@ import (
 
 // This test checks that a stop kills a process that holds a Unix socket whose path is on the file system. A bound
 // Unix socket keeps a mount busy, just as an open file does.
-func TestFilesystemStopEndsHolderOfUnixSocket(t *testing.T) {
+func TestFilesystemStopKillsProcessWithUnixSocket(t *testing.T) {
 	if !inNamespace(t) {
 		return
 	}

@@ -84,7 +84,7 @@ func startDisk(t *testing.T, dir string) *resource {
 	return r
 }
 
-func TestFilesystemStopReleasesTheDiskInOtherNamespaces(t *testing.T) {
+func TestFilesystemStopUnmountsDiskInOtherNamespaces(t *testing.T) {
 	if !inNamespace(t) {
 		return
 	}
@@ -134,7 +134,7 @@ func TestUnmountInAnotherNamespaceDoesNotPropagateToHost(t *testing.T) {
 	}
 }
 
-func TestFilesystemStopFailsWhileAnotherNamespaceUsesTheDisk(t *testing.T) {
+func TestFilesystemStopFailsIfOtherNamespaceUsesDisk(t *testing.T) {
 	if !inNamespace(t) {
 		return
 	}
@@ -166,7 +166,7 @@ func TestFilesystemStopKeepsOlderMountOfSameDisk(t *testing.T) {
 	first.want("stop", agents.OK)
 }
 
-func TestStoppingBindMountKeepsSubmountsOfItsSource(t *testing.T) {
+func TestBindMountStopPreservesSourceSubmounts(t *testing.T) {
 	if !inNamespace(t) {
 		return
 	}

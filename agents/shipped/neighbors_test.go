@@ -18,7 +18,7 @@ import (
 // This test checks that stopping a Filesystem resource that is not mounted leaves the mounts below its mount point
 // alone. The resource "inner" is started first, below the mount point of the resource "outer". The start of
 // "outer" therefore fails, and the cluster then stops "outer". That stop must not unmount "inner".
-func TestStoppingUnmountedFilesystemKeepsMountsBelowIt(t *testing.T) {
+func TestStopOfUnmountedFilesystemPreservesNestedMounts(t *testing.T) {
 	if !inNamespace(t) {
 		return
 	}
@@ -57,7 +57,7 @@ func TestStopUnmountsFailedFilesystemBehindSymlink(t *testing.T) {
 // This test checks that every action fails if the configured directory lies inside a failed file system. The agent
 // cannot resolve such a path. The path could contain a symbolic link to any mount point, so the agent cannot tell
 // whether the resource is mounted.
-func TestFilesystemWithUnreadablePathIsNotReportedAsStopped(t *testing.T) {
+func TestFilesystemActionsFailIfPathIsUnreadable(t *testing.T) {
 	if !inNamespace(t) {
 		return
 	}
@@ -71,7 +71,7 @@ func TestFilesystemWithUnreadablePathIsNotReportedAsStopped(t *testing.T) {
 
 // This test checks that a stop unmounts only the resource's file system, and not an older mount that this file
 // system hides.
-func TestFilesystemStopKeepsMountHiddenBeneathIt(t *testing.T) {
+func TestFilesystemStopPreservesHiddenMount(t *testing.T) {
 	if !inNamespace(t) {
 		return
 	}

@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-func TestMountPointIsResolvedAsTheKernelWould(t *testing.T) {
+func TestMountPointResolutionFollowsSymlinks(t *testing.T) {
 	dir, err := filepath.EvalSymlinks(t.TempDir())
 	if err != nil {
 		t.Fatal(err)

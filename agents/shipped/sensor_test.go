@@ -91,7 +91,7 @@ func TestCPUUsageCalculation(t *testing.T) {
 	}
 }
 
-func TestSpeedOfBondOrBridgeIsDerivedFromItsPorts(t *testing.T) {
+func TestBondAndBridgeSpeedIsDerivedFromPorts(t *testing.T) {
 	dir := t.TempDir()
 	for _, row := range []struct {
 		name, files string

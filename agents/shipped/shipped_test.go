@@ -62,7 +62,7 @@ func TestUnknownAgentsAndActionsAreRejected(t *testing.T) {
 	}
 }
 
-func TestEachWrapperScriptRunsItsAgent(t *testing.T) {
+func TestWrapperScriptsRunMatchingAgents(t *testing.T) {
 	names := map[string]bool{}
 	for _, n := range Names() {
 		names[n] = true
@@ -97,7 +97,7 @@ func TestDebianDummyLifecycle(t *testing.T) {
 	newResource(t, debianAgents, "heartbeat", "Dummy", nil).checkLifecycle()
 }
 
-func TestDummyAgentFailsToStartOnConfiguredNode(t *testing.T) {
+func TestDummyHonorsFailStartOnParameter(t *testing.T) {
 	host, _ := os.Hostname()
 	r := newResource(t, shippedScript, "pacemaker", "Dummy", map[string]string{"fail_start_on": host})
 	r.want("start", agents.GenericError)

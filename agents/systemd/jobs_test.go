@@ -71,7 +71,7 @@ func TestUnitWithQueuedStartJobIsNotReportedAsStopped(t *testing.T) {
 // This test checks that a stop does not succeed while the unit is still activating or deactivating, even if the
 // unit file is missing or invalid. A unit keeps its processes if its file is removed or becomes invalid and
 // systemd is then reloaded.
-func TestStopWaitsForUnitToSettleEvenIfUnitFileIsGone(t *testing.T) {
+func TestStopWaitsForUnitWithMissingUnitFile(t *testing.T) {
 	for _, tc := range []struct{ name, load, active string }{
 		{"control", "loaded", "deactivating"},
 		{"deactivating", "not-found", "deactivating"},

@@ -19,7 +19,7 @@ import (
 // This test checks that the stop of a oneshot service fails only if an ExecStop= or ExecStopPost= command fails.
 // It uses the real systemd. All units are stopped concurrently, as they are when a node goes into standby. The
 // daemon reload that follows one unit's stop therefore happens while other units are still stopping.
-func TestRealOneshotStopFailsOnlyIfAStopCommandFails(t *testing.T) {
+func TestRealOneshotStopFailsOnlyIfStopCommandFails(t *testing.T) {
 	if _, err := os.Stat("/run/systemd/private"); err != nil || os.Geteuid() != 0 {
 		t.Skip("this test needs root and a running systemd")
 	}

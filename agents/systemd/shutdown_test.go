@@ -16,7 +16,7 @@ import (
 // resource's job is expedited at once if it only waits for jobs that are blocked by the cluster's shutdown. After
 // half of the timeout, a job also stops waiting for another resource, and a worker's job stops waiting for a slow
 // unit. The jobs of other resources and of unrelated units are never expedited.
-func TestStopJobIsExpeditedOnlyIfWaitingCannotHelp(t *testing.T) {
+func TestSelectionOfStopJobsToExpedite(t *testing.T) {
 	for name, tc := range map[string]struct {
 		role        jobRole
 		waitsFor    string
@@ -82,7 +82,7 @@ func connectToFakeUnits(t *testing.T, units map[string]relations) *connection {
 	return conn
 }
 
-func TestHoldCoversAllUnitsThatStartBeforeTheController(t *testing.T) {
+func TestHoldUnitSkipsUnitsOrderedAfterController(t *testing.T) {
 	conn := connectToFakeUnits(t, map[string]relations{
 		"pacemaker.service":    {"Before": {"multi-user.target"}},
 		"quorate-crmd.service": {"Before": {"client"}},

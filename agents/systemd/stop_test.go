@@ -32,7 +32,7 @@ func remainingService(active, sub string, s service) unit {
 // This test checks that the result of a stop depends on everything that was observed since the service became
 // active, and not only on the unit's current state. Each case runs a probe, a stop and another probe. Each action
 // runs in a new Class, as it would after a restart of the executor.
-func TestStopIsJudgedByTheWholeActivation(t *testing.T) {
+func TestStopResultDependsOnEarlierUnitStates(t *testing.T) {
 	var (
 		exited    = remainingService("active", "exited", service{})
 		running   = remainingService("active", "running", service{})

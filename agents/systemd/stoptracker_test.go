@@ -21,7 +21,7 @@ func propertiesChanged(kind string, changed map[string]dbus.Variant) *dbus.Messa
 	}
 }
 
-func TestStopTrackerNeedsProofOfSuccess(t *testing.T) {
+func TestStopTrackerDetectsExecStopSuccess(t *testing.T) {
 	const activation uint64 = 7
 	for _, c := range []struct {
 		name    string

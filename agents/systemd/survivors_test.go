@@ -58,7 +58,7 @@ func (joblessBus) busy(context.Context, string) (bool, error)          { return 
 // This test checks that a failed unit is not reported as stopped while it still has processes. systemd stops
 // waiting for a service's processes if they survive SIGKILL or if the service has SendSIGKILL=no. The unit then
 // enters the state "failed", but the result of the stop job is "done".
-func TestFailedUnitIsNotReportedAsStoppedWhileItHasProcesses(t *testing.T) {
+func TestUnitWithSurvivingProcessesIsNotReportedAsStopped(t *testing.T) {
 	const group, mainPID = "/system.slice/web.service", uint32(200)
 	main, child := []process{{PID: mainPID}}, []process{{PID: 201}}
 	for name, tc := range map[string]struct {

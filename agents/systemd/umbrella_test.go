@@ -11,7 +11,7 @@ import (
 	"github.com/quorate/quorate/agents"
 )
 
-func TestUmbrellaUnitIsDeadOnlyIfNothingRuns(t *testing.T) {
+func TestUmbrellaUnitFailsOnlyIfNoMemberRuns(t *testing.T) {
 	ended := member{name: "db", isOwnPart: true, isWanted: true, hasEnded: true}
 	running := member{name: "worker", isRunning: true}
 	task := member{name: "task", isOwnPart: true, isStarting: true, isTask: true}
@@ -40,7 +40,7 @@ func TestUmbrellaUnitIsDeadOnlyIfNothingRuns(t *testing.T) {
 
 // This test checks that a unit is reported as failed if it does not provide its service but still has to be
 // stopped. For such a unit, the result must be neither success nor "not running".
-func TestUnitThatNeedsAStopIsReportedAsFailed(t *testing.T) {
+func TestPartlyActiveUnitIsReportedAsFailed(t *testing.T) {
 	for _, c := range []struct {
 		action, reason string
 		u              unit
@@ -61,7 +61,7 @@ func TestUnitThatNeedsAStopIsReportedAsFailed(t *testing.T) {
 	}
 }
 
-func TestPartThatCouldNotStartHasEnded(t *testing.T) {
+func TestUnstartableDependentUnitCountsAsEnded(t *testing.T) {
 	const never, once = uint64(0), uint64(1)
 	for name, c := range map[string]struct {
 		left, checked   uint64

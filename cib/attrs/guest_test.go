@@ -9,7 +9,7 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-func TestGuestNodeKeepsItsTypeAfterAttributeUpdate(t *testing.T) {
+func TestAttributeUpdatePreservesGuestNodeType(t *testing.T) {
 	root := document.Empty("")
 	document.Add(document.Section(root, "status"), "node_state", "id", "guest1", "uname", "guest1", "remote_node", "true")
 	document.Add(document.Section(root, "status"), "node_state", "id", "1", "uname", "node1")

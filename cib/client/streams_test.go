@@ -17,7 +17,7 @@ import (
 	cibv1 "github.com/quorate/quorate/proto/cib/v1"
 )
 
-func TestStreamedRequestsGiveSameResultsAsOrdinaryCalls(t *testing.T) {
+func TestStreamedRequestsBehaveLikeOrdinaryCalls(t *testing.T) {
 	c, stop := serve(t)
 	query := cib.Request{Op: cib.OpQuery, Section: "nodes"}
 	for i := range 2 * callsBeforeStream {

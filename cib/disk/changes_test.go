@@ -136,7 +136,7 @@ func TestLoadIgnoresIncompleteLogRecord(t *testing.T) {
 
 // No matter which sync call fails, every version that Add reported as stored must be
 // loadable afterwards.
-func TestFailedSyncLosesNoStoredChange(t *testing.T) {
+func TestStoredChangesSurviveFsyncFailure(t *testing.T) {
 	for fails := range 6 {
 		for _, lost := range []bool{true, false} { // whether the unsynced pages are lost
 			s, v := open(t, t.TempDir()), growingVersions(8)

@@ -120,7 +120,7 @@ func TestStoreRemovesObsoletePacemakerSignatures(t *testing.T) {
 	}
 }
 
-func TestOutdatedReadOnlyMountIsDetected(t *testing.T) {
+func TestStaleReadOnlyMountIsDetected(t *testing.T) {
 	const dir = "/var/lib/pacemaker/cib"
 	for _, c := range []struct {
 		name, mounts string

@@ -51,7 +51,7 @@ func storeAll(dir string) {
 // This test checks that every acknowledged version can be loaded, no matter which system call fails. It uses
 // strace to inject three faults at each system call in turn: the call fails once, the call fails from then on, or
 // the process is killed.
-func TestFailingSystemCallsLoseNoAcknowledgedChange(t *testing.T) {
+func TestAcknowledgedChangesSurviveSystemCallFailures(t *testing.T) {
 	if testing.Short() || exec.Command("strace", "-o", os.DevNull, "true").Run() != nil {
 		t.Skip("needs strace, and is skipped in short mode")
 	}

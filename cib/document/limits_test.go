@@ -11,7 +11,7 @@ import (
 
 // This test checks that the size in a document's Weight is never less than the length of the formatted text.
 // Otherwise a document could pass the limit checks and yet be too large to parse after it has been written.
-func TestSizeEstimateIsAnUpperBound(t *testing.T) {
+func TestSizeEstimateIsNeverTooLow(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		a, b := drawTree(t, 4), drawTree(t, 4)
 		was, err := Weigh(a, DefaultLimits())

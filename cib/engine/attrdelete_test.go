@@ -26,7 +26,7 @@ func mustSetAttr(t *testing.T, e *Engine, up cib.AttrUpdate) {
 
 // This test checks that deleting an attribute of node2 does not affect node1, even if the attribute sets of both
 // nodes have the same ID. The IDs are the same when each node runs "attrd_updater --set NAME".
-func TestDeletingAttributeAffectsOnlyItsNode(t *testing.T) {
+func TestAttributeDeletionDoesNotAffectOtherNodes(t *testing.T) {
 	for name, updates := range map[string][]cib.AttrUpdate{
 		"control":             {{Name: "link", Value: "1"}},
 		"named set":           {{Name: "link", Value: "1", Set: "net"}},
@@ -61,7 +61,7 @@ func TestDeletingAttributeAffectsOnlyItsNode(t *testing.T) {
 // deletion takes effect. First, node2 creates a permanent attribute while cibd is stopped on node1. Then cibd
 // stops on the other two nodes, and starts only on node1. The ring still has quorum. A client now asks node1 to
 // delete the attribute. If that request succeeds, the attribute must be gone after the other nodes have rejoined.
-func TestAcknowledgedDeletionOfPermanentAttributeIsNotLost(t *testing.T) {
+func TestAttributeDeletionOnOutdatedNodeIsNotLost(t *testing.T) {
 	t.Run("by name", func(t *testing.T) { deleteOnOutdatedNode(t, false) })
 	t.Run("by pattern", func(t *testing.T) { deleteOnOutdatedNode(t, true) })
 }

@@ -48,7 +48,7 @@ func TestAttributeUpdateKeepsSpellingOfNodeName(t *testing.T) {
 
 // Two attributes must keep separate values even if they have the same default nvpair ID. That happens when their
 // names differ only in characters that are invalid in an ID.
-func TestAttributesWithSameDefaultIDDoNotOverwriteEachOther(t *testing.T) {
+func TestAttributesWithSameDefaultIDStaySeparate(t *testing.T) {
 	for _, scope := range []attrs.Scope{attrs.ScopeStatus, attrs.ScopeNodes} {
 		for _, names := range [][]string{{"master-主库", "master-从库", "master-备库"}, {"disk/a", "disk:a", "disk.a"}} {
 			synctest.Test(t, func(t *testing.T) {

@@ -92,7 +92,7 @@ func TestLatestChangeCanBeUndoneAfterMembershipChange(t *testing.T) {
 	})
 }
 
-func TestNodeCannotUndoChangesThatItReceivedInOneSync(t *testing.T) {
+func TestRejoinedNodeCannotUndoMissedChanges(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newLoggingCluster(t)
 		c.create("a")

@@ -19,7 +19,7 @@ import (
 // running. The new file system holds an older CIB; in the control case, it is empty. In both cases, cibd must
 // store its current document on the new file system, and a write that cibd acknowledges afterward must be stored
 // there too.
-func TestRemountedDirectoryWithAnOlderCIBIsRewritten(t *testing.T) {
+func TestCIBIsStoredAgainAfterDirectoryIsRemounted(t *testing.T) {
 	for name, hasOlderCIB := range map[string]bool{"control": false, "older CIB": true} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -47,7 +47,7 @@ func TestRemountedDirectoryWithAnOlderCIBIsRewritten(t *testing.T) {
 
 // This test checks that cibd stores its current document again if cib.xml is replaced with an older copy while
 // cibd is running. The file is replaced either as "mv" does, or as "cp" does, which keeps the inode.
-func TestOverwrittenCIBFileIsRewritten(t *testing.T) {
+func TestDaemonRestoresOverwrittenCIBFile(t *testing.T) {
 	for _, how := range []string{"mv", "cp"} {
 		t.Run(how, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

@@ -66,7 +66,7 @@ func stopWithUnsavedChange(t *testing.T) (dir, killed string) {
 // This test checks that a change that could not be written to disk survives when the daemon is killed and
 // restarted. The restarted daemon cannot count on getting the change from the other replicas, because they might
 // have stopped in the meantime.
-func TestChangeThatCannotBeStoredSurvivesKill(t *testing.T) {
+func TestUnsavedChangeSurvivesDaemonKill(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir, run := stopWithUnsavedChange(t)
 		e := openLoneNode(t, dir, run)
@@ -97,7 +97,7 @@ func TestEmptyingCIBDirectoryDiscardsUnsavedChanges(t *testing.T) {
 // stack was stopped and the CIB directory is empty. The node might be about to join another cluster. The copy is
 // ignored even if cib.xml was already missing before the stop, because the daemon cannot tell whether an
 // administrator meant to reset the CIB. If only the daemon was killed, the copy must still be loaded.
-func TestUnsavedCIBIsDiscardedAfterStackStopIfDirectoryIsEmpty(t *testing.T) {
+func TestStartWithEmptyCIBDirectoryAfterFullShutdown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir, run := t.TempDir(), t.TempDir()
 		// Make every save fail, by creating a regular file where the daemon expects the directory "discarded".

@@ -52,7 +52,7 @@ func inventedOrder(base, ours, theirs, merged string) string {
 	return ""
 }
 
-func TestEveryGroupMergeKeepsOrderOrReportsConflict(t *testing.T) {
+func TestMergeKeepsMemberOrderOrReportsConflict(t *testing.T) {
 	edits := arrangements([]string{"a", "b", "c", "#note"})
 	for _, b := range []string{"a", "a b", "a b c", "#note a", "a #note", "#note a b", "a #note b", "a b #note", "a #note b c"} {
 		base := build("g( " + b)

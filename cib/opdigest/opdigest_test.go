@@ -31,7 +31,7 @@ func TestDigestsMatchPacemaker(t *testing.T) {
 	}
 }
 
-func TestDigestsCoverOnlyTheSelectedParameters(t *testing.T) {
+func TestDigestsCoverOnlySelectedParameters(t *testing.T) {
 	params := map[string]string{"state": "/run/x", "passwd": "secret", "CRM_meta_timeout": "20000"}
 	if opdigest.Only(params, []string{"state"}) != opdigest.All(map[string]string{"state": "/run/x"}) {
 		t.Error("Only does not keep exactly the named parameters")
@@ -50,7 +50,7 @@ func TestDigestsCoverOnlyTheSelectedParameters(t *testing.T) {
 	}
 }
 
-func TestDigestsOfEveryPacemakerReleaseAreComputed(t *testing.T) {
+func TestForeignDigestsMatchOldAndNewPacemaker(t *testing.T) {
 	if got := opdigest.Foreign(map[string]string{"a": "plain <&>"}); got != nil {
 		t.Errorf("%q for parameters that all releases write alike", got)
 	}

@@ -65,7 +65,7 @@ func TestLegacyModeBehavesLikeEarliestReleases(t *testing.T) {
 	}
 }
 
-func TestNewRemoteAccessPortIsStoredWithoutIncrementingEpoch(t *testing.T) {
+func TestRemotePortChangeIsStoredWithoutNewEpoch(t *testing.T) {
 	for name, stored := range map[string]bool{"remote-tls-port": true, "remote-clear-port": true, "dc-uuid": false} {
 		data := document.Compact(document.New("cib", name, "1234"))
 		out, err := Apply(document.Empty(""), cib.Request{Op: cib.OpModify, Data: data}, meta())

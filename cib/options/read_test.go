@@ -52,7 +52,7 @@ func TestUnsetOptionsHaveValidDefaults(t *testing.T) {
 	}
 }
 
-func TestAllNamesOfAnOptionAreEquivalent(t *testing.T) {
+func TestOptionAliasesAreEquivalent(t *testing.T) {
 	for _, set := range []string{"stonith-enabled", "fencing-enabled", "stonith_enabled"} {
 		for _, word := range []string{"False", "NO", "off", "0"} {
 			c := Read(cibWithOptions(t, set, word), noon)
@@ -85,7 +85,7 @@ func TestReadHonorsPrecedenceAndRules(t *testing.T) {
 }
 
 // A stonith-timeout of 0 must be reported and replaced by the default, because every fence agent would time out.
-func TestFencingTimeoutOfZeroFallsBackToTheDefault(t *testing.T) {
+func TestZeroFencingTimeoutFallsBackToDefault(t *testing.T) {
 	c := Read(cibWithOptions(t, "stonith-timeout", "0"), noon)
 	if d := c.Duration("stonith-timeout"); d != time.Minute || len(c.Problems()) != 1 {
 		t.Errorf("got the timeout %v and the problems %v; want 1m0s and one problem", d, c.Problems())
@@ -121,7 +121,7 @@ func TestInvalidValuesFallBackToDefaults(t *testing.T) {
 	}
 }
 
-func TestReadingOptionWithUnknownNameOrWrongTypePanics(t *testing.T) {
+func TestUnknownOptionOrWrongTypeCausesPanic(t *testing.T) {
 	for name, f := range map[string]func(){
 		"unknown": func() { Cluster{}.Text("stonith-enbled") },
 		"type":    func() { Cluster{}.Bool("stonith-timeout") },

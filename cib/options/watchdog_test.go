@@ -5,7 +5,7 @@ package options
 
 import "testing"
 
-func TestNegativeWatchdogTimeoutDrawsWarning(t *testing.T) {
+func TestNegativeWatchdogTimeoutCausesWarning(t *testing.T) {
 	for _, name := range []string{"stonith-watchdog-timeout", "fencing-watchdog-timeout"} {
 		for v, want := range map[string]bool{"-1": true, " -30s": true, "-0": false, "0": false, "60s": false} {
 			if _, got := Check("", name, v, OfCluster); got != want {

@@ -64,7 +64,7 @@ func TestConcurrentAttributeUpdatesAreBatched(t *testing.T) {
 
 // This test checks that each attribute update is applied exactly once if a node that runs the first Quorate
 // release joins while the updates are in flight.
-func TestPendingUpdatesApplyOnceWhenOldReplicaJoins(t *testing.T) {
+func TestUpdatesAreNotDuplicatedWhenOlderReleaseJoins(t *testing.T) {
 	r := newGroupOfThree(t)
 	for i := range uint64(10) {
 		r.setAttr(1, 1+i, cib.AttrUpdate{Name: "count", Value: "value++"})
@@ -158,7 +158,7 @@ func TestRetriedUpdateIsAppliedAfterTemporaryFailure(t *testing.T) {
 // This test checks that an attribute update does not add validate-with to the document while the group uses
 // protocol version 1. The first Quorate release changes nothing but the attribute, and newer releases must do the
 // same in a cluster that includes the first release.
-func TestAttributeUpdateHasNoSideEffectsUnderOldProtocol(t *testing.T) {
+func TestOldProtocolAttributeUpdateDoesNotAddValidateWith(t *testing.T) {
 	root := document.Empty("")
 	document.Unset(root, "validate-with")
 	r := newTestGroup(t)

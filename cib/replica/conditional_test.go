@@ -81,7 +81,7 @@ func TestConditionalWriteNeedsUnchangedConfiguration(t *testing.T) {
 // This test checks that a conditional write is refused while the group has no established term (see [term]). In
 // that state, a matching version does not prove that the configuration is current, because an absent replica might
 // have a newer one.
-func TestConditionalWriteIsRefusedWithoutTerm(t *testing.T) {
+func TestConditionalWriteFailsIfCIBMightBeOutdated(t *testing.T) {
 	for name, fault := range map[string]func(w *simCluster){
 		"no quorum": func(w *simCluster) { w.isolate(w.nodes[0]) },
 		"quorum from nodes without a replica": func(w *simCluster) {
@@ -120,7 +120,7 @@ func TestConditionalWriteIsRefusedWithoutTerm(t *testing.T) {
 	}
 }
 
-func TestConditionalWriteIsRefusedIfOriginCannotStoreIt(t *testing.T) {
+func TestConditionalWriteFailsIfSenderDiskHasFailed(t *testing.T) {
 	w := newRunningCluster(t, 3, nil)
 	n := w.nodes[0]
 	n.diskFails = true

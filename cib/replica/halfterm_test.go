@@ -36,7 +36,7 @@ func rejoinPair(w *simCluster, lost bool) {
 // only the paused node has established the major term that both proposed. Node 2 of a two_node cluster rejoins and
 // is paused at once. Node 1 continues alone and is granted a ticket. Node 1 must still hold the ticket after node
 // 2 has resumed.
-func TestSurvivorKeepsItsStatusIfOnlyThePausedNodeEstablishedTheTerm(t *testing.T) {
+func TestSurvivorStatusWinsMergeWithPausedPeer(t *testing.T) {
 	withControl(t, "the last promise is lost", func(t *testing.T, lost bool) {
 		w := newRunningCluster(t, 2, nil)
 		w.quiet, w.tieBreaker = true, func(int) bool { return true }
@@ -67,7 +67,7 @@ func TestSurvivorKeepsItsStatusIfOnlyThePausedNodeEstablishedTheTerm(t *testing.
 // has established the latest major term. The cluster has two nodes and a quorum device. Node 2 rejoins and loses
 // power at once. Node 1 continues alone and writes to its status section. The quorum device then fails, and node 2
 // boots and merges with node 1.
-func TestSurvivorKeepsItsStatusIfOnlyTheRebootedNodeEstablishedTheTerm(t *testing.T) {
+func TestSurvivorStatusWinsMergeWithRebootedPeer(t *testing.T) {
 	withControl(t, "the last promise is lost", func(t *testing.T, lost bool) {
 		w := newRunningCluster(t, 2, nil)
 		hasDevice := true
@@ -94,7 +94,7 @@ func TestSurvivorKeepsItsStatusIfOnlyTheRebootedNodeEstablishedTheTerm(t *testin
 // one node. Node 2 is added to a one-node cluster, dies before it has stored anything, and is removed from the
 // node list again. Nodes 3 and 4 are added instead, and a client changes the configuration. After a power failure,
 // only nodes 1 and 3 start. As two of three nodes, they must treat their CIB as up to date.
-func TestClusterToleratesALostNodeAfterAnAbandonedAddition(t *testing.T) {
+func TestClusterToleratesNodeLossAfterFailedNodeAddition(t *testing.T) {
 	withControl(t, "node 2 joins and dies", func(t *testing.T, joins bool) {
 		w := newSimCluster(t, 1, 4)
 		w.quiet = true
@@ -123,7 +123,7 @@ func TestClusterToleratesALostNodeAfterAnAbandonedAddition(t *testing.T) {
 // This test checks that the node that holds a ticket keeps it in a merge, even if only its peer has established
 // the major term that both proposed. A two_node cluster splits just after node 2 has rejoined, and both nodes keep
 // quorum. Node 1 is granted a ticket, and the split then heals.
-func TestTicketHolderWinsIfOnlyTheOtherHalfEstablishedTheTerm(t *testing.T) {
+func TestTicketSurvivesSplitDuringTermChange(t *testing.T) {
 	withControl(t, "the last promise is lost", func(t *testing.T, lost bool) {
 		w := newRunningCluster(t, 2, nil)
 		w.quiet, w.tieBreaker = true, func(int) bool { return true }

@@ -13,7 +13,7 @@ import (
 // empty disk, and accepts writes before it can reach the other nodes. Its document has never had quorum. That
 // document must therefore lose, even if the other nodes have not established a term since the older release left
 // their group.
-func TestReinstalledLastNodeLosesMerge(t *testing.T) {
+func TestReinstalledNodeLosesMerge(t *testing.T) {
 	for _, size := range []int{2, 3} {
 		for title, isUpgrade := range map[string]bool{"upgrade": true, "only this release": false} {
 			t.Run(fmt.Sprint(size, " nodes, ", title), func(t *testing.T) {

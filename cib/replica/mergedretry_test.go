@@ -16,7 +16,7 @@ import (
 // applies a write just as it is cut off, so the write is not acknowledged. Nodes 1 and 2 change the configuration
 // and lose power. After they have returned and merged with node 3, the client sends the request again with the
 // same ID. The retry must succeed and set the value.
-func TestRetriedRootSettingIsAppliedAfterMerge(t *testing.T) {
+func TestRetryAfterMergeSetsRootAttribute(t *testing.T) {
 	withControl(t, "attribute of the root", func(t *testing.T, onRoot bool) {
 		req := cib.Request{Op: cib.OpModify, ID: "once", Data: []byte(`<cib remote-tls-port="1234"/>`)}
 		if !onRoot {
@@ -50,7 +50,7 @@ func TestRetriedRootSettingIsAppliedAfterMerge(t *testing.T) {
 // sets one of its attributes, and is cut off before the dampening delay has expired. A client on node 2 then sets
 // the same attribute to another value. That later value must remain after node 1 has returned and its delay has
 // expired.
-func TestPendingValueDoesNotUndoLaterUpdateFromPeer(t *testing.T) {
+func TestDampenedValueDoesNotOverwriteLaterUpdate(t *testing.T) {
 	withControl(t, "the earlier value is still dampened", func(t *testing.T, pending bool) {
 		w := newRunningCluster(t, 3, nil)
 		w.quiet = true

@@ -16,7 +16,7 @@ import (
 // Both sides of a split make one change, so they reach the same epoch. The merged configuration must
 // get a higher epoch than the discarded one, because clients compare versions to detect a concurrent
 // change.
-func TestMergedConfigurationHasHigherEpochThanDiscardedOne(t *testing.T) {
+func TestMergeRaisesEpochAboveDiscardedConfiguration(t *testing.T) {
 	w := newRunningCluster(t, 3, nil)
 	w.quiet = true
 	loser := w.nodes[2]
@@ -68,7 +68,7 @@ func TestTimedOutTicketGrantIsNotAppliedAfterRevocation(t *testing.T) {
 // This test checks that replicas compare the epochs in a patchset only if all members support that check. A
 // release without election terms applies a patchset without comparing the epochs, so the other members of its
 // group must do the same.
-func TestPatchsetEpochsAreCheckedOnlyIfAllReplicasSupportIt(t *testing.T) {
+func TestPatchsetEpochCheckIsSkippedWithOlderRelease(t *testing.T) {
 	for _, releases := range [][]protocol.Range{nil, withoutTerms} {
 		w := newRunningCluster(t, 2, releases)
 		n := w.nodes[0]

@@ -28,7 +28,7 @@ func (w *simCluster) setTransientAttr(n *node, name, value string) {
 // cluster is then restarted. The ring gains quorum while only node 1 runs cibd. On node 1, the administrator takes
 // all nodes out of standby with "cibadmin --delete-all --force --xpath //nvpair[@name='standby']". If the command
 // succeeds, node 2 must not be in standby after the merge.
-func TestDeletionThatAlsoMatchesStatusSurvivesIfAcknowledged(t *testing.T) {
+func TestXPathDeletionOnOutdatedReplica(t *testing.T) {
 	withControl(t, "a transient attribute matches too", func(t *testing.T, transient bool) {
 		w := newRunningCluster(t, 3, nil)
 		w.quiet = true
@@ -62,7 +62,7 @@ func TestDeletionThatAlsoMatchesStatusSurvivesIfAcknowledged(t *testing.T) {
 // --delete-all --force --xpath //*[@id='old']", and gets an error. The controller then writes new history for the
 // resource, and the administrator repeats the command. If the second command succeeds, the resource must stay
 // deleted after a power failure.
-func TestRepeatedDeletionThatAlsoMatchesStatusWaitsForDisk(t *testing.T) {
+func TestRepeatedXPathDeletionWaitsForDisk(t *testing.T) {
 	withControl(t, "the history matches too", func(t *testing.T, history bool) {
 		w := newRunningCluster(t, 1, nil)
 		n := w.nodes[0]
@@ -92,7 +92,7 @@ func TestRepeatedDeletionThatAlsoMatchesStatusWaitsForDisk(t *testing.T) {
 
 // This test checks that a node saves a copy of the configuration that a merge discards, even if the only lost
 // change is a setting on the root element.
-func TestDiscardedRootSettingIsSaved(t *testing.T) {
+func TestMergeBacksUpDiscardedRootAttribute(t *testing.T) {
 	withControl(t, "only a root setting", func(t *testing.T, rootOnly bool) {
 		w := newRunningCluster(t, 3, nil)
 		w.quiet = true
@@ -116,7 +116,7 @@ func TestDiscardedRootSettingIsSaved(t *testing.T) {
 	})
 }
 
-func TestOnlyPathsThatStayInTheStatusSectionCountAsStatusWrites(t *testing.T) {
+func TestIsStatusPath(t *testing.T) {
 	for path, want := range map[string]bool{
 		"/cib/status/node_state[@id='1']/lrm":          true,
 		"//lrm_resource[@id='a'] | //ticket_state":     true,

@@ -37,7 +37,7 @@ func (w *simCluster) upgradeWithQuorum(n *node) {
 // This test checks that a write that was acknowledged with quorum survives a merge with an older release. Node 2
 // runs an older release and accepts three writes without quorum, so its document has the higher version. Node 1 is
 // upgraded and acknowledges one write with quorum. Node 1's document must win the merge.
-func TestMergeWithOlderReleaseKeepsWritesMadeWithQuorum(t *testing.T) {
+func TestQuorateWriteSurvivesMergeWithOlderRelease(t *testing.T) {
 	w, survivor, absent := newOlderPair(t)
 	w.isolate(absent)
 	w.drain()

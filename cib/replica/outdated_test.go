@@ -24,7 +24,7 @@ func startOutdatedReplica(t *testing.T) (w *simCluster, outdated *node) {
 	return w, outdated
 }
 
-func TestOutdatedReplicaLosesNoWriteInQuorateRing(t *testing.T) {
+func TestWriteAcknowledgedByOutdatedReplicaIsNotLost(t *testing.T) {
 	w, outdated := startOutdatedReplica(t)
 	w.createResource(outdated)
 	id := outdated.asked[outdated.next]

@@ -73,7 +73,7 @@ func TestControllerSyncRequestFailsOnOutdatedReplica(t *testing.T) {
 	}
 }
 
-func TestRestartedReplicaLearnsThatItsCIBIsUpToDate(t *testing.T) {
+func TestRestartedReplicaIsUpToDateAfterSynchronization(t *testing.T) {
 	w := newRunningCluster(t, 5, nil)
 	w.quiet = true
 	n := w.nodes[0]

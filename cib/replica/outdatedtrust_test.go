@@ -85,7 +85,7 @@ func (w *simCluster) wantNoTrustWithout(n *node, id string) {
 // and 4 acknowledge a write and lose power. The administrator replaces node 4 or removes it from the node list.
 // Nodes 1 and 2 then have quorum, but must wait for node 3, which is still configured and has the write. All four
 // nodes were members before the split.
-func TestLosersOfATieBreakDoNotTrustTheirOutdatedCIB(t *testing.T) {
+func TestOutdatedCIBIsNotTrustedAfterLosingTieBreak(t *testing.T) {
 	remove := func(w *simCluster, n *node) { n.absent = true; w.reloadNodeList() }
 	empty := func(w *simCluster, n *node) { n.disk, n.mark, w.part[n.id] = nil, Mark{}, 1; w.start(n) }
 	for name, tc := range map[string]struct {
@@ -121,7 +121,7 @@ func TestLosersOfATieBreakDoNotTrustTheirOutdatedCIB(t *testing.T) {
 // could not store a write. Node 1 is cut off. Nodes 2 to 4 acknowledge a write in a major term, although node 2's
 // disk is full, and then lose power. Node 4 is removed from the node list, and node 2 reboots and joins node 1.
 // Nodes 1 and 2 have quorum, but they are only half of the previous voters, and neither has the write.
-func TestRebootedVoterWithAFullDiskDoesNotVouchForAnOutdatedCIB(t *testing.T) {
+func TestOutdatedCIBIsNotTrustedIfPeerDiskWasFull(t *testing.T) {
 	for name, full := range map[string]bool{"the disk is full": true, "control: the disk works": false} {
 		t.Run(name, func(t *testing.T) {
 			w := newRunningCluster(t, 4, nil)
@@ -164,7 +164,7 @@ func (w *simCluster) drainWithFullDisks() {
 // when a new node gives it quorum. Node 1's replica drops out of the group but keeps running, and node 2
 // acknowledges a write alone. Node 2 then fails, node 1's replica reconnects, and node 3 starts for the first
 // time. The scenario needs neither a network split nor a wiped disk.
-func TestReplicaThatDroppedOutDoesNotTrustItsCIBBesideANewcomer(t *testing.T) {
+func TestOutdatedCIBIsNotTrustedAfterReplicaReconnects(t *testing.T) {
 	for name, restart := range map[string]bool{"the replica reconnects": false, "control: the replica restarts": true} {
 		t.Run(name, func(t *testing.T) {
 			w := formWithout(t, 3)
@@ -190,7 +190,7 @@ func TestReplicaThatDroppedOutDoesNotTrustItsCIBBesideANewcomer(t *testing.T) {
 // from nodes 3 and 4. Node 5 starts and joins nodes 3 and 4, and these three acknowledge a write and lose power.
 // The administrator removes nodes 4 and 5 from the node list, which gives quorum to nodes 1 and 2. They must wait
 // for node 3, which is still configured and has the write.
-func TestHalfOfTheVotersDoNotTrustTheirCIBAfterTheOtherHalfWroteWithANewNode(t *testing.T) {
+func TestOutdatedCIBIsNotTrustedAfterEvenSplit(t *testing.T) {
 	for name, restart := range map[string]bool{"they keep running": false, "control: they restart": true} {
 		t.Run(name, func(t *testing.T) {
 			w := formWithout(t, 5)
@@ -220,7 +220,7 @@ func TestHalfOfTheVotersDoNotTrustTheirCIBAfterTheOtherHalfWroteWithANewNode(t *
 // then looks like a new node to the others, but its own disk still marks it as a voter. Node 1 is cut off, and
 // nodes 2 and 3 establish a major term and acknowledge a write. Both lose power, and node 3 restarts with an empty
 // disk and joins node 1.
-func TestReaddedNodeDoesNotHideAWriteOfAMajorTerm(t *testing.T) {
+func TestOutdatedCIBIsNotTrustedWhenReaddedNodeJoins(t *testing.T) {
 	for name, readded := range map[string]bool{"it was added again": true, "control: it was never removed": false} {
 		t.Run(name, func(t *testing.T) {
 			w := newRunningCluster(t, 3, nil)
@@ -252,7 +252,7 @@ func TestReaddedNodeDoesNotHideAWriteOfAMajorTerm(t *testing.T) {
 // gives it quorum. Node 1 is cut off. Node 3 starts for the first time, and acknowledges a write together with
 // node 2. Both lose power, and node 3 restarts with an empty disk and joins node 1. Node 1 cannot tell this case
 // from one in which node 3 has never run.
-func TestCutOffNodeDoesNotTrustItsCIBBesideAnEmptiedNewcomer(t *testing.T) {
+func TestOutdatedCIBIsNotTrustedWhenWipedNodeJoins(t *testing.T) {
 	for name, emptied := range map[string]bool{"it is emptied": true, "control: it keeps its disk": false} {
 		t.Run(name, func(t *testing.T) {
 			w := formWithout(t, 3)

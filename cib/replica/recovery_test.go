@@ -244,7 +244,7 @@ func TestSurvivorKeepsCIBWhenFencedPeerRejoins(t *testing.T) {
 	}
 }
 
-func TestMergeKeepsWriteMadeWhileOtherReplicaWasDown(t *testing.T) {
+func TestWriteDuringPeerOutageSurvivesMerge(t *testing.T) {
 	w := newRunningCluster(t, 2, nil)
 	first, second := w.nodes[0], w.nodes[1]
 	w.powerOff()

@@ -62,7 +62,7 @@ func TestOwnAttributeSurvivesBriefSplit(t *testing.T) {
 	}
 }
 
-func TestMembersThatLeftAndRejoinedDoNotConfirmWrite(t *testing.T) {
+func TestWriteLostInBriefSplitIsNotAcknowledged(t *testing.T) {
 	w := newRunningCluster(t, 3, nil)
 	w.quiet = true
 	n := w.nodes[2]

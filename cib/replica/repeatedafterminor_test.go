@@ -15,7 +15,7 @@ import (
 // time, so nodes 3 to 5 have quorum but establish only a minor term. Node 3 stores a new value for an option, and
 // loses power before any other node receives the write. The remaining four nodes merge and establish a major term,
 // and a client sets the option to its old value. The old value must remain when node 3 returns.
-func TestWriteOfAnUnchangedValueOutranksAnUnacknowledgedWriteOfAnEarlierMinorTerm(t *testing.T) {
+func TestNoOpWriteOverridesUnacknowledgedWriteFromMinorTerm(t *testing.T) {
 	for name, isNew := range map[string]bool{"node 5 is new": true, "control: node 5 has joined before": false} {
 		t.Run(name, func(t *testing.T) {
 			w := formWithout(t, 5)

@@ -16,7 +16,7 @@ import (
 // changes the value. Node 1 is down while a setting is changed from 0 to 1234. The cluster is restarted, and node
 // 1's replica starts first. An administrator sets the value to 0 on node 1. That write changes nothing, and waits
 // for the other replicas. It must not succeed if the merge brings in the value 1234.
-func TestWaitingRepetitionOfRootSettingFailsInAMerge(t *testing.T) {
+func TestPendingNoOpWriteFailsIfMergeChangesValue(t *testing.T) {
 	withControl(t, "attribute of the root", func(t *testing.T, onRoot bool) {
 		set := func(port int) cib.Request {
 			if onRoot {

@@ -10,7 +10,7 @@ import "testing"
 // and 5 are wiped, and both nodes join node 1, which was cut off. Nodes 1, 4 and 5 establish a minor term with the
 // same number as the first one, and acknowledge a write. This write must survive the merge, because no other write
 // conflicts with it and three of the five nodes have kept their disks.
-func TestWriteSurvivesAnEarlierMinorTermWithTheSameNumber(t *testing.T) {
+func TestWriteSurvivesReuseOfMinorTermNumber(t *testing.T) {
 	for name, collides := range map[string]bool{"the number was used before": true, "control: it was not": false} {
 		t.Run(name, func(t *testing.T) {
 			w := formWithout(t, 5)

@@ -15,7 +15,7 @@ import (
 // This test checks which value a transient attribute of node 3 has after a merge. While node 3 is isolated, the
 // attribute is updated on node 3, on a node of the majority, or on both. An empty value in a test case deletes the
 // attribute.
-func TestMergeKeepsAttributeUpdateThatItsNodeMissed(t *testing.T) {
+func TestAttributeUpdateDuringSplitSurvivesMerge(t *testing.T) {
 	for name, tc := range map[string]struct {
 		own, peer []string
 		want      string
@@ -68,7 +68,7 @@ func TestRevisionsSurviveEncoding(t *testing.T) {
 
 // This test checks that a node does not bring back attributes that were deleted by pattern while it was isolated.
 // A resource cleanup deletes fail counts in this way.
-func TestMergeKeepsDeletionByPattern(t *testing.T) {
+func TestAttributeDeletionByPatternSurvivesMerge(t *testing.T) {
 	w := newRunningCluster(t, 3, nil)
 	w.quiet = true
 	n, peer := w.nodes[2], w.nodes[0]

@@ -49,7 +49,7 @@ func TestOwnAttributesSurviveLossOfStatusSection(t *testing.T) {
 
 // While a node's cibd is down, another replica keeps running and changes that node's attributes. The
 // restarted cibd must not overwrite those changes with the values from its snapshot.
-func TestSnapshotDoesNotUndoChangesOfOwnAttributes(t *testing.T) {
+func TestSnapshotDoesNotOverwriteNewerAttributes(t *testing.T) {
 	w := newPairWithTicket(t)
 	n, other := w.nodes[0], w.nodes[1]
 	w.setAttrOf(n, n, "changed", "1")

@@ -15,7 +15,7 @@ import (
 	"github.com/quorate/quorate/cib/attrs"
 )
 
-func TestSnapshotLogDecodesToTheLatestSnapshot(t *testing.T) {
+func TestSnapshotLogDecodesToLatestSnapshot(t *testing.T) {
 	rapid.Check(t, func(r *rapid.T) {
 		w := newRunningCluster(t, 1, nil)
 		n := w.nodes[0]

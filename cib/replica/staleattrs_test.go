@@ -49,7 +49,7 @@ func TestMergeDoesNotRestoreAttributesOfEarlierBoot(t *testing.T) {
 
 // Node 2 of a two_node cluster reboots during a split and sets new attributes. The merge must keep the attributes
 // that the node set for itself after the reboot, and drop those from before.
-func TestMergeKeepsAttributesOfNodeThatRebootedDuringSplit(t *testing.T) {
+func TestMergeKeepsAttributesFromLatestBoot(t *testing.T) {
 	w := newPairWithTicket(t)
 	holder, n := w.nodes[0], w.nodes[1]
 	w.setAttrsOf(n, map[string]string{"#boot-id": "first", "standby": "on", "#node-unfenced": "1"})
@@ -151,7 +151,7 @@ func TestMergePrefersStatusSectionFromLaterTerm(t *testing.T) {
 // section the request names. Otherwise such a write on an outdated node with quorum would make that node's
 // configuration look like the newest. The outdated node could then win the merge, and the writes that its peer has
 // acknowledged would be lost.
-func TestNoOpTicketWriteDoesNotMakeOutdatedCIBWinMerge(t *testing.T) {
+func TestOutdatedCIBLosesMergeDespiteNoOpTicketWrite(t *testing.T) {
 	for _, section := range []string{"status", "tickets", ""} {
 		t.Run(section, func(t *testing.T) {
 			w := newPairWithTicket(t)

@@ -210,7 +210,7 @@ func TestDampenedValueIsWrittenDespiteFaults(t *testing.T) {
 	}
 }
 
-func TestChangeOfMembershipDoesNotEndDampening(t *testing.T) {
+func TestDampeningContinuesAfterMembershipChange(t *testing.T) {
 	w := newRunningCluster(t, 3, nil)
 	w.quiet = true
 	n := w.nodes[0]

@@ -13,7 +13,7 @@ import (
 // failing. Node 3 is switched off, and node 2's disk fails. Nodes 4 and 5 are added, and node 5 receives a write.
 // The cluster is shut down, node 2's disk is repaired, and node 5's disk is wiped. Nodes 2, 3 and 5, none of which
 // has the write, then start several times without receiving any writes. Finally, all nodes merge.
-func TestWriteSurvivesIfAClusterWithoutANodeListGrowsWhileADiskFails(t *testing.T) {
+func TestAddingNodesDuringDiskFailureWithoutNodeList(t *testing.T) {
 	withControl(t, "no node list", func(t *testing.T, noList bool) {
 		w := newSimCluster(t, 1, 5)
 		w.quiet, w.noNodeList = true, noList
@@ -46,7 +46,7 @@ func TestWriteSurvivesIfAClusterWithoutANodeListGrowsWhileADiskFails(t *testing.
 // loses power before it has stored that the term is established. Nodes 2 and 3 acknowledge a write. Node 3's disk
 // is then wiped, and nodes 1 and 3 start twice without receiving any writes. The write must survive when node 2
 // returns.
-func TestWriteSurvivesIfANodeCrashesBeforeItStoresTheFirstVoters(t *testing.T) {
+func TestWriteSurvivesCrashBeforeFirstTermIsStored(t *testing.T) {
 	withControl(t, "the term is not stored", func(t *testing.T, early bool) {
 		source := newRunningCluster(t, 1, nil)
 		source.commit(source.nodes[0], 1)
@@ -81,7 +81,7 @@ func TestWriteSurvivesIfANodeCrashesBeforeItStoresTheFirstVoters(t *testing.T) {
 // proposed term. The cluster is shut down and node 2's disk is repaired. Nodes 2 and 3 start and acknowledge a
 // write. Node 1 later gains quorum without that write, through a wiped node 3 or a shortened node list, but
 // receives no writes. The write must survive when all nodes merge.
-func TestWriteSurvivesIfAnOutdatedNodeHasPromisedALaterTerm(t *testing.T) {
+func TestOutdatedNodeLosesMergeDespiteLaterTermProposal(t *testing.T) {
 	all := []int{1, 2, 3}
 	for name, startOutdated := range map[string]func(w *simCluster){
 		"with a replaced node": func(w *simCluster) {
@@ -122,7 +122,7 @@ func TestWriteSurvivesIfAnOutdatedNodeHasPromisedALaterTerm(t *testing.T) {
 // without node 3, and with the new nodes 4 and 5. Node 2 stores a promise with the five-node list and crashes.
 // Nodes 1, 4 and 5 acknowledge a write. Node 5's disk is then wiped, and nodes 2, 3 and 5 start. Their merged
 // record must keep the five-node list, or the write could be lost.
-func TestMergeKeepsThePromisedNodeListDespiteAnotherPromise(t *testing.T) {
+func TestMergeKeepsProposedNodeList(t *testing.T) {
 	withControl(t, "node 3 has stored a promise", func(t *testing.T, hasPromise bool) {
 		w := newSimCluster(t, 1, 5)
 		w.quiet = true
@@ -180,7 +180,7 @@ func replacedWhileADiskIsFull(t *testing.T, isFull bool) *simCluster {
 	return w
 }
 
-func TestTwoOfThreeDisksAcceptWritesAfterANodeWasReplaced(t *testing.T) {
+func TestWriteSucceedsWithOneFullDiskAfterNodeReplacement(t *testing.T) {
 	withControl(t, "one disk is full", func(t *testing.T, isFull bool) {
 		w := replacedWhileADiskIsFull(t, isFull)
 		first := w.nodes[0]
@@ -195,7 +195,7 @@ func TestTwoOfThreeDisksAcceptWritesAfterANodeWasReplaced(t *testing.T) {
 // This test checks that a cluster tolerates the loss of one node after two nodes have been replaced in turn. Node
 // 3 is replaced by node 4 while node 2's disk is full. Node 2 is then reinstalled, and all three nodes run with
 // healthy disks. After a power failure, only nodes 1 and 4 start. They must treat their CIB as up to date.
-func TestClusterToleratesALostNodeAfterTwoNodesWereReplacedInTurn(t *testing.T) {
+func TestClusterToleratesNodeLossAfterTwoReplacements(t *testing.T) {
 	withControl(t, "one disk was full", func(t *testing.T, isFull bool) {
 		w := replacedWhileADiskIsFull(t, isFull)
 		second, list := w.nodes[1], []int{1, 2, 4}
@@ -217,7 +217,7 @@ func TestClusterToleratesALostNodeAfterTwoNodesWereReplacedInTurn(t *testing.T) 
 // repair. The administrator then stops the cluster and removes nodes 4 and 5 from the node list. No client has
 // written anything during these steps. Nodes 2 and 3 start first and receive a write. If they acknowledge the
 // write, it must survive when node 1 joins them.
-func TestWriteSurvivesIfAStalledGrowthIsUndone(t *testing.T) {
+func TestWriteSurvivesRevertedNodeAddition(t *testing.T) {
 	withControl(t, "the disk is full", func(t *testing.T, isFull bool) {
 		w := newSimCluster(t, 1, 5)
 		w.quiet = true

@@ -21,7 +21,7 @@ func (w *simCluster) rebootOnly(nodes ...*node) {
 // This test checks that an acknowledged write survives a merge with a document that has more changes but has never
 // had quorum. Nodes 2 and 3 acknowledge a write while node 1 is off. Node 1 then runs alone and accepts five
 // writes. All nodes reboot and start in order, so node 1 first merges with node 2 only.
-func TestAcknowledgedWriteSurvivesMergeWithNodeThatNeverHadQuorum(t *testing.T) {
+func TestNodeThatNeverHadQuorumLosesMerge(t *testing.T) {
 	clusters := map[string]func(*testing.T) *simCluster{
 		"new cluster":      func(t *testing.T) *simCluster { return newSimCluster(t, 1, 3) },
 		"upgraded cluster": func(t *testing.T) *simCluster { return newRunningCluster(t, 3, withoutTerms) },

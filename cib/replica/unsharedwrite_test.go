@@ -45,7 +45,7 @@ func (w *simCluster) addSpareNode() {
 // added. The administrator deletes the resource in case it was created. A majority stores and acknowledges the
 // deletion, and all nodes lose power before node 1 has stored it. The resource must not reappear, regardless of
 // the order in which the nodes start.
-func TestNoOpWriteOfAMajoritySurvivesAMergeWithALaggingDisk(t *testing.T) {
+func TestNoOpDeletionSurvivesMergeDespiteSlowDisk(t *testing.T) {
 	for name, order := range map[string][]int{
 		"the crashed node starts second": {1, 3, 2, 4, 5},
 		"the crashed node starts last":   {1, 2, 4, 5, 3},
@@ -84,7 +84,7 @@ func TestNoOpWriteOfAMajoritySurvivesAMergeWithALaggingDisk(t *testing.T) {
 // under an earlier node list. In a three-node cluster, node 3 crashes during a write that no other node receives.
 // Node 4 is added, and the administrator stops its cibd but leaves the node in the ring. Nodes 1 and 2 then
 // acknowledge a write. Both keep running, so that write must survive when node 3 returns.
-func TestWeakWriteSurvivesAnUnacknowledgedWriteWithAnOlderNodeList(t *testing.T) {
+func TestWriteWithStoppedReplicaOverridesUnacknowledgedWrite(t *testing.T) {
 	withControl(t, "the node is added after the crash", func(t *testing.T, late bool) {
 		w := newRestartedCluster(t, 1, 2, 3)
 		if !late {

@@ -55,7 +55,7 @@ func (w *simCluster) drainWithFailingDisks() {
 // grows. After a shutdown, the failed disk is repaired, and the disk of the newest node is wiped. A majority that
 // consists only of outdated and wiped nodes then starts three times, but receives no writes. Any acknowledged
 // write must survive when the remaining nodes return, because most nodes have kept their disks.
-func TestWriteSurvivesIfAVoterCouldNotStoreTheLongerNodeList(t *testing.T) {
+func TestWriteSurvivesDiskFailureWhileNodesAreAdded(t *testing.T) {
 	for _, tc := range []struct {
 		from, to, failing int
 		first             []int
@@ -85,7 +85,7 @@ func TestWriteSurvivesIfAVoterCouldNotStoreTheLongerNodeList(t *testing.T) {
 // 2 and 3 are added to a cluster that consists of node 1. Node 1 stores its promise of the new term, and loses
 // power before it has stored the established term and the new list of voters. Nodes 2 and 3 acknowledge a write.
 // Node 3's disk is then wiped, and nodes 1 and 3 start without node 2. The write must survive when node 2 returns.
-func TestWriteSurvivesIfAVoterCrashesBeforeItStoresTheLongerNodeList(t *testing.T) {
+func TestWriteSurvivesCrashWhileNodesAreAdded(t *testing.T) {
 	withControl(t, "the term is not stored", func(t *testing.T, early bool) {
 		w := newSimCluster(t, 1, 3)
 		w.quiet = true

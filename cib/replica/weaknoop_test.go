@@ -14,7 +14,7 @@ import (
 // Nodes 2 and 3 establish a major term without those writes. Node 3's replica goes down again, and node 2 accepts
 // a write that changes nothing. No change conflicts with node 1's two writes, so they must survive when node 1
 // returns.
-func TestWeakNoOpWriteKeepsTheWritesOfAnAbsentNode(t *testing.T) {
+func TestNoOpWriteDoesNotDiscardWritesOfAbsentNode(t *testing.T) {
 	withControl(t, "node 2 accepts a no-op write", func(t *testing.T, writes bool) {
 		w := newSimCluster(t, 1, 3)
 		w.quiet = true

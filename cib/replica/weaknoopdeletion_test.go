@@ -14,7 +14,7 @@ import (
 // stamp.Weak). In a three-node cluster, node 3 crashes while it creates a resource that no other node receives.
 // Node 4 is added, and the administrator stops its cibd. The administrator then deletes the resource in case it
 // was created. The resource must not reappear when node 3 returns.
-func TestWeakNoOpDeletionSurvivesAnUnacknowledgedWriteOfAMajorTerm(t *testing.T) {
+func TestNoOpDeletionWithStoppedReplicaSurvivesMerge(t *testing.T) {
 	withControl(t, "cibd is stopped on node 4", func(t *testing.T, weak bool) {
 		w := newRestartedCluster(t, 1, 2, 3)
 		origin := w.nodes[0]
@@ -42,7 +42,7 @@ func TestWeakNoOpDeletionSurvivesAnUnacknowledgedWriteOfAMajorTerm(t *testing.T)
 // if the request's XPath expression could match in any section. In a two_node cluster, node 1 acknowledges a write
 // while node 2 is isolated, and then crashes. A client on node 2 changes only the status section. Node 1's write
 // must survive the merge.
-func TestStatusWriteByXPathKeepsTheConfigurationOfAnAbsentNode(t *testing.T) {
+func TestOutdatedCIBLosesMergeDespiteXPathStatusWrite(t *testing.T) {
 	withControl(t, "the XPath begins with the attribute", func(t *testing.T, byID bool) {
 		w := newRunningCluster(t, 2, nil)
 		w.tieBreaker = func(int) bool { return true }

@@ -44,7 +44,7 @@ func wantConfigurationOf(t *testing.T, saved *etree.Element, n *node) {
 // This test checks that repeating a restore on an outdated replica does not get it acknowledged and then lost. The
 // first attempt changes the replica's document, but fails because other nodes might have a newer configuration. If
 // the second attempt is acknowledged, the restored configuration must survive the merge.
-func TestRepeatedRestoreOnOutdatedReplicaSurvivesIfAcknowledged(t *testing.T) {
+func TestRepeatedRestoreOnOutdatedReplica(t *testing.T) {
 	withControl(t, "whole CIB", func(t *testing.T, whole bool) {
 		w, outdated := startOutdatedReplica(t)
 		saved := savedCIB(outdated)
@@ -70,7 +70,7 @@ func TestRepeatedRestoreOnOutdatedReplicaSurvivesIfAcknowledged(t *testing.T) {
 // fails because the disk of the only node has failed. The administrator repeats the restore, and the node loses
 // power. If the second attempt was acknowledged, the node must have the restored configuration after it has
 // rebooted.
-func TestRepeatedRestoreOnFailingDiskSurvivesIfAcknowledged(t *testing.T) {
+func TestRepeatedRestoreOnFailingDisk(t *testing.T) {
 	withControl(t, "whole CIB", func(t *testing.T, whole bool) {
 		w := newRunningCluster(t, 1, nil)
 		n := w.nodes[0]

@@ -11,7 +11,7 @@ import (
 
 // This test checks that a document that has never had quorum does not win a merge merely because it was erased,
 // although erasing a CIB increments admin_epoch.
-func TestErasedDocumentWithoutQuorumYields(t *testing.T) {
+func TestCIBErasedWithoutQuorumLosesMerge(t *testing.T) {
 	inherited := record{ID: "cluster", Term: term{Major: 1}, Inherited: cib.Version{Epoch: 9}}
 	created := record{ID: "cluster", Term: term{Major: 1}, Written: stamp{Term: term{Major: 1}, Index: 1}}
 	for title, c := range map[string]struct {

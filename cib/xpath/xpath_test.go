@@ -176,7 +176,7 @@ func FuzzSelect(f *testing.F) {
 	})
 }
 
-func TestLaterFunctionIsFoundOutsideLiterals(t *testing.T) {
+func TestFunctionsNewerThanXPath1AreDetected(t *testing.T) {
 	for expr, want := range map[string]string{
 		"//a[ends-with (@id, 'x')]":      "ends-with",
 		"//a[contains(@id, 'matches(')]": "",

@@ -149,7 +149,7 @@ func TestMigrationSavesMaintenanceModeBeforeStoppingDaemons(t *testing.T) {
 	}
 }
 
-func TestBlockedMigrationLeavesTheClusterUnchanged(t *testing.T) {
+func TestBlockedMigrationLeavesClusterUnchanged(t *testing.T) {
 	for _, c := range []struct{ from, to, want string }{
 		{"Dummy", "controld", "lock manager"},
 		{`granted="true"`, `granted="true" expires="1"`, "ticket site may expire"},

@@ -84,7 +84,7 @@ func TestBugsInAgentsAreDetected(t *testing.T) {
 	}
 }
 
-func TestUnreadableCIBIsNotTakenForEmptyCluster(t *testing.T) {
+func TestAgentIsNotRunIfCIBIsUnreadable(t *testing.T) {
 	for name, tc := range map[string]struct {
 		file, says string
 		code       exit.Code

@@ -61,7 +61,7 @@ func TestCommandsLeaveOtherSettingsAlone(t *testing.T) {
 	}
 }
 
-func TestUpdateByUnknownIDCreatesNoNamelessAttribute(t *testing.T) {
+func TestAttributeUpdateFailsForUnknownID(t *testing.T) {
 	store := storeWith(t, "")
 	if out, code := runOn(t, &startingDaemon{Store: store, outdated: store}, "crm_attribute --id m -v true", ""); code == 0 {
 		t.Errorf("the command succeeded: %s", out)

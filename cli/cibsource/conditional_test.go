@@ -42,7 +42,7 @@ func optionsWith(pairs string) string {
 // cluster accepts only if the local copy of the CIB was current. If the cluster refuses that write, the tool must
 // synchronize and send the update again. If the write failed but might have been applied, the tool must report the
 // error and must not repeat the update.
-func TestAttributeUpdateSynchronizesOnlyAfterRefusal(t *testing.T) {
+func TestAttributeUpdateRetriesOnlyIfWriteWasRefused(t *testing.T) {
 	direct := []cib.Op{cib.OpQuery, cib.OpModifyIfCurrent}
 	repeated := slices.Concat(direct, []cib.Op{cib.OpSync, cib.OpQuery, cib.OpModify})
 	for name, tc := range map[string]struct {
@@ -73,7 +73,7 @@ func TestAttributeUpdateSynchronizesOnlyAfterRefusal(t *testing.T) {
 // This test checks that crm_attribute updates the right nvpair when the local copy of the CIB is outdated. In one
 // case, the outdated copy has the nvpair under a different ID, and the tool must not use that ID. In the other
 // case, the outdated copy has two nvpairs with the same name, and the tool must not reject the name as ambiguous.
-func TestAttributeUpdateIgnoresOutdatedPairs(t *testing.T) {
+func TestAttributeUpdateWithOutdatedLocalCIB(t *testing.T) {
 	for name, outdated := range map[string]string{
 		"another ID": `<nvpair id="a" name="x" value="old"/>`,
 		"ambiguous":  `<nvpair id="a" name="x" value="old"/><nvpair id="b" name="x" value="old"/>`,

@@ -64,7 +64,7 @@ func TestEditedDumpDoesNotRestoreClusterState(t *testing.T) {
 	}
 }
 
-func TestStatusSectionOfDumpIsAppliedIfRequested(t *testing.T) {
+func TestModifyWithStatusScopeWritesStatusSection(t *testing.T) {
 	store, dump := storeWithOutdatedDump(t)
 	result := runOvertaken(t, store, "cibadmin -p --modify --scope status", string(document.Compact(dump)))
 	wantText(t, result, `granted="true"`, `granted="false"`)
@@ -73,7 +73,7 @@ func TestStatusSectionOfDumpIsAppliedIfRequested(t *testing.T) {
 // This test checks that a schema change does not restore an old DC or quorum state. The user changes validate-with
 // in an old dump of the CIB and applies the result. The resulting request contains all attributes of the root
 // element, including the dump's outdated dc-uuid and have-quorum. These two values must be ignored.
-func TestSchemaChangeFromDumpKeepsClusterState(t *testing.T) {
+func TestSchemaChangeDoesNotRestoreOldClusterState(t *testing.T) {
 	for _, command := range []string{"--patch", "--modify"} {
 		t.Run(command, func(t *testing.T) {
 			store, dump := storeWithOutdatedDump(t)

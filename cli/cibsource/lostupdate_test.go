@@ -32,7 +32,7 @@ func (s *overtakenStore) Do(ctx context.Context, req cib.Request) (cib.Result, e
 // This test checks that two concurrent changes to the same element are both kept. A command reads the CIB, another
 // client changes the element, and then the command writes its own change to the element. Both writes are
 // acknowledged, so the CIB must contain both changes.
-func TestCommandsPreserveConcurrentEditsToTheSameElement(t *testing.T) {
+func TestConcurrentEditsToSameElementAreBothKept(t *testing.T) {
 	const (
 		config = `<configuration><resources><primitive id="db" class="lsb" type="x" description="old"/></resources>` +
 			`<fencing-topology><fencing-level id="l" target="node1" index="1" devices="pdu1"/></fencing-topology></configuration>`

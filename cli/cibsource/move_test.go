@@ -31,7 +31,7 @@ func (s *watchedStore) Do(ctx context.Context, req cib.Request) (cib.Result, err
 // This test checks that a move replaces the resource's cli-prefer constraint in a single write. The scheduler runs
 // after each write. If the constraint were missing between two writes, the scheduler would stop the resource and
 // move it to another node.
-func TestMoveNeverLeavesResourceWithoutPreference(t *testing.T) {
+func TestMoveReplacesConstraintInOneWrite(t *testing.T) {
 	const config = `<configuration><nodes><node id="1" uname="node1"/><node id="2" uname="node2"/></nodes>` +
 		`<resources><primitive id="db" class="lsb" type="x"/></resources><constraints>` +
 		`<rsc_location id="cli-prefer-db" rsc="db" node="node1" score="INFINITY"/>` +

@@ -11,7 +11,7 @@ import (
 // This test checks that "crm node delete" requires confirmation for a node that was lost and has not been fenced.
 // The node might still be running resources. If the node were deleted, the cluster would start a second copy of
 // those resources on other nodes.
-func TestUnfencedNodeIsNotDeletedWithoutConfirmation(t *testing.T) {
+func TestDeletingUnfencedNodeRequiresConfirmation(t *testing.T) {
 	for expected, refuses := range map[string]bool{"member": true, "down": false} {
 		store := storeWith(t, `<configuration><nodes><node id="1" uname="node1"/></nodes></configuration><status>`+
 			`<node_state id="1" uname="node1" in_ccm="false" crmd="offline" join="down" expected="`+expected+`"/></status>`)
@@ -25,7 +25,7 @@ func TestUnfencedNodeIsNotDeletedWithoutConfirmation(t *testing.T) {
 // This test checks that "crm node delete" requires confirmation for a node that left the cluster with active
 // resources while the cluster was in maintenance mode. Such a node is not unclean, but the resources are still
 // running on it. No confirmation is required if the only active resource is a fence device.
-func TestNodeThatLeftServicesRunningIsNotDeletedWithoutConfirmation(t *testing.T) {
+func TestDeletingNodeWithActiveResourcesRequiresConfirmation(t *testing.T) {
 	for agent, refuses := range map[string]bool{`class="lsb" type="web"`: true, `class="stonith" type="fence_pdu"`: false} {
 		store := storeWith(t, `<configuration><crm_config><cluster_property_set id="o">`+
 			`<nvpair id="m" name="maintenance-mode" value="true"/></cluster_property_set></crm_config>`+

@@ -15,7 +15,7 @@ import (
 // This test checks that applying a patchset raises the epoch if the patchset changes the configuration. The
 // patchset in this test specifies the old epoch as its target version, like a patchset that was computed from an
 // edited dump of the CIB. The epoch must rise anyway, because other clients use the epoch to detect changes.
-func TestPatchThatChangesConfigurationRaisesEpoch(t *testing.T) {
+func TestConfigurationPatchRaisesEpoch(t *testing.T) {
 	store := storeWith(t, `<status><node_state id="1"/></status>`)
 	live, err := cibsource.Read(t.Context(), store)
 	if err != nil {

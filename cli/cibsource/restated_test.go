@@ -34,7 +34,7 @@ func (s *mergingStore) Do(ctx context.Context, req cib.Request) (cib.Result, err
 // This test checks that a command takes effect even if it appears to change nothing. The local node's outdated CIB
 // has target-role=Stopped for the resource db, but another partition has changed the value to Started. The user
 // runs a command that stops db, and the partitions merge. Afterward, the value must be Stopped.
-func TestNoOpEditOnOutdatedCIBTakesEffectAfterPartitionMerge(t *testing.T) {
+func TestNoOpEditSurvivesPartitionMerge(t *testing.T) {
 	const stopped = `<configuration><resources><primitive id="db" class="lsb" type="x"><meta_attributes id="m">` +
 		`<nvpair id="r" name="target-role" value="Stopped"/></meta_attributes></primitive></resources></configuration>`
 	for _, line := range []string{"crm resource stop db", "crm -F configure set db.target-role Stopped"} {

@@ -50,7 +50,7 @@ func TestResourceStatusDistinguishesLocalAndForeignServices(t *testing.T) {
 	}
 }
 
-func TestHandoverMovesOnlyTheSelectedServices(t *testing.T) {
+func TestHandoverMovesOnlySelectedServices(t *testing.T) {
 	for _, c := range []struct {
 		which string
 		give  bool

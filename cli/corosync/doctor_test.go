@@ -58,7 +58,7 @@ func TestDoctorListsNodesUnreachableByMulticast(t *testing.T) {
 	}
 }
 
-func TestDoctorReadsStatisticsFromTheRunningDaemon(t *testing.T) {
+func TestDoctorReadsStatisticsFromRunningDaemon(t *testing.T) {
 	_, root := serveTuned(t, "udp", func(c *engine.Config) { c.Links[0].Group = netip.MustParseAddrPort("239.192.0.1:5405") })
 	want := regexp.MustCompile(`^Token timeout: \d+ ms\n  Longest time without the token since .*\n(?s:.*)\nMulticast: reaches all connected nodes.\n$`)
 	out, errs, code := run(t, root, "doctor")

@@ -159,7 +159,7 @@ func awaitDeviceVotes(t *testing.T, l *conformance.Lab) {
 	}
 }
 
-func TestCertificateToolsFollowTheSameStepsAsCorosync(t *testing.T) {
+func TestCertificateToolsSupportCorosyncSetupProcedure(t *testing.T) {
 	server, one, two := t.TempDir(), t.TempDir(), t.TempDir()
 	carry := func(from, path, to string) string {
 		b, err := os.ReadFile(filepath.Join(from, path))
@@ -208,7 +208,7 @@ func TestCertificateToolsFollowTheSameStepsAsCorosync(t *testing.T) {
 // This test checks the commands that "corosync-qdevice-net-certutil -Q" runs to distribute the certificates. On
 // each host, temporary files must be kept in a private directory that mktemp creates. The test replaces ssh and
 // scp with scripts that log their arguments.
-func TestCertutilQuickStartKeepsFilesInPrivateDirectories(t *testing.T) {
+func TestCertutilQuickStartUsesPrivateDirectories(t *testing.T) {
 	dir := t.TempDir()
 	log := filepath.Join(dir, "log")
 	for name, text := range map[string]string{

@@ -115,7 +115,7 @@ func TestTools(t *testing.T) {
 	})
 }
 
-func TestKeygenCreatesKeyFileThatOthersCannotRead(t *testing.T) {
+func TestKeygenRestrictsKeyFilePermissions(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "k")
 	var out, errs bytes.Buffer
 	io := &cli.IO{Stdout: &out, Stderr: &errs, Env: func(string) string { return "" }}

@@ -24,7 +24,7 @@ rsc_defaults password=seven
 alert mail /bin/true attributes password=eight to { root attributes password=nine }
 `
 
-func TestLoadingTheOutputOfShowKeepsSecrets(t *testing.T) {
+func TestLoadingMaskedConfigurationKeepsSecrets(t *testing.T) {
 	for _, format := range []string{"", "xml "} {
 		for _, method := range []string{"update", "push", "replace"} {
 			d := running(t, withSecrets)
@@ -66,7 +66,7 @@ func TestMaskedSecretIsRestoredOnlyFromMatchingSetting(t *testing.T) {
 	}
 }
 
-func TestLoadAppliesTheOrderOfOptionSets(t *testing.T) {
+func TestLoadReordersOptionSetsToMatchInput(t *testing.T) {
 	const x, y, z = "rsc_defaults x: priority=1\n", "rsc_defaults y: priority=2\n", "rsc_defaults z: priority=3\n"
 	for _, c := range []struct{ method, file, want, says string }{
 		{"update", z + y + x, z + y + x, "changed: z x"},

@@ -14,7 +14,7 @@ import (
 	"github.com/quorate/quorate/cli"
 )
 
-func TestNodeIsFencedWithTheConfiguredAction(t *testing.T) {
+func TestNodeIsFencedWithConfiguredAction(t *testing.T) {
 	for action, want := range map[string]string{"reboot": "--reboot", "off": "--fence"} {
 		path := filepath.Join(t.TempDir(), "cib.xml")
 		text := `<cib validate-with="pacemaker-3.9" admin_epoch="0" epoch="1" num_updates="0"><configuration><crm_config>` +

@@ -14,7 +14,7 @@ import (
 // This test checks that an edit takes effect even if it only reverts another client's change. For example, a
 // configure session reads a setting with the value A. Another client then changes the setting to B. The user sets
 // it to A in the session and commits. Afterward, the value must be A.
-func TestEditTakesEffectAfterAnotherClientsChange(t *testing.T) {
+func TestEditCanRevertChangeByAnotherClient(t *testing.T) {
 	for _, c := range []struct{ theirs, own, want string }{
 		{"set o.stonith-enabled no", "set o.stonith-enabled false", "stonith-enabled=false"},
 		{"set o.stonith-enabled no", "property o: stonith-enabled=false batch-limit=9", "stonith-enabled=false batch-limit=9"},
@@ -35,7 +35,7 @@ func TestEditTakesEffectAfterAnotherClientsChange(t *testing.T) {
 	}
 }
 
-func TestSessionDeletesResourceThatAnotherClientStopped(t *testing.T) {
+func TestDeleteSucceedsAfterAnotherClientStopsResource(t *testing.T) {
 	sh, out, _ := newTestShell(t)
 	file := sh.io.Env("CIB_file")
 	if err := os.WriteFile(file, []byte(strings.Replace(document1, "<status/>", activeStatus, 1)), 0o600); err != nil {

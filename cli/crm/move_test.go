@@ -29,7 +29,7 @@ func (w triggerWriter) Write(p []byte) (int, error) {
 // This test checks that "move --once" removes only the constraints that it created itself. While the move is in
 // progress, another administrator adds a constraint or changes the move's constraint. The added or changed
 // constraint must remain after the move has finished.
-func TestMoveOnceRemovesOnlyItsOwnConstraints(t *testing.T) {
+func TestMoveOnceKeepsConstraintsOfOtherClients(t *testing.T) {
 	for _, tc := range []struct {
 		other []string
 		want  string
@@ -61,7 +61,7 @@ func TestMoveOnceRemovesOnlyItsOwnConstraints(t *testing.T) {
 
 // This test checks which constraints each form of "move" and "ban" regards as its own, and would therefore remove
 // with --once. A command must never regard a constraint as its own if it cannot have written that constraint.
-func TestTemporaryMoveClaimsOnlyItsOwnConstraints(t *testing.T) {
+func TestConstraintOwnershipOfMoveAndBan(t *testing.T) {
 	prefer, banA, banB := "cli-prefer-web", "cli-ban-web-on-a", "cli-ban-web-on-b"
 	for m, want := range map[move][]string{
 		{"move", "web", "a", false}: {prefer},

@@ -15,7 +15,7 @@ import (
 // value that the session's copy of the CIB already has, but the cluster has a different value. This can happen if
 // the session's copy was read without quorum. A normal commit must fail, and a forced commit must write the user's
 // value.
-func TestCommitDoesNotDropEditThatLookedLikeNoOp(t *testing.T) {
+func TestCommitDoesNotDropApparentNoOpEdit(t *testing.T) {
 	const (
 		theirs   = "set o.stonith-enabled no"
 		restated = "set o.stonith-enabled false"

@@ -42,7 +42,7 @@ func (d *fixture) stored() string {
 	return conf.Text(conf.Objects(), grammar.Style{OneLine: true})
 }
 
-func TestEditChangesExactlyWhatTheUserEdited(t *testing.T) {
+func TestEditAppliesOnlyUserChanges(t *testing.T) {
 	const (
 		objects = `rsc_defaults resource-stickiness=100
 node alpha attributes standby=off
@@ -91,7 +91,7 @@ xml <clone id="k"><meta_attributes id="m"><!-- needs XML --></meta_attributes><m
 
 // This test checks that loading a saved configuration does not affect running resources. The user saves the
 // configuration to a file, adds a cluster property to the file, and loads the file.
-func TestLoadingASavedFileLeavesResourcesAlone(t *testing.T) {
+func TestLoadingSavedFileDoesNotAffectRunningResources(t *testing.T) {
 	const svc = "primitive a ocf:test:svc\n"
 	for name, c := range map[string]struct{ objects, keeps string }{
 		"sorted resources":                      {svc + "primitive b ocf:test:svc\nprimitive z ocf:test:svc", ""},

@@ -170,7 +170,7 @@ func TestRsctestStopsResourcesInReverseOrder(t *testing.T) {
 
 // This test checks that a commit does not overwrite a change that another client makes while the shell is waiting
 // for the user to confirm the commit.
-func TestCommitDetectsChangesMadeWhileItAsksForConfirmation(t *testing.T) {
+func TestCommitDetectsChangeDuringConfirmationPrompt(t *testing.T) {
 	d := newFixture(t)
 	d.step("given", "primitive a ocf:test:svc port=1")
 	d.typeIn("configure", "set a.port 2")
@@ -210,7 +210,7 @@ func TestConfigurationCanBeLoadedFromURL(t *testing.T) {
 }
 
 // Each help page must be reachable, and its examples must parse.
-func TestHelpPagesAreReachableAndTheirExamplesParse(t *testing.T) {
+func TestHelpPagesAreReachableAndHaveValidExamples(t *testing.T) {
 	sh := newFixture(t).sh
 	for _, p := range helpPages() {
 		if text, err := sh.helpFor(strings.Split(p.name, ".")); err != nil || !strings.Contains(text, p.text) {

@@ -89,7 +89,7 @@ func TestTabCompletionOffersExpectedWords(t *testing.T) {
 	}
 }
 
-func TestCommandsRunTheEquivalentTools(t *testing.T) {
+func TestCommandsRunEquivalentTools(t *testing.T) {
 	for line, want := range map[string]string{
 		"resource move web alpha PT5M":      "crm_resource -Q -r web --move -N alpha --lifetime PT5M",
 		"resource failcount web show alpha": "crm_failcount -r web -N alpha --query",
@@ -167,7 +167,7 @@ func TestErrorMessagesSuggestCorrections(t *testing.T) {
 	}
 }
 
-func TestEditReplacesTheSelectedObjects(t *testing.T) {
+func TestEditReplacesSelectedObjects(t *testing.T) {
 	sh, out, _ := newTestShell(t)
 	sh.interactive = true
 	asked := 0

@@ -24,7 +24,7 @@ const orderedPair = `<cib validate-with="pacemaker-3.9" have-quorum="1" dc-uuid=
 <status><node_state id="1" uname="n1" in_ccm="true" crmd="online" join="member" expected="member">
 <lrm id="1"><lrm_resources>%s</lrm_resources></lrm></node_state></status></cib>`
 
-func TestStatusSaysWhatBlocksARecovery(t *testing.T) {
+func TestStatusExplainsBlockedRecovery(t *testing.T) {
 	const (
 		back   = `<rsc_order id="ba" first="b" then="a"/>`
 		failed = `<lrm_resource id="a" class="lsb" type="a"><lrm_rsc_op id="a_last_0" operation="start" interval="0"

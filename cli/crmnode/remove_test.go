@@ -46,7 +46,7 @@ func serve(t *testing.T, socket string, s *ipc.Server) {
 	t.Cleanup(func() { <-served })
 }
 
-func TestNodeRemovalSucceedsOnlyIfNodeIsDeletedFromCIB(t *testing.T) {
+func TestSuccessfulNodeRemovalDeletesCIBEntry(t *testing.T) {
 	for name, refusal := range map[string]error{"absent node": nil, "ring member": crmd.ErrInvalid} {
 		t.Run(name, func(t *testing.T) {
 			root, err := os.MkdirTemp("", "node") //nolint:usetesting // the path of a socket must be short

@@ -61,7 +61,7 @@ func TestCleanupCoversEveryBundleReplica(t *testing.T) {
 	}
 }
 
-func TestRestartOfBundledPrimitiveAppliesToItsBundle(t *testing.T) {
+func TestRestartOfBundledPrimitiveRestartsBundle(t *testing.T) {
 	b := withBundle(t)
 	for _, row := range [][3]string{
 		{"inner", "", "box everywhere"},

@@ -80,7 +80,7 @@ func TestMoveCreatesTheExpectedConstraints(t *testing.T) {
 	}
 }
 
-func TestOperationIsListedByIDIfItHasNoOperationKey(t *testing.T) {
+func TestOperationWithoutKeyIsListedByID(t *testing.T) {
 	if got := newRunningFixture(t).must("-r db -o"); !strings.Contains(got, "db_last_0 (node=alpha") {
 		t.Errorf("operations: %q", got)
 	}

@@ -11,7 +11,7 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-func TestNewMetaAttributeOverridesReferencesAndTemplates(t *testing.T) {
+func TestSettingMetaAttributeOverridesInheritedValue(t *testing.T) {
 	const resources = `<resources><template id="t" class="ocf" provider="pacemaker" type="Dummy">
 <meta_attributes id="shared" score="5"><nvpair id="role" name="target-role" value="Started"/></meta_attributes></template>
 <primitive id="refers" class="ocf" provider="pacemaker" type="Dummy">
@@ -20,7 +20,7 @@ func TestNewMetaAttributeOverridesReferencesAndTemplates(t *testing.T) {
 	checkTargetRoleTakesEffect(t, resources, map[string]string{"refers": "refers", "inherits": "inherits", "g": "member"})
 }
 
-func TestMetaAttributeOfACloneOverridesItsDescendants(t *testing.T) {
+func TestSettingCloneMetaAttributeAffectsDescendants(t *testing.T) {
 	const resources = `<resources><template id="t" class="ocf" provider="pacemaker" type="Dummy">
 <meta_attributes id="t-meta"><nvpair id="t-role" name="target-role" value="Started"/></meta_attributes></template>
 <clone id="cloned-child"><primitive id="child" template="t"/></clone>

@@ -11,7 +11,7 @@ import (
 // This test checks that a new parameter does not overwrite an unrelated nvpair whose ID equals the ID that the
 // tool would generate for the new parameter. Such a collision can occur after someone changes the name of an
 // nvpair but keeps its ID.
-func TestNewParameterDoesNotOverwriteNvpairOnIDCollision(t *testing.T) {
+func TestNewParameterAvoidsNvpairIDCollision(t *testing.T) {
 	b := newFixture(t)
 	b.must("-r db -p fake -v first -i db-instance_attributes-state")
 	b.must("-r db -p state -v second")

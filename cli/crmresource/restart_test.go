@@ -39,7 +39,7 @@ type busyController struct{ crmd.Controller }
 
 func (busyController) Status(context.Context) (crmd.Status, error) { return crmd.Status{}, nil }
 
-func TestInterruptedRestartLeavesNoResourceStopped(t *testing.T) {
+func TestInterruptedRestartDoesNotLeaveResourceStopped(t *testing.T) {
 	for name, restart := range map[string]func(k *invocation) error{
 		"everywhere":  func(k *invocation) error { return k.restartAll(k.ctx, busyController{}, k.find("box")) },
 		"on one node": func(k *invocation) error { return k.restartOn(k.ctx, busyController{}, "box", "alpha") },
@@ -75,7 +75,7 @@ func TestUnmanagedResourceIsNotRestarted(t *testing.T) {
 	}
 }
 
-func TestRestartFailsIfResourceIsNotRunningOnTheGivenNode(t *testing.T) {
+func TestRestartOnWrongNodeFails(t *testing.T) {
 	if _, code := newRunningFixture(t).call("--restart -r db -N beta"); code != exit.NoSuch {
 		t.Errorf("db runs on alpha: exit code %s, want %s", code, exit.NoSuch)
 	}
@@ -85,7 +85,7 @@ func TestRestartFailsIfResourceIsNotRunningOnTheGivenNode(t *testing.T) {
 // in maintenance mode. A restart of the whole clone or of the instance on beta must be refused, because that
 // instance would never stop. In a restart of the whole clone, the other instances would then stay stopped until
 // the timeout. A restart that is limited to node alpha must be allowed.
-func TestCloneWithAnUnmanagedInstanceIsRestartedOnlyOnOtherNodes(t *testing.T) {
+func TestRestartOfCloneWithUnmanagedInstance(t *testing.T) {
 	b := newRunningFixture(t)
 	root := b.root()
 	set := document.Add(document.ByID(root, "node", "2"), "instance_attributes", "id", "beta-attributes")

@@ -19,7 +19,7 @@ import (
 // If an administrator set that value, the restart would undo the administrator's stop. If an earlier restart set
 // the value and is still in progress, a second restart would prevent the earlier one from restoring the original
 // target-role.
-func TestRestartLeavesAStoppingResourceAlone(t *testing.T) {
+func TestRestartIsRefusedWhileResourceIsStopping(t *testing.T) {
 	for _, role := range []string{"Stopped", attrs.StoppedForRestart} {
 		b := newFixture(t)
 		set := `><meta_attributes id="m"><nvpair id="p" name="target-role" value="` + role + `"/></meta_attributes></primitive>`

@@ -31,7 +31,7 @@ func (c failingController) Status(context.Context) (crmd.Status, error) {
 // This test checks the target-role values that a resource has after a restart. The restart must remove the
 // temporary value that it set, and restore the value that it replaced, if any. It must not touch a value in an
 // attribute set with a rule, or a value that another client sets during the restart.
-func TestRestartKeepsTargetRoles(t *testing.T) {
+func TestRestartPreservesConfiguredTargetRole(t *testing.T) {
 	const (
 		ruled = `<meta_attributes id="ruled"><rule id="nr" score="0"><date_expression id="ne" operation="gt" start="2100-01-01"/></rule>` +
 			`<nvpair id="np" name="target-role" value="Stopped"/></meta_attributes>`

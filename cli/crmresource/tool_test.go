@@ -88,7 +88,7 @@ func (b fixture) value(rsc, name string) (value, set string) {
 	return value, set
 }
 
-func TestSettingCloneAttributeUpdatesChildThatHasItsOwnValue(t *testing.T) {
+func TestSettingCloneAttributeUpdatesExistingChildValue(t *testing.T) {
 	b := newFixture(t)
 	b.must("-r web --meta -p is-managed -v false --force")
 	b.must("-r web-clone --meta -p is-managed -v true")
@@ -121,7 +121,7 @@ func TestElementOptionDeletesAnXMLAttribute(t *testing.T) {
 	}
 }
 
-func TestSecondMoveReplacesTheFirst(t *testing.T) {
+func TestSecondMoveReplacesEarlierConstraint(t *testing.T) {
 	b := newFixture(t)
 	b.must("-r db -M -N alpha")
 	b.must("-r db -M -N beta --lifetime=PT1H")
@@ -169,7 +169,7 @@ func TestXMLOutputContainsNoPlainText(t *testing.T) {
 	}
 }
 
-func TestUniqueCloneChildCanBeNamedWithoutInstanceNumber(t *testing.T) {
+func TestInstanceNumberIsOptionalForUniqueClone(t *testing.T) {
 	b := newFixture(t)
 	b.must("-r web-clone --meta -p globally-unique -v true")
 	b.must("-r web -p port -v 80")
@@ -180,7 +180,7 @@ func TestUniqueCloneChildCanBeNamedWithoutInstanceNumber(t *testing.T) {
 
 // This test checks that --ban with --promoted and --lifetime puts role=Promoted on the rule inside the constraint.
 // Without the role on the rule, the ban would stop the promoted instance instead of demoting it.
-func TestTemporaryBanOfPromotedRoleNamesTheRoleInItsRule(t *testing.T) {
+func TestPromotedBanWithLifetimeSetsRoleOnRule(t *testing.T) {
 	b := newRunningFixture(t)
 	b.must("-r stores -B -N beta --promoted --lifetime=PT1H")
 	loc := document.ByID(b.root(), "rsc_location", "cli-ban-stores-on-beta")

@@ -106,7 +106,7 @@ Diff: +++ 0.8.0 (no digest)
 	}
 }
 
-func TestNothingIsOverwrittenWithoutForce(t *testing.T) {
+func TestOverwritingRequiresForce(t *testing.T) {
 	b := newFixture(t)
 	b.put("shadow.trial", "<cib/>")
 	b.env["CIB_shadow"] = "other"

@@ -25,7 +25,7 @@ func TestExitCodeTextsMatchPacemaker(t *testing.T) {
 	}
 }
 
-func TestWrappedErrorKeepsItsExitCode(t *testing.T) {
+func TestWrappedErrorKeepsExitCode(t *testing.T) {
 	err := fmt.Errorf("query: %w", Errorf(NoSuch, "no resource %q: %w", "web", io.EOF))
 	if Of(err) != NoSuch || !errors.Is(err, io.EOF) {
 		t.Errorf("code %d of %v", Of(err), err)

@@ -56,7 +56,7 @@ func TestPatchsetPositionsReferToTheFinalDocument(t *testing.T) {
 }
 
 // Converting a patchset to the native format must not change its result.
-func TestConversionToNativeFormatKeepsTheEffect(t *testing.T) {
+func TestConvertedPatchsetProducesSameDocument(t *testing.T) {
 	root := mustParse(t, group("bac"))
 	own, err := Native(root, mustParse(t, pacemakerPatchset))
 	if err != nil {
@@ -135,7 +135,7 @@ func TestMovingCommentDoesNotReorderGroupMembers(t *testing.T) {
 	}
 }
 
-func TestApplyKeepsAttributesThatPatchsetDoesNotChange(t *testing.T) {
+func TestApplyPreservesUnrelatedAttributes(t *testing.T) {
 	order := func(attributes string) *etree.Element {
 		root, err := document.Parse([]byte(`<cib><rsc_order id="o" ` + attributes + `/></cib>`))
 		if err != nil {

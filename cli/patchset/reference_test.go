@@ -37,7 +37,7 @@ func TestPatchsetDistinguishesSiblingsWithIDRefs(t *testing.T) {
 	}
 }
 
-func TestDeletingIDRefElementKeepsItsSiblings(t *testing.T) {
+func TestDeletingIDRefElementKeepsSiblings(t *testing.T) {
 	const own, a, b = `<nvpair id="own"/>`, `<nvpair id-ref="a"/>`, `<nvpair id-ref="b"/>`
 	for _, tc := range []struct{ have, attrs, want string }{
 		{have: own + a, want: own},

@@ -12,7 +12,7 @@ import (
 	"github.com/quorate/quorate/crmd"
 )
 
-func TestOutdatedCIBIsShownOnlyForDC(t *testing.T) {
+func TestOutdatedCIBWarningIsShownOnlyForDC(t *testing.T) {
 	for node, want := range map[string]bool{"beta": true, "alpha": false} {
 		v := view(t, &datadriven.TestData{CmdArgs: []datadriven.CmdArg{{Key: "cib", Vals: []string{"storing"}}}})
 		v.Cluster.FindNode(node).Attrs[crmd.AttrOutdatedCIB] = "true"
@@ -24,7 +24,7 @@ func TestOutdatedCIBIsShownOnlyForDC(t *testing.T) {
 	}
 }
 
-func TestNodeThatRefusesStartsIsShown(t *testing.T) {
+func TestStatusShowsWhyNodeRefusesToStartResources(t *testing.T) {
 	v := view(t, &datadriven.TestData{CmdArgs: []datadriven.CmdArg{{Key: "cib", Vals: []string{"storing"}}}})
 	v.Cluster.FindNode("alpha").Attrs[crmd.AttrStartsRefused] = "its watchdog is not armed"
 	var text strings.Builder

@@ -106,7 +106,7 @@ func (n *detachingNode) expectRecovery() {
 	n.expect("monitor", 7, "monitor gone")
 }
 
-func TestStopEndsDetachedProcessOfFailedStart(t *testing.T) {
+func TestStopKillsDetachedProcessAfterFailedStart(t *testing.T) {
 	for name, then := range map[string]string{"timeout": "sleep 1000", "error": "exit 1", "signal": "kill -9 $$"} {
 		t.Run(name, func(t *testing.T) {
 			n, call := detach(t, "start", then, 2*time.Second)
@@ -116,7 +116,7 @@ func TestStopEndsDetachedProcessOfFailedStart(t *testing.T) {
 	}
 }
 
-func TestStopEndsDetachedProcessAfterACrash(t *testing.T) {
+func TestStopKillsDetachedProcessAfterExecutorCrash(t *testing.T) {
 	for name, emptied := range map[string]bool{"intact journal": false, "no room for the journal": true} {
 		t.Run(name, func(t *testing.T) {
 			n, _ := detach(t, "start", "sleep 1000", time.Hour)
@@ -160,7 +160,7 @@ func TestFailedMigrationLeavesNoProcesses(t *testing.T) {
 	})
 }
 
-func TestLeftoverPromoteProcessMakesDemotionFail(t *testing.T) {
+func TestDemoteFailsIfFailedPromoteLeftProcessRunning(t *testing.T) {
 	n, call := detach(t, "promote", "exit 1", time.Minute)
 	n.result(call)
 	n.expect("demote", 1, "demote alive")

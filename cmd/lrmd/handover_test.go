@@ -79,7 +79,7 @@ func (o *interruptedOp) checkResult(want lrmd.ExitCode) {
 	}
 }
 
-func TestRepeatedOperationGetsOutcomeOfInterruptedAgent(t *testing.T) {
+func TestRetryAfterExecutorRestartGetsOriginalResult(t *testing.T) {
 	for _, action := range []string{"stop", "promote", "demote"} {
 		for _, sig := range []syscall.Signal{syscall.SIGKILL, syscall.SIGTERM} {
 			t.Run(action+"/"+sig.String(), func(t *testing.T) {
@@ -94,14 +94,14 @@ func TestRepeatedOperationGetsOutcomeOfInterruptedAgent(t *testing.T) {
 	}
 }
 
-func TestOutcomeIsKeptUntilOperationIsRepeated(t *testing.T) {
+func TestResultOfInterruptedOperationIsSavedForRetry(t *testing.T) {
 	o := interruptOp(t, "stop", syscall.SIGKILL)
 	o.letAgentExitWith(4)
 	o.request("stop")
 	o.checkResult(4)
 }
 
-func TestAnotherOperationDiscardsSavedOutcome(t *testing.T) {
+func TestDifferentOperationDiscardsSavedResult(t *testing.T) {
 	for _, action := range []string{"start", "monitor", "demote"} {
 		t.Run(action, func(t *testing.T) {
 			o := interruptOp(t, "stop", syscall.SIGKILL)
@@ -114,7 +114,7 @@ func TestAnotherOperationDiscardsSavedOutcome(t *testing.T) {
 	}
 }
 
-func TestDemotionKillsInterruptedPromotion(t *testing.T) {
+func TestDemoteKillsPromoteAgentAfterExecutorCrash(t *testing.T) {
 	o := interruptOp(t, "promote", syscall.SIGKILL)
 	o.request("demote")
 	o.checkResult(0)

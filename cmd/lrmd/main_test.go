@@ -314,7 +314,7 @@ func BenchmarkOperation(b *testing.B) {
 // This test checks that a fence agent is killed if lrmd exits while the agent is running. If lrmd stops cleanly,
 // it kills the agent before exiting. If lrmd crashes, the restarted lrmd kills the agent. In both cases, the
 // controller then runs the agent again.
-func TestFenceAgentIsKilledAfterStopOrCrash(t *testing.T) {
+func TestFenceAgentIsKilledWhenExecutorExits(t *testing.T) {
 	for _, sig := range []syscall.Signal{syscall.SIGKILL, syscall.SIGTERM} {
 		n := newNode(t)
 		_ = n.startWatch()

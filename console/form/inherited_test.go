@@ -70,7 +70,7 @@ func TestEditedValueTakesEffect(t *testing.T) {
 // This test checks that a monitor that a resource inherits from its template stays in effect when the user adds
 // another monitor to the resource. The form must handle this case explicitly, because the scheduler ignores the
 // template's monitors as soon as the resource has a monitor of its own.
-func TestAddedMonitorKeepsTheMonitorOfTheTemplate(t *testing.T) {
+func TestAddingMonitorPreservesTemplateMonitor(t *testing.T) {
 	web := editWeb(t, `<template id="base" class="ocf" provider="pacemaker" type="Dummy">`+
 		`<operations><op id="base-monitor" name="monitor" interval="10s"/></operations></template>`+
 		`<primitive id="web" template="base"/>`, url.Values{"op::name": {"monitor"}, "op::interval": {"60s"}})

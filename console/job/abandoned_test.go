@@ -23,7 +23,7 @@ import (
 // If the stop was the first half of a restart, it must be rolled back unless the rollback would overwrite the
 // other client's change. If the stop was an ordinary change that awaited the user's confirmation, it must always
 // be rolled back.
-func TestAbandonedRestartKeepsLaterChanges(t *testing.T) {
+func TestRollbackAfterConsoleDiesDuringRestart(t *testing.T) {
 	const stop = `<nvpair id="role" value="Stopped"/>`
 	for name, tc := range map[string]struct {
 		step        plan.Step

@@ -72,7 +72,7 @@ func TestPagesAreReadOnlyAndHideSecrets(t *testing.T) {
 	}
 }
 
-func TestEachActionRequiresItsPermission(t *testing.T) {
+func TestEachActionRequiresMatchingPermission(t *testing.T) {
 	for _, q := range []string{
 		"do=stop&id=shop", "do=stop&id=import", "do=move&id=shop", "do=standby&node=node1", "do=maintenance", "do=cleanup&id=db",
 		"do=fence&node=node1&confirm=node1", "do=delete&id=db-home", "do=form&form=options&o:enable-acl=false", "do=whatif&e=stop:db",
@@ -141,7 +141,7 @@ func TestFailedLoginsDoNotLockOutOtherAddresses(t *testing.T) {
 	})
 }
 
-func TestOneUserCannotTakeAllSessions(t *testing.T) {
+func TestSingleUserCannotExhaustSessionLimit(t *testing.T) {
 	withExampleCluster(t, func(c client) {
 		admin := c.as("hacluster")
 		for range 2 * maxSessions {

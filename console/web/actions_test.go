@@ -38,7 +38,7 @@ func TestPlanIsRejectedAfterTheConfigurationChanges(t *testing.T) {
 	})
 }
 
-func TestMoveAlwaysRemovesItsTemporaryConstraint(t *testing.T) {
+func TestMoveAlwaysRemovesTemporaryConstraint(t *testing.T) {
 	const move = "do=move&id=shop&node=node2"
 	for name, run := range map[string]func(client){
 		"done": func(c client) { c.apply(move, "Done.") },

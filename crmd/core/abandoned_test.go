@@ -35,7 +35,7 @@ func abandonFencing(t *testing.T) (c *cluster, target *simNode) {
 
 // This test checks that the DC accepts a successful result that arrives for an abandoned fencing operation. The
 // cluster must recover the resources without fencing the target a second time.
-func TestDCAcceptsTheSuccessOfAnAbandonedFencing(t *testing.T) {
+func TestDCAcceptsLateSuccessOfAbandonedFencing(t *testing.T) {
 	c, target := abandonFencing(t)
 	c.runFor(time.Minute)
 	c.awaitRecovery(time.Minute)
@@ -46,7 +46,7 @@ func TestDCAcceptsTheSuccessOfAnAbandonedFencing(t *testing.T) {
 // This test checks that the late result of an abandoned fencing operation does not count for the target's next
 // boot. Before the device reports its result, the target boots again and is then isolated by another partition.
 // The target must be fenced a second time.
-func TestAbandonedFencingDoesNotApplyAfterTheNodeReboots(t *testing.T) {
+func TestAbandonedFencingResultIsIgnoredAfterTargetReboots(t *testing.T) {
 	c, target := abandonFencing(t)
 	c.runFor(3 * time.Second)
 	c.boot(target.i)

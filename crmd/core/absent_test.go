@@ -33,7 +33,7 @@ func (c *cluster) bootWithoutController(i int) {
 // then rejoins the ring without starting its controller. The test adds a resource, which must start within 30
 // seconds. The risk is that the scheduler normally starts nothing until the controller of every node in the ring
 // has joined and the node has been probed.
-func TestNodeWithoutAControllerDoesNotBlockStarts(t *testing.T) {
+func TestMissingControllerDoesNotBlockResourceStarts(t *testing.T) {
 	for _, config := range []string{unfencedConfig(), fencedConfig()} {
 		c := formedCluster(t, 2400, config)
 		n := c.nodes[(c.dc().i+1)%3]
@@ -51,7 +51,7 @@ func TestNodeWithoutAControllerDoesNotBlockStarts(t *testing.T) {
 // This test checks that a fenced node stops its own resources if its machine is still running. A machine survives
 // its fencing if the device only cuts off its access or, as in this test, falsely reports success. The fenced node
 // must stop its resources and leave the cluster. The other nodes then start those resources.
-func TestFencedNodeStopsItsResourcesIfStillRunning(t *testing.T) {
+func TestNodeStopsResourcesAfterSurvivingFencing(t *testing.T) {
 	for seed := range uint64(6) {
 		c := formedCluster(t, 2300+seed, fencedConfig())
 		c.devicesLie = true
@@ -67,7 +67,7 @@ func TestFencedNodeStopsItsResourcesIfStillRunning(t *testing.T) {
 // This test checks that startup fencing applies to a node that is in the ring but has no controller. All three
 // machines boot, but node3 does not start its controller. The cluster cannot know which resources run on node3. It
 // must therefore fence node3 before starting any resource, as if node3 were not in the ring.
-func TestNodeWithoutAControllerIsFencedAtStartup(t *testing.T) {
+func TestNodeWithoutControllerIsFencedAtStartup(t *testing.T) {
 	config := strings.Replace(fencedConfig(), "<nodes/>", `<nodes><node id="1" uname="node1"/><node id="2" uname="node2"/><node id="3" uname="node3"/></nodes>`, 1)
 	c := newCluster(t, 2410, 3, config)
 	c.boot(0)
@@ -83,7 +83,7 @@ func TestNodeWithoutAControllerIsFencedAtStartup(t *testing.T) {
 
 // This test checks that a fenced node resets its own machine if it cannot stop a resource. The fence device
 // falsely reports success, so the node keeps running and tries to stop r0. The stop either fails or hangs.
-func TestFencedNodeResetsItselfAfterAFailedStop(t *testing.T) {
+func TestFencedNodeResetsMachineIfStopFails(t *testing.T) {
 	for seed := range uint64(4) {
 		c := formedCluster(t, 2420+seed, fencedConfig())
 		c.devicesLie = true
@@ -105,7 +105,7 @@ func TestFencedNodeResetsItselfAfterAFailedStop(t *testing.T) {
 // has no controller. The test kills the controller on the node that runs r0, and the fence device falsely reports
 // success. A node without a controller cannot stop its own resources, so the cluster must not recover r0 until the
 // node has left the ring.
-func TestFencingIsUnconfirmedWhileTheNodeIsInTheRing(t *testing.T) {
+func TestFencingIsUnconfirmedWhileTargetStaysInRing(t *testing.T) {
 	c := formedCluster(t, 2430, fencedConfig())
 	c.devicesLie = true
 	n := c.nodes[c.runningOn("r0")[4]-'1']

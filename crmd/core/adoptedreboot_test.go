@@ -17,7 +17,7 @@ import (
 // switched on again. In the test, the old DC's controller is killed while the second supply is being switched on.
 // The rebooted node has seen only this last step of the fencing, so it cannot tell whether the fencing applies to
 // its current boot or to an earlier boot.
-func TestRebootedNodeSurvivesTakingOverItsOwnFencingAsDC(t *testing.T) {
+func TestFencingTargetBecomesDCAfterReboot(t *testing.T) {
 	config := strings.NewReplacer(
 		"</resources>", `<primitive id="second" class="stonith" type="`+harmlessAgent+`"/></resources>`,
 		"<constraints/>", `<constraints/>

@@ -59,7 +59,7 @@ func (c *cluster) wantR0On(node string) {
 	c.checkCIBMatchesReality()
 }
 
-func TestAbandonedMigrationIsStoppedOnItsTarget(t *testing.T) {
+func TestAbandonedMigrationStopsResourceOnTargetNode(t *testing.T) {
 	for _, target := range []string{"node2", "far", "inner"} {
 		t.Run(target, func(t *testing.T) {
 			c := clusterMidMigration(t, target)
@@ -69,7 +69,7 @@ func TestAbandonedMigrationIsStoppedOnItsTarget(t *testing.T) {
 	}
 }
 
-func TestMigrationIsRecoveredWhenItsSourceCrashes(t *testing.T) {
+func TestMigratingResourceRecoversAfterSourceNodeCrash(t *testing.T) {
 	for _, target := range []string{"node2", "far", "inner"} {
 		t.Run(target, func(t *testing.T) {
 			c := clusterMidMigration(t, target)

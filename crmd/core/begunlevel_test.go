@@ -44,7 +44,7 @@ func (c *cluster) wantNoFencings() {
 
 // This test checks that an isolated node is not fenced if it rejoins during the fence device's delay, even if a
 // heuristic device in the same fencing level has already succeeded.
-func TestNodeThatReturnsDuringTheDelayAfterAHeuristicIsSpared(t *testing.T) {
+func TestRejoinCancelsDelayedFencingAfterHeuristic(t *testing.T) {
 	withControl(t, "heuristic", func(t *testing.T, hasHeuristic bool) {
 		c := heuristicCluster(t, hasHeuristic)
 		c.split(map[int]int{(c.dc().i + 1) % 3: 1})
@@ -61,7 +61,7 @@ func TestNodeThatReturnsDuringTheDelayAfterAHeuristicIsSpared(t *testing.T) {
 
 // This test checks that a node with a failed stop is not fenced if an administrator cleans up the failure during
 // the fence device's delay, even if a heuristic device in the same fencing level has already succeeded.
-func TestCleanupDuringTheDelayAfterAHeuristicSparesTheNode(t *testing.T) {
+func TestCleanupCancelsDelayedFencingAfterHeuristic(t *testing.T) {
 	withControl(t, "heuristic", func(t *testing.T, hasHeuristic bool) {
 		c := heuristicCluster(t, hasHeuristic)
 		c.failStopOn(c.nodes[(c.dc().i+1)%3])
@@ -76,7 +76,7 @@ func TestCleanupDuringTheDelayAfterAHeuristicSparesTheNode(t *testing.T) {
 // target, and the DC starts to fence it with a device that has a 30-second delay. During the delay the partition
 // changes: the DC is isolated, and the target forms the majority with the third node. The target must not be
 // fenced, even if a heuristic device in the same fencing level has already succeeded.
-func TestMinorityDropsTheDelayedFencingAfterAHeuristic(t *testing.T) {
+func TestQuorumLossCancelsDelayedFencingAfterHeuristic(t *testing.T) {
 	withControl(t, "heuristic", func(t *testing.T, hasHeuristic bool) {
 		c := heuristicCluster(t, hasHeuristic)
 		runner := c.dc()
@@ -95,7 +95,7 @@ func TestMinorityDropsTheDelayedFencingAfterAHeuristic(t *testing.T) {
 // partition isolates the target, and the cluster tries to fence it, but the power switch does not respond. The
 // partition heals long before that attempt times out. No other node may then repeat the attempt, even if a
 // heuristic device in the same fencing level has already succeeded.
-func TestTimedOutSwitchIsNotRetriedAgainstANodeThatHasReturned(t *testing.T) {
+func TestFencingTimeoutCausesNoRetryAfterTargetRejoins(t *testing.T) {
 	withControl(t, "heuristic", func(t *testing.T, hasFirst bool) {
 		c := levelCluster(t, "fence_heuristics_ping", hasFirst)
 		target := (c.dc().i + 1) % 3
@@ -116,7 +116,7 @@ func TestTimedOutSwitchIsNotRetriedAgainstANodeThatHasReturned(t *testing.T) {
 // test boots the node at various times within a few milliseconds of that report. The result refers to the node's
 // previous boot, so the node must ignore it. The control case boots the node one second before or after the
 // report.
-func TestRebootedNodeIgnoresTheResultThatArrivesAsItJoins(t *testing.T) {
+func TestRebootedNodeIgnoresFencingResultWhileJoining(t *testing.T) {
 	const answerDelay = 10 * time.Second
 	run := func(t *testing.T, lead time.Duration) {
 		c := newCluster(t, 1, 3, fencedConfig()).bootAndSettle()

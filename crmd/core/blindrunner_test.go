@@ -11,7 +11,7 @@ import (
 // This test checks that a node cancels a fencing if its messaging daemon dies while the node is waiting for the
 // fence device's delay to pass. Without its messaging daemon, the node would not notice if the target rejoined or
 // if quorum were lost.
-func TestNodeCancelsDelayedFencingWhenItsMessagingDaemonDies(t *testing.T) {
+func TestMessagingDaemonCrashCancelsDelayedFencing(t *testing.T) {
 	c := newCluster(t, 1, 5, fencedConfig()).bootAndSettle()
 	c.configure("resources", deviceParameter("pcmk_delay_base", "20s"))
 	dc := c.dc()

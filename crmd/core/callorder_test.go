@@ -15,7 +15,7 @@ import (
 // the executor has lost its journal. Without the journal, the executor numbers its calls from 1 again. The
 // injected failure must get a call ID from this new sequence. With a high ID from the old sequence, the failure
 // would look newer than the operations that recover the resource.
-func TestSyntheticFailureIsRecoveredAfterJournalLoss(t *testing.T) {
+func TestInjectedFailureAfterExecutorJournalLoss(t *testing.T) {
 	c := newCluster(t, 2, 3, onlyR0OnNode3(fencedConfig())).bootAndSettle()
 	n := c.nodes[2]
 	n.lrm.begin(queue.Saved{LastCall: 100_000}) // The node has been up for a long time.

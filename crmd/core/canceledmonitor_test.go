@@ -20,7 +20,7 @@ func (c *twoMonitors) editMonitor(id, attributes string) {
 // r0 is unmanaged, monitor A starts to fail and keeps failing. Monitor B fails once and then succeeds again. An
 // administrator disables monitor B for 30 seconds, and later makes r0 managed again. The cluster must then recover
 // r0, because monitor A is still failing.
-func TestPauseOfOneMonitorDoesNotClearFailureOfAnother(t *testing.T) {
+func TestDisablingMonitorKeepsFailureOfSecondMonitor(t *testing.T) {
 	for _, name := range []string{"control without the pause", "control without the failure of B", "scenario"} {
 		withTwoMonitors(t, name, "restart", "restart", func(t *testing.T, c *twoMonitors) {
 			c.setMeta("r0", "is-managed", "false")
@@ -48,7 +48,7 @@ func TestPauseOfOneMonitorDoesNotClearFailureOfAnother(t *testing.T) {
 // unmanaged, monitor A fails once and then succeeds again, so r0 needs no recovery when it becomes managed again.
 // Later, monitor A reports "degraded", and an administrator turns maintenance mode on and off. The cluster must
 // not restart r0.
-func TestDegradedResultDoesNotRevivePastFailure(t *testing.T) {
+func TestDegradedResultAfterOldFailureCausesNoRestart(t *testing.T) {
 	for name, rc := range map[string]int{"control": 0, "degraded": 190} {
 		withTwoMonitors(t, name, "restart", "restart", func(t *testing.T, c *twoMonitors) {
 			c.setMeta("r0", "is-managed", "false")
@@ -77,7 +77,7 @@ func TestDegradedResultDoesNotRevivePastFailure(t *testing.T) {
 // administrator then causes monitor A to be restarted, either by changing its timeout or by turning maintenance
 // mode on and off. Next, monitor B, which has on-fail=ignore, fails. When r0 becomes managed again, node1 must be
 // fenced for the failure of monitor A.
-func TestFencingSurvivesReplacementOfTheFailedMonitor(t *testing.T) {
+func TestRestartingFailedMonitorDoesNotPreventFencing(t *testing.T) {
 	replacements := map[string]func(c *twoMonitors){
 		"control without a replacement": func(*twoMonitors) {},
 		"timeout":                       func(c *twoMonitors) { c.editMonitor("r0a", `timeout="40s"`) },
@@ -113,7 +113,7 @@ func TestFencingSurvivesReplacementOfTheFailedMonitor(t *testing.T) {
 // This test checks that the failure of a second monitor does not cancel the fencing of a remote node. The resource
 // r0 runs on the remote node "far". Monitor A, which has on-fail=fence, fails once and then succeeds again. While
 // the fence device waits for its delay to pass, monitor B fails too. The remote node must still be fenced.
-func TestFencingOfRemoteNodeSurvivesWhenBothMonitorsFail(t *testing.T) {
+func TestSecondMonitorFailureDoesNotCancelRemoteNodeFencing(t *testing.T) {
 	const ops = `<op id="r0a" name="monitor" interval="4s" on-fail="fence"/><op id="r0b" name="monitor" interval="5s"/>`
 	for name, rc := range map[string]int{"control": 0, "scenario": 1} {
 		t.Run(name, func(t *testing.T) {

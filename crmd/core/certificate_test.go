@@ -77,7 +77,7 @@ func TestStartCertificateContainsSafetyEvidence(t *testing.T) {
 // This test checks that a faulty plan cannot make a resource active on two nodes. It corrupts the transition graph
 // so that start actions do not wait for stops or fencing. Those starts must be refused, and a refusal must not
 // count as a resource failure.
-func TestPlanWithoutOrderingCannotStartAResourceTwice(t *testing.T) {
+func TestPlanWithoutOrderingCannotStartResourceTwice(t *testing.T) {
 	for _, fault := range []func(*cluster, int){(*cluster).requestShutdown, func(c *cluster, i int) { c.split(map[int]int{i: 1}) }} {
 		c := formedCluster(t, 10, fencedConfig())
 		c.faultyPlans, c.slow["r0 stop"] = true, 5*time.Second

@@ -149,7 +149,7 @@ func TestFailedStartMovesTheResource(t *testing.T) {
 	c.waitFor("start elsewhere", 5*time.Second, func() bool { return c.isIdle() && c.allRunning() })
 }
 
-func TestNodeStopsItsResourcesBeforeItLeaves(t *testing.T) {
+func TestNodeStopsResourcesBeforeLeaving(t *testing.T) {
 	for i := range 3 {
 		c := formedCluster(t, uint64(50+i), unfencedConfig())
 		n := c.nodes[i]
@@ -201,7 +201,7 @@ func TestRebootedNodeJoinsAgain(t *testing.T) {
 	}
 }
 
-func TestAllNodesMayShutDownAtOnce(t *testing.T) {
+func TestSimultaneousShutdownOfAllNodesSucceeds(t *testing.T) {
 	c := formedCluster(t, 71, unfencedConfig())
 	for _, n := range c.nodes {
 		n.handleEvent(step.Shutdown{Token: 9999})
@@ -221,7 +221,7 @@ func TestAllNodesMayShutDownAtOnce(t *testing.T) {
 	}
 }
 
-func TestNodeWithoutDCStopsItsOwnResources(t *testing.T) {
+func TestNodeWithoutDCStopsOwnResources(t *testing.T) {
 	c := formedCluster(t, 72, unfencedConfig())
 	on := c.runningOn("r0")
 	n := c.nodes[on[4]-'1']
@@ -275,7 +275,7 @@ func TestNewMajorityWaitsForTheOldMajority(t *testing.T) {
 // This test checks that a restarted controller reports a start operation that is still running. The node's
 // controller is killed during a slow start of r0, so the start has no result yet. The node is then put in standby,
 // and r0 must move to another node without being active on two nodes.
-func TestRunningStartSurvivesAControllerCrash(t *testing.T) {
+func TestControllerCrashDuringResourceStart(t *testing.T) {
 	for seed := range uint64(10) {
 		c := newCluster(t, 200+seed, 3, unfencedConfig())
 		for i := range c.nodes {

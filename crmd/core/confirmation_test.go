@@ -17,7 +17,7 @@ import (
 // A node crashes, and an administrator confirms that the node is down. The DC's machine is paused before the DC
 // has read the confirmation. During the pause, the crashed node boots, takes over r0 and is lost again. The DC
 // then resumes and announces the outdated confirmation. The lost node must still be fenced.
-func TestDelayedConfirmationDoesNotApplyToTheNextBoot(t *testing.T) {
+func TestDelayedManualConfirmationDoesNotApplyAfterReboot(t *testing.T) {
 	c, dc, witness, host := idleDCCluster(t)
 	c.deadDevice = "fence"
 	c.crash(host.i)
@@ -55,7 +55,7 @@ func TestDelayedConfirmationDoesNotApplyToTheNextBoot(t *testing.T) {
 	c.wantFencings(host.name, before+1)
 }
 
-func TestConfirmationIsAnsweredIfTheDCDies(t *testing.T) {
+func TestManualConfirmationGetsReplyDespiteDCCrash(t *testing.T) {
 	c := formedCluster(t, 31, fencedConfig())
 	dc := c.dc()
 	client, lost := c.nodes[(dc.i+1)%3], c.nodes[(dc.i+2)%3]

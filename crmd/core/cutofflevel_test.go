@@ -40,7 +40,7 @@ func harmlessConfig(level string) string {
 
 // This test checks that a node counts as fenced from storage after a fencing level has run both a storage device
 // and a power device. The order of the two devices in the level must not matter.
-func TestStorageFencingCountsInAnyDeviceOrder(t *testing.T) {
+func TestStorageFencingIsRecordedRegardlessOfDeviceOrder(t *testing.T) {
 	for _, level := range []string{"port,fence", "fence,port"} {
 		t.Run(level, func(t *testing.T) {
 			c, n := cutOffNode3(t, harmlessConfig(level))

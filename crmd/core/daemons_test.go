@@ -85,7 +85,7 @@ func TestNodeInMaintenanceToleratesExecutorOutage(t *testing.T) {
 	}
 }
 
-func TestUnformedRingDoesNotCountAsQuorumLoss(t *testing.T) {
+func TestEmptyQuorumViewIsNotQuorumLoss(t *testing.T) {
 	for back, wantStop := range map[time.Duration]bool{300 * time.Millisecond: false, 3 * time.Second: true} {
 		c := formedCluster(t, 7, unfencedConfig())
 		n := c.nodes[c.runningOn("r0")[4]-'1']

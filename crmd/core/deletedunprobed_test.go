@@ -9,7 +9,7 @@ import (
 )
 
 // The simulation's checker fails this test if r1 starts elsewhere while it still runs in the guest.
-func TestRecoveryWaitsUntilDeletedUnprobedGuestHasStopped(t *testing.T) {
+func TestRecoveryWaitsForStopOfGuestDeletedBeforeProbe(t *testing.T) {
 	erasures := map[string]func(c *cluster, inner *simNode){
 		"refresh of a failed container": func(c *cluster, _ *simNode) {
 			c.failingMonitors["vm"] = true
@@ -47,7 +47,7 @@ func TestRecoveryWaitsUntilDeletedUnprobedGuestHasStopped(t *testing.T) {
 	}
 }
 
-func TestResourceIsStoppedIfItIsDeletedBeforeItsProbe(t *testing.T) {
+func TestDeletingUnprobedResourceStopsService(t *testing.T) {
 	c := newCluster(t, 2, 3, preferNode(fencedConfig(), "node1", "r1")).bootAndSettle()
 	on := c.runningOn("r0")
 	c.schedulerDelay = 500 * time.Millisecond

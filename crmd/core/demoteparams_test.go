@@ -19,7 +19,7 @@ func dbState(value string) string {
 // service by the parameter "state". If the demotion used the new value, the agent would report "not running" and
 // the real instance would stay promoted. The promoted instance depends on r0, so the test verifies that the
 // instance has really been demoted by the time r0 stops.
-func TestDemotionFindsItsInstanceAfterParameterChange(t *testing.T) {
+func TestDemotionUsesOldParametersAfterParameterChange(t *testing.T) {
 	config := strings.Replace(withPromotable(fencedConfig(), ""), `type="Stateful">`, `type="Stateful">`+dbState("old"), 1)
 	config = strings.Replace(config, "<constraints/>",
 		`<constraints><rsc_order id="order" first="r0" then="dbs" then-action="promote"/></constraints>`, 1)

@@ -55,7 +55,7 @@ func sbdPairConfig() string { return strings.Replace(fencedConfig(), "fence_sim"
 // stack in maintenance mode, and the quorum device gives its vote to node2. Node2 does not know that node1 has
 // shut down, so node2 assumes that node1's watchdog will fire. The simulation fails the test if r0 runs on both
 // nodes.
-func TestWatchdogStaysArmedIfAbsentNodeCanGetDeviceVote(t *testing.T) {
+func TestWatchdogStaysArmedIfAbsentPeerCanGainQuorum(t *testing.T) {
 	c := newDevicePair(t, watchdogConfig())
 	first, second := c.nodes[0], c.nodes[1]
 	for _, r := range all {
@@ -75,7 +75,7 @@ func TestWatchdogStaysArmedIfAbsentNodeCanGetDeviceVote(t *testing.T) {
 	}
 }
 
-func TestSBDWatcherIsKeptIfAbsentNodeCanGetDeviceVote(t *testing.T) {
+func TestSBDWatcherKeepsRunningIfAbsentPeerCanGainQuorum(t *testing.T) {
 	for flag, released := range map[string]bool{"Quorate": false, "WaitForAll": true} {
 		t.Run("flag "+flag, func(t *testing.T) {
 			c := newDevicePair(t, sbdPairConfig(), flag)
@@ -88,7 +88,7 @@ func TestSBDWatcherIsKeptIfAbsentNodeCanGetDeviceVote(t *testing.T) {
 	}
 }
 
-func TestNodesWithDeviceStopInTurnWithoutReset(t *testing.T) {
+func TestSequentialShutdownWithQuorumDeviceCausesNoReset(t *testing.T) {
 	for name, config := range map[string]string{"watchdog": watchdogConfig(), "SBD": sbdPairConfig()} {
 		t.Run(name, func(t *testing.T) {
 			c := newDevicePair(t, config)

@@ -38,7 +38,7 @@ func (c *cluster) wantWatchdog(uuid string, timeout time.Duration, note string) 
 	}
 }
 
-func TestCleanShutdownClearsWatchdog(t *testing.T) {
+func TestCleanShutdownClearsWatchdogRecord(t *testing.T) {
 	// This test checks that the CIB shows a node's watchdog as disarmed after the node has shut down cleanly. Each
 	// iteration shuts down a different node, so one iteration shuts down the DC. In that case, the next DC must
 	// clear the former DC's watchdog record.
@@ -60,7 +60,7 @@ func TestCleanShutdownClearsWatchdog(t *testing.T) {
 	}
 }
 
-func TestNodeDowngradedToFirstReleaseIsNotFencedByWatchdog(t *testing.T) {
+func TestDowngradedNodeIsNotFencedByWatchdog(t *testing.T) {
 	downgrades := map[string]func(c *cluster){
 		"after a clean shutdown": func(c *cluster) {
 			c.requestShutdown(2)

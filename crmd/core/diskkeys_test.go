@@ -32,7 +32,7 @@ func (c *cluster) placeNode3At(position int) {
 	c.runFor(5 * time.Second)
 }
 
-func TestFencingWithChangedKeyIsRefused(t *testing.T) {
+func TestFencingFailsAfterSCSIKeyChange(t *testing.T) {
 	for title, change := range map[string]func(*cluster){
 		"parameter": func(c *cluster) { c.configure("resources", deviceParameter("key_value", "hash")) },
 		"nodelist":  func(c *cluster) { c.placeNode3At(2) },
@@ -54,7 +54,7 @@ func TestFencingWithChangedKeyIsRefused(t *testing.T) {
 	}
 }
 
-func TestMovedNodeCanBeFencedWithHashedKey(t *testing.T) {
+func TestHashedSCSIKeyAllowsFencingAfterNodelistReordering(t *testing.T) {
 	c, n := reservationCluster(t)
 	before := c.unfencings(n)
 	c.placeNode3At(2)

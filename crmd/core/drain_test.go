@@ -103,7 +103,7 @@ func (c *cluster) countLogged(text string) int {
 	return count
 }
 
-func TestBlockedShutdownReportsTheReasonAndGivesUp(t *testing.T) {
+func TestBlockedShutdownReportsReasonAndGivesUp(t *testing.T) {
 	c := newCluster(t, 790, 3, unfencedConfig())
 	c.failures["r0 stop node1"], c.failures["r0 stop node2"], c.failures["r0 stop node3"] = 1, 1, 1
 	for i := range c.nodes {
@@ -153,7 +153,7 @@ const unmanagedR0 = `<primitive id="r0"><meta_attributes id="r0a"><nvpair id="r0
 
 // This test checks that the other nodes recover the resources of a node that loses its messaging daemon in the
 // middle of its shutdown.
-func TestShutdownWithoutMessagingStopsResourcesInTime(t *testing.T) {
+func TestMessagingDaemonLossDuringShutdown(t *testing.T) {
 	for _, config := range []string{unfencedConfig(), fencedConfig()} {
 		for i := range 3 {
 			for _, gap := range []time.Duration{0, 2 * time.Millisecond, 10 * time.Millisecond} {
@@ -187,7 +187,7 @@ func TestIsolatedNodeStopsNothingInMaintenanceMode(t *testing.T) {
 
 // This test checks the shutdown of a node that becomes isolated after it has requested the shutdown. The node's
 // unmanaged resource must keep running, and must not block the shutdown.
-func TestIsolatedShutdownLeavesUnmanagedResourcesRunning(t *testing.T) {
+func TestIsolatedNodeLeavesUnmanagedResourcesRunningAtShutdown(t *testing.T) {
 	for seed := range uint64(6) {
 		c := formedCluster(t, 1120+seed, unfencedConfig())
 		c.configure("resources", unmanagedR0)

@@ -13,7 +13,7 @@ import (
 // This test checks that a new DC is elected promptly if the only node that voted in the last election crashes. The
 // votes of two members are lost, so the first election is decided by a timeout, with only the DC's vote. The DC
 // then crashes, and the two members must vote again.
-func TestDCIsReplacedIfOnlyLateVotersRemain(t *testing.T) {
+func TestDCCrashAfterElectionTimeout(t *testing.T) {
 	c := formedCluster(t, 1, fencedConfig())
 	old := c.dc()
 	c.dropMessage = func(from, _ *simNode, m *wire.Message) bool { return m.Vote != nil && from != old }
@@ -24,7 +24,7 @@ func TestDCIsReplacedIfOnlyLateVotersRemain(t *testing.T) {
 	c.waitFor("a new DC", 1500*time.Millisecond, func() bool { return c.dc() != nil })
 }
 
-func TestElectionEndsAlthoughAllFirstVotesAreLost(t *testing.T) {
+func TestElectionCompletesDespiteLossOfInitialVotes(t *testing.T) {
 	c := formedCluster(t, 2, fencedConfig())
 	c.dropMessage = func(_, _ *simNode, m *wire.Message) bool { return m.Vote != nil }
 	c.send(c.dc(), &wire.Message{NewRound: &wire.NewRound{Round: "lost"}})

@@ -13,7 +13,7 @@ import (
 // This test checks that the cluster finds a service that kept running through a restart of the cluster stack, even
 // if the executor's journal lists no resources. The executor of Quorate's second release (70c3bf3) leaves such an
 // empty journal when it stops. The simulation fails the test if r0 is started on a second node.
-func TestServiceIsFoundAfterAStackRestartWithAnEmptyJournal(t *testing.T) {
+func TestStackRestartWithEmptyExecutorJournal(t *testing.T) {
 	for name, probes := range map[string]string{"probes enabled": "true", "probes disabled": "false"} {
 		t.Run(name, func(t *testing.T) {
 			c := newCluster(t, 2, 3, r0OnNode1()).bootAndSettle()

@@ -11,7 +11,7 @@ import (
 // This test checks that a node cancels its own fencing if quorum returns in time. With no-quorum-policy=suicide,
 // the node begins to fence itself when it loses quorum. The other nodes then return during the fence device's
 // delay.
-func TestSelfFencingIsCanceledWhenQuorumReturnsDuringTheDelay(t *testing.T) {
+func TestRegainedQuorumCancelsDelayedSelfFencing(t *testing.T) {
 	c := newCluster(t, 1, 3, withOption(fencedConfig(), "no-quorum-policy", "suicide")).bootAndSettle()
 	c.configure("resources", deviceParameter("pcmk_delay_base", "30s"))
 	survivor := c.dc()
@@ -27,7 +27,7 @@ func TestSelfFencingIsCanceledWhenQuorumReturnsDuringTheDelay(t *testing.T) {
 
 // This test checks that a fencing is not retried once its cause has ended. A node is lost, and the fence device
 // hangs. Meanwhile the node returns and then shuts down cleanly, so there is no reason left to fence it.
-func TestNodeThatReturnedAndShutDownIsNotFenced(t *testing.T) {
+func TestFencingIsNotRetriedAfterTargetShutsDownCleanly(t *testing.T) {
 	c := newCluster(t, 1, 5, fencedConfig()).bootAndSettle()
 	dc := c.dc()
 	runner, n := c.nodes[(dc.i+1)%5], c.nodes[(dc.i+2)%5]

@@ -28,7 +28,7 @@ func expectNoActionsAfterReplanning(t *testing.T, w *orderWatch) {
 
 // This test checks that the instances of a globally unique clone do not keep moving between nodes. The clone has
 // no stickiness, and prefers one node with a score of INFINITY, as it would after "crm resource move".
-func TestUniqueInstancesSettleAfterAMove(t *testing.T) {
+func TestUniqueCloneStabilizesAfterMove(t *testing.T) {
 	withControl(t, "move", func(t *testing.T, move bool) {
 		l := layout{basicLayout: basicLayout{
 			resources:   cloneXML("ips", plainXML("clip"), "globally-unique=true", "clone-max=4", "clone-node-max=2") + plainXML("app"),
@@ -46,7 +46,7 @@ func TestUniqueInstancesSettleAfterAMove(t *testing.T) {
 // This test checks that a promoted instance is not demoted merely because the stop of its clone would be blocked.
 // An asymmetrical order constraint allows the clone to stop only after a disabled resource has started. Nothing
 // requires the clone to stop, so the scheduler must leave the promoted instance alone.
-func TestBlockedStopDoesNotDemoteInEachPlan(t *testing.T) {
+func TestBlockedStopCausesNoRepeatedDemotions(t *testing.T) {
 	withControl(t, "disabled", func(t *testing.T, disabled bool) {
 		l := layout{basicLayout: basicLayout{
 			resources:   plainXML("spare") + cloneXML("ms", statefulXML("cldb"), "promotable=true"),

@@ -30,7 +30,7 @@ func TestClusterWideCIBOutageRemovesNoNode(t *testing.T) {
 	}
 }
 
-func TestCIBOutageIsRecoveredDespiteUnstoppedResource(t *testing.T) {
+func TestExemptResourceDoesNotBlockFailoverAfterCIBOutage(t *testing.T) {
 	for _, meta := range []string{`name="requires" value="nothing"`, `name="is-managed" value="false"`} {
 		location := `<constraints><rsc_location id="l0" rsc="r0" node="node2" score="100"/>` +
 			`<rsc_location id="l1" rsc="r1" node="node2" score="100"/></constraints>`

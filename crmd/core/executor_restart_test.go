@@ -59,7 +59,7 @@ func TestDaemonCrashesDuringStopCauseNoFencing(t *testing.T) {
 	c.runWithoutFencing(5 * time.Minute)
 }
 
-func TestShutdownStopsAResourceWhoseHistoryWasErased(t *testing.T) {
+func TestShutdownStopsResourceWithErasedHistory(t *testing.T) {
 	for _, how := range []string{"refresh", "lrmd"} {
 		for i := range 3 {
 			t.Run(fmt.Sprint(how, i), func(t *testing.T) {
@@ -82,7 +82,7 @@ func TestShutdownStopsAResourceWhoseHistoryWasErased(t *testing.T) {
 	}
 }
 
-func TestPromotedInstanceStaysAfterExecutorRestart(t *testing.T) {
+func TestInstanceStaysPromotedAfterExecutorRestart(t *testing.T) {
 	c := newCluster(t, 8, 3, withPromotable(fencedConfig(), "")).bootAndSettle()
 	c.runFor(30 * time.Second)
 	n := c.nodeRunning(promotedOf(cloned))
@@ -140,7 +140,7 @@ func TestDemotionPrecedesStopOfPrerequisite(t *testing.T) {
 	}
 }
 
-func TestMonitorSurvivesAbortDuringReloadOrRestart(t *testing.T) {
+func TestMonitorResumesAfterAbortedReloadOrRestart(t *testing.T) {
 	for _, tc := range [][2]string{{"fake", "reload-agent"}, {"state", "stop"}, {"state", "start"}} {
 		t.Run(tc[1], func(t *testing.T) {
 			c := newCluster(t, 2, 3, preferNode(fencedConfig(), "node3", "r0")).bootAndSettle()
@@ -160,7 +160,7 @@ func TestMonitorSurvivesAbortDuringReloadOrRestart(t *testing.T) {
 	}
 }
 
-func TestMonitorSurvivesOnFailDemote(t *testing.T) {
+func TestMonitorResumesAfterRecoveryByDemotion(t *testing.T) {
 	config := strings.Replace(withPromotable(fencedConfig(), ""), `role="Promoted"`, `role="Promoted" on-fail="demote"`, 1)
 	c := newCluster(t, 8, 3, config).bootAndSettle()
 	c.runFor(30 * time.Second)
@@ -187,7 +187,7 @@ func TestRefreshDuringMetadataCallKeepsMonitor(t *testing.T) {
 	c.waitFor("recovery", time.Hour, c.runsOnce("r0"))
 }
 
-func TestSlowMonitorDoesNotFailAQueuedNotification(t *testing.T) {
+func TestQueuedNotificationDoesNotFailBehindSlowMonitor(t *testing.T) {
 	config := withPromotable(fencedConfig(), `<nvpair id="dbs-notify" name="notify" value="true"/>`)
 	config = strings.ReplaceAll(config, `interval="11s"`, `interval="11s" timeout="5min"`)
 	c := newCluster(t, 8, 3, config).bootAndSettle()

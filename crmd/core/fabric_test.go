@@ -82,7 +82,7 @@ func TestAutomaticUnfencingCoversEveryNode(t *testing.T) {
 	}
 }
 
-func TestRebootDoesNotUnfenceARunningNode(t *testing.T) {
+func TestRebootRequestDoesNotUnfenceNodeBeforeRejoin(t *testing.T) {
 	c := newCluster(t, 2601, 3, fabricConfig("fence,port")).bootAndSettle()
 	n := c.nodes[(c.dc().i+1)%3]
 	c.fenceRuns = nil
@@ -131,7 +131,7 @@ func TestNewDCUnfencesANodeAfterLateStorageFencing(t *testing.T) {
 // This test checks that a probe determines whether a resource is running after its start was interrupted. With the
 // chosen random seed, the executor dies during a start, and the node's daemons are restarted before any controller
 // has learned of that start.
-func TestProbeResolvesAnInterruptedStart(t *testing.T) {
+func TestResourceIsProbedAfterInterruptedStart(t *testing.T) {
 	newCluster(t, 1550, 5, fabricConfig("fence,port")).runRandomFabricFaults()
 }
 
@@ -157,7 +157,7 @@ func (c *cluster) runRandomFabricFaults() {
 
 // This test checks that a fencing delay decides which node survives when a two-node cluster splits and each node
 // tries to fence the other. The delay comes from pcmk_delay_base or from priority-fencing-delay.
-func TestFencingDelayDecidesATwoNodeFencingRace(t *testing.T) {
+func TestFencingDelayDecidesTwoNodeFencingRace(t *testing.T) {
 	for seed := range uint64(8) {
 		c := newCluster(t, 2610+seed, 2, withOption(fencedConfig(), "no-quorum-policy", "ignore")).bootAndSettle()
 		winner := c.nodes[seed%2].name

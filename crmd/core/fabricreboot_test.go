@@ -62,7 +62,7 @@ func TestMinorityCancelsDelayedFencingAfterFailedStop(t *testing.T) {
 // the DC role. The rest of the majority then loses quorum before the fencing is recorded. Quorum returns when the
 // target has rebooted. The new DC must then wait for the target's controller to join, instead of fencing the
 // target again for the old failed stop.
-func TestMinorityDoesNotRepeatTheFencingForAFailedStop(t *testing.T) {
+func TestMinorityDoesNotRepeatFencingAfterFailedStop(t *testing.T) {
 	for seed := uint64(1); seed <= 10; seed++ {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) { fenceForFailedStopAcrossSplit(t, seed) })
 	}

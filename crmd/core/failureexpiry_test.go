@@ -28,7 +28,7 @@ func withExpiringFailure(t *testing.T, schedulerDelay time.Duration) *cluster {
 // This test checks that clearing an expired failure does not erase a new failure of the same resource. The
 // resource fails again just as its first failure expires. The executor reports the new failure only once, so the
 // resource would never be recovered if that report were erased.
-func TestExpiryOfFailureDoesNotEraseTheNextOne(t *testing.T) {
+func TestFailureExpiryDoesNotEraseNewFailure(t *testing.T) {
 	for name, delay := range map[string]func(t *testing.T) *cluster{
 		"slow scheduler": func(t *testing.T) *cluster { return withExpiringFailure(t, 1500*time.Millisecond) },
 		"slow CIB of the DC": func(t *testing.T) *cluster {
@@ -61,7 +61,7 @@ func TestExpiryOfFailureDoesNotDelayRelatedResources(t *testing.T) {
 // clears the failures of a resource whose parameters have changed since the resource started. An unmanaged
 // resource is never restarted, so that condition would stay true, and the scheduler would clear the failure in an
 // endless loop.
-func TestUnmanagedResourceWithChangedParametersKeepsItsFailure(t *testing.T) {
+func TestParameterChangeKeepsFailureOfUnmanagedResource(t *testing.T) {
 	c := newCluster(t, 2, 3, r0OnNode1()).bootAndSettle()
 	c.setMeta("r0", "is-managed", "false")
 	c.modify("resources", `<primitive id="r0"><operations><op id="r0n" name="monitor" interval="11s"/></operations>
@@ -83,7 +83,7 @@ func TestUnmanagedResourceWithChangedParametersKeepsItsFailure(t *testing.T) {
 // This test checks that a reload does not hide a failure. The resource r0 fails, and a parameter changes before
 // the DC has seen the failure, so the DC plans a reload. A reload is recorded as a start, which would look like a
 // recovery. The node must therefore not run the reload, and r0 must really be recovered.
-func TestReloadDoesNotHideFailureThatTheDCHasNotSeen(t *testing.T) {
+func TestReloadDoesNotHideConcurrentFailure(t *testing.T) {
 	c := newCluster(t, 2, 3, withFastMonitors(r0OnNode1())).bootAndSettle()
 	c.writeTakes = map[string]time.Duration{"node1": 5 * time.Second}
 	c.crashResource("r0")

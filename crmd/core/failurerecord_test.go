@@ -47,7 +47,7 @@ func TestClearedFailureStaysClearedAfterARestart(t *testing.T) {
 // This test checks that an ignored failure does not hide another failure. Both monitors of r0 fail before the
 // scheduler runs, and only one monitor has on-fail=ignore. The failure of the monitor without that setting must
 // cause a recovery.
-func TestIgnoredFailureDoesNotHideAnother(t *testing.T) {
+func TestIgnoredFailureDoesNotHideOtherFailure(t *testing.T) {
 	const first = `<op id="r0m" name="monitor" interval="10s"/>`
 	const ignored = `<op id="r0n" name="monitor" interval="11s" on-fail="ignore"/>`
 	delays := map[string]func(c *cluster){

@@ -211,7 +211,7 @@ func (c *cluster) checkCIBMatchesReality() {
 	}
 }
 
-func TestFencedNodeWithUnprobedResourcesResetsItself(t *testing.T) {
+func TestUnprobedResourcesCauseResetOfFencedNode(t *testing.T) {
 	c := formedCluster(t, 980, fencedConfig())
 	n := c.nodes[c.runningOn("r0")[4]-'1']
 	c.devicesLie, c.fenceAnswerDelay = true, 5*time.Second
@@ -224,7 +224,7 @@ func TestFencedNodeWithUnprobedResourcesResetsItself(t *testing.T) {
 	}
 }
 
-func TestIsolatedNodeStopsResourcesDuringTheirStart(t *testing.T) {
+func TestFencedNodeStopsResourceWithStartInProgress(t *testing.T) {
 	c := formedCluster(t, 981, fencedConfig())
 	n := c.nodes[c.runningOn("r1")[4]-'1']
 	c.devicesLie, c.slow["r1 start"] = true, 5*time.Second
@@ -236,7 +236,7 @@ func TestIsolatedNodeStopsResourcesDuringTheirStart(t *testing.T) {
 	}
 }
 
-func TestLostStartIsNotRepeatedWithoutQuorum(t *testing.T) {
+func TestInterruptedStartIsNotRepeatedWithoutQuorum(t *testing.T) {
 	c := formedCluster(t, 982, fencedConfig())
 	n := c.nodes[c.runningOn("r1")[4]-'1']
 	c.checksInvariants, c.slow["r1 start"] = true, 15*time.Second
@@ -250,7 +250,7 @@ func TestLostStartIsNotRepeatedWithoutQuorum(t *testing.T) {
 	c.waitFor("its stop", time.Second, func() bool { return c.runningOn("r1") == "" })
 }
 
-func TestStorageFencedNodeIsNotUnfencedBeforeItJoins(t *testing.T) {
+func TestUnfencingWaitsForJoinOfStorageFencedNode(t *testing.T) {
 	c := newCluster(t, 983, 3, withStorageFencing(fencedConfig())).bootAndSettle()
 	c.killMessaging(2, 4*time.Second)
 	c.killCRM(2, 8*time.Second)

@@ -33,7 +33,7 @@ func TestFenceDeviceRulesApplyToExecutingNode(t *testing.T) {
 
 // A fence agent must not start if its device was disabled or got new parameters during the fencing delay. With
 // outdated parameters, the agent could switch off the wrong machine and report success.
-func TestFenceAgentDoesNotStartIfItsDeviceHasChanged(t *testing.T) {
+func TestFenceAgentDoesNotStartAfterDeviceChange(t *testing.T) {
 	const device = `<resources><primitive id="fence"><%s id="own"><nvpair id="%s" name="%[2]s" value="%s"/></%[1]s></primitive></resources>`
 	for _, change := range []struct {
 		set, name, value string

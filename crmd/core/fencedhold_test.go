@@ -13,7 +13,7 @@ import (
 // This test checks that a fenced node is not fenced again merely because its departure is reported late. A new
 // ring can wait for the quorum device's vote before it reports that a member has left. The DC must allow for that
 // waiting time before it concludes that the member has survived the fencing.
-func TestWaitForQuorumDoesNotRepeatFencing(t *testing.T) {
+func TestSlowQuorumDeviceCausesNoSecondFencing(t *testing.T) {
 	const token, consensus = 800 * time.Millisecond, 960 * time.Millisecond
 	for _, hold := range []time.Duration{0, 8500 * time.Millisecond, 18 * time.Second, time.Minute} {
 		t.Run(hold.String(), func(t *testing.T) {
@@ -29,7 +29,7 @@ func TestWaitForQuorumDoesNotRepeatFencing(t *testing.T) {
 
 // This test checks that a node is fenced a second time if it stays in the ring for too long after its fencing.
 // When the ring's timeouts cannot explain the delay, the node might have survived the first fencing.
-func TestFencingIsRepeatedIfTheNodeLeavesTooLate(t *testing.T) {
+func TestFencingIsRepeatedIfTargetLeavesRingLate(t *testing.T) {
 	for _, hold := range []time.Duration{0, 18 * time.Second} {
 		t.Run(hold.String(), func(t *testing.T) {
 			c := formedOnNode3(t, 10)

@@ -56,7 +56,7 @@ func (c *cluster) wantNoRunBy(runner *simNode) {
 	}
 }
 
-func TestMinorityCancelsDelayedFencingIfRequesterIsUnreachable(t *testing.T) {
+func TestDelayedFencingIsCanceledIfRequesterIsUnreachable(t *testing.T) {
 	for _, action := range []string{"reboot", "off"} {
 		c := newCluster(t, 1, 5, fencedConfig()).bootAndSettle()
 		dc := c.dc()
@@ -67,7 +67,7 @@ func TestMinorityCancelsDelayedFencingIfRequesterIsUnreachable(t *testing.T) {
 	}
 }
 
-func TestMinorityDropsTheDelayedFencingOfARemoteNode(t *testing.T) {
+func TestMinorityCancelsDelayedFencingOfRemoteNode(t *testing.T) {
 	c := withEditedRemotes(t)
 	runner := c.nodes[(c.dc().i+1)%3]
 	c.isolateRunner(runner, func() { c.crashRemote(c.remote("far")) })

@@ -26,7 +26,7 @@ func (c *cluster) terminate(n *simNode) {
 
 func (c *cluster) spare(n *simNode) { c.setAttr(n.name, "terminate", "false") }
 
-func TestMemberIsNotFencedIfTheCauseEndsDuringTheDelay(t *testing.T) {
+func TestDelayedFencingIsCanceledWhenCauseEnds(t *testing.T) {
 	const disabled = `<cluster_property_set id="o"><nvpair id="o1" value="false"/></cluster_property_set>`
 	for name, tc := range map[string]struct{ cause, end func(*cluster, *simNode) }{
 		"cleanup":                {(*cluster).failStopOn, func(c *cluster, _ *simNode) { c.cleanUp(crmd.CleanupRequest{FailuresOnly: true}) }},
@@ -50,7 +50,7 @@ func TestMemberIsNotFencedIfTheCauseEndsDuringTheDelay(t *testing.T) {
 	}
 }
 
-func TestClientFencingProceedsWhenClusterCancelsItsOwnRequest(t *testing.T) {
+func TestClientFencingProceedsAfterTerminateAttributeIsCleared(t *testing.T) {
 	c, n := withDelayedFencing(t)
 	c.terminate(n)
 	c.dc().handleEvent(step.Fence{Token: 1 << 41, Node: n.name, Action: "reboot"})
@@ -60,7 +60,7 @@ func TestClientFencingProceedsWhenClusterCancelsItsOwnRequest(t *testing.T) {
 	c.wantFencings(n.name, 1)
 }
 
-func TestMemberIsFencedIfTerminateIsClearedAndSetAgain(t *testing.T) {
+func TestSettingTerminateAttributeAgainFencesMember(t *testing.T) {
 	c, n := withDelayedFencing(t)
 	c.terminate(n)
 	c.spare(n)

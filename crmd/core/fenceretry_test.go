@@ -26,7 +26,7 @@ func TestOldFencingFailuresDoNotPreventRetries(t *testing.T) {
 // This test checks that the cluster tries a repaired fence device again after fencing has failed
 // stonith-max-attempts times. An administrator corrects a parameter of the device during the backoff that follows
 // the last attempt.
-func TestRepairedDeviceIsTriedAfterTheLastBackoff(t *testing.T) {
+func TestRepairedFenceDeviceIsRetriedAfterMaxAttempts(t *testing.T) {
 	c := formedOnNode3(t, 2)
 	c.fenceOK = func(string) bool { return false }
 	c.crash(2)

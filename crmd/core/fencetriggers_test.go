@@ -19,7 +19,7 @@ func TestTerminateAttributeFencesANodeOnce(t *testing.T) {
 	}
 }
 
-func TestOnFailFenceAppliesToAFailedMonitor(t *testing.T) {
+func TestFailedMonitorCausesFencingWithOnFailFence(t *testing.T) {
 	c := formedCluster(t, 2631, strings.Replace(fencedConfig(), `id="r0m"`, `id="r0m" on-fail="fence"`, 1))
 	n := c.nodes[c.runningOn("r0")[4]-'1']
 	c.crashResource("r0")
@@ -60,7 +60,7 @@ func TestPartitionWithoutQuorumFencesOnlyItself(t *testing.T) {
 	}
 }
 
-func TestStartupAndShutdownAreNotQuorumLoss(t *testing.T) {
+func TestClusterStartupAndShutdownCauseNoSelfFencing(t *testing.T) {
 	c := newCluster(t, 2634, 3, withOption(fencedConfig(), "no-quorum-policy", "fence"))
 	c.boot(0)
 	c.runFor(time.Minute)

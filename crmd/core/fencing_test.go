@@ -179,7 +179,7 @@ func TestFencingHistoryIsClearedOnAllNodes(t *testing.T) {
 // This test checks that a fenced node stays a member if it reboots and rejoins before the fence device reports
 // success. The late result must not cause the node to be marked as down, to be told to stay out of the cluster, or
 // to be fenced by a retry. When the node crashes later, it must be fenced again.
-func TestRebootedNodeStaysAMemberAfterLateFencingResult(t *testing.T) {
+func TestLateFencingResultDoesNotEvictRebootedNode(t *testing.T) {
 	for seed := range uint64(12) {
 		c := formedCluster(t, 610+seed, fencedConfig())
 		c.fenceAnswerDelay = 8 * time.Second
@@ -210,7 +210,7 @@ func TestRebootedNodeStaysAMemberAfterLateFencingResult(t *testing.T) {
 // This test checks that a fenced node stays a member if it reboots and joins before the fence device reports
 // success. Before the reboot, the node was in another partition, so the DC has never seen the boot that was
 // fenced.
-func TestUnseenNodeStaysAMemberAfterLateFencingResult(t *testing.T) {
+func TestLateFencingResultDoesNotEvictPreviouslyUnseenNode(t *testing.T) {
 	for seed := range uint64(6) {
 		c := newCluster(t, 650+seed, 3, fencedConfig())
 		c.part[2] = 1
@@ -259,7 +259,7 @@ func TestFencingIsNotRepeatedAfterDCShutdown(t *testing.T) {
 }
 
 // Mistakes in the configuration of a fence device are logged once, before the device is needed.
-func TestFaultsOfFenceDevicesAreLoggedOnce(t *testing.T) {
+func TestFenceDeviceConfigurationErrorsAreLoggedOnce(t *testing.T) {
 	c := formedCluster(t, 602, strings.Replace(fencedConfig(), "node4", "node7.example.com", 1))
 	const complaint = "fence: pcmk_host_list names node7.example.com, which is not a node"
 	if got := c.countLogged(complaint); got != 1 {

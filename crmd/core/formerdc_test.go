@@ -75,7 +75,7 @@ func TestFormerDCDoesNotEraseAttributesOfRebootedNode(t *testing.T) {
 // This test checks that a delayed record of an earlier fencing does not count for a later loss of the same node.
 // Node3 is fenced while the DC's CIB daemon hangs. Node3 then reboots, runs r0 and crashes again, and this time
 // fencing fails. The former DC's delayed write must not mark node3 as fenced, so r0 must not start elsewhere.
-func TestFormerDCsFencingDoesNotCoverSecondFailure(t *testing.T) {
+func TestStaleFencingRecordDoesNotApplyToSecondCrash(t *testing.T) {
 	c := fenceNode3WhileTheCIBOfTheDCHangs(t)
 	c.fenceOK = func(string) bool { return false }
 	c.crash(2)
@@ -124,7 +124,7 @@ func TestMemberIsNotFencedWhenCIBRefusesNodeStateWrite(t *testing.T) {
 // This test checks that a new DC keeps the transient attributes of a node whose join it has missed. The future DC
 // is isolated while node3's controller restarts and rejoins. The partition then heals, and the current DC crashes
 // before it has become idle. The node that was isolated takes over, and must keep node3's promotion score.
-func TestNewDCKeepsTheAttributesOfANodeWhoseJoinItMissed(t *testing.T) {
+func TestNewDCKeepsNodeAttributesAfterMissedJoin(t *testing.T) {
 	c := formedUnderNode1(t, 2)
 	dc, next, n := c.dc(), c.nodes[1-c.dc().i], c.nodes[2]
 	c.fenceOK = func(target string) bool { return target != next.name }

@@ -32,7 +32,7 @@ func (c *cluster) replaceContainer(r *simNode, container, xpath, xml string) {
 }
 
 // The simulation's checker fails this test if r1 starts elsewhere while it still runs in the former guest.
-func TestGuestNodeChangesItsContainer(t *testing.T) {
+func TestReplacingContainerRestartsGuestNodeOnce(t *testing.T) {
 	withControl(t, "the former guest is unreachable", func(t *testing.T, unreachable bool) {
 		c := withEditedRemotes(t)
 		inner := c.remote("inner")
@@ -48,7 +48,7 @@ func TestGuestNodeChangesItsContainer(t *testing.T) {
 	})
 }
 
-func TestBundleChangesItsRuntime(t *testing.T) {
+func TestChangingBundleRuntimeStopsOldReplicaFirst(t *testing.T) {
 	const bundle = `<bundle id="box"><meta_attributes id="bm"><nvpair id="bm1" name="target-role" value="Started"/></meta_attributes>
 <podman image="i"/><network control-port="3122"/><primitive id="served" class="ocf" provider="pacemaker" type="Dummy"/></bundle>`
 	c := newCluster(t, 1, 3, strings.Replace(fencedConfig(), "</resources>", bundle+"</resources>", 1))

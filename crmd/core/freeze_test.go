@@ -15,7 +15,7 @@ import (
 // booted. Node4 runs r0 and is split from the majority, and node5 then boots on node4's side. The majority still
 // believes that node5 is shut down, so it fences only node4, with a delayed SBD poison pill. If r0 moved to node5,
 // it would survive that fencing.
-func TestFrozenMinorityMovesNoResourceToNewlyBootedNode(t *testing.T) {
+func TestFreezePolicyPreventsMoveToNewlyBootedNode(t *testing.T) {
 	for name, boots := range map[string]bool{"control": false, "node boots": true} {
 		t.Run(name, func(t *testing.T) {
 			config := withOption(fencedConfig(), "no-quorum-policy", "freeze")

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-func TestGuestFailureWhileConnectingCausesNoBan(t *testing.T) {
+func TestGuestCrashDuringConnectDoesNotBanHost(t *testing.T) {
 	for seed := range uint64(5) {
 		c, _ := formedWithRemotes(t, seed, "")
 		inner := c.remote("inner")

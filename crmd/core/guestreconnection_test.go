@@ -72,7 +72,7 @@ func (s *orderedRemote) setMaintenance(scope string, on bool) {
 // This test checks that r2 does not start until its prerequisite, a service on a remote or guest node, is known to
 // run. During maintenance, the service dies and the node's network fails, which disconnects the node. After the
 // maintenance, while the cluster is trying to reconnect, an unrelated change triggers another scheduler run.
-func TestDependentWaitsForPendingReconnection(t *testing.T) {
+func TestDependentResourceWaitsForRemoteReconnection(t *testing.T) {
 	for _, tc := range [][2]string{{"inner", "cluster"}, {"inner", "host"}, {"far", "cluster"}, {"far", "host"}} {
 		t.Run(tc[0]+" "+tc[1], func(t *testing.T) {
 			withControl(t, "new plan", func(t *testing.T, changes bool) {
@@ -101,7 +101,7 @@ func TestDependentWaitsForPendingReconnection(t *testing.T) {
 
 // This test checks that a healthy guest is not switched off when maintenance mode ends. During the maintenance, an
 // administrator migrates the guest by hand, and the guest's former host then crashes.
-func TestGuestOutlivesHolderThatAwaitsFencing(t *testing.T) {
+func TestMigratedGuestSurvivesCrashOfFormerHost(t *testing.T) {
 	withControl(t, "the former host dies", func(t *testing.T, dies bool) {
 		s := newOrderedRemote(t, "inner")
 		s.setMaintenance("cluster", true)
@@ -126,7 +126,7 @@ func TestGuestOutlivesHolderThatAwaitsFencing(t *testing.T) {
 // This test checks that r2 does not start while its prerequisite r1, which belongs in a guest, is not running. The
 // guest crashes while its container is in maintenance, and an administrator cleans up the failures before the
 // maintenance ends.
-func TestDependentWaitsAfterCleanupOfCrashedGuest(t *testing.T) {
+func TestCleanupOfCrashedGuestDoesNotStartDependentEarly(t *testing.T) {
 	withControl(t, "cleanup", func(t *testing.T, cleans bool) {
 		s := newOrderedRemote(t, "inner")
 		s.setOwnMeta("vm", "maintenance", true)
@@ -156,7 +156,7 @@ func (s *orderedRemote) banContainer() {
 // This test checks that the service r1 in a guest stops only after its dependent r2, which runs on another node. A
 // network outage during maintenance has disconnected the healthy guest, and a ban forces the guest to move when
 // the maintenance ends.
-func TestGuestStopsInOrderAfterOutageInMaintenance(t *testing.T) {
+func TestStopOrderHoldsAfterGuestOutageInMaintenance(t *testing.T) {
 	withControl(t, "outage", func(t *testing.T, outage bool) {
 		s := newOrderedRemote(t, "inner")
 		s.setMaintenance("cluster", true)
@@ -177,7 +177,7 @@ func TestGuestStopsInOrderAfterOutageInMaintenance(t *testing.T) {
 // This test checks the recovery of a guest that is disconnected during maintenance and has to move afterward. Each
 // subtest adds one more event before the maintenance ends. In the end, all resources must be running. If the
 // service r1 in the guest has survived the event, it must stop only after its dependent r2.
-func TestDisconnectedGuestMovesAfterFurtherEvents(t *testing.T) {
+func TestDisconnectedGuestIsRecoveredAfterMaintenance(t *testing.T) {
 	for name, event := range map[string]func(*orderedRemote){
 		"the history is erased": func(s *orderedRemote) { s.cleanUp(crmd.CleanupRequest{}) },
 		"fencing is disabled":   func(s *orderedRemote) { s.setClusterOption("stonith-enabled", "false") },

@@ -11,7 +11,7 @@ import (
 // This test checks that the recovery of r1 does not wait for a failed guest that is slow to boot. The resource r1
 // runs in the guest, and is colocated with an unmanaged clone. The clone has healthy instances on the other nodes,
 // so r1 can start on one of those nodes at once.
-func TestServiceRecoversBesideAnotherUnmanagedInstanceWhileItsGuestBoots(t *testing.T) {
+func TestColocationWithUnmanagedCloneDoesNotDelayRecovery(t *testing.T) {
 	c := newCluster(t, 1, 3, fencedConfig()).withRemotes("").bootAndSettle()
 	c.runFor(time.Minute)
 	c.modify("resources", `<clone id="base"><primitive id="`+cloned+`" class="ocf" provider="pacemaker" type="Dummy"/></clone>`)

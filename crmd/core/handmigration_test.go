@@ -13,7 +13,7 @@ import (
 // This test checks that a guest and its resources keep running after the guest has been migrated by hand. In
 // maintenance mode, an administrator migrates the guest's virtual machine and refreshes the resources. The guest
 // stays connected throughout, and must not be restarted when maintenance mode ends.
-func TestGuestSurvivesMigrationByHandInMaintenanceMode(t *testing.T) {
+func TestGuestSurvivesManualMigrationInMaintenanceMode(t *testing.T) {
 	for _, probe := range []time.Duration{0, 5 * time.Second} {
 		withControl(t, "a migration, and probes of "+probe.String(), func(t *testing.T, migrates bool) {
 			c := withEditedRemotes(t, `<nvpair id="vm-n"`, vmMigrates)
@@ -39,7 +39,7 @@ func TestGuestSurvivesMigrationByHandInMaintenanceMode(t *testing.T) {
 
 // This test checks that a guest counts as running until the probe of its container has finished. Maintenance mode
 // ends while that probe is pending.
-func TestGuestSurvivesAnInterruptedProbeOfItsContainer(t *testing.T) {
+func TestGuestKeepsRunningDuringPendingContainerProbe(t *testing.T) {
 	for name, interrupt := range map[string]func(c *cluster, host *simNode){
 		"second refresh":     func(c *cluster, _ *simNode) { c.cleanUp(crmd.CleanupRequest{}) },
 		"controller restart": func(c *cluster, host *simNode) { c.killCRM(host.i, 100*time.Millisecond) },

@@ -37,7 +37,7 @@ func forEachIdleOutage(t *testing.T, test func(c *cluster, fail func(), setManag
 // find a service that was started by hand. Here the unmanaged r0 has been moved to node3 by hand, and a daemon on
 // node3 is unusable. Node3 must not leave the cluster as if it were idle, because the refresh would then succeed
 // without finding r0.
-func TestRefreshFailsIfANodeThatMayRunAnUnmanagedServiceCannotProbe(t *testing.T) {
+func TestRefreshFailsIfIdleNodeCannotProbe(t *testing.T) {
 	forEachIdleOutage(t, func(c *cluster, fail func(), setManaged func(bool)) {
 		setManaged(false)
 		c.runFor(5 * time.Second)
@@ -55,7 +55,7 @@ func TestRefreshFailsIfANodeThatMayRunAnUnmanagedServiceCannotProbe(t *testing.T
 	})
 }
 
-func TestIdleNodeWithAFailedDaemonLeavesWhenAllResourcesAreManagedAgain(t *testing.T) {
+func TestUnmanagedResourceDelaysWithdrawalOfIdleNode(t *testing.T) {
 	forEachIdleOutage(t, func(c *cluster, fail func(), setManaged func(bool)) {
 		fail()
 		c.runFor(time.Second)

@@ -133,7 +133,7 @@ func TestFencingSucceedsAfterAVeryFastReboot(t *testing.T) {
 	}
 }
 
-func TestRebootRequestFailsUnlessAFenceDeviceConfirmsIt(t *testing.T) {
+func TestRebootRequestFailsWithoutFenceDeviceConfirmation(t *testing.T) {
 	for _, seed := range []uint64{2, 3} { // with and without boot IDs
 		c := formedOnNode3(t, seed)
 		c.deadDevice = "fence"

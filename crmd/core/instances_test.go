@@ -70,7 +70,7 @@ func TestFailedStopAfterRefreshCausesFencing(t *testing.T) {
 // restarts. The refresh deletes r0's history, so the CIB does not show r0 as running until the new probe ends.
 // During that probe, node1 is fenced from storage. Node1 must then stop r0 or reset itself, and must not leave
 // cleanly while r0 is active.
-func TestRestartedControllerKnowsARefreshedResource(t *testing.T) {
+func TestStorageFencingDuringRefreshAfterControllerRestart(t *testing.T) {
 	withAndWithout(t, "controller restart", func(t *testing.T, restart bool) {
 		config := strings.Replace(withStorageFencing(r0OnNode1()), `id="r0m"`, `id="r0m" timeout="60s"`, 1)
 		c := newCluster(t, 2, 3, config).bootAndSettle()

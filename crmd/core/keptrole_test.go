@@ -25,7 +25,7 @@ func (c *cluster) reloadPromotable() {
 
 // The simulation's checker fails this test if a second instance is promoted before the degraded instance has been
 // demoted.
-func TestReloadKeepsTheRoleOfDegradedInstance(t *testing.T) {
+func TestDegradedInstanceStaysPromotedAfterReload(t *testing.T) {
 	c, promoted := withPromotedInstance(t)
 	c.failures["db monitor "+promoted.name] = 191
 	c.startRefresh(cloned)
@@ -43,7 +43,7 @@ func TestReloadKeepsTheRoleOfDegradedInstance(t *testing.T) {
 
 // This test checks that a promoted instance that has failed is demoted before it is stopped. The scheduler must
 // still know the instance's role after the failure, because r0 depends on the promoted role and has to stop first.
-func TestFailedInstanceIsDemotedBeforeItStops(t *testing.T) {
+func TestFailedInstanceIsDemotedBeforeStop(t *testing.T) {
 	reload := func(c *cluster, n *simNode) {
 		c.slow["db reload-agent"] = 5 * time.Second
 		c.reloadPromotable()
@@ -96,7 +96,7 @@ func TestFailedInstanceIsDemotedBeforeItStops(t *testing.T) {
 	}
 }
 
-func TestResourceStoppedByOnFailStaysStoppedAfterDaemonRestart(t *testing.T) {
+func TestOnFailStopPersistsAcrossDaemonRestart(t *testing.T) {
 	for name, restart := range map[string]func(c *cluster){
 		"controller": func(c *cluster) { c.killCRM(0, 100*time.Millisecond) },
 		"executor":   func(c *cluster) { c.nodes[0].lrm.restart() },

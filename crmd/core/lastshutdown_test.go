@@ -16,7 +16,7 @@ func newSlowlyStoppingCluster(t *testing.T) *cluster {
 
 // This test checks that the last node to finish a cluster-wide shutdown does not fence itself. All nodes shut down
 // at about the same time. Node3 takes longest, so it loses quorum while it is still stopping a resource.
-func TestLastNodeToShutDownDoesNotFenceItself(t *testing.T) {
+func TestClusterShutdownCausesNoSelfFencingOfLastNode(t *testing.T) {
 	c := newSlowlyStoppingCluster(t)
 	c.nodes[2].shutDown()
 	c.runFor(time.Second)
@@ -33,7 +33,7 @@ func TestLastNodeToShutDownDoesNotFenceItself(t *testing.T) {
 	}
 }
 
-func TestNodeThatLosesItsPeersDuringShutdownFencesItself(t *testing.T) {
+func TestPeerCrashDuringShutdownCausesSelfFencing(t *testing.T) {
 	c := newSlowlyStoppingCluster(t)
 	c.nodes[2].shutDown()
 	c.runFor(time.Second)

@@ -55,7 +55,7 @@ func TestLateFencingResultAppliesToALostIdleNode(t *testing.T) {
 	c.checkNoPendingFencing()
 }
 
-func TestLateFencingResultIsIgnoredForABusyNode(t *testing.T) {
+func TestLateFencingResultIsIgnoredForNodeWithResources(t *testing.T) {
 	c := rebootDuringFencing(t, 2, "r0")
 	c.runFor(4 * time.Second)
 	c.split(map[int]int{2: 1})

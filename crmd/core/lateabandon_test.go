@@ -14,7 +14,7 @@ import (
 // operation abandoned. While the operation waits for a fence agent's "on" action, a third node is briefly isolated
 // and becomes the DC of its own partition. That node announces that the operation is abandoned, and the
 // announcement is delivered after the partitions have merged.
-func TestRecoveryContinuesIfAnotherDCAbandonsFencing(t *testing.T) {
+func TestRecoveryContinuesIfIsolatedDCAbandonsFencing(t *testing.T) {
 	for early := time.Duration(0); early <= 4*time.Millisecond; early += time.Millisecond {
 		c := newCluster(t, 1, 5, fencedConfig()).bootAndSettle()
 		dc := c.dc()

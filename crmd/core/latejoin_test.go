@@ -28,7 +28,7 @@ func clusterWithUnjoinedNode3(t *testing.T, config string) *cluster {
 	return c
 }
 
-func TestMemberThatNeverJoinsIsFencedAtItsDeadline(t *testing.T) {
+func TestUnjoinedMemberIsFencedAtJoinDeadline(t *testing.T) {
 	for name, prepare := range map[string]func(*cluster){
 		"running":       func(*cluster) {},
 		"shutting down": func(c *cluster) { c.setAttr("node3", "shutdown", "1") },
@@ -57,7 +57,7 @@ func TestMemberThatNeverJoinsIsFencedAtItsDeadline(t *testing.T) {
 	}
 }
 
-func TestMemberJoinsAfterItsDeadlineIfFencingFails(t *testing.T) {
+func TestLateJoinSucceedsIfFencingFails(t *testing.T) {
 	c := clusterWithUnjoinedNode3(t, fencedConfig())
 	c.fenceOK = func(string) bool { return false }
 	starts := c.check.starts

@@ -15,7 +15,7 @@ import (
 // has rebooted and rejoined. The check must work even if the power device is not the first device of its fencing
 // level. It must also work before the DC has canceled the run, so the test delays that cancellation with a slow
 // scheduler.
-func TestRecheckRefusesLaterDeviceAfterTargetHasRebooted(t *testing.T) {
+func TestSecondFenceDeviceDoesNotRunAfterTargetReboot(t *testing.T) {
 	withControl(t, "second device", func(t *testing.T, hasFirst bool) {
 		c := levelCluster(t, harmlessAgent, hasFirst)
 		target := c.nodes[(c.dc().i+1)%3]

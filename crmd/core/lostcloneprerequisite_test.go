@@ -12,7 +12,7 @@ import (
 // This test checks that a dependent group stops completely before its lost prerequisite becomes active again.
 // Node3, which runs the prerequisite, is fenced, and rejoins while the group is still stopping on node2. The
 // prerequisite is a promoted instance, the only instance of a clone, or a resource set with require-all=false.
-func TestDependentsRestartAfterACloneOrSetLostItsOnlyInstance(t *testing.T) {
+func TestDependentsRestartAfterLossOfOnlyCloneInstance(t *testing.T) {
 	const order = `<rsc_order id="after" first="r0" then="g"/>`
 	const onNode3 = `<rsc_location id="home" rsc="dbs" node="node3" score="1000"/>`
 	for name, test := range map[string]struct{ meta, constraints, prerequisite string }{
@@ -53,7 +53,7 @@ func TestDependentsRestartAfterACloneOrSetLostItsOnlyInstance(t *testing.T) {
 
 // This test checks that db is demoted before its lost prerequisite r0 starts again. The order is: start r0, then
 // promote db, then start a group. Node3, which runs r0, is fenced, and rejoins while the group is still stopping.
-func TestInstanceIsDemotedAfterItsPrerequisiteWasLost(t *testing.T) {
+func TestInstanceIsDemotedAfterLossOfPrerequisite(t *testing.T) {
 	withControl(t, "the node rejoins", func(t *testing.T, rejoins bool) {
 		c := newCluster(t, 1, 3, strings.Replace(withDependentGroup(withPromotable(fencedConfig(), "")),
 			`<rsc_order id="after" first="r0" then="g"/>`, `<rsc_location id="home" rsc="dbs" role="Promoted" node="node2" score="1000"/>
@@ -80,7 +80,7 @@ func TestInstanceIsDemotedAfterItsPrerequisiteWasLost(t *testing.T) {
 
 // This test checks that a prerequisite does not count as lost merely because its operation history was erased. The
 // resources that depend on the prerequisite must keep running while the prerequisite is probed.
-func TestErasedHistoryOfPrerequisiteRestartsNoDependent(t *testing.T) {
+func TestErasingPrerequisiteHistoryDoesNotRestartDependents(t *testing.T) {
 	const promotedOn = `<rsc_location id="home" rsc="dbs" role="Promoted" node="NODE" score="1000"/>
 <rsc_order id="upper" first="dbs" first-action="promote" then="g" then-action="start"/>`
 	const onNode3 = `<rsc_location id="home" rsc="dbs" node="node3" score="1000"/>`

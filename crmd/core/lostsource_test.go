@@ -13,7 +13,7 @@ import (
 // This test checks that the cluster finds a resource on the target node of an abandoned migration, even if the
 // record of the migration is lost. The executor on the source node restarts cleanly, which erases that record
 // although no node is fenced.
-func TestMigrationTargetIsProbedAfterTheSourceLosesItsHistory(t *testing.T) {
+func TestMigrationTargetIsProbedAfterSourceLosesHistory(t *testing.T) {
 	for _, target := range []string{"node2", "far"} {
 		t.Run(target, func(t *testing.T) {
 			c := clusterMidMigration(t, target)
@@ -28,7 +28,7 @@ func TestMigrationTargetIsProbedAfterTheSourceLosesItsHistory(t *testing.T) {
 // This test checks that a new DC finds r0 on the target node of an abandoned migration. The source node, node3, is
 // also the DC. Node3 stops r0 locally, and its controller dies before the target node has received the command to
 // stop r0.
-func TestMigrationTargetIsProbedAfterSourceStopsAndDies(t *testing.T) {
+func TestMigrationTargetIsProbedAfterSourceControllerDies(t *testing.T) {
 	c := clusterMidMigration(t, "node2")
 	c.dropMessage = func(_, _ *simNode, m *wire.Message) bool {
 		return m.Invoke != nil && m.Invoke.Action.OnNode == "node2"

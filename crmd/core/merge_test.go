@@ -102,7 +102,7 @@ func TestJoinIsRetriedAfterALostMessage(t *testing.T) {
 
 // This test checks that a member that considers itself not joined announces itself, and that the DC then sends it
 // a new join offer.
-func TestUnjoinedMemberAnnouncesItself(t *testing.T) {
+func TestUnjoinedMemberRequestsNewJoinOffer(t *testing.T) {
 	c := formedCluster(t, 601, unfencedConfig())
 	for _, n := range c.nodes {
 		if n.core.dc != nil {
@@ -137,7 +137,7 @@ func TestSilentMemberDoesNotBlockAnElection(t *testing.T) {
 
 // This test checks that the DC stops waiting for a join if the joining node crashes. The unfinished join must not
 // delay the recovery of an unrelated resource.
-func TestJoinEndsWhenTheMemberDies(t *testing.T) {
+func TestDCAbandonsJoinOfCrashedMember(t *testing.T) {
 	for what, match := range map[string]func(*wire.Message) bool{
 		"request": func(m *wire.Message) bool { return m.JoinRequest != nil },
 		"confirm": func(m *wire.Message) bool { return m.JoinConfirm != nil },

@@ -27,7 +27,7 @@ func putInStandby(c *cluster, n *simNode) {
 // the same node still needs it. With an interleaved order, each dependent instance relies on the prerequisite
 // instance on its own node. The migration must therefore wait until the dependent instance has stopped or has been
 // demoted.
-func TestInterleavedPrerequisiteMigratesAfterItsDependentHasEnded(t *testing.T) {
+func TestPrerequisiteMigrationWaitsForInterleavedDependent(t *testing.T) {
 	for _, test := range []struct{ ending, role, xml string }{
 		{"stop", "", cloneXML("apps", plainXML("clapp"), "interleave=true", "clone-max=2")},
 		{"demote", "+", cloneXML("apps", statefulXML("clapp"), "interleave=true", "promotable=true")},
@@ -64,7 +64,7 @@ func TestInterleavedPrerequisiteMigratesAfterItsDependentHasEnded(t *testing.T) 
 
 // This test checks that the order "stop batch, then start vm" also applies if vm arrives by live migration instead
 // of being started. The resource vm must not become active on node2 before batch has stopped there.
-func TestMigrationWaitsForTheStopThatItsStartIsOrderedAfter(t *testing.T) {
+func TestMigrationHonorsStopThenStartOrder(t *testing.T) {
 	for _, symmetrical := range []string{"false", "true"} {
 		t.Run("symmetrical="+symmetrical, func(t *testing.T) {
 			withControl(t, "allow-migrate", func(t *testing.T, migrates bool) {

@@ -36,7 +36,7 @@ func switchStandby(c *cluster, n *simNode, value string) {
 
 // This test checks that a virtual machine does not migrate to a node before the storage clone has started on that
 // node. The migration is triggered when the virtual machine's preferred node, node1, returns from standby.
-func TestMigrationWaitsForACloneWithAMinimum(t *testing.T) {
+func TestMigrationWaitsForPrerequisiteWithCloneMin(t *testing.T) {
 	forEachOrderForm(t, "vm", "", func(t *testing.T, order string, meta []string) {
 		l := layout{basicLayout: basicLayout{
 			resources: cloneXML("stores", plainXML("clstore"), meta...) + plainXML("vm", "allow-migrate=true"),
@@ -60,7 +60,7 @@ func TestMigrationWaitsForACloneWithAMinimum(t *testing.T) {
 // This test checks that an order between two clones stays interleaved when the first clone has clone-min. Each
 // instance of the application clone needs the storage instance on its own node. The storage fails to start on
 // node1, so the application must not start on node1.
-func TestOrderAfterACloneWithAMinimumStaysInterleaved(t *testing.T) {
+func TestOrderStaysInterleavedWithCloneMin(t *testing.T) {
 	forEachOrderForm(t, "apps", "", func(t *testing.T, order string, meta []string) {
 		l := layout{basicLayout: basicLayout{
 			resources:   cloneXML("stores", plainXML("clstore"), meta...) + cloneXML("apps", plainXML("clapp"), "interleave=true"),
@@ -82,7 +82,7 @@ func TestOrderAfterACloneWithAMinimumStaysInterleaved(t *testing.T) {
 
 // This test checks that stopping a prerequisite leaves the dependent resource running if the order is
 // asymmetrical. Such an order only delays the start of the dependent resource.
-func TestAsymmetricalOrderAfterACloneWithAMinimumStopsNothing(t *testing.T) {
+func TestAsymmetricalOrderWithCloneMinKeepsDependentRunning(t *testing.T) {
 	forEachOrderForm(t, "app", `symmetrical="false"`, func(t *testing.T, order string, meta []string) {
 		l := layout{basicLayout: basicLayout{
 			resources:   cloneXML("stores", plainXML("clstore"), meta...) + plainXML("app"),
@@ -101,7 +101,7 @@ func TestAsymmetricalOrderAfterACloneWithAMinimumStopsNothing(t *testing.T) {
 
 // This test checks that clone-min counts running instances, not promoted ones. A clone with clone-min=2 has three
 // running instances, of which one is promoted. A resource that is ordered after the promotion must start.
-func TestOrderAfterThePromotionOfACloneWithAMinimumCanBeMet(t *testing.T) {
+func TestCloneMinDoesNotBlockStartAfterPromotion(t *testing.T) {
 	withControl(t, "clone-min", func(t *testing.T, hasMinimum bool) {
 		meta := []string{"promotable=true"}
 		if hasMinimum {
@@ -125,7 +125,7 @@ func TestOrderAfterThePromotionOfACloneWithAMinimumCanBeMet(t *testing.T) {
 
 // This test checks that an instance of an interleaved application clone restarts when the storage instance on the
 // same node fails.
-func TestInterleavedDependentOfACloneWithAMinimumRestarts(t *testing.T) {
+func TestInterleavedDependentRestartsDespiteCloneMin(t *testing.T) {
 	forEachOrderForm(t, "apps", "", func(t *testing.T, order string, meta []string) {
 		l := layout{basicLayout: basicLayout{
 			resources:   cloneXML("stores", plainXML("clstore"), meta...) + cloneXML("apps", plainXML("clapp"), "interleave=true"),

@@ -12,7 +12,7 @@ import (
 // docs/operations/limits.md promises. In one subtest, the prerequisite is colocated with the dependent clone
 // instead of the reverse. In the other subtest, the colocation is a resource set with a third clone between the
 // two clones.
-func TestAnyMandatoryColocationKeepsAnOrderWithAMinimumInterleaved(t *testing.T) {
+func TestMandatoryColocationPreservesInterleavingWithCloneMin(t *testing.T) {
 	for name, colocation := range map[string]string{
 		"reversed": `<rsc_colocation id="beside" rsc="stores" with-rsc="apps" score="INFINITY"/>`,
 		"set": `<rsc_colocation id="beside" score="INFINITY"><resource_set id="all">
@@ -41,7 +41,7 @@ func TestAnyMandatoryColocationKeepsAnOrderWithAMinimumInterleaved(t *testing.T)
 // This test checks that stopping all prerequisites of an asymmetrical order leaves the dependent resource running,
 // even if the prerequisites are a resource set with require-all=false. Such an order only delays the start of the
 // dependent resource.
-func TestAsymmetricalOrderAfterASetThatDoesNotRequireAllStopsNothing(t *testing.T) {
+func TestAsymmetricalOrderWithRequireAllFalse(t *testing.T) {
 	for kind, all := range map[string]string{"control": "true", "require-all=false": "false"} {
 		t.Run(kind, func(t *testing.T) {
 			l := layout{basicLayout: basicLayout{
@@ -64,7 +64,7 @@ func TestAsymmetricalOrderAfterASetThatDoesNotRequireAllStopsNothing(t *testing.
 // This test checks a plain order constraint (without resource sets) that starts a resource after the promotion of
 // a clone with clone-min=2. Three instances of the clone run, and one is promoted. Either the resource must start,
 // or the scheduler must issue a warning.
-func TestOrderAfterPromotionWithCloneMinIsSatisfiedOrWarns(t *testing.T) {
+func TestPlainPromotionOrderWithCloneMin(t *testing.T) {
 	for kind, minimum := range map[string]string{"control": "clone-min=0", "clone-min": "clone-min=2"} {
 		t.Run(kind, func(t *testing.T) {
 			l := layout{basicLayout: basicLayout{

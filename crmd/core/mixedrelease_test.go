@@ -40,7 +40,7 @@ func TestStaleStorageFencingAttributeCausesNoReset(t *testing.T) {
 	}
 }
 
-func TestUnusableDaemonIsShownWhileAnOlderNodeIsAMember(t *testing.T) {
+func TestStatusShowsUnusableDaemonInMixedVersionCluster(t *testing.T) {
 	c := newCluster(t, 2, 3, fencedConfig())
 	c.imitateSecondRelease(c.nodes[2])
 	for i := range c.nodes {

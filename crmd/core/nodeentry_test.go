@@ -25,7 +25,7 @@ func (c *cluster) loseNodeWithoutFencing() *simNode {
 	return n
 }
 
-func TestLostNodeIsFencedEvenIfItsEntryIsDeleted(t *testing.T) {
+func TestLostNodeIsFencedDespiteDeletedNodeEntry(t *testing.T) {
 	withControl(t, "the entry is deleted", func(t *testing.T, deletes bool) {
 		c := formedCluster(t, 1, fencedConfig())
 		n := c.loseNodeWithoutFencing()

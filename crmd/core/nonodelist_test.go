@@ -22,7 +22,7 @@ func withAndWithoutNodelist(t *testing.T, size int, config string, test func(c *
 	})
 }
 
-func TestNodeThatIsLostWhileItsPeerRestartsIsFenced(t *testing.T) {
+func TestNodeLossDuringPeerRestartCausesFencing(t *testing.T) {
 	withAndWithoutNodelist(t, 2, fencedConfig(), func(c *cluster) {
 		c.twoNode = true
 		c.bootAndSettle().prefer(c.nodes[1])
@@ -34,7 +34,7 @@ func TestNodeThatIsLostWhileItsPeerRestartsIsFenced(t *testing.T) {
 	})
 }
 
-func TestUnseenNodeThatJoinsDuringTheDelayIsNotFenced(t *testing.T) {
+func TestJoinOfUnseenNodeCancelsDelayedFencing(t *testing.T) {
 	config := strings.Replace(fencedConfig(), "<nodes/>", `<nodes><node id="3" uname="node3"/></nodes>`, 1)
 	config = strings.Replace(config, `<nvpair id="fi1"`, `<nvpair id="d" name="pcmk_delay_base" value="30s"/><nvpair id="fi1"`, 1)
 	withAndWithoutNodelist(t, 3, config, func(c *cluster) {
@@ -49,7 +49,7 @@ func TestUnseenNodeThatJoinsDuringTheDelayIsNotFenced(t *testing.T) {
 	})
 }
 
-func TestFencedNodeDoesNotUnfenceItselfAfterRestartDuringSplit(t *testing.T) {
+func TestRestartDuringSplitCausesNoSelfUnfencing(t *testing.T) {
 	config := withOption(strings.Replace(withStorageFencing(fencedConfig()), "fence_sim", "fence_disk", 1), "no-quorum-policy", "ignore")
 	withAndWithoutNodelist(t, 2, config, func(c *cluster) {
 		loser := c.bootAndSettle().nodes[1]

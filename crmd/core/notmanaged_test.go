@@ -30,7 +30,7 @@ func onlyR0OnNode3(config string) string {
 	return preferNode(preferNode(config, "node3", "r0"), "node1", "r1", "r2")
 }
 
-func TestShutdownWithoutDCDoesNotStopServiceRemovedFromCluster(t *testing.T) {
+func TestShutdownWithoutDCLeavesRemovedServiceRunning(t *testing.T) {
 	for name, cause := range map[string]func(c *cluster, n *simNode){
 		"shutdown":       (*cluster).shutDownWithoutDC,
 		"loss of quorum": func(c *cluster, n *simNode) { c.split(map[int]int{n.i: 1}) },
@@ -49,7 +49,7 @@ func TestShutdownWithoutDCDoesNotStopServiceRemovedFromCluster(t *testing.T) {
 // This test checks that a service whose resource was removed from the cluster does not cause a watchdog reset. The
 // nodes shut down one at a time, so node3, which is the last, loses quorum while that service is still running
 // there.
-func TestServiceRemovedFromClusterDoesNotKeepWatchdogArmed(t *testing.T) {
+func TestRemovedServiceDoesNotKeepWatchdogArmed(t *testing.T) {
 	c := armedCluster(t, onlyR0OnNode3(watchdogConfig()))
 	c.releaseR0()
 	c.stopNodesInTurn()

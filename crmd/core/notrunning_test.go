@@ -72,7 +72,7 @@ func TestClearedProbeFailureDoesNotDisturbTheShutdown(t *testing.T) {
 	}
 }
 
-func TestClearedProbeFailureDoesNotGetARemoteNodeFenced(t *testing.T) {
+func TestClearedProbeFailureCausesNoRemoteNodeFencing(t *testing.T) {
 	for name, event := range map[string]func(c *cluster, far *simNode){
 		"restart of the daemon": func(_ *cluster, far *simNode) { announceShutdown(far) },
 		"disabled connection": func(c *cluster, _ *simNode) {

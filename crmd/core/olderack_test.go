@@ -14,7 +14,7 @@ import (
 // This test checks that a canceled stop does not count as a success if the node runs Quorate's second release
 // (70c3bf3). That release acknowledges a canceled stop as if the stop had succeeded. The DC must not run the
 // actions that are ordered after that stop.
-func TestStopCanceledByOlderNodeDoesNotCountAsSuccess(t *testing.T) {
+func TestCanceledStopOnOlderReleaseIsNotSuccess(t *testing.T) {
 	const monitor = `<op id="r1m"`
 	config := strings.Replace(fencedConfig(), monitor, `<op id="r1s" name="stop" interval="0" start-delay="5s"/>`+monitor, 1)
 	c := newCluster(t, 2, 3, preferNode(config, "node1", "r0", "r1")).bootAndSettle()

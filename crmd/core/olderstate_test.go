@@ -14,7 +14,7 @@ import (
 // This test checks that an upgraded DC keeps the transient attributes that were set under a DC of Quorate's second
 // release. A DC of that release does not update a node's boot ID attribute after the node has rebooted. Attributes
 // that were set after the reboot therefore seem to belong to an earlier boot.
-func TestAttributesSetUnderAnOlderDCSurviveTheNextDC(t *testing.T) {
+func TestNewDCKeepsAttributesFromOlderRelease(t *testing.T) {
 	c, isOlder := newCluster(t, 910, 3, unfencedConfig()), true
 	c.dropMessage = func(_, _ *simNode, m *wire.Message) bool {
 		switch older := (wire.Speaks{Min: 1, Max: 2}); {

@@ -60,7 +60,7 @@ func TestCanceledStopDoesNotSatisfyAnOrderConstraint(t *testing.T) {
 	c.runWithoutFencing(time.Minute)
 }
 
-func TestFencedNodeKeepsStopOrderAfterRefresh(t *testing.T) {
+func TestFencedNodeStopsResourcesInOrderAfterRefresh(t *testing.T) {
 	c := newCluster(t, 3, 3, "")
 	c.withServices()
 	c.config = withStorageFencing(c.config)

@@ -14,7 +14,7 @@ import (
 // This test checks that a migration waits for a resource set with require-all=false. A virtual machine needs at
 // least one of two storage paths on its own node, so it must not migrate to a node before one of the paths has
 // started there.
-func TestMigrationWaitsForASetThatDoesNotRequireAll(t *testing.T) {
+func TestMigrationWaitsForSetWithRequireAllFalse(t *testing.T) {
 	withControl(t, "allow-migrate", func(t *testing.T, migrates bool) {
 		l := layout{basicLayout: basicLayout{
 			resources: cloneXML("ones", plainXML("clone1")) + cloneXML("twos", plainXML("clone2")) +
@@ -44,7 +44,7 @@ func TestMigrationWaitsForASetThatDoesNotRequireAll(t *testing.T) {
 
 // This test checks that the order "stop batch, then start vm" blocks a live migration of vm if the stop of batch
 // fails.
-func TestMigrationWaitsForAStopThatDoesNotSucceed(t *testing.T) {
+func TestFailedStopBlocksOrderedMigration(t *testing.T) {
 	blocking := `<primitive id="batch" class="ocf" provider="pacemaker" type="Dummy"><operations>
 <op id="batch-stop" name="stop" interval="0" on-fail="block"/></operations></primitive>`
 	for name, batch := range map[string]string{
@@ -84,7 +84,7 @@ func TestMigrationWaitsForAStopThatDoesNotSucceed(t *testing.T) {
 // order allows the action only after "spare" has started, and "spare" is disabled. The blocked resource also has a
 // prerequisite, which the cluster must not stop while the blocked resource needs it. No second instance may take
 // over the role of the blocked resource.
-func TestBlockedActionStaysBlockedWhenAPrerequisiteRequiresIt(t *testing.T) {
+func TestBlockedStopOrDemotionNeverRuns(t *testing.T) {
 	kinds := []struct{ name, xml, then, role, ending string }{
 		{"primitive", plainXML("b"), "b", "b", "stop"},
 		{"group", groupXML("g", "b", "b2"), "g", "b", "stop"},
@@ -154,7 +154,7 @@ func TestBlockedActionStaysBlockedWhenAPrerequisiteRequiresIt(t *testing.T) {
 
 // This test checks that the order "stop vm, then start batch" also applies if vm migrates instead of stopping. The
 // resource batch must not start on node1 until vm has left node1.
-func TestStartWaitsForTheMigrationThatMakesRoomForIt(t *testing.T) {
+func TestOrderedStartWaitsForOutgoingMigration(t *testing.T) {
 	vm := func(migrates bool) string { return plainXML("vm", fmt.Sprint("allow-migrate=", migrates)) }
 	for _, symmetrical := range []string{"false", "true"} {
 		for _, top := range []string{"vm", "vms"} {

@@ -15,7 +15,7 @@ import (
 // The DC's machine is paused just after another node has been fenced from storage. During the pause, the fenced
 // node stops its resources, rejoins, takes over r0 and is lost again. When the DC resumes, it sees only that this
 // node has left the ring. The node must be fenced a second time.
-func TestDepartureDuringPauseDoesNotConfirmOldFencing(t *testing.T) {
+func TestNodeLossDuringDCPauseDoesNotConfirmOldFencing(t *testing.T) {
 	c, dc, witness, host := idleDCCluster(t)
 	c.slow["r0 stop"] = 3 * time.Second
 	dc.handleEvent(step.Fence{Token: 7777, Node: host.name, Action: "off"})

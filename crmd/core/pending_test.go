@@ -84,7 +84,7 @@ func TestInfinitePriorityDoesNotAllowPromotionBeforeFencing(t *testing.T) {
 	})
 }
 
-func TestParameterChangeSurvivesAbortAfterDemotion(t *testing.T) {
+func TestParameterChangeIsAppliedDespiteAbortAfterDemotion(t *testing.T) {
 	c := newCluster(t, 8, 3, withPromotable(fencedConfig(), "")).bootAndSettle()
 	c.runFor(30 * time.Second)
 	n := c.nodeRunning(promotedOf(cloned))
@@ -172,7 +172,7 @@ func TestBusyOrAbsentExecutorIsNotResourceFailure(t *testing.T) {
 	}
 }
 
-func TestTimedOutProbeRunsOnceMore(t *testing.T) {
+func TestTimedOutProbeIsRetriedOnce(t *testing.T) {
 	for name, hangsAgain := range map[string]bool{"second probe answers": false, "second probe hangs": true} {
 		t.Run(name, func(t *testing.T) {
 			c := formedCluster(t, 7, preferNode(fencedConfig(), "node3", "r0"))

@@ -20,7 +20,7 @@ func withDependentGroup(config string) string {
 // This test checks that a dependent group stops completely before its lost prerequisite r0 starts again. The
 // scheduler runs again while the group is still stopping. If r0 started too early, a later scheduler run would
 // find r0 running, and would never restart the remaining members of the group.
-func TestDependentsRestartAfterTheirPrerequisiteWasLost(t *testing.T) {
+func TestDependentsRestartAfterLossOfPrerequisite(t *testing.T) {
 	cases := map[string]struct{ fault, event func(*cluster) }{
 		"node is lost":   {func(c *cluster) { c.crash(2) }, func(c *cluster) { c.boot(2) }},
 		"resource fails": {func(c *cluster) { c.crashResource("r0") }, func(c *cluster) { c.startRefresh("r0") }},

@@ -16,7 +16,7 @@ import (
 // cleaned up early. The promoted role of cldb is ordered after the clone of clnet and colocated with it, and a
 // group depends on the promoted role. The clnet instance on the promoted node fails, and an administrator cleans
 // up the failure while the group is still stopping.
-func TestInstanceIsDemotedAfterItsLocalPrerequisiteWasCleanedUp(t *testing.T) {
+func TestInstanceIsDemotedDespiteCleanupOfFailedPrerequisite(t *testing.T) {
 	for _, interleave := range []string{"interleave=true", "interleave=false"} {
 		t.Run(interleave, func(t *testing.T) {
 			withControl(t, "cleanup", func(t *testing.T, cleanup bool) {
@@ -46,7 +46,7 @@ func TestInstanceIsDemotedAfterItsLocalPrerequisiteWasCleanedUp(t *testing.T) {
 // This test checks that a promoted instance is demoted if its prerequisite is lost and cannot start anywhere else.
 // The promotion of cldb is ordered after "store", which can run only on node1, and a group depends on the promoted
 // role. Node1 loses power, and the scheduler runs again while the group is still stopping.
-func TestInstanceIsDemotedIfItsLostPrerequisiteCannotReturn(t *testing.T) {
+func TestInstanceIsDemotedIfPrerequisiteCannotRestart(t *testing.T) {
 	const onlyNode1 = `<rsc_location id="only" rsc="store"><rule id="rule" score="-INFINITY">
 <expression id="other" attribute="#uname" operation="ne" value="node1"/></rule></rsc_location>
 <rsc_location id="home" rsc="ms" role="Promoted" node="node2" score="1000"/>`
@@ -77,7 +77,7 @@ func TestInstanceIsDemotedIfItsLostPrerequisiteCannotReturn(t *testing.T) {
 
 // This test checks that an instance stays promoted as long as its prerequisite, a clone, runs on enough nodes to
 // satisfy the order constraint.
-func TestInstanceStaysPromotedWhileItsPrerequisiteIsAvailable(t *testing.T) {
+func TestInstanceStaysPromotedWhilePrerequisiteRuns(t *testing.T) {
 	const home = `<rsc_location id="home" rsc="ms" role="Promoted" node="node2" score="1000"/>`
 	for name, test := range map[string]struct {
 		meta   []string

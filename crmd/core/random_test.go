@@ -67,7 +67,7 @@ func forEachSeed(t *testing.T, seeds int, test func(*testing.T, uint64)) {
 
 // A seed must always produce the same run. Otherwise a failure could not be reproduced, and a recording of a real
 // controller could not be replayed.
-func TestASeedAlwaysGivesTheSameRun(t *testing.T) {
+func TestSimulationIsDeterministicForEachSeed(t *testing.T) {
 	for seed := range uint64(6) {
 		var runs [2][]string
 		for i := range runs {

@@ -48,7 +48,7 @@ func (c *cluster) electWitness() {
 	c.runFor(5 * time.Second)
 }
 
-func TestReadmittedNodeIsFencedAgainWhenItIsLost(t *testing.T) {
+func TestUnfencedNodeIsFencedAgainAfterSecondLoss(t *testing.T) {
 	c, _ := readmitUnderAnotherDC(t)
 	c.electWitness()
 	former := c.dc()
@@ -57,7 +57,7 @@ func TestReadmittedNodeIsFencedAgainWhenItIsLost(t *testing.T) {
 	c.wantFencings("node5", 2)
 }
 
-func TestReadmittedNodeKeepsItsResourcesDespiteEarlierFencing(t *testing.T) {
+func TestUnfencedNodeKeepsResourcesDespiteEarlierFencing(t *testing.T) {
 	c, witness := readmitUnderAnotherDC(t)
 	c.electWitness()
 	c.dc().shutDown()

@@ -51,7 +51,7 @@ func (c *cluster) migrateGuest(rsc, action string) {
 	c.runFor(time.Second)
 }
 
-func TestGuestSurvivesAnUnrelatedChangeDuringItsLiveMigration(t *testing.T) {
+func TestGuestSurvivesUnrelatedChangeDuringLiveMigration(t *testing.T) {
 	for _, phase := range []string{"inner stop", "vm migrate_to", "vm migrate_from", "vm stop", "inner start"} {
 		withControl(t, "a change during "+phase, func(t *testing.T, changes bool) {
 			c := withEditedRemotes(t, `<nvpair id="vm-n"`, vmMigrates)
@@ -69,7 +69,7 @@ func TestGuestSurvivesAnUnrelatedChangeDuringItsLiveMigration(t *testing.T) {
 
 // This test checks that a healthy guest is not switched off when maintenance mode ends. During the maintenance,
 // the guest's remote daemon announces that it is shutting down, and an administrator then refreshes all resources.
-func TestGuestSurvivesRefreshAfterItsDaemonRestarts(t *testing.T) {
+func TestGuestSurvivesRefreshAfterRemoteDaemonRestart(t *testing.T) {
 	withControl(t, "a refresh", func(t *testing.T, refreshes bool) {
 		c := withEditedRemotes(t)
 		inner := c.remote("inner")

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-func TestRedefinedResourceIsNotMonitoredWhileItIsUnmanaged(t *testing.T) {
+func TestRedefinedResourceIsNotMonitoredWhileUnmanaged(t *testing.T) {
 	state := func(value string) string {
 		return `<instance_attributes id="p"><nvpair id="p1" name="state" value="` + value + `"/></instance_attributes>`
 	}

@@ -11,7 +11,7 @@ import (
 
 // The simulation's checker fails these tests if a resource is started on a second node.
 
-func TestRunningResourceIsProbedAlthoughProbesAreDisabled(t *testing.T) {
+func TestRunningResourceIsProbedDespiteDisabledProbes(t *testing.T) {
 	settings := map[string]func(c *cluster){
 		"resource-discovery": func(c *cluster) {
 			c.modify("constraints", `<rsc_location id="prefer-r0" resource-discovery="never"/>`)
@@ -62,7 +62,7 @@ func TestRefreshFindsActiveResourceOnRemoteNode(t *testing.T) {
 
 // An administrator sets resource-discovery=never for a node on which the probe fails. After a refresh, the resource
 // must not be probed there again.
-func TestDisablingDiscoveryEndsFailedProbes(t *testing.T) {
+func TestDisablingResourceDiscoveryPreventsFurtherProbes(t *testing.T) {
 	c := newCluster(t, 2, 3, r0OnNode1()).bootAndSettle()
 	c.setClusterOption("maintenance-mode", "true")
 	c.failures["r0 monitor node2"] = 1
@@ -78,7 +78,7 @@ func TestDisablingDiscoveryEndsFailedProbes(t *testing.T) {
 
 // This test checks that a running resource is stopped with its old definition if its parameters or its agent are
 // changed and the resource is then refreshed.
-func TestRefreshDoesNotForgetRedefinedResource(t *testing.T) {
+func TestStopUsesOldDefinitionAfterRefresh(t *testing.T) {
 	state := func(value string) string {
 		return `<instance_attributes id="p"><nvpair id="p1" name="state" value="` + value + `"/></instance_attributes>`
 	}

@@ -17,7 +17,7 @@ import (
 // This test checks that the cluster status explains why a member refuses to start resources when only that member
 // lacks quorum. This can happen if the DC has the vote of a quorum device and the member does not. The DC then
 // keeps planning starts on the member.
-func TestStatusShowsMemberThatAloneLacksQuorum(t *testing.T) {
+func TestStatusShowsStartsRefusedByInquorateMember(t *testing.T) {
 	c := formedCluster(t, 17, watchdogConfig())
 	c.runFor(5 * time.Second)
 	n := c.nodes[(c.dc().i+1)%3]

@@ -21,7 +21,7 @@ func (c *cluster) setRemoteNodeAttr(name, value string) {
 
 // This test checks that a request to remove an idle remote node does not get that node fenced. The cluster is
 // allowed to refuse the request while the node's connection resource is still configured.
-func TestRemovalOfEmptiedRemoteNodeCausesNoFencing(t *testing.T) {
+func TestRemovalOfIdleRemoteNodeCausesNoFencing(t *testing.T) {
 	withControl(t, "the disabled connection is still configured", func(t *testing.T, configured bool) {
 		c := withEditedRemotes(t)
 		c.setMeta("far", "target-role", "Stopped")
@@ -34,7 +34,7 @@ func TestRemovalOfEmptiedRemoteNodeCausesNoFencing(t *testing.T) {
 	})
 }
 
-func TestNewRemoteNodeIsNotFencedBeforeItsFirstConnection(t *testing.T) {
+func TestNewRemoteNodeIsNotFencedBeforeFirstConnection(t *testing.T) {
 	withControl(t, "it is put in standby", func(t *testing.T, standby bool) {
 		c := formedCluster(t, 1, fencedConfig())
 		c.addRemote("far", "")
@@ -50,7 +50,7 @@ func TestNewRemoteNodeIsNotFencedBeforeItsFirstConnection(t *testing.T) {
 	})
 }
 
-func TestConnectionHolderInMaintenanceMayStopItsStack(t *testing.T) {
+func TestConnectionHostShutdownInMaintenanceCausesNoFencing(t *testing.T) {
 	withControl(t, "the connection has failed", func(t *testing.T, failed bool) {
 		c := withEditedRemotes(t)
 		holder := c.nodes[c.holderOf(c.remote("far"))]
@@ -66,7 +66,7 @@ func TestConnectionHolderInMaintenanceMayStopItsStack(t *testing.T) {
 	})
 }
 
-func TestRemoteNodeInMaintenanceMayStopItsDaemonAfterAFailure(t *testing.T) {
+func TestRemoteShutdownInMaintenanceAfterFailedStartCausesNoFencing(t *testing.T) {
 	withControl(t, "a start fails as the maintenance begins", func(t *testing.T, fails bool) {
 		c := withEditedRemotes(t)
 		far := c.remote("far")

@@ -23,7 +23,7 @@ func (c *cluster) needsAttr() {
 	c.waitFor("rest", time.Minute, c.isPlacedOnRemotes)
 }
 
-func TestRemoteNodeKeepsItsAttributesWhileItRunsResources(t *testing.T) {
+func TestRemoteNodeKeepsAttributesWhileRunningResources(t *testing.T) {
 	for name, event := range map[string]func(c *cluster){
 		"the guest migrates live": func(c *cluster) { c.migrateGuest("vm", "migrate_to") },
 		"the daemons restart in maintenance": func(c *cluster) {
@@ -54,7 +54,7 @@ func TestRemoteNodeKeepsItsAttributesWhileItRunsResources(t *testing.T) {
 	}
 }
 
-func TestRemoteNodeLosesItsAttributesWhenItReboots(t *testing.T) {
+func TestRemoteNodeLosesAttributesAfterReboot(t *testing.T) {
 	for _, name := range []string{"far", "inner"} {
 		t.Run(name, func(t *testing.T) {
 			c := withEditedRemotes(t)

@@ -90,7 +90,7 @@ func TestDependentStartWaitsForRemoteConnection(t *testing.T) {
 	c.waitFor("recovery of r2", time.Minute, c.allRunning)
 }
 
-func TestDependentStopsWhenUnmanagedGuestDiesWithItsHost(t *testing.T) {
+func TestDependentStopsWhenHostOfUnmanagedGuestDies(t *testing.T) {
 	c := withDependentOf(t, "r1")
 	stops := c.countLogged("stopped r2")
 	if (upkeep{"inner", "is-managed", "holder dies"}).run(c); c.countLogged("stopped r2") == stops {
@@ -99,7 +99,7 @@ func TestDependentStopsWhenUnmanagedGuestDiesWithItsHost(t *testing.T) {
 }
 
 // The simulation's checker fails this test if a resource starts a second time.
-func TestUnmanagedRemoteNodeKeepsItsResourcesWithoutFencing(t *testing.T) {
+func TestUnmanagedRemoteNodeKeepsResourcesIfFencingIsDisabled(t *testing.T) {
 	for _, u := range upkeeps {
 		if u.node == "inner" && u.event == "holder stops" {
 			continue // Without fencing, everything on a cluster node that has left counts as stopped.

@@ -10,7 +10,7 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-func TestResourceDoesNotReturnToDrainedNodeWhileItsConnectionStops(t *testing.T) {
+func TestResourceDoesNotReturnToDisconnectingRemoteNode(t *testing.T) {
 	for name, rsc := range map[string]string{"far": "r0", "inner": "r1"} {
 		for _, takes := range []time.Duration{time.Millisecond, time.Second} {
 			t.Run(name+" "+takes.String(), func(t *testing.T) {
@@ -35,7 +35,7 @@ func TestResourceDoesNotReturnToDrainedNodeWhileItsConnectionStops(t *testing.T)
 	}
 }
 
-func TestRemoteNodeIsConnectedAgainAfterEachOfManyDrains(t *testing.T) {
+func TestRemoteNodeReconnectsAfterRepeatedDrains(t *testing.T) {
 	c := withEditedRemotes(t)
 	r := c.remote("far")
 	for i := range 8 {

@@ -12,7 +12,7 @@ import (
 
 // This test checks that a remote node is fenced only once if the cluster node that hosts its connection is put in
 // standby while the fencing is pending.
-func TestRemoteNodeIsFencedOnceIfItsHolderEntersStandby(t *testing.T) {
+func TestConnectionHostStandbyDoesNotRepeatRemoteFencing(t *testing.T) {
 	for title, cause := range map[string]func(*cluster){
 		"operator": func(c *cluster) { c.dc().handleEvent(step.Fence{Token: 1 << 41, Node: "far", Action: "reboot"}) },
 		"failed stop": func(c *cluster) {

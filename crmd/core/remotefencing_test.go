@@ -39,7 +39,7 @@ func (c *cluster) setMeta(rsc, name, value string) {
 
 // The simulation's checker fails this test if r1 starts elsewhere while it is still active in
 // the guest.
-func TestCleanupOfAContainerDoesNotFenceItsGuest(t *testing.T) {
+func TestContainerCleanupDoesNotCountAsGuestFencing(t *testing.T) {
 	// Location constraints would move r1 out of the guest and move the container "vm" away from node2, but
 	// stickiness keeps both in place. The resource r2 is ordered after "vm", and takes 15 s to stop.
 	prepare := func(t *testing.T) (*cluster, *simNode) {
@@ -84,7 +84,7 @@ func TestCleanupOfAContainerDoesNotFenceItsGuest(t *testing.T) {
 	})
 }
 
-func TestRemoteNodeIsNotUnfencedWhileItRunsResources(t *testing.T) {
+func TestRemoteNodeWithActiveResourcesIsNotUnfenced(t *testing.T) {
 	fence := func(c *cluster) { c.dc().handleEvent(step.Fence{Token: 1 << 41, Node: "far", Action: "off"}) }
 	for name, cause := range map[string]func(c *cluster){
 		"operator fences it": fence,
@@ -127,7 +127,7 @@ func TestRemoteNodeIsNotUnfencedWhileItRunsResources(t *testing.T) {
 	}
 }
 
-func TestGuestWithoutHistoryMayStillRunResources(t *testing.T) {
+func TestUnreachableGuestIsStoppedAfterStatusLoss(t *testing.T) {
 	for name, prepare := range map[string]func(c *cluster){
 		"the guest is unreachable": func(c *cluster) { c.cutRemote(c.remote("inner"), time.Hour) },
 		"its container is to stop": func(c *cluster) {
@@ -151,7 +151,7 @@ func TestGuestWithoutHistoryMayStillRunResources(t *testing.T) {
 	}
 }
 
-func TestBlockedGuestDoesNotStopResourcesOnAnotherRemoteNode(t *testing.T) {
+func TestBlockedGuestDoesNotAffectOtherRemoteNodes(t *testing.T) {
 	check := func(c *cluster) {
 		if c.runFor(10 * time.Minute); c.runningOn("r0") == "" {
 			c.fatalf("the healthy r0 was stopped on far and runs nowhere; the fence device runs on %d nodes", c.running("fence"))

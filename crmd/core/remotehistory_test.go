@@ -10,7 +10,7 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-func TestUnreachableRemoteNodeIsFencedAfterItsHistoryIsLost(t *testing.T) {
+func TestUnreachableRemoteNodeIsFencedAfterHistoryLoss(t *testing.T) {
 	for seed := range uint64(3) {
 		for _, params := range []string{"", reconnects} {
 			for _, lostAfter := range []time.Duration{0, 15 * time.Second, time.Minute} {

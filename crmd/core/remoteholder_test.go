@@ -24,7 +24,7 @@ func (c *cluster) checkRemoteWasLeftAlone() {
 	}
 }
 
-func TestRemoteNodeSurvivesNodeLossWhileItsConnectionMoves(t *testing.T) {
+func TestRemoteNodeSurvivesClusterNodeLossDuringConnectionMove(t *testing.T) {
 	for _, action := range []string{"migrate_to", "migrate_from"} {
 		for _, lost := range []string{"source", "target"} {
 			t.Run(lost+" during "+action, func(t *testing.T) {
@@ -96,7 +96,7 @@ func (c *cluster) replaceRemote() {
 }
 
 // The simulation's checker fails this test if r0 starts while it still runs on the former machine.
-func TestResourcesStopBeforeRemoteAddressChanges(t *testing.T) {
+func TestResourcesAreStoppedBeforeRemoteAddressChange(t *testing.T) {
 	for _, name := range []string{"same machine", "another machine", "another machine and holder"} {
 		t.Run(name, func(t *testing.T) {
 			c := withAddressedRemote(t)
@@ -133,7 +133,7 @@ func TestResourcesSurviveReconnectionToSameAddress(t *testing.T) {
 // old machine still runs resources. The cluster node that hosts the connection crashes, and the remote node's
 // address is changed. The resources on the old machine have thus not been stopped when another cluster node tries
 // the new address.
-func TestNewRemoteMachineIsRefusedWhileOldOneIsActive(t *testing.T) {
+func TestNewRemoteMachineIsRefusedWhileOldMachineIsActive(t *testing.T) {
 	withControl(t, "the address belongs to another machine", func(t *testing.T, replaced bool) {
 		c := withAddressedRemote(t)
 		former := c.remote("far")

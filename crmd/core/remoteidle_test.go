@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-func TestEmptyRemoteNodeIsNotFencedIfItCannotBeConnectedAgain(t *testing.T) {
+func TestIdleRemoteNodeIsNotFencedAfterFailedReconnection(t *testing.T) {
 	withControl(t, "it becomes unreachable", func(t *testing.T, unreachable bool) {
 		c := withEditedRemotes(t)
 		far := c.remote("far")

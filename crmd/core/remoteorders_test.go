@@ -23,7 +23,7 @@ func bootWithEditedRemotes(t *testing.T, edits ...string) *cluster {
 // This test checks that all resources start if a remote connection is ordered after r2, which stands for a network
 // route or for the remote node's virtual machine. A constraint bans r2 from the remote node. The connection must
 // start even if r2 still has to be probed on the remote node.
-func TestConnectionStartsAfterTheResourceThatItNeeds(t *testing.T) {
+func TestRemoteConnectionStartsAfterPrerequisite(t *testing.T) {
 	withControl(t, "r2 may be probed on the remote node", func(t *testing.T, probed bool) {
 		discovery := map[bool]string{false: "never", true: "always"}[probed]
 		c := bootWithEditedRemotes(t, "</constraints>", `<rsc_order id="ord" first="r2" then="far"/>
@@ -36,7 +36,7 @@ func TestConnectionStartsAfterTheResourceThatItNeeds(t *testing.T) {
 // This test checks the recovery of r2 if a guest node's container is ordered after r2, which stands for the
 // container's storage. When the node that runs r2 crashes, r2 must be recovered, and the container must restart at
 // most once. Both must hold even if no constraint bans r2 from the guest.
-func TestContainerDoesNotStartWithoutTheResourceThatItNeeds(t *testing.T) {
+func TestGuestContainerDoesNotStartWithoutPrerequisite(t *testing.T) {
 	withControl(t, "r2 is allowed in the guest", func(t *testing.T, allowed bool) {
 		constraints := `<rsc_location id="l1" rsc="r1" node="node1" score="1000"/><rsc_order id="ord" first="r2" then="vm"/>
 <rsc_location id="home" rsc="r2" node="node3" score="100"/><rsc_location id="host" rsc="vm" node="node2" score="100"/>`
@@ -74,7 +74,7 @@ func TestOrderConstraintsOnRemoteConnectionDoNotBlockStartup(t *testing.T) {
 	}
 }
 
-func TestResourceStaysInGuestWhenOrderedBeforeItsContainer(t *testing.T) {
+func TestOrderingGuestResourceBeforeContainerOnlyWarns(t *testing.T) {
 	c := withEditedRemotes(t)
 	c.modify("constraints", `<rsc_order id="ord" first="r1" then="vm"/>`)
 	if c.runFor(time.Minute); !c.isPlacedOnRemotes() || c.countLogged("r1 runs on inner but is ordered before") == 0 {

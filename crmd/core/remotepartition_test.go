@@ -13,7 +13,7 @@ import (
 
 // The simulation's checker fails these tests if a resource is started or promoted on a second node.
 
-func TestFrozenPartitionCausesNoDuplicateStartOnRemoteNode(t *testing.T) {
+func TestFreezePolicyCausesNoDuplicateStartOnRemoteNode(t *testing.T) {
 	withControl(t, "no-quorum-policy=freeze", func(t *testing.T, freezes bool) {
 		c := withEditedRemotes(t)
 		far := c.remote("far")
@@ -40,7 +40,7 @@ func TestFrozenPartitionCausesNoDuplicateStartOnRemoteNode(t *testing.T) {
 	})
 }
 
-func TestFrozenPartitionRestartsNothingOnARemoteNode(t *testing.T) {
+func TestFreezePolicyPreventsRestartsOnRemoteNode(t *testing.T) {
 	withControl(t, "no quorum", func(t *testing.T, splits bool) {
 		c := withEditedRemotes(t)
 		far := c.remote("far")

@@ -79,7 +79,7 @@ func TestClusterChangeDoesNotPreventReconnection(t *testing.T) {
 	}
 }
 
-func TestRemoteNodeIsNotReconnectedBeforeItsReconnectInterval(t *testing.T) {
+func TestRemoteReconnectionWaitsForReconnectInterval(t *testing.T) {
 	c := withEditedRemotes(t, farParams, farParams+reconnects)
 	for range 2 {
 		c.fenced["far"] = 0

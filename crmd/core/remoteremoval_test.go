@@ -18,7 +18,7 @@ func (c *cluster) deleteAndSettle(xpath string) {
 }
 
 // The simulation's checker fails this test if r1 starts elsewhere while it still runs in the guest.
-func TestGuestRemovedAfterRefreshIsNotForgotten(t *testing.T) {
+func TestGuestRemovalAfterRefreshCausesNoDuplicateStart(t *testing.T) {
 	withControl(t, "the removal precedes the probes", func(t *testing.T, early bool) {
 		c := withEditedRemotes(t)
 		inner := c.remote("inner")
@@ -51,7 +51,7 @@ func TestResourcesAreNotLockedToARemovedNode(t *testing.T) {
 }
 
 // The simulation's checker fails this test if r0 starts elsewhere while it still runs on the remote node.
-func TestLostRemoteNodeIsRemovedOnlyOnceItIsDown(t *testing.T) {
+func TestLostRemoteNodeIsNotRemovedUntilDown(t *testing.T) {
 	c := withEditedRemotes(t)
 	far := c.remote("far")
 	c.fenceOK = func(string) bool { return false }
@@ -77,7 +77,7 @@ func TestLostRemoteNodeIsRemovedOnlyOnceItIsDown(t *testing.T) {
 const farEntry = "/cib/configuration/nodes/node[@id='far']"
 
 // The simulation's checker fails this test if r0 starts elsewhere while it still runs on the remote node.
-func TestLostRemoteNodeIsFencedWithoutAnyConfiguration(t *testing.T) {
+func TestLostRemoteNodeIsFencedDespiteDeletedConnection(t *testing.T) {
 	withControl(t, "its entry is deleted", func(t *testing.T, deleted bool) {
 		c := withEditedRemotes(t)
 		c.fenceOK = func(string) bool { return false }
@@ -95,7 +95,7 @@ func TestLostRemoteNodeIsFencedWithoutAnyConfiguration(t *testing.T) {
 	})
 }
 
-func TestEntryOfConnectedRemoteNodeIsRestored(t *testing.T) {
+func TestDeletedEntryOfConnectedRemoteNodeIsRestored(t *testing.T) {
 	c := withEditedRemotes(t)
 	c.deleteAndSettle(farEntry)
 	if c.dc().root.FindElement("configuration/nodes/node[@id='far'][@type='remote']") == nil {
@@ -103,7 +103,7 @@ func TestEntryOfConnectedRemoteNodeIsRestored(t *testing.T) {
 	}
 }
 
-func TestRemoteNodeIsEmptiedWhenItsConnectionAndEntryAreDeleted(t *testing.T) {
+func TestDeletedRemoteNodeIsDrainedWithoutFencing(t *testing.T) {
 	c := withEditedRemotes(t)
 	c.slow["r0 stop"] = 15 * time.Second
 	c.deleteAndSettle("//primitive[@id='far']")

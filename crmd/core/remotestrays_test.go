@@ -12,7 +12,7 @@ import (
 
 // The simulation's checker fails these tests if a resource is started or promoted on a second node.
 
-func TestRemoteNodeIsNotAssumedIdleIfItLeavesAfterRefresh(t *testing.T) {
+func TestDisconnectedRemoteNodeIsNotAssumedIdleAfterRefresh(t *testing.T) {
 	withControl(t, "it leaves before the probe", func(t *testing.T, early bool) {
 		c := withEditedRemotes(t)
 		c.setClusterOption("maintenance-mode", "true")
@@ -47,7 +47,7 @@ func TestAbsentRemoteNodeIsFencedAfterRefresh(t *testing.T) {
 // This test checks that the cluster finds the running resources of a remote or guest node after a reconnection,
 // even with resource-discovery=never. The node disconnects in maintenance mode, which erases its operation history
 // but leaves its resources running.
-func TestResourceWithoutDiscoveryIsFoundAfterAReconnection(t *testing.T) {
+func TestReconnectionFindsResourceDespiteDisabledDiscovery(t *testing.T) {
 	for _, name := range []string{"far", "inner"} {
 		withControl(t, "resource-discovery=never on "+name, func(t *testing.T, never bool) {
 			c := withEditedRemotes(t)

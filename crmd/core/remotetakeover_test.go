@@ -11,7 +11,7 @@ import (
 // This test checks that r2 does not start until its prerequisite r0, which runs on a remote node, is really
 // running. The cluster node that hosts the remote connection is isolated and loses quorum, so it stops r2 and then
 // r0. The majority does not see these stops, and must not rely on its outdated record that r0 is running.
-func TestDependentResourceWaitsUntilStateOfRemoteNodeIsKnown(t *testing.T) {
+func TestDependentWaitsUntilRemoteNodeStateIsKnown(t *testing.T) {
 	for name, config := range map[string][]string{
 		"the holder has released the node":  nil,
 		"the holder has kept the node":      {"far stop"},

@@ -22,7 +22,7 @@ func (c *cluster) deleteElement(id string) {
 	c.runFor(20 * time.Millisecond)
 }
 
-func TestRemovedGuestIsStoppedBeforeItsResourcesStartElsewhere(t *testing.T) {
+func TestRemovedGuestIsStoppedBeforeResourceRecovery(t *testing.T) {
 	for name, id := range map[string]string{"the container": "vm", "remote-node": "vm-n"} {
 		withControl(t, "a stop fails after deleting "+name, func(t *testing.T, fails bool) {
 			c := withEditedRemotes(t)
@@ -49,7 +49,7 @@ func TestRemovedGuestIsStoppedBeforeItsResourcesStartElsewhere(t *testing.T) {
 	})
 }
 
-func TestRefreshDoesNotForgetARemovedGuest(t *testing.T) {
+func TestResourcesOfRemovedGuestAreRecoveredAfterRefresh(t *testing.T) {
 	for _, id := range []string{"vm", "vm-n"} {
 		c := withEditedRemotes(t)
 		c.slow["vm stop"] = 10 * time.Second
@@ -107,7 +107,7 @@ func TestBundleShrinksRegardlessOfReplicaConnectionOrder(t *testing.T) {
 	})
 }
 
-func TestRemovedReplicaIsDownBeforeItsRoleMoves(t *testing.T) {
+func TestPromotionWaitsForStopOfRemovedReplica(t *testing.T) {
 	const clone = `<clone id="set"><meta_attributes id="sm"><nvpair id="sp" name="promotable" value="true"/></meta_attributes>` +
 		statefulPrimitive + `</clone>`
 	for name, remove := range map[string]func(c *cluster){

@@ -11,7 +11,7 @@ import (
 
 // This test checks that a stop gets its full timeout again if the controller repeats the stop after an executor
 // crash. An operation's timeout begins when its agent starts.
-func TestRepeatedStopGetsItsWholeTimeout(t *testing.T) {
+func TestRepeatedStopGetsFullTimeout(t *testing.T) {
 	for name, crashAfter := range map[string]time.Duration{"early crash": time.Minute, "late crash": 5 * time.Minute} {
 		t.Run(name, func(t *testing.T) {
 			c := newCluster(t, 2, 3, slowR0("stop")).bootAndSettle()
@@ -30,7 +30,7 @@ func TestRepeatedStopGetsItsWholeTimeout(t *testing.T) {
 // This test checks that a repeated stop gets its full timeout on a node that is stopping its resources without a
 // DC. The executor crashes during the stop of r0. The node must wait for the repeated stop of r0 before it stops
 // r2, on which r0 depends.
-func TestRepeatedStopGetsItsWholeTimeoutWithoutADC(t *testing.T) {
+func TestRepeatedStopGetsFullTimeoutWithoutDC(t *testing.T) {
 	config := strings.Replace(slowR0("stop"), `<constraints>`, `<constraints><rsc_order id="o9" first="r2" then="r0"/>`, 1)
 	c := newCluster(t, 2, 3, preferNode(config, "node3", "r2")).bootAndSettle()
 	n := c.nodes[2]

@@ -14,7 +14,7 @@ import (
 // This test checks that order constraints hold if a prerequisite fails and its operation history is then erased,
 // while the dependent resource keeps its history. The test tries each prerequisite of each common layout. The
 // prerequisite fails on the node that runs the dependent resource, if it runs there too.
-func TestOrdersSurviveTheErasedHistoryOfEachPrerequisite(t *testing.T) {
+func TestOrderConstraintsHoldAfterPrerequisiteHistoryLoss(t *testing.T) {
 	for i, common := range commonLayouts() {
 		l := layout{basicLayout: common}
 		for _, d := range l.needs {

@@ -38,7 +38,7 @@ func TestExecutorCrashDuringAnOperationCausesNoFencing(t *testing.T) {
 
 // This test checks that a restarted controller leaves cleanly if it is told to shut down before it has joined the
 // cluster.
-func TestControllerStoppedDuringStartupLeavesCleanly(t *testing.T) {
+func TestShutdownDuringControllerStartupIsClean(t *testing.T) {
 	for i := range 3 {
 		for _, after := range []time.Duration{0, time.Millisecond, 4 * time.Millisecond, 7 * time.Millisecond} {
 			c := formedCluster(t, 1350+uint64(i), fencedConfig())

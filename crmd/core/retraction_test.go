@@ -47,7 +47,7 @@ func TestLastNodeStopsSBDWatcherEvenIfCIBWriteFails(t *testing.T) {
 // This test checks that a node does not raise its watchdog timeout while the stopped nodes could form a quorum by
 // themselves. A stopped node still votes through its messaging daemon, but receives no CIB updates. If such nodes
 // later formed a quorum, they would wait only for the old timeout before they considered the running node fenced.
-func TestWatchdogKeepsItsTimeoutWhileQuorumDependsOnStoppedNodes(t *testing.T) {
+func TestWatchdogTimeoutIsNotRaisedWhileMajorityIsStopped(t *testing.T) {
 	for stopped, want := range map[int]time.Duration{1: time.Minute, 2: 5 * time.Second} {
 		c := armedCluster(t, watchdogConfig())
 		last := c.nodes[0]

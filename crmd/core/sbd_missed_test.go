@@ -22,7 +22,7 @@ func (n *simNode) reportReturnOf(others ...*simNode) {
 	n.deliverLater("group", 0, step.ConfigChange{Change: change})
 }
 
-func TestSBDDisksAreRequiredIfReturningMemberCouldFenceAlone(t *testing.T) {
+func TestSBDDisksAreRequiredIfReturningPeerCouldHaveFenced(t *testing.T) {
 	for name, tc := range map[string]struct {
 		policy      string
 		deviceVotes uint32

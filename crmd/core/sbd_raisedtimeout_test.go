@@ -12,7 +12,7 @@ import (
 // been in the same ring for two minutes, so they are allowed to run without the disks. That must stay true after
 // the change, because no fencing can have been ordered with the new timeout. Otherwise, all nodes would be reset
 // at once if the disks were unavailable. The subtest "control" lowers the timeout instead of raising it.
-func TestRaisingTheFencingTimeoutSparesNodesWithoutSBDDisks(t *testing.T) {
+func TestSBDDisksAreNotRequiredAfterRaisingFencingTimeout(t *testing.T) {
 	for name, timeout := range map[string]string{"control": "30s", "raised": "300s"} {
 		t.Run(name, func(t *testing.T) {
 			c := withSBD(t, fencedConfig(), "lrmd")

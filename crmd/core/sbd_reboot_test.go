@@ -22,7 +22,7 @@ func withSlowSBD(t *testing.T) *cluster {
 // This test checks that one poison pill is enough if the target reboots within msgwait. After the reboot, the
 // target's messaging daemon enters the ring at once, but the target's executor and controller do not start until
 // the pill has expired. A second pill would only delay these two daemons again.
-func TestPoisonPillFencesNodeThatRebootsBeforeMsgWaitEnds(t *testing.T) {
+func TestOnePoisonPillSufficesIfTargetRebootsWithinMsgwait(t *testing.T) {
 	c := withSlowSBD(t)
 	c.crash(2)
 	c.runFor(time.Minute)

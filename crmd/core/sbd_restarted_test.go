@@ -36,7 +36,7 @@ func (c *cluster) restartBy(how string, i int) {
 // This test checks that the remaining node of a two_node cluster is not reset when it stops its cluster stack in
 // maintenance mode. Its peer has shut down cleanly or has been fenced. The remaining node must know that the peer
 // is down even after a restart of its own controller or stack.
-func TestRestartedSBDNodeRemembersThatItsPeerIsDown(t *testing.T) {
+func TestLastSBDNodeIsNotResetAfterDaemonRestart(t *testing.T) {
 	for _, peer := range []string{"stopped", "fenced"} {
 		for _, how := range []string{"nothing", "controller", "stack"} {
 			t.Run(peer+" "+how, func(t *testing.T) {
@@ -69,7 +69,7 @@ func TestRestartedSBDNodeRemembersThatItsPeerIsDown(t *testing.T) {
 // This test checks that the watchdog does not reset the last node when the nodes shut down one at a time. The last
 // node, node3, loses quorum and stops its resources. Node3 must know that its peers are down even if its
 // controller or stack restarted between their shutdowns.
-func TestRestartedWatchdogNodeRemembersThatItsPeersAreDown(t *testing.T) {
+func TestLastWatchdogNodeIsNotResetAfterDaemonRestart(t *testing.T) {
 	for _, how := range []string{"nothing", "controller", "stack"} {
 		t.Run(how, func(t *testing.T) {
 			c := armedCluster(t, watchdogConfig())
@@ -87,7 +87,7 @@ func TestRestartedWatchdogNodeRemembersThatItsPeersAreDown(t *testing.T) {
 
 // This test checks that the running nodes remain able to run without their SBD disks when one node stops, reboots
 // or crashes. Otherwise, such a routine event would reset those nodes while the disks are unavailable.
-func TestRoutineEventsSpareNodesWithoutSBDDisks(t *testing.T) {
+func TestSBDDisksAreNotRequiredAfterPeerStopsOrCrashes(t *testing.T) {
 	for title, event := range map[string]func(c *cluster, i int){
 		"stop":   func(c *cluster, i int) { c.stopAndPowerOff(i) },
 		"reboot": func(c *cluster, i int) { c.stopAndPowerOff(i); c.bootWithoutController(i) },

@@ -10,7 +10,7 @@ import (
 )
 
 // A node must stay able to run without its SBD disks while its peers restart, stop or fail.
-func TestSBDDisksAreNotRequiredDuringPeerEvents(t *testing.T) {
+func TestSBDDisksAreNotRequiredWhilePeersRestartOrFail(t *testing.T) {
 	for name, event := range map[string]func(c *cluster, peer int){
 		"controller crashes": func(c *cluster, peer int) { c.killCRM(peer, 100*time.Millisecond) },
 		"power loss":         func(c *cluster, peer int) { c.crash(peer) },
@@ -67,7 +67,7 @@ func TestControllerNoticesNewSBDWatcher(t *testing.T) {
 }
 
 // An isolated node that may be the target of a migration must keep its watchdog armed when its stack stops.
-func TestRestartedMigrationTargetKeepsItsWatchdog(t *testing.T) {
+func TestRestartedMigrationTargetKeepsWatchdogArmed(t *testing.T) {
 	for name, restart := range map[string]bool{"control": false, "controller restarts": true} {
 		t.Run(name, func(t *testing.T) {
 			c := clusterWithIdleNode3(t, "true")

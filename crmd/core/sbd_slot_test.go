@@ -11,7 +11,7 @@ import (
 
 // This test checks that the cluster does not rely on a poison pill unless the target watches the slot to which the
 // pill is written. The SBD agent reports success even if it has written to a slot that the target does not read.
-func TestPoisonPillRequiresThatTheTargetWatchesItsSlot(t *testing.T) {
+func TestPoisonPillFailsIfTargetWatchesDifferentSlot(t *testing.T) {
 	const other = "node3.example.org"
 	device := func(id, name, value string) string {
 		return fmt.Sprintf(`<primitive id="%s" class="stonith" type="fence_sbd"><instance_attributes id="%[1]s-i">

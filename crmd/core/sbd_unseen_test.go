@@ -14,7 +14,7 @@ import (
 // This test checks that an isolated, idle node keeps its SBD watcher running at shutdown if any resource allows
 // live migration. The isolated node cannot know whether a resource is migrating to it. If the watcher stopped, a
 // poison pill would count as successful although the migrated resource would keep running.
-func TestPossibleMigrationTargetKeepsItsSBDWatcher(t *testing.T) {
+func TestPossibleMigrationTargetKeepsSBDWatcherRunning(t *testing.T) {
 	for name, tt := range map[string]struct {
 		size                  int
 		allowMigrate          string
@@ -45,7 +45,7 @@ func TestPossibleMigrationTargetKeepsItsSBDWatcher(t *testing.T) {
 	}
 }
 
-func TestLastNodeOfStoppedClusterReleasesItsSBDWatcher(t *testing.T) {
+func TestLastNodeStopsSBDWatcherAtClusterShutdown(t *testing.T) {
 	for _, size := range []int{2, 3} {
 		c := sbdClusterWithIdleNode2(t, size, "true")
 		for _, n := range c.nodes {
@@ -61,7 +61,7 @@ func TestLastNodeOfStoppedClusterReleasesItsSBDWatcher(t *testing.T) {
 
 // This test checks that a node lets its SBD watcher stop at shutdown if the node has never had quorum since it
 // started. No resource can be migrating to such a node.
-func TestNodeThatNeverHadQuorumReleasesItsSBDWatcher(t *testing.T) {
+func TestShutdownStopsSBDWatcherIfNodeNeverHadQuorum(t *testing.T) {
 	c := sbdClusterWithIdleNode2(t, 3, "true")
 	n := c.nodes[1]
 	stored := n.root

@@ -11,7 +11,7 @@ import (
 
 func (c *cluster) nodeRunning(rsc string) *simNode { return c.nodes[c.runningOn(rsc)[4]-'1'] }
 
-func TestResourceIsRecoveredWhenItsMigrationTargetShutsDown(t *testing.T) {
+func TestResourceIsRecoveredWhenMigrationTargetShutsDown(t *testing.T) {
 	c := newCluster(t, 1, 3, strings.Replace(fencedConfig(), `<operations><op id="r2m"`,
 		`<meta_attributes id="r2a"><nvpair id="r2a1" name="allow-migrate" value="true"/></meta_attributes>
 		<operations><op id="r2m"`, 1))
@@ -58,7 +58,7 @@ func TestMonitorFailureIsCountedAfterTheClockJumps(t *testing.T) {
 	c.waitFor("recovery", 5*time.Minute, c.runsOnce("r0"))
 }
 
-func TestLosingRemoteNodeAndHostDoesNotBlockRecovery(t *testing.T) {
+func TestRecoveryProceedsAfterRemoteNodeAndConnectionHostCrash(t *testing.T) {
 	c, far := formedWithRemotes(t, 1, reconnects)
 	holder := c.nodes[c.holderOf(far)]
 	c.modify("constraints", `<rsc_location id="l0" node="`+holder.name+`"/>`)

@@ -12,7 +12,7 @@ import (
 // This test checks that r0 restarts exactly once after a parameter change. The restart has to wait for the slow
 // stops of two dependent resources. During that wait, r0 is refreshed. Some subtests then refresh r0 again or
 // restart the executor.
-func TestWaitingRestartSurvivesRefreshes(t *testing.T) {
+func TestRefreshDoesNotCancelPendingRestart(t *testing.T) {
 	state := func(value string) string {
 		return `<instance_attributes id="p"><nvpair id="p1" name="state" value="` + value + `"/></instance_attributes>`
 	}

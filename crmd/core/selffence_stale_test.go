@@ -14,7 +14,7 @@ import (
 // shuts down in maintenance mode, and records in the CIB that it will not reset itself. A node that could run the
 // fence device misses that change, because its CIB daemon is dead or hung. Node3 must not count as fenced, and the
 // simulation fails the test if r0 runs on two nodes.
-func TestSelfFencingRecordIsNotTrustedOnAnOutdatedCIB(t *testing.T) {
+func TestSelfFencingRecordInOutdatedCIBIsNotTrusted(t *testing.T) {
 	for name, dies := range map[string]bool{"dies": true, "hangs": false} {
 		t.Run(name, func(t *testing.T) {
 			forEachMethod(t, func(c *cluster) {

@@ -96,7 +96,7 @@ func TestAbsentNodeIsNotFencedByReenabledWatchdog(t *testing.T) {
 	c.wantNode3Unfenced()
 }
 
-func TestColdStartRecoversFromOneDeadNode(t *testing.T) {
+func TestColdStartSucceedsWithOneDeadNode(t *testing.T) {
 	forEachMethod(t, func(c *cluster) {
 		c.crash(2)
 		c.coldStartWithoutNode3()
@@ -104,7 +104,7 @@ func TestColdStartRecoversFromOneDeadNode(t *testing.T) {
 	})
 }
 
-func TestColdStartRecoversFromADeadNodeOfTheSecondRelease(t *testing.T) {
+func TestColdStartSucceedsWithDeadNodeOfOlderRelease(t *testing.T) {
 	sbdConfig := strings.Replace(fencedConfig(), "fence_sim", "fence_sbd", 1)
 	for config, watcher := range map[string]string{watchdogConfig(): "", sbdConfig: "lrmd"} {
 		c := newCluster(t, 43, 3, config)
@@ -122,7 +122,7 @@ func TestColdStartRecoversFromADeadNodeOfTheSecondRelease(t *testing.T) {
 
 // This test checks that node1 and node2 start the resources after a cold start without node3. Node3 had shut down
 // cleanly before watchdog fencing was enabled.
-func TestColdStartRecoversWithoutCleanlyStoppedNode(t *testing.T) {
+func TestColdStartSucceedsWhileCleanlyStoppedNodeIsAbsent(t *testing.T) {
 	c := formedCluster(t, 44, fencedConfig())
 	c.fenceOK = func(string) bool { return false }
 	c.requestShutdown(2)
@@ -137,7 +137,7 @@ func TestColdStartRecoversWithoutCleanlyStoppedNode(t *testing.T) {
 // This test checks that node1 and node2 do not assume after a cold start that node3 has reset itself. Before the
 // cold start, node3 shuts down in maintenance mode, which leaves its resources running and turns off its
 // self-fencing.
-func TestDetachedNodeIsNotFencedAfterColdStart(t *testing.T) {
+func TestDisarmedNodeIsNotAssumedFencedAfterColdStart(t *testing.T) {
 	forEachMethod(t, func(c *cluster) {
 		c.pinToNode3()
 		c.nodes[0].changeOption("maintenance-mode", "true")
@@ -154,7 +154,7 @@ func TestDetachedNodeIsNotFencedAfterColdStart(t *testing.T) {
 // This test checks that a node leaves its watchdog or SBD watcher active unless the other nodes are known to have
 // stopped relying on it. Node3 shuts down while it runs an unmanaged resource. Node3 tries to record in the CIB
 // that it will not fence itself, but that write is never acknowledged.
-func TestLeavingNodeStaysArmedUntilItsWriteIsAcknowledged(t *testing.T) {
+func TestSelfFencingStaysArmedUntilCIBWriteIsAcknowledged(t *testing.T) {
 	forEachMethod(t, func(c *cluster) {
 		c.pinToNode3()
 		n := c.nodes[2]
@@ -190,7 +190,7 @@ func TestAllNodesStopInMaintenanceModeWithoutAReset(t *testing.T) {
 	})
 }
 
-func TestLastNodeToStopInMaintenanceModeReleasesItsSBDWatcher(t *testing.T) {
+func TestLastNodeStopsSBDWatcherInMaintenanceMode(t *testing.T) {
 	c := withSBD(t, fencedConfig(), "lrmd")
 	c.pinToNode3()
 	c.nodes[0].changeOption("maintenance-mode", "true")
@@ -207,7 +207,7 @@ func TestLastNodeToStopInMaintenanceModeReleasesItsSBDWatcher(t *testing.T) {
 
 // This test checks that node3 starts no resources while the CIB wrongly says that node3 has a watchdog. Node3
 // reboots without its watchdog, and may start resources only after it has corrected the CIB.
-func TestNodeWithMissingWatchdogDelaysStarts(t *testing.T) {
+func TestStaleWatchdogRecordDelaysResourceStarts(t *testing.T) {
 	c := armedCluster(t, watchdogConfig())
 	c.pinToNode3()
 	c.crash(2)
@@ -224,7 +224,7 @@ func TestNodeWithMissingWatchdogDelaysStarts(t *testing.T) {
 
 // This test checks that an SBD fencing does not count as successful if the target stops watching the SBD disks
 // while the poison pill is being sent. The target might never read the pill.
-func TestPoisonPillFailsIfTheTargetStopsWatchingMeanwhile(t *testing.T) {
+func TestPoisonPillFailsIfTargetStopsWatchingDisks(t *testing.T) {
 	c := withSBD(t, withOption(fencedConfig(), "no-quorum-policy", "freeze"), "lrmd")
 	c.killCRM(2, 100*time.Millisecond) // Another node becomes the DC.
 	c.runFor(5 * time.Second)

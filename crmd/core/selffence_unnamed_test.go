@@ -34,7 +34,7 @@ func omitAbsentNodes(v *messaging.QuorumView) {
 // This test checks that a poison pill does not count as fencing a node that has stopped watching the SBD disks,
 // even if the quorum view lacks that node's name. Node3 shuts down in maintenance mode, and records in the CIB
 // that it has stopped watching the disks. The other nodes then go through a cold start without node3.
-func TestPoisonPillDoesNotFenceUnnamedDetachedNode(t *testing.T) {
+func TestPoisonPillFailsForDisarmedNodeWithUnknownName(t *testing.T) {
 	for name, edit := range map[string]viewEdit{"no names": omitAbsentNames, "no nodelist": omitAbsentNodes} {
 		t.Run(name, func(t *testing.T) {
 			c := withSBD(t, fencedConfig(), "lrmd")
@@ -52,7 +52,7 @@ func TestPoisonPillDoesNotFenceUnnamedDetachedNode(t *testing.T) {
 	}
 }
 
-func TestColdStartRecoversFromDeadUnnamedNode(t *testing.T) {
+func TestColdStartSucceedsIfDeadNodeNameIsUnknown(t *testing.T) {
 	forEachMethod(t, func(c *cluster) {
 		c.crash(2)
 		c.editView = omitAbsentNames
@@ -61,7 +61,7 @@ func TestColdStartRecoversFromDeadUnnamedNode(t *testing.T) {
 	})
 }
 
-func TestColdStartWithoutNodelistRecoversBySBD(t *testing.T) {
+func TestSBDFencingAllowsColdStartWithoutNodelist(t *testing.T) {
 	c := withSBD(t, fencedConfig(), "lrmd")
 	c.crash(2)
 	c.editView = omitAbsentNodes

@@ -31,7 +31,7 @@ func TestPoisonPillSenderDoesNotTrustOutdatedCIB(t *testing.T) {
 // This test checks that node3 needs its SBD disks as soon as it sees the DC's command to fence node3, even if the
 // command names an unknown device. The SBD device is new, and node3 does not know of it because node3's CIB daemon
 // hangs. Without the disks, node3 could not read the poison pill.
-func TestNodeWithOutdatedCIBNeedsSBDDisksWhileBeingFenced(t *testing.T) {
+func TestFencingTargetNeedsSBDDisksDespiteOutdatedCIB(t *testing.T) {
 	c := newCluster(t, 55, 3, strings.Replace(unfencedConfig(), `value="false"`, `value="true"`, 1))
 	for i, n := range c.nodes {
 		n.sbd.watcher = "lrmd"
@@ -82,7 +82,7 @@ func TestNewControllerDistrustsLocalSelfFencingRecord(t *testing.T) {
 
 // This test checks that node3 keeps its SBD watcher running at shutdown if node3 is isolated and runs an unmanaged
 // resource. That must hold even if node3's controller has restarted since node3 became isolated.
-func TestIsolatedNodeKeepsItsSBDWatcherAfterControllerRestart(t *testing.T) {
+func TestIsolatedNodeKeepsSBDWatcherAfterControllerRestart(t *testing.T) {
 	c := withSBD(t, fencedConfig(), "lrmd")
 	c.pinToNode3()
 	c.setMeta("r0", "is-managed", "false")

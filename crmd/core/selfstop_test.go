@@ -49,7 +49,7 @@ func (c *cluster) awaitAgent(n *simNode, rsc, action string, within time.Duratio
 	return found
 }
 
-func TestFencedNodeKeepsStopParametersAfterRefresh(t *testing.T) {
+func TestFencedNodeStopsResourceWithParametersAfterRefresh(t *testing.T) {
 	c := newCluster(t, 2, 3, withAddress(preferNode(withStorageFencing(fencedConfig()), "node3", "r0")))
 	c.bootAndSettle().startRefresh("")
 	c.runFor(time.Minute)

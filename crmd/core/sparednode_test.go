@@ -13,7 +13,7 @@ import (
 // This test checks that a DC without quorum does not fence a node that returns. Four of five nodes crash, and any
 // attempt to fence the DC's own node fails. One of the crashed nodes then boots, and must not be fenced, even
 // though the fence device's resource moves to that node.
-func TestReturningNodesAreSparedWithAPlainPowerSwitch(t *testing.T) {
+func TestInquorateDCDoesNotFenceReturningNode(t *testing.T) {
 	for _, policy := range []string{"stop", "suicide"} {
 		t.Run(policy, func(t *testing.T) {
 			c := newCluster(t, 1, 5, withOption(fencedConfig(), "no-quorum-policy", policy)).bootAndSettle()
@@ -35,7 +35,7 @@ func TestReturningNodesAreSparedWithAPlainPowerSwitch(t *testing.T) {
 
 // This test checks that a resource with requires=quorum does not start on a node that joins a partition without
 // quorum. The node shuts down cleanly, the cluster splits, and the node then boots on the minority side.
-func TestNodeThatJoinsWithoutQuorumStartsNothing(t *testing.T) {
+func TestNodeStartsNothingAfterJoiningMinority(t *testing.T) {
 	for _, policy := range []string{"stop", "suicide"} {
 		t.Run(policy, func(t *testing.T) {
 			c := newCluster(t, 1, 5, withOption(fencedConfig(), "no-quorum-policy", policy)).bootAndSettle()

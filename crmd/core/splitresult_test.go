@@ -16,7 +16,7 @@ import (
 // This test checks that a node reacts to its own fencing even if it has already recorded that fencing as failed.
 // The node is isolated while it is being fenced from storage, and therefore records a failure. The node rejoins,
 // and the fence device then reports success. The node must stop its resources and leave the cluster.
-func TestTargetReactsToFencingThatItConsideredFailed(t *testing.T) {
+func TestTargetReactsToLateFencingSuccess(t *testing.T) {
 	c, dc, _, host := idleDCCluster(t)
 	c.modify("constraints", `<rsc_location id="runner" rsc="fence" node="`+dc.name+`" score="1000"/>`)
 	c.runFor(5 * time.Second)

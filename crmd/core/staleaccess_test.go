@@ -43,7 +43,7 @@ var waysToBlock = map[string]string{
 	"multiple-active": `name="multiple-active" value="block"`,
 }
 
-func TestRefreshDoesNotUnfenceARunningService(t *testing.T) {
+func TestRefreshDoesNotUnfenceNodeWithStaleResource(t *testing.T) {
 	for name, meta := range waysToBlock {
 		t.Run(name, func(t *testing.T) {
 			c, n := returnedHolder(t, meta)
@@ -59,7 +59,7 @@ func TestRefreshDoesNotUnfenceARunningService(t *testing.T) {
 	}
 }
 
-func TestResourcesDoNotStopForANodeThatCannotBeUnfenced(t *testing.T) {
+func TestBlockedUnfencingDoesNotStopOtherResources(t *testing.T) {
 	for name, meta := range waysToBlock {
 		t.Run(name, func(t *testing.T) {
 			c, n := returnedHolder(t, meta)

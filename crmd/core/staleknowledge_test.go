@@ -89,7 +89,7 @@ func (c *cluster) adoptCIB(n, from *simNode) {
 // This test checks that a DC does not rely on an old fencing after the DC's machine has been paused. The DC fences
 // the node "host" and is then paused. During the pause, host boots, takes over r0 and is lost again. When the DC
 // resumes, it must fence host again, even if the DC never saw a loss of quorum.
-func TestPausedDCDoesNotApplyOldFencingToRebootedNode(t *testing.T) {
+func TestPausedDCIgnoresOutdatedFencing(t *testing.T) {
 	for name, seesLoss := range map[string]bool{"control": true, "quorum is never seen to be lost": false} {
 		t.Run(name, func(t *testing.T) {
 			c, dc, witness, host := idleDCCluster(t)

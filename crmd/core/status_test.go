@@ -53,7 +53,7 @@ func (c *cluster) attrOf(node, name string) string {
 }
 
 // A node keeps its transient attributes as long as its controller keeps running, whatever happens to the ring.
-func TestAttributesSurviveARestartOfTheMessagingDaemon(t *testing.T) {
+func TestAttributesSurviveMessagingDaemonRestart(t *testing.T) {
 	for i := range 3 {
 		c := formedCluster(t, 900+uint64(i), unfencedConfig())
 		n := c.nodes[i]
@@ -133,7 +133,7 @@ func TestInterruptedMonitorDoesNotStayPending(t *testing.T) {
 
 // This test checks that a failed resource is recovered even if the CIB write that records the failure ends with an
 // unknown outcome.
-func TestResultSurvivesAnUnconfirmedCIBWrite(t *testing.T) {
+func TestResourceRecoveryAfterUnconfirmedCIBWrite(t *testing.T) {
 	c := formedCluster(t, 930, unfencedConfig())
 	c.crashResource("r0")
 	on := 0
@@ -259,7 +259,7 @@ func (c *cluster) configure(section, xml string) {
 	c.waitFor("rest", 10*time.Second, c.isIdle)
 }
 
-func TestNodeWithoutMessagingLeavesUnmanagedResourcesRunning(t *testing.T) {
+func TestMessagingOutageDoesNotStopUnmanagedResources(t *testing.T) {
 	for i := range 3 {
 		c := formedCluster(t, 960+uint64(i), unfencedConfig())
 		c.configure("resources", unmanagedR0)

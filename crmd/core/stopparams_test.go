@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-func TestStopAfterParameterChangeGetsTheOldParameters(t *testing.T) {
+func TestStopUsesOldParametersAfterParameterChange(t *testing.T) {
 	state := func(value string) string {
 		return `<instance_attributes id="p"><nvpair id="p1" name="state" value="` + value + `"/></instance_attributes>`
 	}

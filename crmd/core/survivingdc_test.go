@@ -88,7 +88,7 @@ func rebootFromIsolation(t *testing.T, size int) (c *cluster, host *simNode, ans
 // This test checks that a node that started in isolation ignores the late result of a fencing that it began there.
 // The isolated node1 fences node3. Node3 reboots, takes over r0 and is lost again. Node1 then regains quorum as
 // the DC, and must fence node3 again.
-func TestNodeThatStartedInIsolationDoesNotApplyOldFencing(t *testing.T) {
+func TestFormerlyIsolatedNodeIgnoresOutdatedFencing(t *testing.T) {
 	t.Run("answer follows the quorum view", func(t *testing.T) {
 		c, host, _ := rebootFromIsolation(t, 3)
 		c.loseAgainAndReadmit(c.nodes[0], c.nodes[1], host)
@@ -104,7 +104,7 @@ func TestNodeThatStartedInIsolationDoesNotApplyOldFencing(t *testing.T) {
 // This test checks that the majority does not recover r0 on the basis of an outdated fencing result from another
 // partition. The isolated node1 fences node5, but then stalls, and announces the success only after node1 has
 // merged with the majority. By then, node5 has rebooted, has started r0 and has been lost again.
-func TestMajorityDoesNotApplyOldFencingFromAnotherPartition(t *testing.T) {
+func TestMajorityIgnoresOutdatedFencingByMinority(t *testing.T) {
 	c, host, answerAt := rebootFromIsolation(t, 5)
 	isolated := c.nodes[0]
 	c.fenceOK = func(string) bool { return false }

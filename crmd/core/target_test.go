@@ -13,7 +13,7 @@ import (
 // This test checks that the cluster does not rely on the watchdog or SBD to fence a node that has shut down,
 // because such a node has stopped fencing itself. Node2 shuts down just before the CIB records a migration of r0
 // to node2. Node2 must not count as fenced, and r0 must not start on another node.
-func TestDepartedMigrationTargetIsNotAssumedToFenceItself(t *testing.T) {
+func TestNoSelfFencingOfMigrationTargetAfterShutdown(t *testing.T) {
 	forEachMethod(t, testDepartedMigrationTarget)
 }
 

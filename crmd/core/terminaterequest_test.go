@@ -19,7 +19,7 @@ func configWithDeviceDelay(delay string) string {
 // This test checks that a fencing request made with the "terminate" attribute survives a short partition. The
 // target is isolated for 6 s during the fencing delay and returns without a reboot. The target must still be
 // fenced.
-func TestTerminateSurvivesShortPartition(t *testing.T) {
+func TestTerminateRequestSurvivesShortPartition(t *testing.T) {
 	withControl(t, "partition", func(t *testing.T, isCutOff bool) {
 		c := formedCluster(t, 1, configWithDeviceDelay("15s"))
 		target := c.nodes[(c.dc().i+1)%3]
@@ -43,7 +43,7 @@ func TestTerminateSurvivesShortPartition(t *testing.T) {
 // A node is lost, and the cluster keeps retrying a broken fence device. The administrator confirms that the node
 // is down. In half of the runs, the DC's controller then restarts. A few seconds later, the device is repaired and
 // the node boots. The device must not act on the newly booted node.
-func TestConfirmedNodeIsNotFencedAfterItsBoot(t *testing.T) {
+func TestNoFencingAfterManualConfirmationAndReboot(t *testing.T) {
 	for seed := range uint64(12) {
 		c := formedCluster(t, 7*seed+1, configWithDeviceDelay([]string{"0s", "5s", "15s"}[seed%3]))
 		lost := c.nodes[c.rng.IntN(3)]

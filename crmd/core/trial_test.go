@@ -84,7 +84,7 @@ func TestIsolatedNodeDoesNotRollBackAConfirmedCommit(t *testing.T) {
 	c.staysStopped(time.Minute)
 }
 
-func TestBackupWithAnUnconfirmedCommitIsRestoredUnchanged(t *testing.T) {
+func TestRestoreOfBackupKeepsUnconfirmedCommit(t *testing.T) {
 	c := formedCluster(t, 1502, unfencedConfig())
 	n := c.dc()
 	n.stopWithUnconfirmedCommit(0)

@@ -70,7 +70,7 @@ func (c *twoMonitors) report(monitor time.Duration, rc int) {
 // This test checks that a brief failure of monitor A, which has on-fail=fence, gets node1 fenced. The fence device
 // has a delay, during which monitor B also fails and both monitors then succeed again. The failure of B must not
 // cancel the fencing.
-func TestFencingSurvivesWhenBothMonitorsFailBriefly(t *testing.T) {
+func TestSecondMonitorFailureDoesNotCancelFencing(t *testing.T) {
 	for name, bothFail := range map[string]bool{"control": false, "scenario": true} {
 		withTwoMonitors(t, name, "fence", "restart", func(t *testing.T, c *twoMonitors) {
 			c.modify("resources", `<primitive id="fence"><instance_attributes id="fi">
@@ -93,7 +93,7 @@ func TestFencingSurvivesWhenBothMonitorsFailBriefly(t *testing.T) {
 // This test checks that a success of monitor B does not cancel the recovery from a failure of monitor A. Monitor A
 // keeps failing, and the recovery of r0 waits for the slow stop of a dependent resource. Meanwhile, B fails once
 // and then succeeds. A canceled recovery would never resume, because A does not report its failure a second time.
-func TestSuccessOfOneMonitorDoesNotClearFailureOfAnother(t *testing.T) {
+func TestMonitorSuccessDoesNotClearOtherMonitorFailure(t *testing.T) {
 	for name, bothFail := range map[string]bool{"control": false, "scenario": true} {
 		withTwoMonitors(t, name, "restart", "restart", func(t *testing.T, c *twoMonitors) {
 			c.modify("constraints", `<rsc_order id="order" first="r0" then="r1"/>`)
@@ -115,7 +115,7 @@ func TestSuccessOfOneMonitorDoesNotClearFailureOfAnother(t *testing.T) {
 // This test checks that a past monitor failure does not make a running resource count as stopped. An administrator
 // restarts the unmanaged resource r0 by hand, so monitor A reports "not running" once. Later, monitor B fails
 // once. The cluster must still know that r0 runs, and must not stop r1, which depends on r0.
-func TestPastFailureDoesNotMakeRunningResourceCountAsStopped(t *testing.T) {
+func TestResourceCountsAsRunningAfterPastMonitorFailures(t *testing.T) {
 	for _, name := range []string{"control without the restart", "control without the failure", "scenario"} {
 		withTwoMonitors(t, name, "restart", "restart", func(t *testing.T, c *twoMonitors) {
 			c.modify("constraints", `<rsc_order id="after" first="r0" then="r1"/>`)
@@ -140,7 +140,7 @@ func TestPastFailureDoesNotMakeRunningResourceCountAsStopped(t *testing.T) {
 // This test checks that an ignored failure does not trigger the recovery from an earlier failure. Monitor A fails
 // once while r0 is unmanaged and then succeeds, so the scheduler plans no recovery. Later, when r0 is managed
 // again, monitor B fails. B has on-fail=ignore, so r0 must not restart.
-func TestIgnoredFailureDoesNotRevivePastFailure(t *testing.T) {
+func TestIgnoredFailureAfterPastFailureCausesNoRestart(t *testing.T) {
 	for name, failsA := range map[string]bool{"control": false, "scenario": true} {
 		withTwoMonitors(t, name, "restart", "ignore", func(t *testing.T, c *twoMonitors) {
 			c.setMeta("r0", "is-managed", "false")
@@ -165,7 +165,7 @@ func TestIgnoredFailureDoesNotRevivePastFailure(t *testing.T) {
 // This test checks that a new failure does not restore a block that has ended. Monitor A, which has on-fail=block,
 // fails once and then succeeds, which ends the block. Later, monitor B fails. B has on-fail=restart, so r0 must
 // restart.
-func TestLaterFailureDoesNotRevivePastBlock(t *testing.T) {
+func TestNewFailureRestartsPreviouslyBlockedResource(t *testing.T) {
 	for name, failsA := range map[string]bool{"control": false, "scenario": true} {
 		withTwoMonitors(t, name, "block", "restart", func(t *testing.T, c *twoMonitors) {
 			if failsA {
@@ -185,7 +185,7 @@ func TestLaterFailureDoesNotRevivePastBlock(t *testing.T) {
 // This test checks that a monitor's failure is handled according to the monitor's current on-fail policy. An
 // administrator changes the policy of monitor A from ignore to fence. Monitor A then fails once and succeeds
 // again, and monitor B fails during the fencing delay. Node1 must be fenced.
-func TestChangedPolicyKeepsFailureOfMonitor(t *testing.T) {
+func TestMonitorFailureUsesChangedOnFailPolicy(t *testing.T) {
 	for name, policy := range map[string]string{"control": "restart", "scenario": "ignore"} {
 		withTwoMonitors(t, name, policy, "restart", func(t *testing.T, c *twoMonitors) {
 			c.modify("resources", `<primitive id="fence"><instance_attributes id="fi">
@@ -207,7 +207,7 @@ func TestChangedPolicyKeepsFailureOfMonitor(t *testing.T) {
 // This test checks that an expired failure of monitor A, which has on-fail=fence, causes no fencing. Monitors A
 // and B each fail once while r0 is unmanaged, and both failures expire. The administrator then makes r0 managed
 // again, and B, which has on-fail=ignore, fails once more. Node1 must not be fenced.
-func TestExpiredFailureOfDisplacedMonitorCausesNoFencing(t *testing.T) {
+func TestExpiredFailuresOfTwoMonitorsCauseNoFencing(t *testing.T) {
 	for name, displaces := range map[string]bool{"control": false, "scenario": true} {
 		withTwoMonitors(t, name, "fence", "ignore", func(t *testing.T, c *twoMonitors) {
 			c.modify("resources", `<primitive id="r0"><meta_attributes id="mm">

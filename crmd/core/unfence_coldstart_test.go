@@ -38,7 +38,7 @@ func (c *cluster) coldStartWithoutNode2() {
 // is fenced from storage but keeps running r0, and r0 is recovered on node2. A cold start then erases the record
 // of the fencing, and node2 is the last node to start. Node3 must not be unfenced, either before or after node2
 // joins.
-func TestStaleServiceStaysCutOffAfterAColdStart(t *testing.T) {
+func TestColdStartDoesNotUnfenceNodeWithStaleResource(t *testing.T) {
 	c := diskCluster(t, 3, "stop")
 	stale := c.nodes[2]
 	c.prefer(stale)
@@ -54,7 +54,7 @@ func TestStaleServiceStaysCutOffAfterAColdStart(t *testing.T) {
 	c.wantRuns(stale, "")
 }
 
-func TestNodeWithAServiceIsUnfencedOnceAllNodesHaveJoined(t *testing.T) {
+func TestActiveNodeIsUnfencedAfterAllNodesJoin(t *testing.T) {
 	c := diskCluster(t, 3, "stop")
 	n := c.nodes[2]
 	c.prefer(n)
@@ -66,7 +66,7 @@ func TestNodeWithAServiceIsUnfencedOnceAllNodesHaveJoined(t *testing.T) {
 
 // This test checks that node3, which runs an unmanaged resource, is unfenced after a cold start once the absent
 // node2 has been fenced.
-func TestNodeWithAnUnmanagedServiceIsUnfencedAfterStartupFencing(t *testing.T) {
+func TestUnfencingWithUnmanagedResourceAfterStartupFencing(t *testing.T) {
 	c := diskCluster(t, 3, "stop")
 	n := c.nodes[2]
 	c.prefer(n)
@@ -83,7 +83,7 @@ func TestNodeWithAnUnmanagedServiceIsUnfencedAfterStartupFencing(t *testing.T) {
 // This test checks that an instance of an anonymous clone that has not been probed on one node does not postpone
 // the unfencing of another node. Normally, a node is not unfenced if one of its resources might also be running
 // elsewhere. That rule must not apply here, because an anonymous clone is meant to run on several nodes.
-func TestUnprobedCloneInstanceElsewhereDoesNotPostponeAnUnfencing(t *testing.T) {
+func TestUnprobedCloneInstanceDoesNotPostponeUnfencing(t *testing.T) {
 	c := diskCluster(t, 3, "stop")
 	c.configure("resources", `<resources><clone id="dbs"><primitive id="db" class="ocf" provider="pacemaker" type="Dummy"/></clone></resources>`)
 	c.runFor(20 * time.Second)

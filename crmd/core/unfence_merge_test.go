@@ -37,7 +37,7 @@ func mergeAfterRace(t *testing.T, loser, chosen int, managed bool) (*cluster, *s
 
 // This test checks that the node that loses a storage fencing race is unfenced after the partitions merge. The
 // node must be unfenced even if its own CIB wins the merge, although that CIB does not show the fencing.
-func TestLoserOfAFencingRaceIsUnfencedWhicheverCIBWinsTheMerge(t *testing.T) {
+func TestFencingRaceLoserIsUnfencedAfterMerge(t *testing.T) {
 	for i := range 4 {
 		loser, chosen := i/2, i%2
 		t.Run(fmt.Sprintf("loser %d, CIB %d", loser, chosen), func(t *testing.T) {
@@ -48,7 +48,7 @@ func TestLoserOfAFencingRaceIsUnfencedWhicheverCIBWinsTheMerge(t *testing.T) {
 	}
 }
 
-func TestLoserOfAFencingRaceStaysCutOffWhileItRunsAStaleService(t *testing.T) {
+func TestStaleResourceBlocksUnfencingAfterFencingRace(t *testing.T) {
 	for loser := range 2 {
 		c, n := mergeAfterRace(t, loser, loser, false)
 		delete(c.nodes[1-loser].lrm.active, "r0") // The administrator stops the service on the winner.

@@ -15,7 +15,7 @@ import (
 // This test checks that an unfencing that a DC queued before it was isolated does not run after the DC returns.
 // During the isolation, the other nodes unfence node5 and start r0 there. Node5 is then lost, and they fence it
 // from storage. The simulation fails the test if node5 regains access to its disks.
-func TestQueuedUnfencingDoesNotUndoAnotherPartitionsFencing(t *testing.T) {
+func TestQueuedUnfencingDoesNotUndoFencingByMajority(t *testing.T) {
 	config := regexp.MustCompile(`<operations>.*</operations>`).ReplaceAllString(withStorageFencing(fencedConfig()), "")
 	c := newCluster(t, 1, 5, config)
 	for i := range c.nodes {

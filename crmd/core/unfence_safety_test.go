@@ -75,7 +75,7 @@ func (n *simNode) wantRefusal(text string) {
 	}
 }
 
-func TestLoserOfASplitDoesNotUnfenceItself(t *testing.T) {
+func TestNoSelfUnfencingAfterTwoNodeSplit(t *testing.T) {
 	for name, provoke := range map[string]func(*simNode){
 		"device is changed": (*simNode).changeDevice,
 		"stack restarts":    (*simNode).restartWithoutStatus,
@@ -109,7 +109,7 @@ func TestLoserOfASplitDoesNotUnfenceItself(t *testing.T) {
 
 // This test checks that node1 of a two-node cluster can be unfenced while node2 is absent, provided that node2 was
 // fenced, has shut down or was confirmed to be down.
-func TestSurvivorOfTwoNodesIsUnfenced(t *testing.T) {
+func TestUnfencingOfSurvivorInTwoNodeCluster(t *testing.T) {
 	for name, remove := range map[string]func(*cluster){
 		"peer is lost": func(c *cluster) { c.crash(1) },
 		"peer is lost as the device changes": func(c *cluster) {
@@ -181,7 +181,7 @@ func TestSlowUnfencingDoesNotUndoAFencing(t *testing.T) {
 	}
 }
 
-func TestNodeIsNotUnfencedWhileItIsBeingFenced(t *testing.T) {
+func TestNodeIsNotUnfencedDuringFencing(t *testing.T) {
 	c := diskCluster(t, 3, "stop")
 	n := c.nodes[(c.dc().i+1)%3]
 	c.fenceRuns, c.fenceAnswerDelay = nil, 10*time.Second
@@ -195,7 +195,7 @@ func TestNodeIsNotUnfencedWhileItIsBeingFenced(t *testing.T) {
 // This test checks that a node is not unfenced while it runs an old copy of a resource. Node3 is fenced from
 // storage while it runs r0, and r0 is recovered on another node. Node3 then rejoins, and r0 is still running
 // there. If r0 is unmanaged, the cluster cannot stop r0, and must not unfence node3.
-func TestNodeIsNotUnfencedWhileItStillRunsRecoveredResource(t *testing.T) {
+func TestStaleResourceBlocksUnfencing(t *testing.T) {
 	for name, meta := range map[string]string{
 		"control":   `name="multiple-active" value="stop_start"`,
 		"unmanaged": `name="is-managed" value="false"`,

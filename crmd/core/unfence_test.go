@@ -41,7 +41,7 @@ func (c *cluster) runWatchingDisks(d time.Duration) {
 
 // This test checks that node3 does not unfence itself after it has been fenced from storage and has become the DC
 // of its own partition.
-func TestNodeWithoutQuorumDoesNotUndoItsStorageFencing(t *testing.T) {
+func TestNoSelfUnfencingWithoutQuorum(t *testing.T) {
 	cut := func(c *cluster) { c.split(map[int]int{2: 1}) }
 	for _, tc := range []struct {
 		name, policy string

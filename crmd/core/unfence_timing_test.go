@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-func TestResourceMovesToReturningNodeOnlyAfterItsUnfencing(t *testing.T) {
+func TestResourceMoveWaitsForUnfencingOfReturningNode(t *testing.T) {
 	c, n := diskClusterWithoutNode3(t)
 	c.prefer(n)
 	host := c.runningOn("r0")

@@ -27,7 +27,7 @@ func (w *orderWatch) expectRestartOf(dependent string) {
 // prerequisite "fs" fails, and an administrator refreshes all resources before the dependent resource "app" has
 // stopped. The probe of app takes a second. The cluster must not start fs until the probe has found app running
 // and app has been stopped.
-func TestPrerequisiteWaitsForTheProbeOfItsDependent(t *testing.T) {
+func TestRestartWaitsForProbeOfDependentResource(t *testing.T) {
 	for name, l := range map[string]basicLayout{
 		"group": {resources: groupXML("g", "fs", "app"), needs: chainOf(true, "fs", "app")},
 		"order": {resources: plainXML("fs") + plainXML("app"), constraints: stackedXML("fs", "app"), needs: chainOf(true, "fs", "app")},
@@ -61,7 +61,7 @@ func separateNodes() layout {
 // This test checks that the recovery of a resource from a fenced node waits for the probe of a dependent resource.
 // Node1, which runs the prerequisite "nfs", is fenced. While the dependent group is stopping on node2, an
 // administrator refreshes the group's member "app". The resources must still restart in the configured order.
-func TestLostPrerequisiteWaitsForTheProbeOfItsDependent(t *testing.T) {
+func TestFailoverWaitsForProbeOfDependentResource(t *testing.T) {
 	withControl(t, "refresh", func(t *testing.T, refresh bool) {
 		c := newCluster(t, 1, 3, separateNodes().config())
 		w := watchLayout(c, separateNodes())
@@ -80,7 +80,7 @@ func TestLostPrerequisiteWaitsForTheProbeOfItsDependent(t *testing.T) {
 // This test checks that resources restart in the configured order even if a controller restarts during the
 // recovery. Node1, which runs the prerequisite "nfs", loses power. The controller of node2, which runs the
 // dependent group, then restarts.
-func TestLostPrerequisiteWaitsForADependentWhoseControllerRestarts(t *testing.T) {
+func TestFailoverKeepsResourceOrderDuringControllerRestart(t *testing.T) {
 	for _, at := range []time.Duration{500, 1100, 1600, 2500, 4000, 9000} {
 		for _, away := range []time.Duration{200 * time.Millisecond, 1 * time.Second, 2800 * time.Millisecond} {
 			t.Run((at*time.Millisecond).String()+" "+away.String(), func(t *testing.T) {
@@ -101,7 +101,7 @@ func TestLostPrerequisiteWaitsForADependentWhoseControllerRestarts(t *testing.T)
 // This test checks that a prerequisite does not start while a dependent resource might still be running. Node1,
 // which runs the prerequisite "nfs", is fenced. Node2 is isolated while it is stopping the dependent group, and
 // the fencing of node2 fails.
-func TestLostPrerequisiteWaitsForTheFencingOfItsDependent(t *testing.T) {
+func TestFailoverWaitsUntilNodeWithDependentIsFenced(t *testing.T) {
 	withControl(t, "the first node is already fenced", func(t *testing.T, late bool) {
 		l := separateNodes()
 		l.constraints += homeXML("fence", "node5")

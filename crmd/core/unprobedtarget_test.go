@@ -10,7 +10,7 @@ import (
 
 // This test checks that the target of an interrupted migration is probed even if probes are disabled. The
 // simulation fails the test if r0 starts on node1 while r0 is running on the migration target.
-func TestTargetOfInterruptedMigrationIsProbedAlthoughProbesAreDisabled(t *testing.T) {
+func TestInterruptedMigrationForcesProbeDespiteDisabledProbes(t *testing.T) {
 	interruptions := map[string]func(c *cluster){
 		"the migration is abandoned": func(*cluster) {},
 		"the source loses its history": func(c *cluster) {

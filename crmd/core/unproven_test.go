@@ -41,7 +41,7 @@ func TestRecoveryWaitsForFencingIfTerminateIsSetOnLostNode(t *testing.T) {
 	})
 }
 
-func TestUnseenNodeIsFencedDespiteItsStatusEntry(t *testing.T) {
+func TestStatusEntryDoesNotPreventStartupFencing(t *testing.T) {
 	for name, touch := range map[string]func(c *cluster){
 		"control":             func(*cluster) {},
 		"an attribute is set": func(c *cluster) { c.setAttr("node3", "standby", "on") },

@@ -30,7 +30,7 @@ func (n *simNode) storedCIB() *etree.Element {
 // Node1 shuts down in maintenance mode while the controller of node2 is down. That controller then starts with an
 // outdated CIB and tries to fence node1. The wait_for_all option would not prevent the attempt, because node2
 // never left the ring.
-func TestPoisonPillDoesNotFenceDetachedNode(t *testing.T) {
+func TestPoisonPillFailsAfterShutdownInMaintenanceMode(t *testing.T) {
 	c := newCluster(t, 53, 2, sbdPairConfig())
 	c.twoNode = true
 	for i, n := range c.nodes {
@@ -58,7 +58,7 @@ func TestPoisonPillDoesNotFenceDetachedNode(t *testing.T) {
 // This test checks that node1 does not mistake a brief return of node2 for a clean shutdown. Node2 is fenced.
 // While it boots, it enters the ring for a moment but does not receive the CIB. Node2 could still get the quorum
 // device's vote later, so node1 must leave its watchdog armed when node1 shuts down in maintenance mode.
-func TestWatchdogStaysArmedIfFencedPeerReturnedOnlyBriefly(t *testing.T) {
+func TestWatchdogStaysArmedAfterFencedPeerReturnsBriefly(t *testing.T) {
 	c := newDevicePair(t, watchdogConfig())
 	first, second := c.nodes[0], c.nodes[1]
 	stored := second.storedCIB()

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-func TestWatchdogFencesARebootedNodeWithoutAController(t *testing.T) {
+func TestWatchdogFencesRebootedNodeWithoutController(t *testing.T) {
 	c := armedCluster(t, watchdogConfig())
 	n := c.nodes[(c.dc().i+1)%3]
 	c.prefer(n)
@@ -22,7 +22,7 @@ func TestWatchdogFencesARebootedNodeWithoutAController(t *testing.T) {
 	}
 }
 
-func TestWatchdogFencingFailsIfAnActiveNodeIsNotReset(t *testing.T) {
+func TestWatchdogFencingFailsIfWatchdogNeverFires(t *testing.T) {
 	c := armedCluster(t, watchdogConfig())
 	n := c.nodes[(c.dc().i+1)%3]
 	c.prefer(n)

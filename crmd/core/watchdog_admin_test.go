@@ -17,7 +17,7 @@ import (
 // This test checks that the watchdog protects a resource that was left running during a restart of the cluster
 // stack. Node3 restarts its stack in maintenance mode and leaves r0 running. Node3 is then isolated, either before
 // or after it has probed r0. The simulation fails the test if r0 runs on two nodes.
-func TestWatchdogCoversResourcesThatWereLeftRunningUntilTheyAreProbed(t *testing.T) {
+func TestWatchdogProtectsUnprobedResourceAfterStackRestart(t *testing.T) {
 	for _, everyStack := range []bool{false, true} {
 		for _, probed := range []bool{true, false} {
 			t.Run(fmt.Sprint("all stacks ", everyStack, " probed ", probed), func(t *testing.T) {
@@ -127,7 +127,7 @@ func (c *cluster) breakRingAroundNode3() {
 
 // This test checks that r0 is recovered safely if its stop or monitor fails on an isolated node, whatever the exit
 // code is.
-func TestWatchdogRecoversFromAnIsolatedNodeAfterAnyFailure(t *testing.T) {
+func TestWatchdogFailoverAfterOperationFailsOnIsolatedNode(t *testing.T) {
 	for _, action := range []string{"stop", "monitor"} {
 		for _, code := range []int{1, 2, 3, 4, 5, 6} {
 			t.Run(fmt.Sprint(action, " ", code), func(t *testing.T) {
@@ -171,7 +171,7 @@ func forEachFencingWithoutCIB(t *testing.T, act func(c *cluster)) {
 
 // This test checks that the other nodes recover r0 if node3 stops r0 but cannot record the stop. Node3 has lost
 // its CIB daemon, and therefore withdraws from the cluster after the stop.
-func TestResourceIsRecoveredFromANodeThatWithdrawsWithAnUnrecordedStop(t *testing.T) {
+func TestFailoverAfterUnrecordedStop(t *testing.T) {
 	forEachFencingWithoutCIB(t, func(c *cluster) {
 		c.modify("constraints", `<rsc_location id="at" rsc="r0" node="node3" score="-INFINITY"/>`)
 	})
@@ -179,6 +179,6 @@ func TestResourceIsRecoveredFromANodeThatWithdrawsWithAnUnrecordedStop(t *testin
 
 // This test checks that the other nodes recover r0 if an administrator stops the cluster stack on node3 while
 // node3's CIB daemon is down. Node3 stops r0, but cannot record the stop.
-func TestResourceIsRecoveredFromANodeThatShutsDownWithoutItsCIBDaemon(t *testing.T) {
+func TestFailoverAfterShutdownWithoutCIBDaemon(t *testing.T) {
 	forEachFencingWithoutCIB(t, func(c *cluster) { c.requestShutdown(2) })
 }

@@ -57,7 +57,7 @@ func TestIdleNodeIsResetOnlyIfMigrationIsPossible(t *testing.T) {
 	}
 }
 
-func TestNodeThatBootsWithoutQuorumIsNotResetAgain(t *testing.T) {
+func TestNoSecondResetAfterBootWithoutQuorum(t *testing.T) {
 	c := clusterWithIdleNode3(t, "true")
 	c.split(map[int]int{2: 1})
 	c.runFor(20 * time.Second)
@@ -67,7 +67,7 @@ func TestNodeThatBootsWithoutQuorumIsNotResetAgain(t *testing.T) {
 	}
 }
 
-func TestLastNodeOfAStoppedClusterIsNotReset(t *testing.T) {
+func TestClusterShutdownDoesNotResetLastNode(t *testing.T) {
 	c := clusterWithIdleNode3(t, "true")
 	for i := range c.nodes {
 		c.requestShutdown(i)

@@ -38,7 +38,7 @@ func TestMissingWatchdogIsRememberedAfterStatusLoss(t *testing.T) {
 // no-quorum-policy=freeze. If starts were allowed, a failing resource could move back and forth between two nodes
 // of the minority. Each of the two nodes would feed its watchdog whenever it was idle, so neither node would be
 // reset.
-func TestFrozenMinorityStartsNothingUnderWatchdogFencing(t *testing.T) {
+func TestMinorityStartsNothingWithFreezeAndWatchdogFencing(t *testing.T) {
 	config := withOption(withOption(fmt.Sprintf(head, "true", ""), "stonith-watchdog-timeout", "60s"), "no-quorum-policy", "freeze")
 	config = strings.Replace(config, `<operations><op id="r0m"`, `<meta_attributes id="m"><nvpair id="m1" name="migration-threshold" value="1"/>
 <nvpair id="m2" name="failure-timeout" value="15s"/></meta_attributes><operations><op id="r0m"`, 1)
@@ -55,7 +55,7 @@ func TestFrozenMinorityStartsNothingUnderWatchdogFencing(t *testing.T) {
 // This test checks that the cluster remembers across a cold start that a node has disarmed its watchdog. All nodes
 // shut down in maintenance mode, which disarms their watchdogs. Node1 and node2 then start without node3, where r0
 // is still running. They must not assume that node3's watchdog has reset node3.
-func TestDisarmedNodeIsRememberedAfterAColdStart(t *testing.T) {
+func TestDisarmedWatchdogIsRememberedAfterColdStart(t *testing.T) {
 	c := armedCluster(t, watchdogConfig())
 	c.modify("constraints", `<rsc_location id="at" rsc="r0" node="node3" score="INFINITY"/>`)
 	c.runFor(5 * time.Second)
@@ -85,7 +85,7 @@ func TestDisarmedNodeIsRememberedAfterAColdStart(t *testing.T) {
 // This test checks that an isolated node counts a bundle's container as an active resource if the container kept
 // running while the node's cluster stack restarted. The simulation fails the test if the container runs on two
 // nodes.
-func TestWatchdogCoversALeftoverBundleContainer(t *testing.T) {
+func TestWatchdogProtectsBundleContainerAfterStackRestart(t *testing.T) {
 	config := strings.Replace(watchdogConfig(), "</resources>", `<bundle id="b"><podman image="web" replicas="1"/></bundle></resources>`, 1)
 	constraints := `<rsc_location id="at" rsc="b" node="node3" score="INFINITY"/>`
 	for _, r := range all {

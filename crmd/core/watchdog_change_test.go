@@ -38,7 +38,7 @@ func TestWatchdogFencesDuringPendingTimeoutChange(t *testing.T) {
 	c.waitFor("recovery", time.Minute, c.allRunning)
 }
 
-func TestWatchdogTimeoutChangesWhenTheAbsentNodeReturns(t *testing.T) {
+func TestWatchdogTimeoutChangeWaitsForAbsentNode(t *testing.T) {
 	c := changeTimeoutWithoutNode3(t)
 	wantTimeout := func(want time.Duration) {
 		if got := fencing.Armed(c.dc().core.view.NodeState("1")); got != want || c.resets > 0 {
@@ -54,7 +54,7 @@ func TestWatchdogTimeoutChangesWhenTheAbsentNodeReturns(t *testing.T) {
 // This test checks that the watchdog fencing of node3 completes even if the watchdog timeout changes during the
 // fencing. Node3 has stopped feeding its watchdog, so it never applies the new timeout. Node3 must nevertheless
 // keep the record of its watchdog in the CIB, because the other nodes need that record to complete the fencing.
-func TestWatchdogFencingCompletesIfTheTimeoutChangesMeanwhile(t *testing.T) {
+func TestWatchdogFencingCompletesDespiteTimeoutChange(t *testing.T) {
 	for _, timeout := range []string{"10s", "4s", "30s"} {
 		t.Run(timeout, func(t *testing.T) {
 			c := armedCluster(t, watchdogConfig())

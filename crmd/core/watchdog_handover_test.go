@@ -38,7 +38,7 @@ func powerSwitchAndWatchdog() map[string]string {
 // In maintenance mode, the controllers of node1 and node2 shut down. An administrator then moves r0 to node3 by
 // hand, refreshes r0, and stops the cluster stack on node3. Node1 and node2 then boot without node3. The
 // simulation fails the test if r0 runs on two nodes.
-func TestLastNodeIsNotFencedByWatchdogAfterALateManualMove(t *testing.T) {
+func TestManualMoveToLastNodeIsSafeWithWatchdog(t *testing.T) {
 	for name, tt := range map[string]struct {
 		config     string
 		movesFirst bool
@@ -87,7 +87,7 @@ func TestLastNodeIsNotFencedByWatchdogAfterALateManualMove(t *testing.T) {
 // remaining node has an armed watchdog. Node2 shuts down in maintenance mode, and node3 remains. If CIB updates
 // reach node2 with a longer delay than its controller waits during a shutdown, the controller cannot retract
 // node3's record.
-func TestDepartingNodeReportsARecordThatItCouldNotRetract(t *testing.T) {
+func TestShutdownLogsFailureToRetractWatchdogRecord(t *testing.T) {
 	for lag, want := range map[time.Duration]int{time.Second: 0, 7 * time.Second: 1} {
 		c := clusterWithResourcesOnNode1(t, watchdogConfig())
 		c.enterMaintenance()
@@ -104,7 +104,7 @@ func TestDepartingNodeReportsARecordThatItCouldNotRetract(t *testing.T) {
 // This test checks that node3 does not count as fenced if its watchdog has not reset it. In maintenance mode, an
 // administrator moves r0 to node3 by hand and reboots node1 and node2. After the reboot, they cannot reach node3.
 // The simulation fails the test if r0 runs on two nodes.
-func TestSparedNodeIsNotFencedByWatchdogWhenItsPeersReturn(t *testing.T) {
+func TestManualMoveIsSafeWithWatchdogWhenPeersReboot(t *testing.T) {
 	for name, config := range powerSwitchAndWatchdog() {
 		t.Run(name, func(t *testing.T) {
 			c := clusterWithResourcesOnNode1(t, config)
@@ -125,7 +125,7 @@ func TestSparedNodeIsNotFencedByWatchdogWhenItsPeersReturn(t *testing.T) {
 // This test checks that an isolated node leaves its watchdog armed when it shuts down in maintenance mode. An
 // administrator has moved r0 to node3 by hand. Node3 is then isolated, and its cluster stack stops before the
 // watchdog expires. The simulation fails the test if r0 runs on two nodes.
-func TestIsolatedNodeKeepsItsWatchdogArmedAfterAManualMove(t *testing.T) {
+func TestIsolatedNodeKeepsWatchdogArmedAfterManualMove(t *testing.T) {
 	for name, refreshes := range map[string]bool{"control in which node3 knows the service": true, "unknown service": false} {
 		t.Run(name, func(t *testing.T) {
 			c := clusterWithResourcesOnNode1(t, watchdogConfig())
@@ -146,7 +146,7 @@ func TestIsolatedNodeKeepsItsWatchdogArmedAfterAManualMove(t *testing.T) {
 // This test checks that the idle node3 is not reset when it loses quorum through a clean shutdown after a cold
 // start. All nodes shut down cleanly in maintenance mode. Node2 and node3 boot again, and node2 then shuts down a
 // second time.
-func TestIdleNodeSurvivesShutdownOfItsPeerAfterAColdStart(t *testing.T) {
+func TestIdleNodeSurvivesPeerShutdownAfterColdStart(t *testing.T) {
 	for name, startsNode1 := range map[string]bool{"control in which node1 starts too": true, "node1 stays off": false} {
 		t.Run(name, func(t *testing.T) {
 			c := clusterWithResourcesOnNode1(t, watchdogConfig())
@@ -187,7 +187,7 @@ func TestIdleNodeSurvivesIsolationAfterAMaintenanceWindow(t *testing.T) {
 // This test checks that node1 and node2 complete a cluster-wide shutdown after a stop has failed on node3, even if
 // node3 also runs an unmanaged resource. Order constraints make the resources on node1 and node2 wait for the
 // resource whose stop fails.
-func TestClusterShutdownCompletesAfterAFailedStopBesideAnUnmanagedResource(t *testing.T) {
+func TestClusterShutdownWithFailedStopAndUnmanagedResource(t *testing.T) {
 	for name, managed := range map[string]string{"control": "true", "unmanaged resource": "false"} {
 		t.Run(name, func(t *testing.T) {
 			c := newCluster(t, 1, 3, watchdogConfig()).withSlowStops(3, 20*time.Second).bootAndSettle()

@@ -40,7 +40,7 @@ func changeOptionWithoutNode2(t *testing.T, name, value string, interrupted bool
 // This test checks that node1 keeps its old watchdog timeout as long as the isolated node2 has not seen the new
 // timeout. If node2 gets the quorum device's vote, node2 waits only for the old timeout before it takes over the
 // resources. The simulation fails the test if a resource runs on both nodes.
-func TestWatchdogKeepsItsTimeoutAcrossALossOfTheDeviceVote(t *testing.T) {
+func TestOldWatchdogTimeoutSurvivesQuorumDeviceVoteLoss(t *testing.T) {
 	for _, timeout := range []string{"120s", "0"} {
 		for _, interrupted := range []bool{false, true} {
 			t.Run(fmt.Sprintf("timeout %s interrupted %t", timeout, interrupted), func(t *testing.T) {
@@ -58,7 +58,7 @@ func TestWatchdogKeepsItsTimeoutAcrossALossOfTheDeviceVote(t *testing.T) {
 // both node2 and the quorum device. The administrator disables watchdog fencing and sets no-quorum-policy=ignore.
 // Node1 must not start anything yet, because node2 would still rely on node1's watchdog. Once the administrator
 // also sets stonith-enabled=false, node1 must start all resources without being reset.
-func TestIdleNodeWithoutQuorumDisarmsItsWatchdogToRunAlone(t *testing.T) {
+func TestLoneNodeDisarmsWatchdogWhenFencingIsDisabled(t *testing.T) {
 	c := newDevicePair(t, watchdogConfig())
 	c.crash(1)
 	c.runFor(time.Minute)

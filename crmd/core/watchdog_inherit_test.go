@@ -10,7 +10,7 @@ import (
 
 // This test checks that a restarted controller disarms the watchdog if watchdog fencing was disabled during the
 // restart. The previous controller armed the watchdog. The new controller must also not arm it again later.
-func TestRestartedControllerDisarmsTheWatchdogThatItInherits(t *testing.T) {
+func TestRestartedControllerDisarmsUnneededWatchdog(t *testing.T) {
 	for name, meanwhile := range map[string]func(c *cluster, n *simNode){
 		"control":            func(*cluster, *simNode) {},
 		"the status is lost": func(c *cluster, _ *simNode) { c.dc().eraseStatus() },

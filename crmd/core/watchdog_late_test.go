@@ -12,7 +12,7 @@ import (
 // executor is down, attempts to feed the watchdog fail, and the reset can come up to a second later than expected.
 // During that second, the node must not record in the CIB that it has no watchdog, because the other nodes could
 // then never consider the node fenced.
-func TestLateWatchdogStillFencesItsNode(t *testing.T) {
+func TestLateWatchdogResetCountsAsFencing(t *testing.T) {
 	for _, late := range []time.Duration{-time.Millisecond, 100 * time.Millisecond, time.Second} {
 		t.Run(late.String(), func(t *testing.T) {
 			c := armedCluster(t, watchdogConfig())

@@ -37,7 +37,7 @@ func (c *cluster) moveByHand(rsc string, from, to *simNode) {
 // This test checks that the watchdog resets an isolated node that seems idle but runs a manually started service.
 // In maintenance mode, an administrator moves r0 to node3 by hand, and node3 is then isolated. The administrator
 // refreshes r0 and ends maintenance mode. The simulation fails the test if r0 runs on two nodes.
-func TestWatchdogResetsNodeThatReceivedAServiceDuringMaintenance(t *testing.T) {
+func TestWatchdogResetsIsolatedNodeAfterManualMove(t *testing.T) {
 	for name, tt := range map[string]struct {
 		config       string
 		hasResources bool
@@ -72,7 +72,7 @@ func TestWatchdogResetsNodeThatReceivedAServiceDuringMaintenance(t *testing.T) {
 // resource running. An administrator moves the unmanaged resource r0 to node3 by hand. A monitor for the Stopped
 // role finds r0, so the CIB shows r0 as active on node3. Node3 is then isolated. The simulation fails the test if
 // r0 runs on two nodes.
-func TestWatchdogResetsNodeWhoseMonitorFoundAService(t *testing.T) {
+func TestWatchdogResetsIsolatedNodeAfterMonitorFindsService(t *testing.T) {
 	for name, refreshes := range map[string]bool{"control in which a probe finds it": true, "only the monitor finds it": false} {
 		t.Run(name, func(t *testing.T) {
 			c := clusterWithResourcesOnNode1(t, watchdogConfig())
@@ -118,7 +118,7 @@ func (c *cluster) showsActive(rsc, node string) bool {
 // This test checks that the watchdog resets an isolated node whose service was started by hand after a reboot.
 // Node3 reboots in maintenance mode, and an administrator starts r0 there again. Node3 is isolated before the
 // administrator refreshes r0. The simulation fails the test if r0 runs on two nodes.
-func TestWatchdogResetsNodeWhoseServiceWasRestartedDuringMaintenance(t *testing.T) {
+func TestWatchdogResetsIsolatedNodeAfterManualServiceStart(t *testing.T) {
 	for name, config := range map[string]string{"control with a power switch": fencedConfig(), "watchdog": watchdogConfig()} {
 		t.Run(name, func(t *testing.T) {
 			c := clusterWithResourcesOnNode1(t, config)

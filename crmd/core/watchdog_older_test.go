@@ -16,7 +16,7 @@ import (
 // because the node seems to have no controller. In that release, a controller feeds the watchdog as soon as it has
 // read the CIB. If the controller keeps crashing before it joins the process group, the other nodes never see the
 // controller, and yet the watchdog never fires.
-func TestWatchdogDoesNotFenceUnjoinedOlderNode(t *testing.T) {
+func TestWatchdogFencingFailsForOldReleaseInCrashLoop(t *testing.T) {
 	c := newCluster(t, 31, 3, watchdogConfig())
 	old := c.nodes[2]
 	c.imitateSecondRelease(old)

@@ -13,7 +13,7 @@ import (
 
 // This test checks that the watchdog does not reset an idle node because of a slow probe. The node is the first to
 // boot in a cold start, so it has no quorum.
-func TestWatchdogDoesNotResetAnIdleNodeDuringASlowProbe(t *testing.T) {
+func TestSlowProbeCausesNoWatchdogReset(t *testing.T) {
 	c := newCluster(t, 51, 3, watchdogConfig())
 	c.slow["r0 monitor"] = 10 * time.Second
 	c.boot(0)
@@ -22,7 +22,7 @@ func TestWatchdogDoesNotResetAnIdleNodeDuringASlowProbe(t *testing.T) {
 	}
 }
 
-func TestWatchdogDoesNotResetANodeThatBootsWithoutQuorum(t *testing.T) {
+func TestBootWithoutQuorumCausesNoWatchdogReset(t *testing.T) {
 	const meta = `<meta_attributes id="m"><nvpair id="m1" name="requires" value="nothing"/></meta_attributes>`
 	for name, config := range map[string]string{
 		"requires nothing": strings.Replace(watchdogConfig(), `<operations><op id="r0m"`, meta+`<operations><op id="r0m"`, 1),
@@ -39,7 +39,7 @@ func TestWatchdogDoesNotResetANodeThatBootsWithoutQuorum(t *testing.T) {
 }
 
 // The simulation fails this test if r0 runs on two nodes.
-func TestWatchdogResetsIsolatedNodeWhileActiveResourceIsProbed(t *testing.T) {
+func TestWatchdogResetsIsolatedNodeDuringReprobe(t *testing.T) {
 	c := armedCluster(t, withOption(watchdogConfig(), "no-quorum-policy", "freeze"))
 	for _, r := range all {
 		c.slow[r+" monitor"] = 15 * time.Second

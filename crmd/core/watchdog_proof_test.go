@@ -68,7 +68,7 @@ func TestDelayedStartDoesNotRunAfterWatchdogFencing(t *testing.T) {
 	}
 }
 
-func TestWatchdogFencingWaitsForTheLongerLease(t *testing.T) {
+func TestWatchdogFencingWaitsForLongerLeaseOfTarget(t *testing.T) {
 	c := armedCluster(t, watchdogConfig())
 	n := c.nodeRunning("r0")
 	n.handleEvent(step.RingTimeouts{Token: 30 * time.Second, Consensus: 36 * time.Second})
@@ -99,7 +99,7 @@ func TestZeroTimeoutDisarmsWatchdogWithQuorum(t *testing.T) {
 
 // This test checks that watchdog fencing succeeds if stonith-watchdog-timeout is lowered just after the target has
 // crashed.
-func TestWatchdogFencesAfterItsTimeoutWasLowered(t *testing.T) {
+func TestWatchdogFencingAfterTimeoutIsLowered(t *testing.T) {
 	c := armedCluster(t, withOption(fmt.Sprintf(head, "true", ""), "stonith-watchdog-timeout", "120s"))
 	n := c.nodes[(c.dc().i+1)%3]
 	c.crash(n.i)
@@ -107,7 +107,7 @@ func TestWatchdogFencesAfterItsTimeoutWasLowered(t *testing.T) {
 	c.waitFor("recovery", 3*time.Minute, c.allRunning)
 }
 
-func TestWatchdogCountsAsDisarmedAfterRejectingATimeout(t *testing.T) {
+func TestWatchdogCountsAsDisarmedIfDeviceRejectsTimeout(t *testing.T) {
 	c := armedCluster(t, watchdogConfig())
 	n := c.nodes[0]
 	n.noWatchdog = true
@@ -118,7 +118,7 @@ func TestWatchdogCountsAsDisarmedAfterRejectingATimeout(t *testing.T) {
 	}
 }
 
-func TestNodeNeedsItsSBDDisksDuringAnUnnoticedPartition(t *testing.T) {
+func TestSilentlyPartitionedNodeRequiresSBDDisks(t *testing.T) {
 	c := withSBD(t, fencedConfig(), "lrmd")
 	c.setRingTimeouts(30 * time.Second)
 	c.deadDevice = "fence"

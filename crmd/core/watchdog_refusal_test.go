@@ -16,7 +16,7 @@ import (
 // watchdog, but the CIB still says that node3 has a watchdog. Node3's attempts to correct the CIB fail, as they
 // would with a full disk, so node3 refuses to start resources. The status must show the reason until the
 // correction succeeds.
-func TestStatusSaysWhyANodeRefusesToStartResources(t *testing.T) {
+func TestStatusShowsReasonForRefusedStarts(t *testing.T) {
 	c := armedCluster(t, watchdogConfig())
 	c.pinToNode3()
 	c.crash(2)

@@ -32,7 +32,7 @@ func (n *simNode) eraseStatus() {
 
 // This test checks that node3 leaves its watchdog armed if it shuts down in maintenance mode after its messaging
 // daemon has died. Without that daemon, node3 cannot tell the other nodes to stop relying on its watchdog.
-func TestShutdownWithoutAMessagingDaemonLeavesTheWatchdogArmed(t *testing.T) {
+func TestShutdownWithoutMessagingDaemonLeavesWatchdogArmed(t *testing.T) {
 	c := armedCluster(t, withOption(fmt.Sprintf(head, "true", ""), "stonith-watchdog-timeout", "30s"))
 	c.setRingTimeouts(3 * time.Second)
 	c.pinToNode3()
@@ -130,7 +130,7 @@ func TestRefreshWithoutQuorumNeverRunsResourceTwice(t *testing.T) {
 	c.runFor(3 * time.Minute)
 }
 
-func TestWatchdogResetsANodeWithoutMessagingInMaintenanceMode(t *testing.T) {
+func TestMessagingOutageInMaintenanceCausesWatchdogReset(t *testing.T) {
 	c := armedCluster(t, withOption(fmt.Sprintf(head, "true", ""), "stonith-watchdog-timeout", "30s"))
 	c.setRingTimeouts(3 * time.Second)
 	c.pinToNode3()

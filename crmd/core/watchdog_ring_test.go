@@ -76,7 +76,7 @@ func (c *cluster) mergeCIBs(a, b *simNode) {
 // is the time for which a node may keep feeding its watchdog without contact with the cluster, and it grows with
 // the token timeout. If the node used the longer lease too early, the other nodes would not wait long enough for
 // the node's reset.
-func TestLongerLeaseIsNotUsedBeforeItIsRecorded(t *testing.T) {
+func TestLongerWatchdogLeaseWaitsForCIBUpdate(t *testing.T) {
 	for name, writeTakes := range map[string]time.Duration{"control": 0, "slow write": 3 * time.Second} {
 		t.Run(name, func(t *testing.T) {
 			c := armedCluster(t, watchdogConfig())

@@ -36,7 +36,7 @@ const unguardedWarning = "the other nodes may count it as fenced and start them 
 //
 // If node3 has had quorum since the reboot, its watchdog is armed and must reset node3 when node3 is isolated
 // again. If node3 has never had quorum, the watchdog is not armed, and node3 must log a warning.
-func TestNodeWarnsOfUnmanagedServiceThatItsWatchdogDoesNotGuard(t *testing.T) {
+func TestWarningIfServiceRunsWithoutArmedWatchdog(t *testing.T) {
 	withQuorum := map[string]bool{"node3 had quorum once": true, "node3 never had quorum": false}
 	for name, hadQuorum := range withQuorum {
 		t.Run(name, func(t *testing.T) {
@@ -73,7 +73,7 @@ func TestNodeWarnsOfUnmanagedServiceThatItsWatchdogDoesNotGuard(t *testing.T) {
 // This test checks that a departing node does not claim that its watchdog stays armed if the watchdog was never
 // armed. All nodes shut down in maintenance mode. Node3 then boots alone, finds r0 running, and shuts down again.
 // Node3 must warn that the other nodes might start r0 too.
-func TestLeavingNodeDoesNotAnnounceAResetWithoutAnArmedWatchdog(t *testing.T) {
+func TestShutdownWarnsThatWatchdogIsNotArmed(t *testing.T) {
 	c := clusterWithResourcesOnNode1(t, watchdogConfig())
 	n := c.nodes[2]
 	c.enterMaintenance()
@@ -100,7 +100,7 @@ func TestLeavingNodeDoesNotAnnounceAResetWithoutAnArmedWatchdog(t *testing.T) {
 // The cluster has two nodes and is in maintenance mode. Node2, which runs all resources, crashes. An administrator
 // confirms that node2 is down, and starts r0 on node1 by hand. Node1 then loses its network, and node2 boots and
 // gets the device's vote. The simulation fails the test if r0 runs on both nodes.
-func TestWatchdogResetsANodeWithAManualServiceIfAFencedPeerCanGetTheDeviceVote(t *testing.T) {
+func TestWatchdogProtectsManuallyStartedServiceWithQuorumDevice(t *testing.T) {
 	for name, tt := range map[string]struct {
 		config              string
 		confirms, refreshes bool

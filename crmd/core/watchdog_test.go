@@ -148,7 +148,7 @@ func TestWatchdogIsFedWhileTheRingReforms(t *testing.T) {
 	}
 }
 
-func TestWatchdogResetsANodeDuringAControllerCrashLoop(t *testing.T) {
+func TestControllerCrashLoopCausesWatchdogReset(t *testing.T) {
 	for _, lifetime := range []time.Duration{time.Millisecond, time.Second, 4 * time.Second} {
 		c := formedCluster(t, 16, watchdogConfig())
 		c.runFor(5 * time.Second)

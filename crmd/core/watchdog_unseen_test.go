@@ -30,7 +30,7 @@ func loseAllNodesInMaintenance(t *testing.T) *cluster {
 // This test checks that watchdog fencing fails against a node that has been absent since a cold start in
 // maintenance mode. Node3 boots without contact to the other nodes, so it does not arm its watchdog. An
 // administrator then starts r0 on node3 by hand.
-func TestWatchdogDoesNotFenceANodeThatWasUnseenInMaintenanceMode(t *testing.T) {
+func TestWatchdogFencingFailsForNodeAbsentDuringMaintenance(t *testing.T) {
 	for name, boot := range map[string]func(*cluster, int){
 		"its stack has no quorum":  (*cluster).boot,
 		"its stack is not started": (*cluster).bootWithoutController,
@@ -53,7 +53,7 @@ func TestWatchdogDoesNotFenceANodeThatWasUnseenInMaintenanceMode(t *testing.T) {
 // This test checks that watchdog fencing fails against the absent node3 even if maintenance mode ends before the
 // cluster has quorum. At that time, only node1 has started its cluster stack, so node1 cannot yet retract the CIB
 // record that says that node3 has an armed watchdog.
-func TestWatchdogDoesNotFenceAnUnseenNodeIfMaintenanceEndsWithoutQuorum(t *testing.T) {
+func TestWatchdogFencingFailsIfMaintenanceEndsWithoutQuorum(t *testing.T) {
 	c := loseAllNodesInMaintenance(t)
 	c.bootWithoutController(2)
 	c.startUnmanagedService("r0", c.nodes[2])
@@ -66,7 +66,7 @@ func TestWatchdogDoesNotFenceAnUnseenNodeIfMaintenanceEndsWithoutQuorum(t *testi
 	}
 }
 
-func TestConfirmationOfANodeThatWasUnseenInMaintenanceModeStartsTheResources(t *testing.T) {
+func TestManualFenceConfirmationUnblocksStartsAfterMaintenance(t *testing.T) {
 	c := loseAllNodesInMaintenance(t)
 	c.boot(0)
 	c.boot(1)
@@ -78,7 +78,7 @@ func TestConfirmationOfANodeThatWasUnseenInMaintenanceModeStartsTheResources(t *
 
 // This test checks that watchdog fencing succeeds against node3 if node3 was absent at a cold start in maintenance
 // mode, but joined the cluster before it crashed.
-func TestWatchdogFencesANodeThatHasJoinedLateInMaintenanceMode(t *testing.T) {
+func TestWatchdogFencingAfterLateJoinDuringMaintenance(t *testing.T) {
 	c := loseAllNodesInMaintenance(t)
 	c.boot(0)
 	c.boot(1)
@@ -99,7 +99,7 @@ func TestWatchdogFencesANodeThatHasJoinedLateInMaintenanceMode(t *testing.T) {
 // retract node3's watchdog record. An administrator then moves r0 to node3 by hand, refreshes r0, and stops the
 // cluster stack on node3. Node1 and node2 then boot without node3. The simulation fails the test if r0 runs on two
 // nodes.
-func TestLastNodeIsNotFencedByWatchdogAfterALongLagOfTheCIB(t *testing.T) {
+func TestManualMoveIsSafeWithWatchdogDespiteCIBLag(t *testing.T) {
 	c := clusterWithResourcesOnNode1(t, watchdogConfig())
 	stop := func(n *simNode, lag time.Duration) {
 		n.last["cib"] = c.now + lag

@@ -15,7 +15,7 @@ import (
 // maintenance mode, node3 is isolated, and an administrator deletes r0, the only resource on node3, from node3's
 // CIB. The configuration of the other nodes still contains r0, so the watchdog must reset node3. The simulation
 // fails the test if r0 runs on two nodes.
-func TestDeletionWithoutQuorumDoesNotCancelTheWatchdogReset(t *testing.T) {
+func TestWatchdogResetsIsolatedNodeDespiteResourceDeletion(t *testing.T) {
 	for title, deletes := range map[string]bool{"control": false, "deletion": true} {
 		t.Run(title, func(t *testing.T) {
 			c := armedCluster(t, withOption(fmt.Sprintf(head, "true", ""), "stonith-watchdog-timeout", "60s"))

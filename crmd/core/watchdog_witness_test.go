@@ -42,7 +42,7 @@ func witnessedPair(t *testing.T) (c *cluster, giveVote func(messaging.NodeID)) {
 // The vote moves from node1 to node2, and node2 takes over the resources. Node1 is idle during that time, so its
 // watchdog does not reset it, and it keeps its outdated CIB. The vote then returns to node1. The simulation fails
 // the test if a resource runs on both nodes.
-func TestNodeThatRegainsTheDeviceVoteFencesItsPeerAgain(t *testing.T) {
+func TestPeerIsFencedAfterQuorumDeviceVoteReturns(t *testing.T) {
 	for name, leave := range map[string]func(*cluster){
 		"peer was fenced": func(c *cluster) {
 			c.split(map[int]int{1: 1})
@@ -76,7 +76,7 @@ func TestNodeThatRegainsTheDeviceVoteFencesItsPeerAgain(t *testing.T) {
 	}
 }
 
-func TestBriefLossOfTheDeviceVoteDoesNotFenceAStoppedPeer(t *testing.T) {
+func TestBriefQuorumDeviceOutageCausesNoFencing(t *testing.T) {
 	c, giveVote := witnessedPair(t)
 	c.requestShutdown(1)
 	c.runFor(5 * time.Second)
@@ -91,7 +91,7 @@ func TestBriefLossOfTheDeviceVoteDoesNotFenceAStoppedPeer(t *testing.T) {
 	}
 }
 
-func TestLongLossOfTheDeviceVoteResetsNoIdleNode(t *testing.T) {
+func TestLongQuorumDeviceOutageDoesNotResetIdleNode(t *testing.T) {
 	c, giveVote := witnessedPair(t)
 	c.modify("resources", `<primitive id="r0"><meta_attributes id="m"><nvpair id="m1" name="allow-migrate" value="true"/></meta_attributes></primitive>`)
 	c.requestShutdown(1)

@@ -36,7 +36,7 @@ func TestLostNodeIsRecoveredDespiteAnyRefusedCIBWrite(t *testing.T) {
 
 // The DC must not wait forever for the CIB to reach the version that a write has returned. The CIB may have been
 // replaced since the write, for example in a merge, and may never reach that version.
-func TestDCDoesNotWaitForAReplacedCIBVersion(t *testing.T) {
+func TestWaitForCIBVersionTimesOut(t *testing.T) {
 	c := formedCluster(t, 1210, withFastMonitors(unfencedConfig()))
 	c.dc().handleEvent(step.WriteDone{Token: 1 << 40, Version: cib.Version{Epoch: 1 << 30}})
 	c.crashResource("r0")

@@ -13,7 +13,7 @@ import (
 	"github.com/quorate/quorate/crmd/view"
 )
 
-func TestBackoffOfOneTargetDoesNotDelayAnother(t *testing.T) {
+func TestFencingBackoffIsPerTarget(t *testing.T) {
 	d := newController(view.New(view.Config{}))
 	for i, target := range []string{"a", "b", "b", "b", "b"} {
 		d.Fences.Record(0, fencing.Event{

@@ -14,7 +14,7 @@ import (
 	"github.com/quorate/quorate/crmd/view"
 )
 
-func TestIsolatedNodeGetsEnoughTimeToStopItsResources(t *testing.T) {
+func TestIsolatedNodeGetsTimeToStopResources(t *testing.T) {
 	op := func(rsc, operation string, rc, ms int) string {
 		return fmt.Sprintf(`<lrm_resource id="%[1]s"><lrm_rsc_op id="%[1]s_monitor_5000" operation="monitor" rc-code="0" exec-time="900"/>`+
 			`<lrm_rsc_op id="%[1]s_last_0" operation="%[2]s" rc-code="%[3]d" exec-time="%[4]d"/></lrm_resource>`, rsc, operation, rc, ms)

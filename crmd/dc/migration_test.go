@@ -75,7 +75,7 @@ func TestNextDCProbesTargetOfInterruptedMigration(t *testing.T) {
 // This test checks that the DC keeps tracking an interrupted migration while its copy of the CIB is behind. That
 // copy might not yet show the history that the target wrote when it joined. If that history shows the resource as
 // stopped, the target needs a new probe.
-func TestMigrationIsKeptWhileTheCIBIsBehind(t *testing.T) {
+func TestInterruptedMigrationStaysTrackedWhileCIBLags(t *testing.T) {
 	d := controllerWith(t, `<node_state id="2" uname="node2"/><node_state id="3" uname="node3" unprobed_migrations="vm=node2"/>`)
 	d.writer.requireVersion(cib.Version{AdminEpoch: 9})
 	if d.states.reprobeTargets(); len(d.states.migrations) != 1 {
@@ -101,7 +101,7 @@ func TestNextDCFindsMigrationWhoseRecordWasErased(t *testing.T) {
 	}
 }
 
-func TestOnlyItsOwnMigrateFromEndsAnOrderedMigration(t *testing.T) {
+func TestOnlyMatchingMigrateFromCompletesMigration(t *testing.T) {
 	const (
 		dc, otherDC = "11111111-2222-3333-4444-555555555555", "66666666-2222-3333-4444-555555555555"
 

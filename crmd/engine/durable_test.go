@@ -23,7 +23,7 @@ func (memoryOnlyStore) Do(context.Context, cib.Request) (cib.Result, error) {
 
 // A durable write must fail unless it has reached the disks. For example, a node uses a durable write to tell the
 // other nodes to stop relying on its watchdog, and disarms the watchdog as soon as that write succeeds.
-func TestDurableWriteFailsIfItIsNotStored(t *testing.T) {
+func TestDurableWriteFailsUnlessStoredOnDisk(t *testing.T) {
 	e := &Engine{
 		cfg: Config{Store: memoryOnlyStore{}, Clock: clock.Runtime(), Log: slog.New(slog.DiscardHandler)}, ctx: t.Context(),
 		events: make(chan func() step.Event, 1), writes: newQueue[step.Action](),

@@ -53,7 +53,7 @@ func (s *slowSwitch) Hosts(context.Context, fence.Call) ([]string, agents.Result
 	return []string{"node3"}, agents.Result{}
 }
 
-func TestFenceAgentIsNotStartedAfterItsTargetHasRejoined(t *testing.T) {
+func TestFenceAgentDoesNotStartAfterTargetRejoins(t *testing.T) {
 	for name, c := range map[string]struct {
 		slowAction string
 		returns    bool

@@ -71,7 +71,7 @@ func fenceDevice(params map[string]string) fencing.Device {
 	return fencing.Device{ID: "pdu", Agent: "fence_pdu", Params: params, Options: opts}
 }
 
-func TestFencingWhenTheListActionFails(t *testing.T) {
+func TestFencingWhenListActionFails(t *testing.T) {
 	all := fence.Info{Target: "plug", Actions: []string{"list", "status", "off", "reboot"}}
 	type queue = map[string][]agents.Result
 	for name, c := range map[string]struct {
@@ -148,7 +148,7 @@ func TestFencingWithoutAgentMetadata(t *testing.T) {
 	}
 }
 
-func TestCachedHostListIsUsedWhenTheListActionFails(t *testing.T) {
+func TestCachedHostListIsUsedWhenListActionFails(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := &fakeAgents{info: fence.Info{Target: "plug", Actions: []string{"list", "status", "reboot"}}, answers: map[string][]agents.Result{"list": {listed, broken}}}
 		f := &Fencer{Class: a, Clock: clock.Runtime()}

@@ -17,7 +17,7 @@ import (
 // This test checks that a device that controls a single machine does not fence if its "list" action fails. Such a
 // device always switches the same machine, whichever target it is given, and only the "list" action tells which
 // machine that is.
-func TestSingleMachineDeviceDoesNotRunIfListActionFails(t *testing.T) {
+func TestFailedListActionBlocksSingleHostDevice(t *testing.T) {
 	all := []string{"list", "status", "off", "reboot"}
 	for name, c := range map[string]struct {
 		agent  string

@@ -11,7 +11,7 @@ import (
 // This test checks when a new DC accepts the success of a fence device that a former DC started for an unfinished
 // operation. The device must be the only one in its fencing level. The new DC must also know that the target did
 // not reboot before the device acted.
-func TestNewDCAcceptsOnlyConclusiveAbandonedFencing(t *testing.T) {
+func TestFenceDeviceSuccessAfterDCChange(t *testing.T) {
 	a, b := Device{ID: "a"}, Device{ID: "b"}
 	tests := []struct {
 		name                 string

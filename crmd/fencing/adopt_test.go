@@ -22,7 +22,7 @@ func parseLevels(text string) [][]Device {
 	return levels
 }
 
-func TestNewDCCompletesTheFencingLevel(t *testing.T) {
+func TestNewDCCompletesInterruptedFencingLevel(t *testing.T) {
 	for _, row := range []struct {
 		name, action, levels string
 		// seen lists the device runs that the new DC knows of. A trailing "!"

@@ -10,7 +10,7 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-func TestHostListAppliesOrCausesWarning(t *testing.T) {
+func TestIneffectiveHostListCausesWarning(t *testing.T) {
 	const ruleForNode2 = `<instance_attributes id="j" score="2">
 		<rule id="r" score="0"><expression id="e" attribute="#uname" operation="eq" value="node1"/></rule>
 		<nvpair id="other" name="pcmk_host_list" value="node2"/></instance_attributes>`
@@ -46,7 +46,7 @@ func TestHostListAppliesOrCausesWarning(t *testing.T) {
 	}
 }
 
-func TestLevelMatchesAttributeThatIsSetByReference(t *testing.T) {
+func TestFencingLevelMatchesNodeAttributeFromIDRef(t *testing.T) {
 	root, err := document.Parse([]byte(`<cib><configuration><nodes><node id="1" uname="node1">
 		<instance_attributes id="rack"><nvpair id="pair" name="rack" value="1"/></instance_attributes></node>
 		<node id="2" uname="node2"><instance_attributes id-ref="rack"/></node></nodes><fencing-topology>

@@ -10,7 +10,7 @@ import (
 
 // This test checks that a partition retries an interrupted fencing only if the partition has quorum or contains
 // the node that requested the fencing.
-func TestMinorityRetriesOnlyItsOwnFencing(t *testing.T) {
+func TestMinorityPartitionRetriesOnlyLocalFencingRequests(t *testing.T) {
 	for _, tc := range []struct {
 		name, origin string
 		standing     Standing
@@ -47,7 +47,7 @@ func TestMinorityRetriesOnlyItsOwnFencing(t *testing.T) {
 // This test checks that a client's fencing request is not retried after the client's node has left, because the
 // client might already have been told that the request failed. The request is retried if the client's node returns
 // and repeats the request.
-func TestClientRequestContinuesOnlyWhileItsNodeWaits(t *testing.T) {
+func TestFencingIsNotRetriedAfterClientNodeLeaves(t *testing.T) {
 	req := Request{ID: "op", Target: "n3", Action: "reboot", Client: "stonith_admin", Origin: "n1"}
 	levels, without, with := parseLevels("a"), []Runner{{Name: "n2"}, {Name: "n4"}}, []Runner{{Name: "n2"}, {Name: "n1"}}
 	for _, newDC := range []bool{false, true} {
@@ -93,7 +93,7 @@ func TestAbandonedFencingRequestIsNotRunLater(t *testing.T) {
 // This test checks that a partition without quorum refuses a client's request to revoke the storage access of an
 // absent node. The partition with quorum would not know of that fencing, and would keep using a node that has lost
 // its disks.
-func TestClientNeedsQuorumToCutOffAnAbsentNode(t *testing.T) {
+func TestManualStorageFencingOfAbsentNodeNeedsQuorum(t *testing.T) {
 	for _, tc := range []struct {
 		name, target, action string
 		storage              bool
@@ -125,7 +125,7 @@ func TestClientNeedsQuorumToCutOffAnAbsentNode(t *testing.T) {
 	}
 }
 
-func TestQuorumLossCancelsClientStorageFencingOfAbsentNode(t *testing.T) {
+func TestQuorumLossCancelsManualStorageFencing(t *testing.T) {
 	for _, tc := range []struct {
 		target              string
 		storage, wantRecall bool
@@ -145,7 +145,7 @@ func TestQuorumLossCancelsClientStorageFencingOfAbsentNode(t *testing.T) {
 // This test checks how a new DC continues an "on" operation that a client requested from the former DC. The new DC
 // may run a power switch. It must not run an unfencing device, because another partition might have fenced the
 // target in the meantime.
-func TestInheritedManualUnfencingRunsNoUnfencingDevice(t *testing.T) {
+func TestNewDCDoesNotContinueManualUnfencing(t *testing.T) {
 	req := Request{ID: "op", Target: "n3", Action: "on", Client: "stonith_admin", Origin: "n3", Timeout: time.Minute}
 	for _, unfences := range []bool{false, true} {
 		log, levels := NewLog(), parseLevels("a")

@@ -74,7 +74,7 @@ func failsOn(device string) func(Run) Answer {
 // A client requests a power-off. Outlet a is switched off, but outlet b times out, so the level is postponed. A
 // client's reboot then switches outlet a on again. Finally the cluster requests a fencing of the rebooted node,
 // which can share the pending power-off. The cluster's request must not succeed unless both outlets are off.
-func TestPostponedLevelRepeatsAnOutletThatWasSwitchedOnAgain(t *testing.T) {
+func TestRebootDuringPostponedPowerOff(t *testing.T) {
 	for name, isRebootedByClient := range map[string]bool{"control": false, "reboot by a client": true} {
 		t.Run(name, func(t *testing.T) {
 			s, target := newTwoSupplies(t), Target{BootID: "first"}
@@ -103,7 +103,7 @@ func TestPostponedLevelRepeatsAnOutletThatWasSwitchedOnAgain(t *testing.T) {
 // late. A client requests a power-off. Outlet a is switched off, but outlet b times out, so the level is postponed
 // and ipmi is tried. A reboot then switches outlet a on again. The coordinator notices the new boot while the last
 // node is trying ipmi. In the control case, the coordinator notices the new boot before that last attempt begins.
-func TestPostponedLevelRepeatsAnOutletIfTheRebootIsNoticedLate(t *testing.T) {
+func TestRebootDetectedDuringFallbackFencingLevel(t *testing.T) {
 	for name, failuresBefore := range map[string]int{"control": 1, "noticed during the last attempt": 2} {
 		t.Run(name, func(t *testing.T) {
 			s, target := newTwoSupplies(t), Target{BootID: "first"}
@@ -132,7 +132,7 @@ func TestPostponedLevelRepeatsAnOutletIfTheRebootIsNoticedLate(t *testing.T) {
 // the level is postponed. A reboot then switches outlet a on again. After ipmi has failed on all nodes, the
 // power-off retries outlet b, and the coordinator notices the new boot during that retry. In the control case, the
 // coordinator notices the new boot before the retry begins.
-func TestPowerOffRepeatsAnOutletIfTheRebootIsNoticedDuringItsLastStep(t *testing.T) {
+func TestRebootDetectedDuringLastPowerOffStep(t *testing.T) {
 	for name, failuresBefore := range map[string]int{"control": 1, "noticed during the last step": 3} {
 		t.Run(name, func(t *testing.T) {
 			s, target := newTwoSupplies(t), Target{BootID: "first"}
@@ -159,7 +159,7 @@ func TestPowerOffRepeatsAnOutletIfTheRebootIsNoticedDuringItsLastStep(t *testing
 // This test checks that a power-off does not restart its level forever. Device a resets the target instead of
 // switching it off, as with pcmk_off_action=reboot. All other devices keep failing, and the target boots again
 // before each failure is reported. In the control case, the target does not boot again.
-func TestPowerOffEndsIfItsFirstDeviceResetsTheTarget(t *testing.T) {
+func TestPowerOffTerminatesIfTargetKeepsRebooting(t *testing.T) {
 	const maxRuns = 200
 	for name, boots := range map[string]bool{"control": false, "target boots": true} {
 		t.Run(name, func(t *testing.T) {
@@ -190,7 +190,7 @@ func TestPowerOffEndsIfItsFirstDeviceResetsTheTarget(t *testing.T) {
 // the power-off switches outlet a off, but answers late. The devices allow concurrent actions, so a reboot
 // switches outlet a on again before that answer arrives. In the control case, each device runs only one action at
 // a time.
-func TestPowerOffRepeatsItsFirstOutletAfterAConcurrentReboot(t *testing.T) {
+func TestPowerOffWithConcurrentReboot(t *testing.T) {
 	for name, limit := range map[string]int{"control": 1, "concurrent actions": -1} {
 		t.Run(name, func(t *testing.T) {
 			a, b := Device{ID: "a"}, Device{ID: "b"}

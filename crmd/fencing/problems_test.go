@@ -54,7 +54,7 @@ func TestProblemsReportsConfigurationMistakes(t *testing.T) {
 	}
 }
 
-func TestHintListsTheKnownNodes(t *testing.T) {
+func TestHintListsKnownNodes(t *testing.T) {
 	root := device(t, "", "")
 	if got, want := Hint(root, "node1.example.com"), "there is no node named node1.example.com: the nodes are node1, node2, rem1"; got != want {
 		t.Errorf("got %q, want %q", got, want)
@@ -64,7 +64,7 @@ func TestHintListsTheKnownNodes(t *testing.T) {
 	}
 }
 
-func TestHintNamesTheMissingDevice(t *testing.T) {
+func TestHintNamesMissingDevice(t *testing.T) {
 	const level = `<fencing-level id="l%d" index="%d" target="node1" devices="%s"/>`
 	broken := fmt.Sprintf(level, 1, 1, "pdu,pdu2") + fmt.Sprintf(level, 2, 2, "ipmi")
 	for topology, want := range map[string]string{

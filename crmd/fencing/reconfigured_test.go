@@ -12,7 +12,7 @@ import (
 
 // This test checks which devices run if the fencing levels are reconfigured while the first device is running. The
 // device named "broken" fails, and all other devices succeed.
-func TestFencingFollowsChangedLevels(t *testing.T) {
+func TestTopologyChangeDuringFencing(t *testing.T) {
 	parse := func(text string) (levels [][]Device) {
 		for level := range strings.FieldsSeq(text) {
 			var devices []Device
@@ -53,7 +53,7 @@ func TestFencingFollowsChangedLevels(t *testing.T) {
 	}
 }
 
-func TestLevelBeginsAgainIfItsDevicesChange(t *testing.T) {
+func TestDeviceChangeRestartsFencingLevel(t *testing.T) {
 	a, b := Device{ID: "a", Params: map[string]string{"plug": "4"}}, Device{ID: "b"}
 	for _, tc := range []struct {
 		during int // the step during which the configuration changes
@@ -85,7 +85,7 @@ func TestLevelBeginsAgainIfItsDevicesChange(t *testing.T) {
 	}
 }
 
-func TestOnlyDeviceRunsAgainIfItsOutletIsCorrected(t *testing.T) {
+func TestFencingIsRepeatedAfterPlugParameterChanges(t *testing.T) {
 	withPlug := func(plug string) [][]Device { return [][]Device{{{ID: "a", Params: map[string]string{"plug": plug}}}} }
 	var got []string
 	c := new(Log).Coordinator(func() string { return strconv.Itoa(len(got)) })

@@ -38,7 +38,7 @@ func (r *reportCase) coordinator() *Coordinator {
 	return c
 }
 
-func TestDCAcceptsOnlyConclusiveReportedRuns(t *testing.T) {
+func TestDCAcceptsOnlyConclusiveFencingReports(t *testing.T) {
 	ended := func(e Event) func(*reportCase) {
 		return func(r *reportCase) {
 			e.ID, e.Target, e.State = "op", "n1", StateFailed
@@ -107,7 +107,7 @@ func TestDCAcceptsOnlyConclusiveReportedRuns(t *testing.T) {
 // This test checks that the DC accepts the success of a device run that n2 has reported, even while the DC is
 // waiting for its own device run against the same target. The DC must not accept the success if the reported run
 // applies to an earlier boot of the target, or if the DC is switching the target on.
-func TestReportedRunIsAdoptedBesideAnotherOperation(t *testing.T) {
+func TestFencingReportDuringAnotherFencingOperation(t *testing.T) {
 	for _, tt := range []struct {
 		name, id, action string // the ID and the action belong to the DC's operation
 		boot             string // the target's boot ID in the report
@@ -166,7 +166,7 @@ func TestFenceDeviceIsRetriedOnlyIfStillRequested(t *testing.T) {
 // This test checks what the DC does if the controller of n2 leaves while n2 is running a fence device. The DC
 // first waits for a grace period. It runs the device again unless n2 returns and reports either that the agent is
 // still running or that the agent has conclusively succeeded.
-func TestDeviceIsRerunUnlessReturningNodeReportsItsRun(t *testing.T) {
+func TestControllerRestartWhileFenceAgentIsRunning(t *testing.T) {
 	const grace = 3 * time.Second
 	for _, tt := range []struct {
 		name              string

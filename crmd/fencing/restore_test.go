@@ -27,7 +27,7 @@ func TestRebootRestoresPowerDespiteSharedDeviceTimeout(t *testing.T) {
 
 // This test checks that a client's request does not share a reboot that is already switching the power on again.
 // The machine might boot as soon as its power returns, and the client's request then applies to the new boot.
-func TestClientDoesNotShareRebootThatRestoresPower(t *testing.T) {
+func TestClientRequestDuringPowerOnStepIsNotMerged(t *testing.T) {
 	runners := []Runner{{Name: "node1"}}
 	c := NewLog().Coordinator(ids("run"))
 	client := Request{ID: "2", Target: "node2", Action: "reboot", Client: "stonith_admin"}

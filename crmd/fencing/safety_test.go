@@ -11,7 +11,7 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-func TestInvalidTargetPatternKeepsLevelIntact(t *testing.T) {
+func TestInvalidTargetPatternDoesNotSplitFencingLevel(t *testing.T) {
 	root, err := document.Parse([]byte(`<cib><configuration><fencing-topology>
 <fencing-level id="l" index="1" target-pattern="(n)\1.*" devices="a,b"/></fencing-topology></configuration></cib>`))
 	if err != nil {
@@ -45,7 +45,7 @@ func TestFencingCancelsPendingUnfencing(t *testing.T) {
 	}
 }
 
-func TestOnlyAutomaticUnfencingAlwaysNeedsQuorum(t *testing.T) {
+func TestAutomaticUnfencingNeedsQuorum(t *testing.T) {
 	log := NewLog()
 	log.Record(0, Event{ID: "own", Action: "on", Client: Controller + ".1", State: StatePending})
 	log.Record(0, Event{ID: "manual", Action: "on", Client: "stonith_admin", State: StatePending})

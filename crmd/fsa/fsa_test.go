@@ -58,7 +58,7 @@ func TestEveryStateIsReachableAndCanStop(t *testing.T) {
 	}
 }
 
-func TestNodeBecomesDCOnlyByWinningAnElection(t *testing.T) {
+func TestNodeBecomesDCOnlyByWinningElection(t *testing.T) {
 	for _, s := range States() {
 		for _, in := range Inputs() {
 			next, _ := Next(s, in)

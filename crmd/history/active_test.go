@@ -13,7 +13,7 @@ import (
 
 // This test checks that the record of a failed stop gets the attribute known-active=false if the resource was
 // never seen active. That is the case if the probe was inconclusive and no start was attempted.
-func TestFailedStopIsMarkedIfResourceWasNeverSeenActive(t *testing.T) {
+func TestKnownActiveAttributeOfFailedStop(t *testing.T) {
 	probe, start, stop := op("monitor", 0, "1:1:7:"+uuid), op("start", 0, "2:1:0:"+uuid), op("stop", 0, "3:1:0:"+uuid)
 	monitor := op("monitor", 10*time.Second, "4:1:0:"+uuid)
 	for name, tc := range map[string]struct {
@@ -47,7 +47,7 @@ func TestFailedStopIsMarkedIfResourceWasNeverSeenActive(t *testing.T) {
 
 // This test checks that a resource that was started still counts as active after a refresh, even if the probe and
 // the stop that follow the refresh both fail.
-func TestRefreshDoesNotForgetThatResourceWasActive(t *testing.T) {
+func TestStartedResourceCountsAsActiveAfterRefresh(t *testing.T) {
 	n := NewNode("1", "node1")
 	n.Add(result(op("start", 0, "1:1:0:"+uuid), 1, 0, 0), OriginUpdate, nil)
 	n.Forget("web")

@@ -74,7 +74,7 @@ func TestNewControllerLearnsPromotedRoleFromExecutor(t *testing.T) {
 // This test checks that a managed service is probed with the agent that started it, even if another agent has been
 // configured in the meantime. If a probe with the new agent found the service running, the old agent's stop action
 // would never run.
-func TestProbeOfManagedServiceUsesAgentOfStart(t *testing.T) {
+func TestProbeOfManagedServiceUsesOriginalAgent(t *testing.T) {
 	before, after := lrmd.Agent{Class: "lsb", Type: "before"}, lrmd.Agent{Class: "lsb", Type: "after"}
 	for isManaged, want := range map[bool]lrmd.Agent{true: before, false: after} {
 		n := NewNode("1", "node1")

@@ -37,7 +37,7 @@ func resultOfDB(action string, interval time.Duration, call int, exit lrmd.ExitC
 	return lrmd.Result{Op: lrmd.Op{Resource: "db", Action: action, Interval: interval, UserData: key.String()}, CallID: call, ExitCode: exit}
 }
 
-func TestOverwrittenFailureIsKeptOnlyIfMonitorStillFails(t *testing.T) {
+func TestOngoingMonitorFailureSurvivesSecondMonitorFailure(t *testing.T) {
 	for recovers, want := range map[bool][]string{false: {"db_monitor_1000"}, true: nil} {
 		n := NewNode("1", "node1")
 		n.Add(resultOfDB("monitor", time.Second, 1, 0), OriginUpdate, nil)
@@ -52,7 +52,7 @@ func TestOverwrittenFailureIsKeptOnlyIfMonitorStillFails(t *testing.T) {
 	}
 }
 
-func TestRebuiltHistoryOmitsOnlyFailuresThatWereCleanedUp(t *testing.T) {
+func TestRebuiltHistoryOmitsOnlyClearedFailures(t *testing.T) {
 	results := []lrmd.Result{resultOfDB("start", 0, 1, 6), resultOfDB("stop", 0, 2, 0)}
 	for name, c := range map[string]struct {
 		recorded      int

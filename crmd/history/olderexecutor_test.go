@@ -14,7 +14,7 @@ import (
 // This test checks that an instance still counts as promoted after a failed probe, if an older release has left
 // the instance running. The executor does not know the role of such an instance, so only the CIB shows the role.
 // In the "restart" case, the history is also erased and the executor restarts before the probe.
-func TestRoleLeftByOlderReleaseSurvivesExecutorRestart(t *testing.T) {
+func TestPromotedRoleFromOlderReleaseSurvivesExecutorRestart(t *testing.T) {
 	for title, restarts := range map[string]bool{"control": false, "restart": true} {
 		t.Run(title, func(t *testing.T) {
 			state := document.New("node_state", "id", "1")

@@ -16,7 +16,7 @@ import (
 
 // This test checks that a new record carries the promoted role even if only a recurring monitor has seen that
 // role. The scheduler would treat the instance as unpromoted if the record lacked the role.
-func TestRecordCarriesRoleThatOnlyAMonitorHasSeen(t *testing.T) {
+func TestPendingRecordKeepsPromotedRoleFromMonitor(t *testing.T) {
 	for _, c := range []struct {
 		actions    []string
 		isPromoted bool
@@ -45,7 +45,7 @@ func TestRecordCarriesRoleThatOnlyAMonitorHasSeen(t *testing.T) {
 // In the first case, the record is outdated, because later operations have demoted or stopped the instance. In the
 // second case, the record holds the latest result, although its call ID is lower than the call IDs of other
 // records.
-func TestSchedulerReadsTheLatestRole(t *testing.T) {
+func TestSchedulerReadsLatestRole(t *testing.T) {
 	const config = `<cib><configuration><crm_config/><nodes><node id="1" uname="node1"/></nodes><resources>
 <clone id="all"><meta_attributes id="m"><nvpair id="p" name="promotable" value="true"/></meta_attributes>
 <primitive id="db" class="ocf" provider="test" type="db"/></clone></resources><constraints/></configuration>

@@ -15,7 +15,7 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-func TestRemovingPendingRecordRestoresPreviousOne(t *testing.T) {
+func TestRemovingPendingRecordRestoresPreviousRecord(t *testing.T) {
 	demote, stop := op("demote", 0, "2:1:0:"+uuid), op("stop", 0, "3:1:0:"+uuid)
 	for _, order := range [][2]lrmd.Op{{demote, stop}, {stop, demote}} {
 		n := NewNode("1", "node1")
@@ -32,7 +32,7 @@ func TestRemovingPendingRecordRestoresPreviousOne(t *testing.T) {
 	}
 }
 
-func TestPromoteAndDemoteKeepTheDigestOfTheStart(t *testing.T) {
+func TestPromotionAndDemotionKeepStartDigest(t *testing.T) {
 	n := NewNode("1", "node1")
 	start := n.Add(result(op("start", 0, "1:1:0:"+uuid), 1, 0, 0), OriginUpdate, nil)[0]
 	for i, action := range []string{"promote", "demote", "promote"} {
@@ -47,7 +47,7 @@ func TestPromoteAndDemoteKeepTheDigestOfTheStart(t *testing.T) {
 	}
 }
 
-func TestSimulatedFailureKeepsTheDigestOfAnArrival(t *testing.T) {
+func TestMigrateFromDigestSurvivesSimulatedFailure(t *testing.T) {
 	n := NewNode("1", "node1")
 	var last *etree.Element
 	for i, action := range []string{"stop", "migrate_from", "promote", "asyncmon", "demote"} {

@@ -30,7 +30,7 @@ func TestJoinPhasesAdvanceInOrder(t *testing.T) {
 	}
 }
 
-func TestAnswersFromAnEarlierRoundAreIgnored(t *testing.T) {
+func TestAnswersFromEarlierJoinRoundAreIgnored(t *testing.T) {
 	r := New(0)
 	m := messaging.MemberID{Node: 1, Client: 5}
 	first := r.Offer([]messaging.MemberID{m})

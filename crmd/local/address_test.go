@@ -13,7 +13,7 @@ import (
 
 // This test checks that a different machine at the new address of a remote node is refused while the machine at
 // the old address might still be running resources.
-func TestMachineAtNewAddressIsRefusedWhileFormerMayRunResources(t *testing.T) {
+func TestRemoteAddressChangeWithActiveResources(t *testing.T) {
 	const canceledProbe = `<node_state id="far" address="old 3121" absent="false" unprobed="fs">
 		<lrm><lrm_resources><lrm_resource id="fs"/></lrm_resources></lrm></node_state>`
 	for title, c := range map[string]struct {

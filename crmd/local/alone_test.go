@@ -122,7 +122,7 @@ func TestQuorumLossStopsResourcesOnlyWithoutFencing(t *testing.T) {
 
 // This test checks that a controller waits for the executor's snapshot before it leaves the cluster. A controller
 // that is told to shut down right after a restart does not know yet which resources are running on its node.
-func TestShutdownWaitsForTheExecutorSnapshot(t *testing.T) {
+func TestShutdownWaitsForExecutorSnapshot(t *testing.T) {
 	v := view.New(view.DefaultConfig(1, "node1", func() string { return "0ff25b6c-8ee4-4878-b36a-99f2d58b0d9f" }))
 	root, err := document.Parse([]byte(quorumLossConfig))
 	if err != nil {

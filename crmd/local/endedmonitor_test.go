@@ -85,7 +85,7 @@ func TestEndedMonitorDoesNotCountAsRunning(t *testing.T) {
 	}
 }
 
-func TestEndedMonitorKeepsItsLatestResult(t *testing.T) {
+func TestLastMonitorResultAppliesAfterMonitorEnds(t *testing.T) {
 	const ok, bad = outcome.OK, outcome.GenericError
 	for name, end := range monitorEndings {
 		for _, results := range [][]lrmd.ExitCode{{bad, ok}, {outcome.NotRunning, ok}, {bad}, {ok, bad}, {bad, ok, bad}} {

@@ -24,7 +24,7 @@ func answerMetadata(l *Node, text string) {
 	}
 }
 
-func TestStartRecordsParametersOfUpgradedAgent(t *testing.T) {
+func TestStartRecordUsesNewMetadataAfterAgentUpgrade(t *testing.T) {
 	l := nodeRunning(t, orderedConfig)
 	for i, text := range []string{reloadingAgent, upgradedAgent} {
 		l.Now.Mono += metadataInterval
@@ -38,7 +38,7 @@ func TestStartRecordsParametersOfUpgradedAgent(t *testing.T) {
 	}
 }
 
-func TestReloadWaitsForItsOwnMetadata(t *testing.T) {
+func TestReloadWaitsForFreshAgentMetadata(t *testing.T) {
 	nothing := func(*Node) {}
 	for title, c := range map[string]struct {
 		metadata  string

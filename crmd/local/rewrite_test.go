@@ -56,7 +56,7 @@ func writeLastRecord(t *testing.T, l *Node, record *etree.Element, check func())
 // executor restarts during the start. The DC can run the scheduler after any write, and might know of the start
 // only from its pending record. If a write removed that record, the DC would start the resource on another node
 // too.
-func TestExecutorRestartNeverHidesAnUnfinishedStart(t *testing.T) {
+func TestUnfinishedStartStaysRecordedAfterExecutorRestart(t *testing.T) {
 	probe := lrmd.Result{Op: opOfFS("monitor", 1, 7), CallID: 1, ExitCode: 7}
 	l := nodeRunning(t, orderedConfig)
 	l.joined = 1
@@ -77,7 +77,7 @@ func TestExecutorRestartNeverHidesAnUnfinishedStart(t *testing.T) {
 // This test checks that a node that is stopping its resources without a DC continues after an executor restart.
 // The executor finishes the stop of "app" and saves the result, but dies before it delivers the result. The
 // controller must find the result in the new executor's snapshot, and then stop "fs".
-func TestNodeKeepsStoppingResourcesAfterExecutorRestarts(t *testing.T) {
+func TestNodeContinuesStoppingResourcesAfterExecutorRestart(t *testing.T) {
 	l := nodeRunning(t, orderedConfig, "fs", "app")
 	results := []lrmd.Result{{Op: opOfFS("start", 1, 0), CallID: 1}}
 	l.ready, l.boot, l.alone = true, "1", true
@@ -116,7 +116,7 @@ func TestNewControllerDoesNotRepeatSupersededOperation(t *testing.T) {
 // again. The executor's snapshots show the first attempt as failed until the second attempt has ended. The
 // controller must not record that failure, which would get the node fenced. The test covers a restart of the
 // executor and a restart of the controller during the second attempt.
-func TestLostStopDoesNotCountAsFailedWhileItIsRepeated(t *testing.T) {
+func TestInterruptedStopStaysPendingDuringRetry(t *testing.T) {
 	results := []lrmd.Result{
 		{Op: opOfFS("start", 2, 0), CallID: 1},
 		{Op: stopOfFS, CallID: 2, ExitCode: 1, Status: lrmd.StatusError, Lost: true},

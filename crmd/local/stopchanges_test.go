@@ -89,7 +89,7 @@ func TestNodeStillAcceptsSafeStartsAfterQuorumLoss(t *testing.T) {
 // quorum and begins to stop the resource "slow". While that stop is running, quorum returns, the DC starts "app",
 // and quorum is lost again. The node must stop "app" before "fs", although the stop plan from the first loss of
 // quorum does not include "app".
-func TestSecondQuorumLossStopsNewlyStartedResourceInOrder(t *testing.T) {
+func TestStopOrderAfterSecondQuorumLoss(t *testing.T) {
 	config := strings.Replace(orderedConfig, "</resources><constraints>",
 		`<primitive id="slow" template="dummy"/></resources><constraints><rsc_order id="s" first="fs" then="slow"/>`, 1)
 	l := joinedNode(t, config, "fs", "slow")
@@ -131,7 +131,7 @@ func TestShutdownAfterQuorumLossKeepsStopOrder(t *testing.T) {
 // This test checks that a node that shuts down without a DC also stops a resource that has just migrated to the
 // node. The resource "app" has migrated from node2 to node1, but the only evidence is a successful migrate_to in
 // the history of node2. When node1 shuts down, it must stop "app" and then "fs".
-func TestShutdownWithoutDCStopsResourceThatJustMigratedHere(t *testing.T) {
+func TestShutdownWithoutDCStopsNewlyMigratedResource(t *testing.T) {
 	const status = `<status><node_state id="1" uname="node1"><lrm id="1"/></node_state>
 <node_state id="2" uname="node2"><lrm id="2"><lrm_resources><lrm_resource id="app" class="ocf" provider="pacemaker" type="Dummy">
 <lrm_rsc_op id="app_migrate_to_0" operation="migrate_to" call-id="5" rc-code="0" op-status="0" interval="0"

@@ -15,7 +15,7 @@ import (
 // When a node stops an instance of a globally unique clone, it must pass the instance number to the agent. For
 // example, IPaddr2 computes the instance's address from that number. Without the number, the stop would succeed and
 // leave the address in place.
-func TestUniqueCloneIsStoppedWithItsInstanceNumber(t *testing.T) {
+func TestStopOfUniqueClonePassesInstanceNumber(t *testing.T) {
 	const config = `<cib><configuration><crm_config><cluster_property_set id="o">
 <nvpair id="o1" name="stonith-enabled" value="false"/></cluster_property_set></crm_config><nodes/>
 <resources>%s</resources><constraints/></configuration></cib>`
@@ -46,7 +46,7 @@ func TestUniqueCloneIsStoppedWithItsInstanceNumber(t *testing.T) {
 // This test checks that a stop uses the name under which a clone instance is running. After globally-unique is
 // turned off, the scheduler refers to the running instance "ip:2" by the ID "ip", and passes "ip:2" only as the
 // long ID. The node must then stop "ip:2". If no instance is running under the long ID, the node must stop "ip".
-func TestActionFindsCloneInstanceByItsFormerName(t *testing.T) {
+func TestCloneStopAfterDisablingGloballyUnique(t *testing.T) {
 	for running, want := range map[string]string{"ip:2": "ip:2", "ip": "ip", "ip:1": "ip"} {
 		l := joinedNode(t, orderedConfig, running)
 		l.OnInvoke(l.DC, &wire.Invoke{To: l.Cfg.Self, Key: stopOfFS.UserData, Action: graph.Action{

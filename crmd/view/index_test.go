@@ -41,7 +41,7 @@ func drawStatus(t *rapid.T) *etree.Element {
 	return root
 }
 
-func TestIncrementalIndexingFindsEveryDifference(t *testing.T) {
+func TestIncrementalIndexingMatchesFullIndexing(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var narrow, wide Index
 		was := document.Empty("")

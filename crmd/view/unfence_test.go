@@ -45,7 +45,7 @@ func twoNodes(t *testing.T, flags ...string) *Cluster {
 
 // This test checks when node1 may unfence nodes after it has lost node2. With two_node, both nodes can have quorum
 // at the same time, so quorum is not enough: node2 must also be known not to be using the shared disks.
-func TestTwoNodeQuorumAloneDoesNotAllowUnfencing(t *testing.T) {
+func TestUnfencingInTwoNodeClusterRequiresMoreThanQuorum(t *testing.T) {
 	for name, tc := range map[string]struct {
 		flag      string
 		devices   []string // the devices that have fenced node2

@@ -14,7 +14,7 @@ import (
 // are configured. Without SBD disks, the storage services might be cluster resources. The ordering would then
 // deadlock a shutdown: systemd would not stop the services until the executor had exited, and the executor would
 // wait for the services to stop.
-func TestExecutorIsOrderedAfterStorageOnlyWithSBDDisks(t *testing.T) {
+func TestExecutorUnitWaitsForStorageOnlyWithSBD(t *testing.T) {
 	for settings, want := range map[string]bool{
 		"#SBD_DEVICE=/dev/a":           false,
 		"SBD_DEVICE=\"\"":              false,

@@ -98,7 +98,7 @@ func TestExitCodes(t *testing.T) {
 	}
 }
 
-func TestStoppingSendsStatusToSystemd(t *testing.T) {
+func TestShutdownStatusIsSentToSystemd(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "notify")
 	conn, err := net.ListenUnixgram("unixgram", &net.UnixAddr{Name: path, Net: "unixgram"})
 	if err != nil {

@@ -16,7 +16,7 @@ func TestManualHasNoBrokenLinks(t *testing.T) {
 	}
 }
 
-func TestValidPagesAreRenderedAndBrokenOnesRejected(t *testing.T) {
+func TestSiteBuildAcceptsOnlyValidPages(t *testing.T) {
 	const guide, man = "docs/guide/a.md", "docs/man/a.8"
 	for _, row := range []struct{ name, source, html, refusal string }{
 		{name: guide, source: "[x](../README.md#crm_mon-again-1)", html: `"../../docs/index.html#crm_mon-again-1"`},

@@ -82,7 +82,7 @@ func TestUnaryCallCarriesErrorsAndDeadlines(t *testing.T) {
 	}
 }
 
-func TestStartedCallIsNeverRetried(t *testing.T) {
+func TestInterruptedCallIsNotRetried(t *testing.T) {
 	for how, want := range map[string]codes.Code{"cancel": codes.Canceled, "close": codes.Canceled, "death": codes.Unavailable} {
 		c, path := dialEcho(t)
 		began, ended := make(chan bool, 2), make(chan bool, 2)
@@ -123,7 +123,7 @@ func TestClientReconnectsAfterServerRestart(t *testing.T) {
 	}
 }
 
-func TestCallToMissingServerLeavesPeerAddressUnset(t *testing.T) {
+func TestPeerAddressIsUnsetIfServerIsDown(t *testing.T) {
 	c, _ := dialEcho(t)
 	var server peer.Peer
 	if _, err := callSay(t.Context(), c, "", grpc.Peer(&server)); status.Code(err) != codes.Unavailable || server.Addr != nil {

@@ -59,7 +59,7 @@ func wantState(t *testing.T, policy int, locked bool) {
 	}
 }
 
-func TestProtectionLastsWhileRenewed(t *testing.T) {
+func TestRealTimePriorityExpiresUnlessRenewed(t *testing.T) {
 	requirePrivileges(t)
 	synctest.Test(t, func(t *testing.T) {
 		p, stop := Start(slog.New(slog.DiscardHandler), filepath.Join(t.TempDir(), "absent"))
@@ -110,7 +110,7 @@ func TestLongComputationLosesPriority(t *testing.T) {
 // This test checks that a Protector does not raise the priority of its process while messagingd runs at normal
 // priority, as it does with "system.sched_rr: no". The test process itself listens on the socket in place of
 // messagingd.
-func TestProcessDoesNotOutrankFakeMessagingDaemon(t *testing.T) {
+func TestPriorityNeverExceedsFakeMessagingDaemon(t *testing.T) {
 	requirePrivileges(t)
 	t.Chdir(t.TempDir())
 	lis, err := net.ListenUnix("unix", &net.UnixAddr{Name: "socket"})

@@ -39,7 +39,7 @@ func script(t *testing.T, text string) string {
 	return path
 }
 
-func TestAlertAgentRunsAndItsFailureIsLogged(t *testing.T) {
+func TestAlertAgentFailureIsLogged(t *testing.T) {
 	log := make(lineWriter, 10)
 	r := New([]string{"PATH=/bin:/usr/bin"}, clock.Runtime(), slog.New(slog.NewTextHandler(log, nil)))
 	r.user = func() (*syscall.Credential, error) { return nil, nil }

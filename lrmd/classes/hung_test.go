@@ -13,7 +13,7 @@ import (
 	"github.com/quorate/quorate/agents"
 )
 
-func TestOperationTimesOutWhileItsAgentCannotBeRead(t *testing.T) {
+func TestOperationTimesOutIfAgentFileHangs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		files, repaired := newAgentFiles(nil, "/volume"), make(chan struct{})
 		var reads atomic.Int32
@@ -47,7 +47,7 @@ func (hangingClass) Run(_ context.Context, req agents.Request) agents.Result {
 	return agents.Result{Status: agents.StatusTimeout}
 }
 
-func TestSlowReadOfAgentCountsTowardTimeout(t *testing.T) {
+func TestTimeoutIncludesTimeToReadAgentFile(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		files, began := newAgentFiles(nil, "/volume"), time.Now()
 		files.read = func(string) bool {

@@ -161,7 +161,7 @@ func TestFencingIsRetriedAfterExecutorRestart(t *testing.T) {
 
 // This test checks that the client runs fence agents in its own process if no executor is running. Only the first
 // call waits for an executor to appear. Later calls must not repeat that wait.
-func TestFencingWorksWithoutAnExecutor(t *testing.T) {
+func TestFencingWorksWithoutExecutor(t *testing.T) {
 	d, dir, _ := setUpFencing(t, nil)
 	ck := &fastClock{Clock: d.Clock}
 	d.Clock = ck
@@ -196,7 +196,7 @@ func (h *fastClock) Now() time.Duration { h.now += time.Second / 2; return h.now
 
 // This test checks that the client runs fence agents in its own process if the executor is too old to run them.
 // The test simulates an executor from Quorate's first release, which rejects the fencing methods as unknown.
-func TestFencingWorksWithAnOlderExecutor(t *testing.T) {
+func TestFencingWorksWithOlderExecutor(t *testing.T) {
 	d, dir, _ := setUpFencing(t, nil)
 	lis, err := ipc.Listen(filepath.Join(t.TempDir(), "lrmd.sock"))
 	if err != nil {

@@ -60,7 +60,7 @@ func TestIncompleteJournalYieldsNoResults(t *testing.T) {
 	}
 }
 
-func TestJournalToleratesOnlyTruncatedLastLine(t *testing.T) {
+func TestJournalWithCorruptLineIsNotTrusted(t *testing.T) {
 	f := &memoryFile{}
 	j := New(f)
 	must(t, j.Rewrite(State{Boot: "one", Kernel: "k"}), j.Save(result(1, op("a", "monitor", 0), 7)))

@@ -133,7 +133,7 @@ func TestVersion1JournalIsReadCompletely(t *testing.T) {
 	}
 }
 
-func TestJournalStoresEveryFieldOfAResult(t *testing.T) {
+func TestJournalStoresEveryResultField(t *testing.T) {
 	dir := t.TempDir()
 	j, _ := open(t, dir)
 	var r lrmd.Result

@@ -206,7 +206,7 @@ func TestRetryDurationDependsOnNetworkError(t *testing.T) {
 // This test checks that a delayed claim does not take a remote node away from the cluster node that claimed it
 // more recently. Cluster node "one" begins to send its claim first, but reaches the remote node only after cluster
 // node "two" has attached. The remote node must refuse the claim of "one" and keep its session with "two".
-func TestEarlierClaimDoesNotDisplaceLaterOne(t *testing.T) {
+func TestRemoteNodeRefusesOutdatedClaim(t *testing.T) {
 	m, d := newMachine(t), Dialer{Files: filesWith(t, secret)}
 	successor := attached(t, d, m.from("two"))
 	cfg, err := d.Files.clientConfig(nil)

@@ -41,7 +41,7 @@ func restarted(s Saved) *Core {
 	return c
 }
 
-func TestExecutorRemembersActiveResourceUntilItIsStopped(t *testing.T) {
+func TestActiveResourceIsTrackedUntilStopped(t *testing.T) {
 	c := New(DefaultConfig(1))
 	runToEnd(t, c, operation("start", "old"), 0)
 	c.Forget(0, "")
@@ -83,7 +83,7 @@ func TestProbeFailsIfAgentCannotCheckActiveResource(t *testing.T) {
 	}
 }
 
-func TestProbeWithNewParametersAlsoLooksForTheOldInstance(t *testing.T) {
+func TestNegativeProbeIsRepeatedWithOldParameters(t *testing.T) {
 	for name, tc := range map[string]struct {
 		stopFailed   bool
 		second, want lrmd.ExitCode
@@ -140,7 +140,7 @@ func TestProbeIsNotRepeatedNeedlessly(t *testing.T) {
 	}
 }
 
-func TestProbeWithNewParametersAlsoLooksForTheOldRole(t *testing.T) {
+func TestRoleIsRecheckedWithOldParameters(t *testing.T) {
 	for second, device := range map[lrmd.ExitCode]string{8: "old", 1: "old", 0: "new"} {
 		c := New(DefaultConfig(1))
 		runToEnd(t, c, operation("start", "old"), 0)
@@ -161,7 +161,7 @@ func TestProbeWithNewParametersAlsoLooksForTheOldRole(t *testing.T) {
 // This test checks the result of a probe whose first run finds an unpromoted instance and whose second run, with
 // the old parameters, fails. The failure must be ignored if the instance is known to be unpromoted. If the
 // instance might be in the promoted role, the probe must report a generic error.
-func TestFailedRoleCheckIsAnErrorOnlyIfInstanceMayBePromoted(t *testing.T) {
+func TestFailedRoleCheckIsIgnoredForUnpromotedInstance(t *testing.T) {
 	promotable := func(action, device string) lrmd.Op {
 		op := operation(action, device)
 		op.Params["CRM_meta_promoted_max"] = "1"
@@ -184,7 +184,7 @@ func TestFailedRoleCheckIsAnErrorOnlyIfInstanceMayBePromoted(t *testing.T) {
 	}
 }
 
-func TestMarkedProbeKeepsParametersOfStart(t *testing.T) {
+func TestKeepingParamsPreservesStartParameters(t *testing.T) {
 	c := New(DefaultConfig(1))
 	runToEnd(t, c, operation("start", "old"), 0)
 	c.Forget(0, "")

@@ -15,7 +15,7 @@ import (
 // waiting for the only concurrency slot, which a hung monitor of nfs occupies. If the notify action of db waited
 // too, it would delay the stop or promotion that depends on the notification. The situation can arise because the
 // controller does not cancel monitors before a notify action.
-func TestHungMonitorsOfOtherResourcesDoNotDelayNotifications(t *testing.T) {
+func TestHungMonitorDoesNotDelayNotifyOfOtherResource(t *testing.T) {
 	c := New(Config{MaxOnce: 1, MaxRecurring: 1, MaxOps: 10})
 	agent := lrmd.Agent{Class: "ocf"}
 	for _, resource := range []string{"db", "nfs"} {

@@ -197,7 +197,7 @@ func (m *model) actions() map[string]func(*rapid.T) {
 	}
 }
 
-func TestOldestFinishedRequestsAreForgottenFirst(t *testing.T) {
+func TestRequestTrackerEvictsOldestFinishedRequest(t *testing.T) {
 	r := newRequestTracker(2)
 	op := func(key string) lrmd.Op { return lrmd.Op{Resource: "a", Action: "start", UserData: key} }
 	for i, k := range []string{"1", "2", "3", "4"} {

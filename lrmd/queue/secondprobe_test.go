@@ -65,7 +65,7 @@ func TestProbeCanPreferRecordedParameters(t *testing.T) {
 // This test checks that a stop runs with both the old and the new parameters if a probe has found the service
 // running with each set. The service could be using either set. If only the new parameters find the service, the
 // stop must run only once.
-func TestStopUndoesBothParameterSetsOfAmbiguousProbe(t *testing.T) {
+func TestStopRunsWithBothOldAndNewParameters(t *testing.T) {
 	for second, isRepeated := range map[lrmd.ExitCode]bool{0: true, 7: false} {
 		c := New(DefaultConfig(1))
 		runToEnd(t, c, operation("start", "old"), 0)
@@ -86,7 +86,7 @@ func TestStopUndoesBothParameterSetsOfAmbiguousProbe(t *testing.T) {
 // next stop. A probe that is marked by PreferringRecordedParams saves its own parameters as the second set. An
 // ordinary probe clears the second set, because the parameters of an ordinary probe are taken to be the ones in
 // effect.
-func TestLaterProbeReplacesParametersOfAmbiguousProbe(t *testing.T) {
+func TestLaterProbeReplacesSavedProbeParameters(t *testing.T) {
 	c := New(DefaultConfig(1))
 	runToEnd(t, c, operation("start", "old"), 0)
 	otherDevice := func() string { return c.instances["fs"].OtherParams(operation("stop", "old"))["device"] }

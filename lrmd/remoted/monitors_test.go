@@ -43,7 +43,7 @@ func newMachine(t *testing.T) (*machine, func(host string) *link.Session) {
 	}
 }
 
-func TestFailedMonitorIsRepeatedOnlyIfItsSessionHasEnded(t *testing.T) {
+func TestFailedMonitorIsRetriedOnlyAfterSessionLoss(t *testing.T) {
 	for name, tc := range map[string]struct {
 		interval time.Duration
 		ends     bool

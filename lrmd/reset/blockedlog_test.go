@@ -26,7 +26,7 @@ func (w gatedWriter) Write(p []byte) (int, error) {
 
 // This test checks that the executor's timer resets the machine even if writing to the log blocks. The fake
 // watchdog device never fires, so only that timer can reset the machine.
-func TestResetTimerDoesNotWaitForTheLog(t *testing.T) {
+func TestBlockedLogDoesNotPreventReset(t *testing.T) {
 	for title, blocks := range map[string]bool{"control": false, "blocked log": true} {
 		t.Run(title, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

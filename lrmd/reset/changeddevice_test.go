@@ -15,7 +15,7 @@ import (
 // This test checks what a restarted executor does if WATCHDOG_DEVICE was changed while the watchdog was armed. The
 // executor must keep feeding the old device, which is still counting down. The executor must switch to the new
 // device only after the old device has been disarmed.
-func TestRestartedExecutorFeedsTheDeviceThatIsArmed(t *testing.T) {
+func TestRestartedExecutorFeedsPreviouslyArmedWatchdog(t *testing.T) {
 	dir, m, fed := t.TempDir(), machine{t: t}, ""
 	start := func(name string) *Watchdog {
 		w := &Watchdog{Device: filepath.Join(dir, name), Record: filepath.Join(dir, "record")}

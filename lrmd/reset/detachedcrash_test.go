@@ -26,7 +26,7 @@ func (m *machine) crashWhileDetached() {
 // This test checks that SBD fencing either fails or resets the node after a crash of the node's executor. The
 // controller leaves the cluster with its resources still running. A minute later, the executor crashes and is
 // restarted, and then a peer sends a poison pill.
-func TestPoisonPillAfterTheExecutorOfADetachedNodeCrashes(t *testing.T) {
+func TestSBDFencingAfterExecutorCrash(t *testing.T) {
 	for name, tt := range map[string]struct {
 		crash bool
 		delay string

@@ -28,7 +28,7 @@ find . |`
 
 // This test checks that a node that is in the middle of a forced reboot is down by the time that SBD fencing of
 // the node succeeds. A forced reboot does not stop the resources, so the watchdog must reset the node.
-func TestWatchdogEndsARunningNodeDuringAForcedReboot(t *testing.T) {
+func TestWatchdogResetsNodeDuringForcedReboot(t *testing.T) {
 	if os.Getenv("QUORATE_QEMU") == "" {
 		t.Skip("set QUORATE_QEMU and QUORATE_SAFETY")
 	}

@@ -40,7 +40,7 @@ func TestPoisonPillIsNotDeliveredToFormerSlot(t *testing.T) {
 
 // This test checks that a node can still be fenced after SBD_DEVICE has been changed to a different path for the
 // same disk.
-func TestNodeCanBeFencedAfterPathOfItsDiskChanges(t *testing.T) {
+func TestSBDFencingWorksAfterDiskPathChanges(t *testing.T) {
 	onMachine(t, func(m *machine) {
 		link := m.tree.Abs("/link")
 		m.must(os.Symlink(m.disk(), link))
@@ -54,7 +54,7 @@ func TestNodeCanBeFencedAfterPathOfItsDiskChanges(t *testing.T) {
 // This test checks that a node does not free a slot whose name the controller never confirmed. The node first
 // monitors another node's slot by mistake. The other node's slot must remain allocated when the node restarts with
 // the correct name.
-func TestUnconfirmedSlotIsNotFreed(t *testing.T) {
+func TestMisconfiguredNodeDoesNotFreePeerSBDSlot(t *testing.T) {
 	onMachine(t, func(m *machine) {
 		_, err := m.Vouch(lrmd.Standing{Slot: "three"})
 		m.must(err)

@@ -184,7 +184,7 @@ func TestRestartedExecutorDistinguishesOldAndNewPoisonPills(t *testing.T) {
 	})
 }
 
-func TestUnfinishedPowerOffBecomesReset(t *testing.T) {
+func TestMachineIsResetIfPowerOffHangs(t *testing.T) {
 	onMachine(t, func(m *machine) {
 		m.vouch()
 		m.mu.Lock()

@@ -53,7 +53,7 @@ const (
 //
 // When a power-off begins, Linux 6.12 stops the softdog watchdog, but Linux 6.1 does not. Both versions stop
 // ipmi_watchdog.
-func TestSBDEndsANodeWhoseDiskHangs(t *testing.T) {
+func TestSBDFencesNodeWithHungDisk(t *testing.T) {
 	if os.Getenv("QUORATE_QEMU") == "" {
 		t.Skip("set QUORATE_QEMU and QUORATE_SAFETY")
 	}

@@ -39,7 +39,7 @@ const hungRebootDevices = ` -device ipmi-bmc-sim,id=bmc -device isa-ipmi-kcs,bmc
 // This test checks that a node with watchdog fencing is down once stonith-watchdog-timeout has passed, even if the
 // node's reboot hangs. When a reboot begins, Linux stops the watchdog or extends its timeout. Linux then waits for
 // each disk, and all processes keep running during that wait.
-func TestWatchdogFencingEndsANodeWhoseRebootHangs(t *testing.T) {
+func TestWatchdogFencingWorksIfRebootHangs(t *testing.T) {
 	if os.Getenv("QUORATE_QEMU") == "" {
 		t.Skip("set QUORATE_QEMU and QUORATE_SAFETY")
 	}

@@ -27,7 +27,7 @@ const silenceBMC = `d=$(dirname $(grep -l 0x0c0701 /sys/bus/pci/devices/*/class)
 // (BMC) that provides the watchdog hangs. A BMC that hangs or reboots does not respond, so each attempt to feed
 // the watchdog blocks in the ipmi_watchdog driver. Such a BMC also does not reset the machine, which the test
 // simulates by setting a very long watchdog timeout. The executor must therefore reset the node itself.
-func TestExecutorEndsANodeWhoseBMCHangs(t *testing.T) {
+func TestExecutorResetsNodeIfBMCHangs(t *testing.T) {
 	if os.Getenv("QUORATE_QEMU") == "" {
 		t.Skip("set QUORATE_QEMU and QUORATE_SAFETY")
 	}
@@ -65,7 +65,7 @@ func TestExecutorEndsANodeWhoseBMCHangs(t *testing.T) {
 	}
 }
 
-func TestBlockedFeedDoesNotPostponeReset(t *testing.T) {
+func TestHungWatchdogDriverDoesNotPostponeReset(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var isBlocked bool
 		ended := make(chan struct{})
@@ -93,7 +93,7 @@ func TestBlockedFeedDoesNotPostponeReset(t *testing.T) {
 // This test checks that the machine is not reset after the executor has exited cleanly, even if the watchdog
 // device failed earlier. No peer expects a reset after a clean exit, so a later power-off must not be turned into
 // a reset.
-func TestCleanShutdownIsNotResetAfterFakeWatchdogFailed(t *testing.T) {
+func TestFailedFakeWatchdogCausesNoResetAfterCleanExit(t *testing.T) {
 	for _, fails := range []bool{false, true} {
 		t.Run(fmt.Sprint("fails=", fails), func(t *testing.T) {
 			onMachine(t, func(m *machine) {

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-func TestExecutorWaitsForDiskAfterSlowLogin(t *testing.T) {
+func TestExecutorWaitsForLateSBDDiskAtStartup(t *testing.T) {
 	onMachine(t, func(m *machine) {
 		m.stop()
 		disk, away := m.disk(), m.tree.Abs("/away")

@@ -42,7 +42,7 @@ func (m *machine) fenceDuringWriteStall(devices []string) (endStall func()) {
 // This test checks that a node ignores a delayed poison pill from a fencing operation that has already completed.
 // The operation succeeds by writing to two of three disks, while the write to the third disk stalls. When the
 // stalled write completes, it must not reset the node again, even if the node has already rebooted and rejoined.
-func TestLatePoisonPillOfCompletedFencingIsIgnored(t *testing.T) {
+func TestDelayedPoisonPillIsIgnoredAfterFencingCompletes(t *testing.T) {
 	for name, late := range map[string]bool{"stall ends before the boot": false, "stall ends after the join": true} {
 		t.Run(name, func(t *testing.T) {
 			onMachine(t, func(m *machine) {

@@ -17,7 +17,7 @@ import (
 // but keeps its slot on the third disk, which is unavailable at that moment. A peer begins to fence the node just
 // before the stack starts again. The node must obey the poison pills in its newly claimed slots, because its
 // watchdog is not armed yet.
-func TestPoisonPillInClaimedSlotIsObeyedDespiteLeftoverSlot(t *testing.T) {
+func TestStartingNodeObeysPoisonPillDespiteStaleSlot(t *testing.T) {
 	for name, leftover := range map[string]bool{"all slots are freed": false, "one slot is left": true} {
 		t.Run(name, func(t *testing.T) {
 			onMachine(t, func(m *machine) {

@@ -34,7 +34,7 @@ func startPCIWatchdogGuest(t *testing.T, steps string) (read func(string) string
 // This test checks that the executor resets a node that is cut off from the cluster just after its watchdog has
 // failed. The node has no time to retract the CIB record that says that the node will reset itself, so its peers
 // still expect a reset.
-func TestExecutorEndsAnIsolatedNodeWhoseWatchdogFailed(t *testing.T) {
+func TestExecutorResetsIsolatedNodeAfterWatchdogFailure(t *testing.T) {
 	const remove = "cd /sys/bus/pci/drivers/i6300*; echo 0000* >unbind"
 	for title, steps := range map[string]string{
 		"before the isolation":        remove + "; sleep 1; isolate",
@@ -54,7 +54,7 @@ func TestExecutorEndsAnIsolatedNodeWhoseWatchdogFailed(t *testing.T) {
 // This test checks that a node is not reset if its watchdog failed long before the node was cut off from the
 // cluster. The node has had time to retract the CIB record that says that the node will reset itself, so no peer
 // expects a reset.
-func TestNodeSurvivesIfItsWatchdogFailedLongBeforeItsIsolation(t *testing.T) {
+func TestIsolatedNodeSurvivesIfWatchdogFailedMuchEarlier(t *testing.T) {
 	read := startPCIWatchdogGuest(t, "cd /sys/bus/pci/drivers/i6300*; echo 0000* >unbind; sleep 15; isolate; sleep 10; echo survived")
 	if <-time.After(20 * time.Second); !strings.Contains(read("console"), "survived") {
 		t.Error("the node was reset")
@@ -64,7 +64,7 @@ func TestNodeSurvivesIfItsWatchdogFailedLongBeforeItsIsolation(t *testing.T) {
 // This test checks that the executor's timer resets the machine even if the last attempt to feed the watchdog
 // failed. The watchdog device stops counting down, and the controller's next feed returns an error. The controller
 // then stops feeding the watchdog, as it would after a network partition.
-func TestFailedFeedKeepsTheResetTimer(t *testing.T) {
+func TestWatchdogFeedErrorDoesNotCancelResetTimer(t *testing.T) {
 	for title, fault := range map[string]error{"error": syscall.ENODEV, "control": nil} {
 		t.Run(title, func(t *testing.T) {
 			onMachine(t, func(m *machine) {

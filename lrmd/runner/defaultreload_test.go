@@ -28,7 +28,7 @@ esac
 // parameters at all. The service starts on port 8080. A reload without parameters opens the default port and then
 // fails, and the executor restarts. The stop must close both ports. The two control cases either omit the restart
 // or give the reload a parameter.
-func TestStopUndoesFailedReloadWithoutParametersAfterRestart(t *testing.T) {
+func TestStopIsRepeatedAfterFailedParameterlessReload(t *testing.T) {
 	for _, c := range []struct {
 		name     string
 		reloaded map[string]string

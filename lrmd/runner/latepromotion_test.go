@@ -30,7 +30,7 @@ esac
 // This test checks that a demotion fails while a daemon that a failed promotion or reload has started is still
 // running. That daemon could still promote the resource. The executor must therefore not pass on the agent's exit
 // code 0 or 7, because the scheduler interprets both as "not promoted".
-func TestDemotionFailsWhileDaemonOfFailedPromotionRuns(t *testing.T) {
+func TestDemotionFailsIfPromotionLeftProcessRunning(t *testing.T) {
 	for name, c := range map[string]struct{ failing, restarts string }{
 		"the agent returns 0": {"promote", "no"},
 		"the agent returns 7": {"promote", "yes"},
@@ -59,7 +59,7 @@ func TestDemotionFailsWhileDaemonOfFailedPromotionRuns(t *testing.T) {
 // This test checks that a probe of a non-promotable resource succeeds after a failed reload. The reload action
 // starts a daemon and then fails, and the daemon keeps running. Because the resource has no roles, that daemon
 // cannot invalidate the probe's result "running".
-func TestProbeOfServiceWithoutRolesSucceedsAfterFailedReload(t *testing.T) {
+func TestProbeOfNonPromotableResourceAfterFailedReload(t *testing.T) {
 	dir := t.TempDir()
 	installAgent(t, dir, "DB", restartingAgent)
 	e := open(t, config(t, ocf.New(ocf.Config{Dirs: []string{dir}, Env: os.Environ()})))

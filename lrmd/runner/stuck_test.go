@@ -35,7 +35,7 @@ func TestStopFailsWhileTimedOutStartIsStillRunning(t *testing.T) {
 	}
 }
 
-func TestCleanupKeepsTheResultOfAMigrationThatStillRuns(t *testing.T) {
+func TestCleanupIsRefusedIfMigrationAgentIsUnkillable(t *testing.T) {
 	for _, c := range []struct {
 		action      string
 		stuck, kept bool

@@ -53,7 +53,7 @@ func (c interruptedClass) Run(ctx context.Context, req agents.Request) agents.Re
 	return c.Class.Run(ctx, req)
 }
 
-func TestResourceIsBlockedIfAnyProcessOfItsAgentIsUnkillable(t *testing.T) {
+func TestUnkillableAgentChildBlocksResource(t *testing.T) {
 	if !inMountNamespace(t) {
 		return
 	}

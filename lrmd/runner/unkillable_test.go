@@ -157,7 +157,7 @@ func TestUnkillableAgentBlocksOnlyItsOwnResource(t *testing.T) {
 
 // A new executor's startup time must not grow with the number of unkillable agents that a crashed executor left
 // behind. Startup must be fast because the controller cannot feed the watchdog in the meantime.
-func TestStartupTimeDoesNotGrowWithNumberOfUnkillableAgents(t *testing.T) {
+func TestManyUnkillableAgentsDoNotSlowStartup(t *testing.T) {
 	if !inMountNamespace(t) {
 		return
 	}

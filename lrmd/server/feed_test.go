@@ -20,7 +20,7 @@ import (
 // other nodes assume that at most one second passes between the controller's decision to feed the watchdog and the
 // actual feed. The controller therefore cancels its call after one second. If the executor process was paused, the
 // call can reach the executor later than that.
-func TestCanceledCallDoesNotFeedTheWatchdog(t *testing.T) {
+func TestCanceledCallDoesNotFeedWatchdog(t *testing.T) {
 	var s service
 	s.power.Feed = func(time.Duration) (string, error) {
 		t.Error("the watchdog was fed after the controller had canceled the call")
@@ -34,7 +34,7 @@ func TestCanceledCallDoesNotFeedTheWatchdog(t *testing.T) {
 // This test checks that the executor does not feed the watchdog after the deadline in the request. Checking for
 // cancellation is not enough: an executor that was paused might handle a request before gRPC reports that the call
 // was canceled.
-func TestWatchdogIsFedOnlyBeforeTheDeadline(t *testing.T) {
+func TestExpiredRequestDoesNotFeedWatchdog(t *testing.T) {
 	for _, tt := range []struct {
 		timeout, left time.Duration
 		want          bool
@@ -53,7 +53,7 @@ func TestWatchdogIsFedOnlyBeforeTheDeadline(t *testing.T) {
 	}
 }
 
-func TestFenceRequestAfterItsDeadlineTimesOut(t *testing.T) {
+func TestExpiredFenceRequestTimesOut(t *testing.T) {
 	s := service{power: newPower(Power{Devices: fence.New(fence.Config{})})}
 	for left, want := range map[time.Duration]agents.Status{time.Hour: agents.StatusNotInstalled, -time.Second: agents.StatusTimeout} {
 		resp, err := s.Fence(t.Context(), &lrmdv1.FenceRequest{

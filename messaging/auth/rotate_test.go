@@ -20,7 +20,7 @@ func keyOf(t testing.TB, fill byte) Key {
 	return k
 }
 
-func TestKeyRotationRejectsNoPackets(t *testing.T) {
+func TestPacketsAreAcceptedThroughoutKeyRotation(t *testing.T) {
 	a, b := newGuard(t, 1, 1, "c"), newGuard(t, 2, 1, "c")
 	runHandshake(t, a, b)
 	next := keyOf(t, 2)
@@ -69,7 +69,7 @@ func TestKeyRotationRejectsNoPackets(t *testing.T) {
 	}
 }
 
-func TestUnusedStagedKeyIsDiscardedWhenOldKeysAreRetired(t *testing.T) {
+func TestRetireDiscardsUnusedStagedKey(t *testing.T) {
 	a, b := newGuard(t, 1, 1, "c"), newGuard(t, 2, 1, "c")
 	runHandshake(t, a, b)
 	b.Stage(keyOf(t, 2))

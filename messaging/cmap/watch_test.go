@@ -118,7 +118,7 @@ func TestStalledWatcherIsDisconnected(t *testing.T) {
 }
 
 // Applying all changes from a watch must reproduce the map.
-func TestWatchEventsReproduceTheMap(t *testing.T) {
+func TestMapCanBeRebuiltFromWatchEvents(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		m := New()
 		key := rapid.SampledFrom([]string{"a.x", "a.y", "a.z", "b.x"})

@@ -408,7 +408,7 @@ func TestBadNamesAndSizesAreRefused(t *testing.T) {
 
 // The sync message of a faulty node might list one client as a member of two groups. This test checks that the
 // client is in neither group after it has left.
-func TestLeavingRemovesClientThatWasListedInTwoGroups(t *testing.T) {
+func TestLeaveRemovesClientFromBothGroups(t *testing.T) {
 	ring := messaging.RingID{Rep: 1, Seq: 4}
 	c := New(1)
 	c.Regular(ring, []messaging.NodeID{1, 2}, nil)

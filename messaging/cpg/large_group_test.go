@@ -15,7 +15,7 @@ import (
 // This test checks the case in which one group contains the maximum number of clients from one node. When that
 // node joins or leaves the ring, the group must get a single membership change for all of these clients. Computing
 // the change must be fast enough not to cause a token timeout.
-func TestAllClientsOfOneNodeJoinOrLeaveInOneEvent(t *testing.T) {
+func TestNodeWithManyClientsCausesOneMembershipChange(t *testing.T) {
 	c := New(1)
 	deliverDuringSync := func(as []Action) []byte { return as[len(as)-1].(*Submit).Body }
 	own := deliverDuringSync(c.Regular(messaging.RingID{Rep: 1, Seq: 5}, []messaging.NodeID{1}, nil))

@@ -187,7 +187,7 @@ func TestNodeDropsVoteAfterLosingArbitrationServer(t *testing.T) {
 // This test checks that a node regains quorum after a reload has restarted its arbitration client. Node 2 is shut
 // down, and node 1 keeps quorum with the arbitration server's vote. A reload then changes a setting of the quorum
 // device, which restarts the client on node 1.
-func TestQuorumReturnsAfterReloadRestartsTheDevice(t *testing.T) {
+func TestQuorumReturnsAfterQuorumDeviceRestart(t *testing.T) {
 	withControl(t, func(t *testing.T, replaced bool) {
 		w := newWitness()
 		l := votingLab(t, 2, "wait_for_all: 1\n"+lmsDevice, func(c *engine.Config) {
@@ -287,7 +287,7 @@ func isQuorate(t *testing.T, l *conformance.Lab, id messaging.NodeID) bool {
 
 // This test checks that a node drops the vote of a quorum device when a reload replaces the device. The stopped
 // device does not renew the vote, so another partition could get the vote.
-func TestReplacingQuorumDeviceDropsItsVote(t *testing.T) {
+func TestNodeDropsVoteOfReplacedQuorumDevice(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l, device := scriptedLab(t, "")
 		leaveWithTheVote(t, l, device)
@@ -330,7 +330,7 @@ func TestQuorumEndsAsSoonAsDeviceVoteExpires(t *testing.T) {
 // This test checks that a node loses quorum as soon as the quorum device withdraws its vote, even while the node
 // is waiting for a quorum lease to expire. After a split, node 1 waits for node 2's lease to expire. During that
 // wait, the device grants its vote to node 1 and then withdraws the vote.
-func TestQuorumEndsIfVoteIsWithdrawnDuringLeaseWait(t *testing.T) {
+func TestDeviceVoteWithdrawalWhileWaitingForLease(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l, device := scriptedLab(t, "lease: 20000\n")
 		splitInto(l, side{1}, side{2})

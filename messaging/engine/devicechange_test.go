@@ -177,7 +177,7 @@ var deviceChanges = []struct {
 // node. The test edits the device section of corosync.conf on all nodes, but does not reload. The node with the
 // highest ID restarts and rejoins the cluster. A minute later, the network splits, and at most one side may have
 // quorum. The control case reloads the configuration before the restart.
-func TestRestartWithEditedDeviceSectionLeavesOneQuorum(t *testing.T) {
+func TestNoSplitBrainAfterRestartWithNewQuorumDevice(t *testing.T) {
 	requireLongSuite(t)
 	for _, c := range deviceChanges {
 		t.Run(c.name, func(t *testing.T) {
@@ -208,7 +208,7 @@ func TestRestartWithEditedDeviceSectionLeavesOneQuorum(t *testing.T) {
 // the reload. The network splits just before that node transmits its approval, so only that node's side commits
 // the reload. At most one side may have quorum. In the control case, the network splits one second after the
 // reload.
-func TestSplitDuringReloadOfDeviceSectionLeavesOneQuorum(t *testing.T) {
+func TestNoSplitBrainAfterInterruptedQuorumDeviceReload(t *testing.T) {
 	if testing.Short() {
 		t.Skip("this test simulates several minutes")
 	}
@@ -243,7 +243,7 @@ func TestSplitDuringReloadOfDeviceSectionLeavesOneQuorum(t *testing.T) {
 // case, the nodes have that record, and the nodes of one side restart while the network is split. In the fault
 // case, the nodes have lost the record, as if their machines had been replaced. They restart and rejoin the other
 // nodes before the network splits.
-func TestRestartWithEditedDeviceSectionDuringSplitLeavesOneQuorum(t *testing.T) {
+func TestNoSplitBrainWhenOneSideChangesQuorumDevice(t *testing.T) {
 	if testing.Short() {
 		t.Skip("this test simulates several minutes")
 	}
@@ -275,7 +275,7 @@ func TestRestartWithEditedDeviceSectionDuringSplitLeavesOneQuorum(t *testing.T) 
 // This test checks that one node can keep quorum alone once both nodes of a cluster have switched to a new
 // arbitration server. The nodes switch through either a reload or a restart. Node 1 then stops. Node 2 must be
 // quorate, and must be quorate again after node 2 itself has restarted.
-func TestConfirmedDeviceGivesQuorumToOneNode(t *testing.T) {
+func TestLoneNodeKeepsQuorumAfterCompletedDeviceChange(t *testing.T) {
 	withControl(t, func(t *testing.T, byRestart bool) {
 		l := newDeviceLab(t, 2, serverSection("203.0.113.1"))
 		l.edit(serverSection("203.0.113.2"))
@@ -304,7 +304,7 @@ func TestConfirmedDeviceGivesQuorumToOneNode(t *testing.T) {
 // absent. Both nodes stop, the server in corosync.conf is changed, and only node 2 starts. Node 2 must not have
 // quorum, because node 1 might still use the old server. The administrator then sets the key to assert that node 1
 // is down, and node 2 must become quorate.
-func TestCancelingWaitForAllAcceptsChangedDevice(t *testing.T) {
+func TestCancelWaitForAllAfterQuorumDeviceChange(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newDeviceLab(t, 2, serverSection("203.0.113.1"))
 		l.StopAll()

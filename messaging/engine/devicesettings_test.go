@@ -35,7 +35,7 @@ func (l *deviceLab) useDiskInterval(c *engine.Config, interval time.Duration) {
 // This test checks that there is no split brain if two nodes write to the quorum disk at different intervals. The
 // test lowers disk.interval in corosync.conf from 500 ms to 50 ms, and restarts only node 2. The network then
 // splits, and at most one node may keep quorum. The control case does not change the interval.
-func TestRestartWithShorterDiskIntervalLeavesOneQuorum(t *testing.T) {
+func TestNoSplitBrainWithDifferentQuorumDiskIntervals(t *testing.T) {
 	requireLongSuite(t)
 	withControl(t, func(t *testing.T, edits bool) {
 		l := newDeviceLab(t, 2, diskSection("/a"))
@@ -64,7 +64,7 @@ func TestRestartWithShorterDiskIntervalLeavesOneQuorum(t *testing.T) {
 // arbitration server. After corosync.conf has been edited, node 3 stops, and then node 2 stops. Both nodes start
 // with the new file while they cannot reach node 1, which still runs the old configuration. At most one side may
 // have quorum. The control case does not edit the file.
-func TestReplacingLastManStandingWithServerLeavesOneQuorum(t *testing.T) {
+func TestNoSplitBrainWhenDeviceReplacesLastManStanding(t *testing.T) {
 	requireLongSuite(t)
 	withControl(t, func(t *testing.T, edits bool) {
 		l := newDeviceLab(t, 3, "last_man_standing: 1\nauto_tie_breaker: 1\nwait_for_all: 1")
@@ -86,7 +86,7 @@ func TestReplacingLastManStandingWithServerLeavesOneQuorum(t *testing.T) {
 // nodes use different arbitration servers. Node 2 restarts with a new server, and the network splits. The
 // administrator then sets the expected votes on node 2. At most one side may have quorum. The control case does
 // not set the expected votes.
-func TestSettingUnchangedExpectedVotesDuringSplitLeavesOneQuorum(t *testing.T) {
+func TestSetExpectedVotesDuringSplitWithDifferentDevices(t *testing.T) {
 	requireLongSuite(t)
 	withControl(t, func(t *testing.T, setsVotes bool) {
 		l := newDeviceLab(t, 2, serverSection(arbiterHost))
@@ -103,7 +103,7 @@ func TestSettingUnchangedExpectedVotesDuringSplitLeavesOneQuorum(t *testing.T) {
 
 // This test checks that the quorum view tells clients how many votes the quorum device has. cibd needs that number
 // to distinguish the votes of absent nodes from the votes of the device.
-func TestViewCarriesDeviceVotesToClients(t *testing.T) {
+func TestQuorumViewIncludesDeviceVotes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newDeviceLab(t, 2, serverSection(arbiterHost))
 		status, err := l.Nodes[1].Bus.Status(t.Context())

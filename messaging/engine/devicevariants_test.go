@@ -68,7 +68,7 @@ func newFFSplitLab(t *testing.T) *deviceLab {
 // 3. The arbitration server stays the same. Only node 4 restarts with the new file. Nodes 1 to 3 then lose contact
 // with both node 4 and the server. At most one side may have quorum. In the control case, the new file also names
 // a different server.
-func TestRestartWithEditedDeviceVotesLeavesOneQuorum(t *testing.T) {
+func TestNoSplitBrainAfterRestartWithNewDeviceVotes(t *testing.T) {
 	requireLongSuite(t)
 	withControl(t, func(t *testing.T, sameServer bool) {
 		l := newFFSplitLab(t)
@@ -87,7 +87,7 @@ func TestRestartWithEditedDeviceVotesLeavesOneQuorum(t *testing.T) {
 // device's votes. With all nodes present, a reload changes the algorithm from ffsplit to lms. Just as node 4
 // commits the reload, nodes 1 to 3 lose contact with both node 4 and the arbitration server. At most one side may
 // have quorum. In the control case, the network splits one second after the reload.
-func TestSplitDuringReloadOfDeviceVotesLeavesOneQuorum(t *testing.T) {
+func TestNoSplitBrainAfterInterruptedReloadOfDeviceVotes(t *testing.T) {
 	requireLongSuite(t)
 	withControl(t, func(t *testing.T, duringReload bool) {
 		l := newFFSplitLab(t)
@@ -115,7 +115,7 @@ func TestSplitDuringReloadOfDeviceVotesLeavesOneQuorum(t *testing.T) {
 // different arbitration server. Node 2 restarts with a new server, while node 1 keeps the old server. With both
 // nodes in the ring, the administrator sets the expected votes to their current value. The network then splits,
 // and at most one side may have quorum. The control case does not set the expected votes.
-func TestSettingExpectedVotesDoesNotConfirmPresentNodes(t *testing.T) {
+func TestSetExpectedVotesWhileMembersUseDifferentDevices(t *testing.T) {
 	requireLongSuite(t)
 	withControl(t, func(t *testing.T, setsVotes bool) {
 		l := newDeviceLab(t, 2, serverSection(arbiterHost))
@@ -136,7 +136,7 @@ func TestSettingExpectedVotesDoesNotConfirmPresentNodes(t *testing.T) {
 // different arbitration server. Node 1 is down. Node 3 restarts with a new server, while node 2 keeps the old
 // server. The administrator sets the key on node 3 to assert that node 1 is down. The network then splits nodes 2
 // and 3, and at most one of them may have quorum. The control case does not set the key.
-func TestCancelingWaitForAllDoesNotConfirmPresentNodes(t *testing.T) {
+func TestCancelWaitForAllWhileMembersUseDifferentDevices(t *testing.T) {
 	requireLongSuite(t)
 	withControl(t, func(t *testing.T, cancels bool) {
 		l := newDeviceLab(t, 3, serverSection(arbiterHost))
@@ -162,7 +162,7 @@ func TestCancelingWaitForAllDoesNotConfirmPresentNodes(t *testing.T) {
 // 3 and then node 1 restart with a new server. The administrator restores the old corosync.conf and restarts node
 // 1 again. Node 3 must notice that node 1 has returned to the old server: when the network separates the two
 // nodes, at most one of them may have quorum. In the control case, node 1 never uses the new server.
-func TestRollbackOfDeviceChangeLeavesOneQuorum(t *testing.T) {
+func TestNoSplitBrainAfterRollbackOfDeviceChange(t *testing.T) {
 	requireLongSuite(t)
 	withControl(t, func(t *testing.T, confirmedEarlier bool) {
 		l := newDeviceLab(t, 3, serverSection(arbiterHost))
@@ -186,7 +186,7 @@ func TestRollbackOfDeviceChangeLeavesOneQuorum(t *testing.T) {
 // device. Node 1 is down, and the device is removed from corosync.conf. Node 3 restarts, and then the
 // configuration is reloaded. Afterwards, nodes 2 and 3 must be quorate with two of the three votes. In the control
 // case, node 3 does not restart.
-func TestReloadThatRemovesDeviceConfirmsRestartedNode(t *testing.T) {
+func TestReloadRemovesQuorumDeviceAfterNodeRestart(t *testing.T) {
 	requireLongSuite(t)
 	withControl(t, func(t *testing.T, restarts bool) {
 		l := newDeviceLab(t, 3, serverSection(arbiterHost))
@@ -210,7 +210,7 @@ func TestReloadThatRemovesDeviceConfirmsRestartedNode(t *testing.T) {
 
 // This test checks that a reload that adds, replaces or removes the quorum device does not interrupt quorum if all
 // nodes are present.
-func TestReloadOfDeviceSectionKeepsQuorum(t *testing.T) {
+func TestQuorumSurvivesReloadOfQuorumDevice(t *testing.T) {
 	requireLongSuite(t)
 	for _, c := range deviceChanges {
 		t.Run(c.name, func(t *testing.T) {

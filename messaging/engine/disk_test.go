@@ -114,7 +114,7 @@ func watchFor(t *testing.T, l *conformance.Lab, id messaging.NodeID, size int, q
 // is the node whose partition gets the disk's vote. The test separates the leader, node 1, from nodes 2 and 3.
 // Node 1 must not be quorate alone, not even for the short time until it hands over the vote. Otherwise, node 1
 // would fence nodes 2 and 3, and those nodes would lose quorum and stop their resources.
-func TestIsolatedDiskLeaderDoesNotTakeQuorumFromTheMajority(t *testing.T) {
+func TestMajorityKeepsQuorumWhenDiskLeaderIsIsolated(t *testing.T) {
 	atEachPhase(t, disk.DefaultInterval, func(t *testing.T, delay time.Duration) {
 		l := diskLab(t, 100*time.Millisecond)
 		time.Sleep(delay)
@@ -170,7 +170,7 @@ func TestQuorumSurvivesChangeOfDiskLeader(t *testing.T) {
 // This test checks that a node is quorate as soon as it rejoins the leader of the quorum disk. After a split, node
 // 1 has the disk's vote and node 2 does not. The network then heals. If node 2 were inquorate in the merged ring
 // even briefly, node 2 could become the DC and stop node 1's resources for lack of quorum.
-func TestNodeIsQuorateAsSoonAsItRejoinsDiskLeader(t *testing.T) {
+func TestNodeIsQuorateImmediatelyAfterRejoiningDiskLeader(t *testing.T) {
 	atEachPhase(t, disk.DefaultInterval, func(t *testing.T, delay time.Duration) {
 		l := diskLab(t, 400*time.Millisecond)
 		l.Stop(3)

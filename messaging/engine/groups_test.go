@@ -61,7 +61,7 @@ func isChange(ev messaging.Event, members int, joined, left messaging.Reason) bo
 
 // With 5,000 groups of three members, each group must see exactly one change when a member
 // joins, when a node fails, and when the node returns.
-func TestEachOfManyGroupsSeesEveryMembershipChangeOnce(t *testing.T) {
+func TestMembershipChangesWithManyGroups(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := conformance.NewLab(t, 3)
 		l.StartAll()

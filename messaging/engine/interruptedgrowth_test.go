@@ -55,7 +55,7 @@ func growingLab(t *testing.T, running, size messaging.NodeID, tune func(*fileLab
 // before node 2 transmits its approval, so only nodes 1 and 2 commit. The reload reports success, and nodes 6 and
 // 7 start on the side of nodes 1 and 2. At most one side may have quorum. In the control case, the network splits
 // one second after the reload.
-func TestSplitDuringReloadThatAddsNodesLeavesOneQuorum(t *testing.T) {
+func TestNoSplitBrainAfterInterruptedClusterExpansion(t *testing.T) {
 	withControl(t, func(t *testing.T, duringReload bool) {
 		sides := []side{{1, 2, 6, 7}, {3, 4, 5}}
 		var armed atomic.Bool
@@ -98,7 +98,7 @@ func TestSplitDuringReloadThatAddsNodesLeavesOneQuorum(t *testing.T) {
 // This test checks that a node with an outdated nodelist does not cause the eviction of a ring member. One of
 // nodes 1 to 4 is absent during a reload that adds node 5. The absent node then returns with its old nodelist,
 // either before or after node 5 starts.
-func TestNodeWithOldNodelistEvictsNoMember(t *testing.T) {
+func TestOutdatedNodelistDoesNotCauseEviction(t *testing.T) {
 	for away := messaging.NodeID(1); away <= 4; away++ {
 		for _, how := range []string{"restart", "partition", "before the new node"} {
 			t.Run(fmt.Sprintf("node%d/%s", away, how), func(t *testing.T) {

@@ -97,7 +97,7 @@ func measurePartition(t *testing.T, lease time.Duration) (lost, acted time.Durat
 
 // This test checks that the quorum lease makes a partitioned node lose quorum before the other nodes see a
 // membership without that node.
-func TestLeaseExpiresBeforeTheOtherNodesAct(t *testing.T) {
+func TestIsolatedNodeLosesQuorumBeforePeersReact(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		for _, lease := range []time.Duration{700 * time.Millisecond, 1200 * time.Millisecond, 3 * time.Second} {
 			lost, acted := measurePartition(t, lease)

@@ -96,7 +96,7 @@ func TestRecordingCanBeReplayed(t *testing.T) {
 	})
 }
 
-func TestTheNewestRecordingsAreKept(t *testing.T) {
+func TestOnlyNewestRecordingsAreKept(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
 		l := conformance.NewLab(t, 1)

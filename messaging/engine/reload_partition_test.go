@@ -46,7 +46,7 @@ func TestRemovedNodeCannotRejoinAfterPartition(t *testing.T) {
 // This test checks that a node applies a reload that it missed. Node 3 is disconnected just before the reload
 // commits, and must apply the new configuration when it returns. The test covers a short absence, and an absence
 // so long that the other nodes have stopped accepting the old key.
-func TestPartitionedNodeAppliesTheReloadThatItMissed(t *testing.T) {
+func TestPartitionedNodeAppliesMissedReload(t *testing.T) {
 	for _, away := range []time.Duration{0, 10 * engine.Overlap} {
 		t.Run(away.String(), func(t *testing.T) { synctest.Test(t, func(t *testing.T) { missTheDecision(t, away) }) })
 	}

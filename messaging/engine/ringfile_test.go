@@ -13,7 +13,7 @@ import (
 // This test checks that a node that has lost its saved ring number derives a new number from the clock. If the
 // node restarted from zero, it could create a ring with the same ID as the ring of the other nodes, and neither
 // side would notice that the rings differ.
-func TestLostRingNumberIsDerivedFromTheClock(t *testing.T) {
+func TestMissingRingNumberIsDerivedFromClock(t *testing.T) {
 	at := time.Unix(1_800_000_000, 0)
 	calendar := uint64(at.Unix()) << 8
 	for _, c := range []struct {
@@ -64,7 +64,7 @@ func TestRingFileRecreatesDeletedDirectory(t *testing.T) {
 // This test checks that saving a ring number overwrites the existing file in place, so that saving works on a full
 // disk. A node saves a new number whenever another node starts. If the save failed, the node with the full disk
 // would leave the ring and be fenced.
-func TestRingNumberIsSavedWithoutNewFile(t *testing.T) {
+func TestRingFileIsOverwrittenInPlace(t *testing.T) {
 	f := NewRingFile(t.TempDir(), 7, time.Now)
 	save := func(seq uint64) os.FileInfo {
 		t.Helper()

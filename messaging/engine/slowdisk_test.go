@@ -70,7 +70,7 @@ func slowPathLab(t *testing.T) (*conformance.Lab, *slowPath) {
 // disk's vote. The writes of node 1 become too slow for node 1 to act as the disk's leader, and then node 3 stops.
 // Node 2 has a healthy path, so node 2 must take over as leader and have quorum. In the control case, the writes
 // of node 1 fail instead of being slow.
-func TestNodeWithSlowDiskPathDoesNotBlockTheVote(t *testing.T) {
+func TestHealthyNodeReplacesSlowQuorumDiskLeader(t *testing.T) {
 	if testing.Short() {
 		t.Skip("this test simulates several minutes")
 	}
@@ -93,7 +93,7 @@ func TestNodeWithSlowDiskPathDoesNotBlockTheVote(t *testing.T) {
 // and 2 depend on the disk's vote. One read by the leader, node 1, takes 1.1 s, which is well within the leader's
 // lease of 3 s. Node 2 keeps writing to its slot on the disk, so both nodes must keep quorum. In the control case,
 // the read takes 0.9 s.
-func TestOneSlowReadByDiskLeaderEvictsNoNode(t *testing.T) {
+func TestQuorumSurvivesOneSlowReadByDiskLeader(t *testing.T) {
 	withControl(t, func(t *testing.T, slower bool) {
 		l, path := slowPathLab(t)
 		l.Stop(3)

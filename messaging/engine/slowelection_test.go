@@ -92,7 +92,7 @@ func TestDiskElectionSucceedsWithAnyWriteDelay(t *testing.T) {
 // delays the writes of nodes 1 and 2, as if they shared a slow link to the storage. It then stops the current
 // leader, node 4. Node 3 has a healthy path to the disk, and must take over. In the control case, only node 1 is
 // slow.
-func TestTwoSlowNodesDoNotBlockTheDiskElection(t *testing.T) {
+func TestTwoSlowNodesDoNotBlockDiskLeaderElection(t *testing.T) {
 	requireLongSuite(t)
 	for _, ms := range []time.Duration{800, 1200, 1500, 2000} {
 		delay := ms * time.Millisecond

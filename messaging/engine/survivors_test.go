@@ -50,7 +50,7 @@ func TestSurvivorsKeepQuorumWhileWaitingForLease(t *testing.T) {
 // This test checks that a starting node does not interrupt the quorum of the running nodes. If some nodes are
 // absent, the starting node waits for the duration of one quorum lease before it joins the ring. The running nodes
 // must keep quorum during that wait.
-func TestStartingNodeDoesNotSuspendQuorumOfTheOthers(t *testing.T) {
+func TestRunningNodesKeepQuorumWhileAnotherNodeStarts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := votingLab(t, 5, "lease: 5000", nil)
 		l.Stop(5)

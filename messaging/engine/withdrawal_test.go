@@ -16,7 +16,7 @@ import (
 // withdrawal names the node's previous ring. Nodes 1 and 2 depend on the device's vote, and node 2 leaves. The
 // device has not yet learned that node 2 has left, and withdraws its vote from the two-node ring. A real device
 // does this before it gives the vote to another partition.
-func TestQuorumEndsIfVoteIsWithdrawnFromPreviousRing(t *testing.T) {
+func TestDeviceVoteWithdrawalForPreviousRingEndsQuorum(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		devices := map[messaging.NodeID]*scriptedArbiter{1: {}, 2: {}, 3: {}}
 		l := votingLab(t, 3, "lease: 20000\n"+lmsDevice, func(c *engine.Config) { c.Device.Arbiter = devices[c.Self] })
@@ -60,7 +60,7 @@ func TestQuorumSurvivesWithdrawalOfUnneededDeviceVote(t *testing.T) {
 // This test checks that a node loses quorum if it cannot form a ring. The local disk of node 1 hangs, so node 1
 // cannot save a new ring number. Nodes 2 and 3 form a quorate ring without node 1. Node 1 must not keep the quorum
 // of its last ring.
-func TestNodeThatCannotFormRingLosesQuorum(t *testing.T) {
+func TestNodeWithHungDiskLosesQuorum(t *testing.T) {
 	for name, options := range map[string]string{"majority": "", "device": lmsDevice} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -95,7 +95,7 @@ func TestNodeThatCannotFormRingLosesQuorum(t *testing.T) {
 // This test checks that a node stops competing for the quorum device's vote after the administrator has
 // unregistered the device on that node (corosync-quorumtool -f). Node 1 then ignores the vote, so node 2 must get
 // the vote when the network splits.
-func TestNodeWithUnregisteredDeviceDoesNotTakeTheVote(t *testing.T) {
+func TestUnregisteredDeviceDoesNotCompeteForVote(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := votingLab(t, 2, lmsDevice, newWitness().attach)
 		if err := l.Nodes[1].Bus.UnregisterDevice(t.Context()); err != nil {

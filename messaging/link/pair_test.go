@@ -78,7 +78,7 @@ func (p *pair) run(d time.Duration) {
 // This test applies random faults and repairs to the links between two nodes, but always leaves one link working.
 // Neither node may ever report its peer as down. Soon after the last change, both nodes must send on the working
 // links that the link mode selects, and must know the path MTU of those links.
-func TestWorkingLinksAreUsedAfterAnyFaults(t *testing.T) {
+func TestLinkSelectionAfterFaultsAndRepairs(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		cfg := DefaultConfig(time.Second)
 		cfg.Mode = Mode(rapid.IntRange(0, 2).Draw(t, "mode"))
@@ -157,7 +157,7 @@ func containsAll(got map[int]bool, want []int) bool {
 
 // This test checks that both nodes stop sending on a link that has failed in one direction. They must do so before
 // the link is declared down, and therefore well before the token timeout.
-func TestDeadLinkIsAvoidedBeforeItIsDeclaredDown(t *testing.T) {
+func TestTrafficLeavesFailedLinkBeforeLinkTimeout(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		cfg := DefaultConfig(time.Second)
 		p := newPair(t, cfg, 2, rapid.Uint64().Draw(t, "seed"))
@@ -175,7 +175,7 @@ func TestDeadLinkIsAvoidedBeforeItIsDeclaredDown(t *testing.T) {
 	})
 }
 
-func TestVitalPacketsUseAllLinksEvenWithoutSignsOfLoss(t *testing.T) {
+func TestRetransmittedTokenIsSentOnAllLinks(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		p := newPair(t, DefaultConfig(time.Second), 2, rapid.Uint64().Draw(t, "seed"))
 		p.run(10 * time.Second)

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-func TestPeerIsDownAfterItsLastWorkingLinkIsRemoved(t *testing.T) {
+func TestRemovingLastWorkingLinkMarksPeerDown(t *testing.T) {
 	c, err := New(DefaultConfig(time.Second))
 	if err != nil {
 		t.Fatal(err)
@@ -34,7 +34,7 @@ func TestPeerIsDownAfterItsLastWorkingLinkIsRemoved(t *testing.T) {
 	c.Tick(time.Second) // must not touch the removed peer
 }
 
-func TestReconfigureChangesTheLinkTimeout(t *testing.T) {
+func TestReconfigureChangesLinkTimeout(t *testing.T) {
 	c, err := New(DefaultConfig(time.Second)) // limit 1.1 s
 	if err != nil {
 		t.Fatal(err)

@@ -77,7 +77,7 @@ func TestAllowedUsersComeFromConfigurationFiles(t *testing.T) {
 	}
 }
 
-func TestAccessErrorsHaveLineNumbers(t *testing.T) {
+func TestUIDGIDErrorsIncludeLineNumbers(t *testing.T) {
 	for _, tc := range []struct{ main, file, want string }{
 		{"uidgid {\n\tuid: nobody-of-that-name\n}\n", "", "corosync.conf:9: uid: nobody-of-that-name is not known on this machine"},
 		{"", "uidgid {\n\tgid: no-such-group\n}\n", "uidgid.d/x:2: gid: no-such-group is not known on this machine"},

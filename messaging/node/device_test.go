@@ -9,7 +9,7 @@ import (
 	"github.com/quorate/quorate/messaging/conf"
 )
 
-func TestQuorumDeviceRestartsOnlyIfItsOwnSettingsChange(t *testing.T) {
+func TestQuorumDeviceRestartsOnlyForRelevantChanges(t *testing.T) {
 	config := func(second conf.NodeConf, host string) string {
 		c := &conf.Config{Nodes: []conf.NodeConf{{ID: 1}, second}}
 		c.Quorum.Device = conf.Device{Model: conf.ModelNet, Net: conf.DeviceNet{Host: host}}

@@ -38,7 +38,7 @@ func forEachToken(t *testing.T, test func(t *testing.T, ring totem.Config, devic
 	}
 }
 
-func TestWatchdogAllowsTimeToRemoveNodeThatCannotReceive(t *testing.T) {
+func TestWatchdogLeaseCoversOneWayLinkFailure(t *testing.T) {
 	forEachToken(t, func(t *testing.T, ring totem.Config, _ engine.DeviceConfig) {
 		pause, lease := ring.Token+ring.Patience+ring.Consensus, ring.Token+2*ring.Consensus+time.Second
 		if pause > lease {

@@ -83,7 +83,7 @@ func (f *reloadableNode) key(t *testing.T, key string) string {
 	return es[0].Value
 }
 
-func TestReloadSucceedsOnlyIfAllFilesAreValidAndEqual(t *testing.T) {
+func TestReloadRequiresValidMatchingFilesOnAllNodes(t *testing.T) {
 	old := confText(36, 2, "")
 	a, b := startReloadable(t, 1, old, 1), startReloadable(t, 2, old, 1)
 	await(t, a.realNode, 2)
@@ -174,7 +174,7 @@ func TestReloadRejectsNonLocalAddress(t *testing.T) {
 	}
 }
 
-func TestNodeSwitchesToCorrectedAddressByItself(t *testing.T) {
+func TestNodeAppliesCorrectedAddressWithoutManualReload(t *testing.T) {
 	good := confText(39, 2, "")
 	a := startReloadable(t, 1, good, 1)
 	b := startWithEdit(t, 2, strings.Replace(good, "127.0.39.2", "192.0.2.2", 1), good, 1)

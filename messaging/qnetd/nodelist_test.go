@@ -15,7 +15,7 @@ import (
 // vote. The cluster consists of nodes 1 and 2. The removed nodes 3 and 4 connect to the server with their old
 // four-node nodelist. Then node 2 fails. Node 1 must get the vote for its new ring, and nodes 3 and 4 must not get
 // it.
-func TestRemovedNodesDoNotBlockTheVote(t *testing.T) {
+func TestRemovedNodesDoNotBlockArbitration(t *testing.T) {
 	for _, algorithm := range []qnet.Algorithm{qnet.FFSplit, qnet.LMS} {
 		t.Run(algorithm.String(), func(t *testing.T) {
 			b := newTestServer(Config{TLS: qnet.TLSSupported})

@@ -28,7 +28,7 @@ func (b *testCluster) reloadWith(members nodeIDs, config func(messaging.NodeID) 
 // permanently loses nodes 3, 4 and 5, and a reload removes them. Nodes 1 and 2 must then be quorate. In the
 // subtest "grown", the cluster starts with four nodes and gains node 5 through an earlier reload. In the subtest
 // "control", it has five nodes from the start.
-func TestRemovalOfLostNodesRestoresQuorumAfterGrowth(t *testing.T) {
+func TestRemovingLostNodesFromNodelistRestoresQuorum(t *testing.T) {
 	for name, first := range map[string]messaging.NodeID{"control": 5, "grown": 4} {
 		t.Run(name, func(t *testing.T) {
 			b := newTestCluster()
@@ -53,7 +53,7 @@ func TestRemovalOfLostNodesRestoresQuorumAfterGrowth(t *testing.T) {
 // This test checks that at most one partition has quorum if a network split interrupts a reload that adds nodes.
 // Only one side of the split applies the reload, and the added nodes start on that side one at a time. The test
 // covers several cluster sizes and quorum options.
-func TestInterruptedGrowthWithOptionsLeavesOneQuorum(t *testing.T) {
+func TestInterruptedNodeAdditionWithEachQuorumOption(t *testing.T) {
 	options := map[string]func(*Config){
 		"plain":       func(*Config) {},
 		"tie breaker": func(c *Config) { c.AutoTieBreaker = true },

@@ -9,7 +9,7 @@ import "testing"
 // is configured in a three-node cluster, but is disabled because the total is odd. A reload then adds node 4,
 // which starts with the option enabled. Nodes 1 to 3 must enable the option too, so that all four nodes count
 // votes in the same way.
-func TestTieBreakerAppliesAfterReloadMakesVotesEven(t *testing.T) {
+func TestReloadToEvenNodeCountEnablesTieBreaker(t *testing.T) {
 	b, first := newTestCluster(), nodeIDs{1, 2, 3}
 	odd, _ := Config{Votes: 1, ExpectedVotes: 3, AutoTieBreaker: true}.Normalize()
 	even := Config{Votes: 1, ExpectedVotes: 4, AutoTieBreaker: true}
@@ -27,7 +27,7 @@ func TestTieBreakerAppliesAfterReloadMakesVotesEven(t *testing.T) {
 	}
 }
 
-func TestOnlyTheHalfWithTheTieBreakerKeepsQuorum(t *testing.T) {
+func TestEvenSplitRequiresTieBreakerToKeepQuorum(t *testing.T) {
 	b, all := newTestCluster(), nodeIDs{1, 2, 3, 4}
 	b.start(t, Config{Votes: 1, ExpectedVotes: 4, AutoTieBreaker: true}, all...)
 	b.installView(all)

@@ -23,7 +23,7 @@ func (n *leaseNode) world(at time.Duration) time.Duration { return time.Duration
 // This test checks that, after a network split, the quorum leases of the disconnected nodes have expired by the
 // time the last surviving node ends its wait for those leases. The test varies the speed of the token. After the
 // split, it lets the disconnected nodes pass the token among themselves for a while.
-func TestLeaseExpiresBeforeSurvivorsAct(t *testing.T) {
+func TestLostNodeLeaseExpiresBeforeSurvivorsUseQuorum(t *testing.T) {
 	const length = 900 * time.Millisecond
 	rapid.Check(t, func(t *rapid.T) {
 		n := rapid.IntRange(2, 6).Draw(t, "nodes")
@@ -125,7 +125,7 @@ func TestNewRingDoesNotRenewOldLease(t *testing.T) {
 
 // This test checks that a node that has lost a ring member waits until the lost member's lease has expired.
 // Further ring changes during the wait must not shorten the wait.
-func TestRingChangesDoNotShortenWaitForLeaseExpiry(t *testing.T) {
+func TestLeaseWaitContinuesAcrossRingChanges(t *testing.T) {
 	for _, viewed := range []bool{false, true} {
 		l := NewLease(time.Second, -time.Hour)
 		l.Install(0, false, false)
@@ -156,7 +156,7 @@ func TestRingChangesDoNotShortenWaitForLeaseExpiry(t *testing.T) {
 // This test checks the lease of a ring whose vote count finishes late. Ring A ends, and the token of the next
 // ring, B, begins to circulate. Only then does ring A finish counting its votes. The lease on ring A's quorum must
 // be measured from ring A's tokens, and ring B's tokens must not renew the lease.
-func TestNextRingDoesNotRenewLeaseOnLateQuorumView(t *testing.T) {
+func TestLeaseExpiryAfterLateVoteCount(t *testing.T) {
 	l := NewLease(time.Second, -time.Hour)
 	l.Install(0, false, false)
 	l.View()
@@ -184,7 +184,7 @@ func TestNextRingDoesNotRenewLeaseOnLateQuorumView(t *testing.T) {
 // This test checks that a node waits for a lost member's quorum lease to expire, even if the ring that they shared
 // ended before the node had counted that ring's votes. The wait is needed because the lost member might have
 // finished its own count, and might consider itself quorate.
-func TestNodeWaitsForLeaseExpiryEvenIfItMissedQuorumView(t *testing.T) {
+func TestLeaseWaitAfterUnfinishedVoteCount(t *testing.T) {
 	l := NewLease(time.Second, -time.Hour)
 	l.Install(0, false, false)
 	l.View()
@@ -221,7 +221,7 @@ func TestLeaseNeverExpiresWhenAloneOrDisabled(t *testing.T) {
 	}
 }
 
-func TestLeaseCanBeExtendedOnlyBeforeItExpires(t *testing.T) {
+func TestOnlyUnexpiredLeaseCanBeExtended(t *testing.T) {
 	for installed, want := range map[time.Duration]bool{500 * time.Millisecond: true, 1100 * time.Millisecond: false} {
 		l := NewLease(time.Second, -time.Hour)
 		l.Install(0, false, false)

@@ -425,7 +425,7 @@ func checkPartitions(t *rapid.T, b *testCluster, cfg Config, parts [][]messaging
 // This test checks that the quorum device's vote for a new ring is not counted for the old ring. Node 2 is alone,
 // and then joins a larger ring. The device votes for the larger ring before the other members have announced their
 // votes. The device's vote must not make node 2 quorate until those announcements arrive.
-func TestDeviceVoteForNewRingDoesNotMakeOldRingQuorate(t *testing.T) {
+func TestOldRingIgnoresDeviceVoteForNewRing(t *testing.T) {
 	core, err := New(Config{Self: 2, Votes: 1, ExpectedVotes: 7, Device: Device{Name: "Qdevice", Votes: 3}})
 	if err != nil {
 		t.Fatal(err)

@@ -88,7 +88,7 @@ func weighted(self messaging.NodeID, votes ...uint32) Config {
 // votes from node 3 to node 1. Each run of the test isolates node 3 at a different stage: before the reload,
 // before the new quorum rule is proposed, before one of the three confirmations of the rule, or after the last
 // confirmation.
-func TestReloadOfVotesNeverLeavesTwoQuorums(t *testing.T) {
+func TestNoSplitBrainWhileReloadChangesVotes(t *testing.T) {
 	const messages = 5
 	for received := range messages + 1 {
 		b, all := newTestCluster(), nodeIDs{1, 2, 3}

@@ -12,7 +12,7 @@ import (
 // This test checks that a member counts as having no votes if it fails to announce its votes after a ring change.
 // If the missing announcement is the local node's own, the local node must still remember its votes, so that it
 // can announce them to the next ring.
-func TestMemberThatAnnouncedNothingHasNoVotes(t *testing.T) {
+func TestMemberWithoutVoteAnnouncementHasNoVotes(t *testing.T) {
 	ids := []messaging.NodeID{1, 2}
 	c, err := New(Config{Self: 1, Votes: 1, ExpectedVotes: 3})
 	if err != nil {

@@ -28,7 +28,7 @@ func event(head, body string) func([]byte) ([]byte, []byte) {
 
 // This test checks that a recording contains the most recent events, in order and with their times. The recording
 // must also contain the state from just before the oldest of those events.
-func TestRecordingContainsTheNewestEvents(t *testing.T) {
+func TestRecordingContainsNewestEvents(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		r := New(MinSegment)
 		type past struct {

@@ -49,7 +49,7 @@ func TestTimeoutRecommendationIsStable(t *testing.T) {
 	}
 }
 
-func TestTheLongestGapOfEachHourIsKept(t *testing.T) {
+func TestLongestGapIsKeptForEachHour(t *testing.T) {
 	var r Record
 	at := func(hour int, after time.Duration) time.Duration { return time.Duration(hour)*time.Hour + after }
 	pair := func(hour int, after, gap time.Duration) {

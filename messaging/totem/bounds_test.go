@@ -71,7 +71,7 @@ func TestFragmentsFromNonMembersAreSkipped(t *testing.T) {
 
 // This test checks that a node chooses the members of the next ring fast enough to avoid a token timeout. The
 // cluster has the maximum size and is split into two halves that cannot hear each other.
-func TestChoosingTheBestRingIsFastInLargeClusters(t *testing.T) {
+func TestRingSelectionIsFastInLargeClusters(t *testing.T) {
 	c, err := New(DefaultConfig(1, MaxNodes))
 	if err != nil {
 		t.Fatal(err)

@@ -155,7 +155,7 @@ func TestHalfEmptyQueueAcceptsMessageOfAnySize(t *testing.T) {
 	}
 }
 
-func TestSmallMessagesDoNotStarveTheRegularQueue(t *testing.T) {
+func TestSmallMessagesDoNotStarveRegularQueue(t *testing.T) {
 	s := formedScript(t, 2, nil)
 	c := s.cores[0]
 	c.waitSync = true // keep the messages queued
@@ -210,7 +210,7 @@ func TestLargestMessageIsDelivered(t *testing.T) {
 	}
 }
 
-func TestChangingTheTokenTimeoutKeepsTheRingIntact(t *testing.T) {
+func TestRingSurvivesTokenTimeoutChange(t *testing.T) {
 	s := formedScript(t, 3, nil)
 	cfg := s.cfg
 	cfg.Token, cfg.Window, cfg.MTU = 2*time.Second, 20, 600

@@ -16,7 +16,7 @@ import (
 // because of latency. The simulated links have unlimited bandwidth and a fixed delay, so smaller bursts would not
 // speed up the token. A message of 700 KB must arrive within ten rotations. The cases with a low delay of 20 ms
 // are control cases.
-func TestLatencyAloneDoesNotKeepBurstsSmall(t *testing.T) {
+func TestBurstSizeGrowsOnHighLatencyLinks(t *testing.T) {
 	for _, tc := range []struct{ nodes, delay int }{{3, 20}, {5, 20}, {3, 100}, {5, 70}, {16, 45}} {
 		t.Run(fmt.Sprintf("%d nodes, %d ms", tc.nodes, tc.delay), func(t *testing.T) {
 			s, delay := newScript(tc.nodes, nil), time.Duration(tc.delay)*time.Millisecond

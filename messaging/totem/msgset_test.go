@@ -10,7 +10,7 @@ import (
 	"github.com/quorate/quorate/messaging/totem/wire"
 )
 
-func TestMessageSetDoesNotConfuseMessagesThatShareASlot(t *testing.T) {
+func TestMessageSetDistinguishesSequenceNumbersInSameSlot(t *testing.T) {
 	s := newMsgSet(messaging.RingID{})
 	s.put(1, []byte("first"), 1, false)
 	if !s.has(1) || s.has(1+firstSlots) {
@@ -20,7 +20,7 @@ func TestMessageSetDoesNotConfuseMessagesThatShareASlot(t *testing.T) {
 
 // A member that has finished recovery can send a new message while this node is still recovering. This node must
 // store that message with the new ring's messages, not with those of the old ring.
-func TestNewMessageDuringRecoveryIsStoredForTheNewRing(t *testing.T) {
+func TestNewRingMessageDuringRecovery(t *testing.T) {
 	previous, next := messaging.RingID{Rep: 1, Seq: 4}, messaging.RingID{Rep: 1, Seq: 8}
 	c := &Core{state: Recovery, cur: newMsgSet(previous), next: newMsgSet(next)}
 	c.onMcast(&wire.Mcast{Ring: next, Seq: 1, Origin: 2}, []byte("packet"))

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-func TestBurstsFitTheSpeedOfTheLink(t *testing.T) {
+func TestBurstSizeAdaptsToLinkSpeed(t *testing.T) {
 	cfg := DefaultConfig(1, 2)
 	for _, tc := range []struct {
 		perPacket, latency time.Duration

@@ -137,7 +137,7 @@ func TestSocketOpensBeforeAddressExists(t *testing.T) {
 	}
 }
 
-func TestOnlyTheLastPacketMayBeShorterWhenSegmenting(t *testing.T) {
+func TestSegmentationAllowsOnlyLastPacketToBeShorter(t *testing.T) {
 	packets := func(sizes ...int) (out [][]byte) {
 		for _, n := range sizes {
 			out = append(out, make([]byte, n))

@@ -208,7 +208,7 @@ func TestExplanationMentionsPendingFencing(t *testing.T) {
 // schedule a restart of the group member "last", but the start of "last" could never run. That start must wait for
 // "base" to recover, and the recovery must wait for the whole group to stop. The group cannot stop, because its
 // member "first" is unmanaged.
-func TestNoChangeIsSuggestedIfItsPlanCannotBeCompleted(t *testing.T) {
+func TestChangeWithBlockedTransitionIsNotSuggested(t *testing.T) {
 	s := scenario{
 		rsc:       dummy("base", "") + `<group id="g">` + dummy("first", "is-managed=false") + dummy("last", "") + `</group>`,
 		cons:      `<rsc_order id="c" first="base" then="g"/>`,

@@ -17,7 +17,7 @@ import (
 // bundle's ID, as "web-addr" begins with "web". The resource "app" is ordered after the resource under test. The
 // administrator disables the resource under test, and enables it again while its stop is in progress. The new plan
 // must not start "app" yet.
-func TestResourceWithBundleNamePrefixIsNotTreatedAsPartOfBundle(t *testing.T) {
+func TestResourceIDBeginningWithBundleID(t *testing.T) {
 	for name, c := range map[string]struct{ config, id, active string }{
 		"control":   {"primitive addr", "addr", "addr"},
 		"primitive": {"primitive web-addr", "web-addr", "web-addr"},

@@ -83,7 +83,7 @@ func anyHas(names []string, part string) bool {
 	return slices.ContainsFunc(names, func(name string) bool { return strings.Contains(name, part) })
 }
 
-func TestSecondPlanKeepsOrderAfterRunningStart(t *testing.T) {
+func TestNewPlanMakesDependentWaitForPendingStart(t *testing.T) {
 	const (
 		nodes = "option fencing-enabled=false\nnode n1\nnode n2\nprimitive app\n"
 		clone = "\n  primitive db\n"

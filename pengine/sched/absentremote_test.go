@@ -56,7 +56,7 @@ ran far p start
 // This test checks that a remote node that was deleted from the configuration is fenced exactly once. Node n1
 // hosts the remote node's connection and is lost. The remote node must be fenced before its resource "p" starts on
 // n2. After that fencing has been recorded, the remote node must not be fenced again.
-func TestUnconfiguredRemoteNodeIsFencedOnlyOnce(t *testing.T) {
+func TestDeletedRemoteNodeIsFencedOnlyOnce(t *testing.T) {
 	const config = `primitive p
 ran n1 far start type=remote
 xml status <node_state id="far" uname="far" remote_node="true" kind="remote" `

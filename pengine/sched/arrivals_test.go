@@ -33,19 +33,19 @@ var guestRestarts = map[string]string{
 	"on a new host":       "primitive fs\norder o-fs fs vm\ncolocation c vm fs INFINITY\nlocation l-fs fs n2 INFINITY\nran n1 fs start\n",
 }
 
-func TestMigrationWaitsForItsTargetGuestToStart(t *testing.T) {
+func TestMigrationWaitsForTargetGuestToStart(t *testing.T) {
 	w := scheduleOnTwoNodes(t, "", "primitive vm meta.remote-node=g\nran n1 vm monitor rc=7\nran n2 vm monitor rc=7\n"+
 		"location l-vm vm n1 100\n"+migrantPrefersGuest)
 	w.checkOrder(t, "g_start_0@n1", "m_migrate_to_0@n2")
 }
 
-func TestMigrationWaitsForItsTargetGuestToMigrate(t *testing.T) {
+func TestMigrationWaitsForTargetGuestToMigrate(t *testing.T) {
 	w := scheduleOnTwoNodes(t, "", migratableGuest+"location l-vm vm n2 INFINITY\n"+migrantPrefersGuest)
 	w.checkOrder(t, "vm_migrate_from_0@n2", "m_migrate_to_0@n2")
 	w.checkAbsent(t, "app_stop")
 }
 
-func TestMigrationWaitsForItsTargetGuestToRestart(t *testing.T) {
+func TestMigrationWaitsForTargetGuestToRestart(t *testing.T) {
 	for name, restart := range guestRestarts {
 		t.Run(name, func(t *testing.T) {
 			w := scheduleOnTwoNodes(t, "", migratableGuest+restart+migrantPrefersGuest)
@@ -54,14 +54,14 @@ func TestMigrationWaitsForItsTargetGuestToRestart(t *testing.T) {
 	}
 }
 
-func TestStartAfterCanceledMigrationWaitsForGuestRestart(t *testing.T) {
+func TestStartOnGuestWaitsForGuestToRestart(t *testing.T) {
 	const prerequisite = "primitive db\norder o-db db m\nlocation l-db db n1 INFINITY\nran n2 db start\nran g db monitor rc=7\n"
 	w := scheduleOnTwoNodes(t, "", migratableGuest+guestRestarts["in place"]+migrantPrefersGuest+prerequisite)
 	w.checkAbsent(t, "m_migrate")
 	w.checkOrder(t, "g_start_0@n1", "m_start_0@g")
 }
 
-func TestHalfMigratedResourceStopsBeforeItsTargetGuest(t *testing.T) {
+func TestHalfMigratedResourceStopsBeforeTargetGuestStops(t *testing.T) {
 	const begun = "ran n2 m migrate_to migrate_source=n2 migrate_target=g op-sequence=3\n"
 	for name, restart := range guestRestarts {
 		t.Run(name, func(t *testing.T) {
@@ -96,7 +96,7 @@ func TestHalfMigratedResourceIsNotMultiplyActive(t *testing.T) {
 // This test checks that the final stop of a migrated remote connection does not affect the resources on the remote
 // node. The connection "far" has migrated from n1 to n2, but its cleanup stop on n1 has not run yet. Resource "a"
 // must still migrate away from the remote node, and resource "b" must keep running there.
-func TestCleanupStopOfMigratedConnectionDoesNotAffectRemoteResources(t *testing.T) {
+func TestCleanupStopAfterRemoteConnectionMigrates(t *testing.T) {
 	w := scheduleOnTwoNodes(t, "", "primitive far ocf:pacemaker:remote meta.allow-migrate=true\nlocation l-far far n2 100\n"+
 		strings.Replace(runningRemote, `<lrm id="far"/>`, "", 1)+takenOver+remoteWork["migrate away"]+`
 primitive b

@@ -102,7 +102,7 @@ func TestPrerequisiteOfBlockedResourceStaysPromoted(t *testing.T) {
 	}
 }
 
-func TestBlockedInstanceLetsPrerequisitesStopOnOtherNodes(t *testing.T) {
+func TestBlockedInstanceDoesNotBlockStopsOnOtherNodes(t *testing.T) {
 	root := settledStack(t, kindsOf("a", "op.monitor=10s")["interleaved"]+kindsOf("b", blocksOnFailedStop)["interleaved"]+"order o a b")
 	document.Set(document.ByID(root, "nvpair", "n1-attrs-standby"), "value", "on")
 	steps := runnableSteps(afterResults(t, root, "bp_stop_0@n1=1", "ap_monitor_10000@n2=1").Result.Graph)

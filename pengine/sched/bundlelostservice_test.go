@@ -9,7 +9,7 @@ import "testing"
 // in a container that is still running. The test erases the history of the only instance of db, and a probe then
 // reports db as stopped. The resource "app" is ordered after the bundle, so it must restart. The control case uses
 // a clone instead of the bundle.
-func TestDependentRestartsWhenServiceStartsInRunningReplica(t *testing.T) {
+func TestDependentRestartsWhenBundledResourceRestarts(t *testing.T) {
 	for name, c := range map[string]struct{ config, node string }{
 		"control: clone": {"clone box meta.clone-max=1\n  primitive db\nlocation prefer box n1 10\n", "n1"},
 		"bundle":         {dbBundle("", ""), "box-0"},
@@ -29,7 +29,7 @@ func TestDependentRestartsWhenServiceStartsInRunningReplica(t *testing.T) {
 // This test checks that a colocation that applies only to the promoted role does not stop unpromoted instances.
 // The promoted role of the clone "disks" is colocated with a bundle that runs only on n1. The instance of the
 // clone on n2 must keep running.
-func TestColocationOfPromotedRoleWithBundleKeepsUnpromotedInstance(t *testing.T) {
+func TestPromotedRoleColocationDoesNotStopUnpromotedInstance(t *testing.T) {
 	for name, primary := range map[string]string{
 		"control: clone": "clone box meta.clone-max=1\n  primitive db\nlocation prefer box n1 10\n",
 		"bundle":         dbBundle("", ""),

@@ -20,7 +20,7 @@ const (
 // again. The instance of db on n1 has crashed, and its history has been erased. The instance of drbd on n1 is
 // ordered after db. The start of db must wait for the stop or demotion of drbd. If db started first and the
 // transition were interrupted, the next plan would see both resources running and would leave drbd alone.
-func TestInterleavedDependentEndsBeforeLostInstanceStarts(t *testing.T) {
+func TestInterleavedDependentStopsBeforePrerequisiteRecovers(t *testing.T) {
 	const order, promotionOrder = "order o box top", "order o box top then-action=promote"
 	const clone = "clone top meta.interleave=true\n  primitive drbd\n"
 	const promotable = "clone top meta.interleave=true meta.promotable=true\n  primitive drbd" + roleMonitors
@@ -69,7 +69,7 @@ func TestInterleavedDependentEndsBeforeLostInstanceStarts(t *testing.T) {
 // This test checks that adding a colocation that is already satisfied causes no actions. The promoted role of the
 // bundle "top" is colocated with a clone that runs on all nodes. The bundle must keep running and stay promoted,
 // even if it is interleaved.
-func TestInterleavedBundleRunsWhenItsPromotedRoleIsColocatedWithClone(t *testing.T) {
+func TestPromotedBundleColocatedWithClone(t *testing.T) {
 	for name, option := range map[string]string{"control: not interleaved": "", "interleaved": "meta.interleave=true"} {
 		t.Run(name, func(t *testing.T) {
 			_, root := stepsUntilStable(t, settledStack(t, twoInstances+topBundleOption+option+"\n  primitive drbd"+roleMonitors))
@@ -86,7 +86,7 @@ func TestInterleavedBundleRunsWhenItsPromotedRoleIsColocatedWithClone(t *testing
 // role of the clone "top" (primitive drbd) is colocated with the promoted role of the bundle "box" (primitive db).
 // Both are promoted on n1. The test then bans the promoted role of "top" from n1. The scheduler must not promote
 // drbd on n2 unless it also promotes db there.
-func TestPromotedRoleStaysWithPromotedReplica(t *testing.T) {
+func TestPromotedCloneColocatedWithPromotedBundle(t *testing.T) {
 	for name, primary := range map[string]string{
 		"control: clone": "clone box meta.promotable=true\n  primitive db" + roleMonitors,
 		"bundle":         dbBundle("podman.replicas=2 podman.promoted-max=1", "op.monitor=11s,role=Promoted"),
@@ -106,7 +106,7 @@ func TestPromotedRoleStaysWithPromotedReplica(t *testing.T) {
 // This test checks that an instance that is already promoted is not promoted again without a demotion. The
 // promotion of drbd is ordered after the clone of db, and drbd is promoted on n1. The instance of db on n2 then
 // fails and restarts.
-func TestColocatedInstanceIsNotPromotedAgainWithoutDemotion(t *testing.T) {
+func TestPromotedInstanceIsNotPromotedAgain(t *testing.T) {
 	for name, colocation := range map[string]string{"control: no colocation": "", "colocation": "colocation c top box INFINITY"} {
 		t.Run(name, func(t *testing.T) {
 			root := settledStack(t, twoInstances+promotableTop+"order o box top then-action=promote\n"+colocation)

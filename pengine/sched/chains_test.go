@@ -25,7 +25,7 @@ func permutations(parts ...string) (all []string) {
 	return all
 }
 
-func TestDependentOfGroupMemberRestartsWithTheGroup(t *testing.T) {
+func TestDependentOfGroupMemberRestartsWhenGroupRestarts(t *testing.T) {
 	const group = "group b\n  primitive b1\n  primitive b2\n"
 	for kind, a := range kindsOf("a", "params.x=1") {
 		for _, member := range []string{"b1", "b2"} {
@@ -62,7 +62,7 @@ func TestCloneMinHoldsWhileDependentCannotStop(t *testing.T) {
 	}
 }
 
-func TestBlockedDependentAllowsInstanceStopIfCloneMinIsStillMet(t *testing.T) {
+func TestInstanceAboveCloneMinStopsDespiteBlockedDependent(t *testing.T) {
 	root := settledStack(t, "node n3\nclone a meta.clone-min=2\n  primitive ap\n"+
 		"primitive b "+blocksOnFailedStop+"\nlocation l b n1 10\norder o a b")
 	banFrom(root, "a", "n2")
@@ -71,7 +71,7 @@ func TestBlockedDependentAllowsInstanceStopIfCloneMinIsStillMet(t *testing.T) {
 	}
 }
 
-func TestBlockedRestartDoesNotRestartOtherDependentsForever(t *testing.T) {
+func TestBlockedRestartCausesNoRestartLoop(t *testing.T) {
 	dependents := kindsOf("b", "")
 	for _, meta := range []string{"", " meta.interleave=true"} {
 		dependents["promoted"+meta] = "clone b meta.promotable=true" + meta + "\n  primitive db\n"
@@ -103,7 +103,7 @@ func TestBlockedRestartDoesNotRestartOtherDependentsForever(t *testing.T) {
 
 // The scheduler must warn if a start is blocked because the resource cannot be probed on a node that has not joined
 // yet.
-func TestStartBlockedByPendingNodeCausesWarning(t *testing.T) {
+func TestSchedulerWarnsWhenPendingNodeBlocksStart(t *testing.T) {
 	for kind, a := range kindsOf("a", "meta.target-role=Stopped") {
 		if kind == "bundle" || kind == "cloned group" {
 			continue // these resources already have running instances, so the start does not wait for a probe

@@ -61,7 +61,7 @@ func chainOf(t *testing.T, g *graph.Graph) string {
 	return strings.Join(names, ", ")
 }
 
-func TestBundleIsPromotedOnlyWhileItsDependencyRuns(t *testing.T) {
+func TestBundleIsPromotedOnlyWhilePrerequisiteRuns(t *testing.T) {
 	for _, notify := range []string{"false", "true"} {
 		t.Run("notify="+notify, func(t *testing.T) {
 			root, err := terse.CIB(`option fencing-enabled=false dc-version=2.1.5-quorate

@@ -54,7 +54,7 @@ func TestRemovedResourceIsStoppedEvenIfNeverProbed(t *testing.T) {
 	})
 }
 
-func TestPromotionWaitsForRemovedUnprobedReplica(t *testing.T) {
+func TestPromotionWaitsForStopOfRemovedReplica(t *testing.T) {
 	const (
 		container  = "ran n1 b-podman-1 start\n"
 		connection = "ran n1 b-1 start type=remote container=b-podman-1\n"
@@ -77,7 +77,7 @@ func TestPromotionWaitsForRemovedUnprobedReplica(t *testing.T) {
 	}
 }
 
-func TestNotificationDoesNotTakeThePlaceOfAProbe(t *testing.T) {
+func TestNotificationResultDoesNotReplaceProbe(t *testing.T) {
 	const listed, notified = "p/ocf/pacemaker/Dummy", "ran n1 p notify"
 	w := scheduleWithActiveList(t, "", listed, "option enable-startup-probes=false\nprimitive p\nlocation l p n2 100\n"+notified)
 	w.checkOrder(t, "p_monitor_0@n1", "p_start_0@n2")
@@ -113,7 +113,7 @@ func TestPossiblyActiveResourceWithObsoleteIDIsStopped(t *testing.T) {
 	}
 }
 
-func TestPrerequisiteWaitsForFencingOfUnprobedDependent(t *testing.T) {
+func TestUnprobedDependentOnLostNodeDelaysPrerequisiteStop(t *testing.T) {
 	const listed, after = "p/ocf/pacemaker/Dummy", stoppingBase + "order o base top\n"
 	for name, tc := range map[string]struct{ list, text string }{
 		"no history":     {listed, "group top\n  primitive p\n"},

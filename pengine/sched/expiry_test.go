@@ -18,7 +18,7 @@ func failedAt(operation string, age int64) string {
 	return fmt.Sprintf("ran n1 p %s rc=1 last-rc-change=%d", operation, testTime.Unix()-age)
 }
 
-func TestExpiredProbeFailureDoesNotMeanStopped(t *testing.T) {
+func TestExpiredProbeFailureDoesNotImplyStoppedResource(t *testing.T) {
 	for _, setting := range []string{
 		"", "option enable-startup-probes=false", "location never p n1 0 resource-discovery=never",
 	} {
@@ -34,13 +34,13 @@ func TestFailedProbeIsNotIgnored(t *testing.T) {
 	w.checkOrder(t, "p_stop_0@n1", "p_start_0@n2")
 }
 
-func TestFailureDoesNotExpireBeforeItsFencing(t *testing.T) {
+func TestFailureDoesNotExpireWhileFencingIsRequired(t *testing.T) {
 	for _, failure := range []string{failedAt("stop", 100), failedAt("start", 100)} {
 		scheduleOnTwoNodes(t, "", expiring("op.start=0,on-fail=fence")+failure).checkOrder(t, "stonith-n1-reboot@n1", "p_start_0@n2")
 	}
 }
 
-func TestFailureTimeoutBeginsWhenTheOperationEnds(t *testing.T) {
+func TestFailureTimeoutBeginsWhenOperationEnds(t *testing.T) {
 	config := expiring("op.start=0,on-fail=block") + failedAt("start", 100)
 	scheduleOnTwoNodes(t, "", config+" exec-time=90000").checkAbsent(t, "p_st")
 	scheduleOnTwoNodes(t, "", config+" exec-time=30000").checkOrder(t, "p_stop_0@n1", "p_start_0@n2")

@@ -8,7 +8,7 @@ import "testing"
 // This test checks that the scheduler makes progress while the guest node g is disconnected. It tries many
 // configurations, in which the guest's node_state shows an idle guest, shows a fenced guest, or has been deleted.
 // Each graph must be free of cycles, and must either start the resource p or connect to the guest.
-func TestPlansWithForgottenGuestMakeProgress(t *testing.T) {
+func TestSchedulerMakesProgressWithDisconnectedGuest(t *testing.T) {
 	const state = `xml status <node_state id="g" uname="g" remote_node="true" in_ccm="false" `
 	const history = `><lrm id="g"><lrm_resources/></lrm></node_state>` + "\nran g p stop\n"
 	for stateName, stateText := range map[string]string{
@@ -48,7 +48,7 @@ func TestPlansWithForgottenGuestMakeProgress(t *testing.T) {
 // This test checks that the cluster connects to a disconnected guest node whose node_state was deleted, even
 // though the guest's container has to migrate from n1 to n2. The resource p is waiting to start on the guest. In
 // the control case, the node_state still exists.
-func TestMigratingGuestWithoutStateIsConnected(t *testing.T) {
+func TestConnectionToMigratingGuestWithoutNodeState(t *testing.T) {
 	const config = `primitive vm meta.remote-node=g meta.allow-migrate=true
 primitive p
 location h vm n2 100

@@ -20,7 +20,7 @@ ran n2 p monitor rc=7
 ran g p start
 `
 
-func TestResourcesLeaveGuestNodeWhenItsContainerChanges(t *testing.T) {
+func TestResourcesLeaveGuestNodeWhenContainerChanges(t *testing.T) {
 	for name, vm := range map[string]string{"it is deleted": "", "it stays": "primitive vm\nlocation lv vm n1 100\n"} {
 		t.Run(name, func(t *testing.T) {
 			text := runningGuest + vm + reassignedName
@@ -37,7 +37,7 @@ func TestResourcesLeaveRemoteNodeThatBecomesGuestNode(t *testing.T) {
 	scheduleOnTwoNodes(t, "", remote+reassignedName).checkOrder(t, "p_stop_0@g", "p_start_0@n2")
 }
 
-func TestGuestNodeSwitchesContainersOnlyAfterOldOneIsEmpty(t *testing.T) {
+func TestGuestNodeSwitchesContainerOnlyWhenOldGuestIsIdle(t *testing.T) {
 	text := strings.Replace(runningGuest, `in_ccm="true"`, `in_ccm="false"`, 1) + reassignedName +
 		"ran g p stop\nran n1 g stop\nlocation lv vm2 n2 100\n"
 	scheduleOnTwoNodes(t, "", text).checkAbsent(t, "g_start")
@@ -45,7 +45,7 @@ func TestGuestNodeSwitchesContainersOnlyAfterOldOneIsEmpty(t *testing.T) {
 	scheduleOnTwoNodes(t, "", text+"primitive vm").checkOrder(t, "vm2_start_0@n2", "g_start_0@n2")
 }
 
-func TestRenamedGuestNodeIsConnectedOnceItsFormerConnectionHasStopped(t *testing.T) {
+func TestRenamedGuestConnectsAfterOldConnectionStops(t *testing.T) {
 	const text = runningGuest + `primitive vm meta.remote-node=h
 location lv vm n1 100
 primitive p
@@ -64,12 +64,12 @@ ran g p start
 	w.checkAbsent(t, "vm_stop")
 }
 
-func TestFutureGuestContainerDoesNotStartOnRemoteNode(t *testing.T) {
+func TestContainerOfPostponedGuestAvoidsRemoteNodes(t *testing.T) {
 	const far = "primitive far ocf:pacemaker:remote\nlocation lv vm2 far 100\n" + runningRemote
 	scheduleOnTwoNodes(t, "", runningGuest+reassignedName+far).checkAbsent(t, "vm2_start_0@far")
 }
 
-func TestBundleStopsBeforeItChangesItsRuntime(t *testing.T) {
+func TestBundleStopsBeforeContainerRuntimeChanges(t *testing.T) {
 	const text = `bundle b docker.image=i docker.replicas=2 docker.promoted-max=1 network.control-port=9999
   primitive p
 ` + runningReplicas + "ran b-1 p promote\n"

@@ -43,7 +43,7 @@ func TestDisconnectedGuestStopsAfterDependents(t *testing.T) {
 	}
 }
 
-func TestKindsOfDependentsOfDisconnectedGuest(t *testing.T) {
+func TestAllDependentTypesStopBeforeDisconnectedGuest(t *testing.T) {
 	const (
 		moves   = disconnectedGuest + "location ban vm n1 -INFINITY\n"
 		service = moves + "primitive p\nlocation inside p g 100\nran g p start\n"
@@ -115,7 +115,7 @@ func TestRecoveryOfGuestIsNotDelayedByDependents(t *testing.T) {
 // are ordered base, app, p, and none of them has been probed on g. The resource p might be running on g, so its
 // prerequisite app has to keep running until g is down. The resource base is known to run outside the guest, so
 // the dependency of app on base must not make app stop before the container.
-func TestPrerequisiteOfHiddenResourceOutlastsDisconnectedGuest(t *testing.T) {
+func TestUnprobedDependentInDisconnectedGuestDelaysStop(t *testing.T) {
 	text := strings.Replace(disconnectedGuest, `absent="false"`, `absent="false" unprobed="base app p"`, 1) +
 		stoppingBase + appOnN2 + "primitive p\norder o1 base app\norder o2 app p"
 	scheduleOnTwoNodes(t, "attr.standby=true", text).checkOrder(t, "vm_stop_0@n1", "app_stop_0@n2")

@@ -21,7 +21,7 @@ ran g p start
 // This test checks that a guest node counts as fenced only once its container has stopped on the real host, n1.
 // The container's probe has failed on n2, so the container appears to be active there too. A stop on n2 must not
 // count as fencing the guest, whatever the multiple-active policy is.
-func TestGuestIsFencedOnlyByStopOnItsHost(t *testing.T) {
+func TestGuestFencingRequiresContainerStopOnRealHost(t *testing.T) {
 	plan := func(policy string) string {
 		return runningGuest + "primitive vm meta.remote-node=g meta.multiple-active=" + policy + "\n" +
 			serviceLeavingGuest + "ran n2 vm monitor rc=1\n"
@@ -40,7 +40,7 @@ func TestGuestIsFencedOnlyByStopOnItsHost(t *testing.T) {
 
 // This test checks that the resource p is blocked after it has failed to stop on a guest node. The failure
 // requires the guest to be fenced, which is impossible while the guest's container is unmanaged.
-func TestFailedStopIsBlockedInGuestWithUnmanagedContainer(t *testing.T) {
+func TestFailedStopInUnmanagedGuestBlocksResource(t *testing.T) {
 	w := scheduleOnTwoNodes(t, "", runningGuest+"primitive vm meta.remote-node=g meta.maintenance=true\n"+
 		serviceLeavingGuest+"ran g p stop rc=1\n")
 	w.checkNeverRuns(t, "p_stop")
@@ -49,7 +49,7 @@ func TestFailedStopIsBlockedInGuestWithUnmanagedContainer(t *testing.T) {
 
 // This test checks that the resources on a guest node do not count as stopped or demoted if the guest's container
 // cannot be stopped. The guest keeps running in that case.
-func TestGuestWhoseContainerCannotStopKeepsItsResources(t *testing.T) {
+func TestGuestResourcesStayActiveIfContainerCannotStop(t *testing.T) {
 	const failure = "ran n1 vm monitor interval=10s rc=1\n"
 	for cause, container := range map[string]string{
 		"a monitor with on-fail=block": "primitive vm meta.remote-node=g op.monitor=10s,on-fail=block\n" + failure,
@@ -68,7 +68,7 @@ func TestGuestWhoseContainerCannotStopKeepsItsResources(t *testing.T) {
 	}
 }
 
-func TestReplicaWhoseContainerCannotStopStaysPromoted(t *testing.T) {
+func TestReplicaStaysPromotedIfContainerCannotStop(t *testing.T) {
 	text := "option stonith-enabled=false\n" + `bundle b podman.image=i podman.replicas=2 podman.promoted-max=1 network.control-port=9999
   primitive p
 ` + runningReplicas + "ran b-1 p promote\n"
@@ -82,7 +82,7 @@ func TestReplicaWhoseContainerCannotStopStaysPromoted(t *testing.T) {
 // This test checks that the resource p does not start after the guest node of its unmanaged prerequisite has
 // failed. The guest must be restarted, which stops the prerequisite, and the cluster never starts an unmanaged
 // resource.
-func TestDependentDoesNotStartAfterUnmanagedPrerequisiteEndsWithGuest(t *testing.T) {
+func TestUnmanagedPrerequisiteInFailedGuestBlocksDependent(t *testing.T) {
 	const guest = runningGuest + "primitive vm meta.remote-node=g op.monitor=10s\nran n1 vm monitor interval=10s rc=1\n"
 	for _, prerequisite := range []string{
 		"primitive a meta.maintenance=true",

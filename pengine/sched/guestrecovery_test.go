@@ -30,7 +30,7 @@ defaults resource-stickiness=100
 // This test checks that a lost guest node is fenced only by stopping its container, even if the guest hosts a
 // bundle replica. The graph must not ask a fence device to fence the guest. No device can fence a guest node, so
 // that request would fail forever.
-func TestGuestIsFencedOnlyThroughItsContainer(t *testing.T) {
+func TestGuestIsFencedOnlyByContainerStop(t *testing.T) {
 	text := "primitive vm meta.remote-node=g\n" + webBundle + runningGuest + replicaOn("0", "g", "n1")
 	for name, c := range map[string]struct{ text, want, other string }{
 		"stonith-action=off": {"option stonith-action=off", "stonith-g-reboot@g", "stonith-g-off"},
@@ -85,7 +85,7 @@ ran far app start`)
 	w.checkOrder(t, "stonith-g-reboot@g", "inner_start_0@n2")
 }
 
-func TestPromotionWaitsForPromotedReplicaThatCannotBeFenced(t *testing.T) {
+func TestUnfenceablePromotedReplicaBlocksPromotion(t *testing.T) {
 	const (
 		failed      = "ran n1 web-podman-1 monitor interval=60s rc=1\n"
 		unreachable = "ran n1 web-1 monitor interval=30s rc=1\n"
@@ -110,7 +110,7 @@ func TestPromotionWaitsForPromotedReplicaThatCannotBeFenced(t *testing.T) {
 // until the remote and guest nodes have been probed. The whole cluster was restarted in maintenance mode, and only
 // the cluster nodes have been probed so far. The promoted instance might therefore be running on a remote or guest
 // node.
-func TestDependentKeepsRunningUntilItsPrerequisiteIsProbed(t *testing.T) {
+func TestDependentKeepsRunningUntilPrerequisiteIsProbed(t *testing.T) {
 	const (
 		app        = "primitive app\nran n2 app start\nran n1 app monitor rc=7\n"
 		clone      = "clone web meta.promotable=true\n  primitive p\nran n1 p start\nran n2 p start\n"
@@ -129,7 +129,7 @@ func TestDependentKeepsRunningUntilItsPrerequisiteIsProbed(t *testing.T) {
 	}
 }
 
-func TestUrgentStopDoesNotWaitForProbesInReplica(t *testing.T) {
+func TestQuorumOrTicketLossDoesNotWaitForReplicaProbes(t *testing.T) {
 	const text = webBundle + `primitive app
 order o web app
 ran n1 web-podman-0 start provider=heartbeat type=podman
@@ -143,7 +143,7 @@ ran n2 app start
 	}
 }
 
-func TestResourcesInGuestThatCannotBeFencedAreBlocked(t *testing.T) {
+func TestResourcesAreBlockedIfGuestCannotBeFenced(t *testing.T) {
 	const (
 		config = "primitive vm meta.remote-node=g meta.maintenance=true\nprimitive p\n"
 		fenced = `xml status <node_state id="g" uname="g" remote_node="true" in_ccm="true" absent="false"/>` + "\n"
@@ -152,7 +152,7 @@ func TestResourcesInGuestThatCannotBeFencedAreBlocked(t *testing.T) {
 	w.checkAbsent(t, "p_st")
 }
 
-func TestAddressOfReplicaIsNotProbedInsideReplica(t *testing.T) {
+func TestReplicaIPAddressIsNotProbedInsideReplica(t *testing.T) {
 	text := strings.Replace(webBundle, "control-port=9999", "ip-range-start=192.0.2.1", 1) +
 		`xml nodes <node id="web-0" uname="web-0" type="remote"/>` + "\n" +
 		"ran n1 web-ip-192.0.2.1 start provider=heartbeat type=IPaddr2\n" + replicaOn("0", "n1", "n1")

@@ -46,7 +46,7 @@ func TestWarningAboutResourceOrderedBetweenContainerAndGuest(t *testing.T) {
 
 // The warning in the previous test suggests adding symmetrical=false to the order "vm, then mid". This test checks
 // that the suggestion works: when the guest has to be fenced, mid does not stop before the fencing is complete.
-func TestAsymmetricalOrderAfterContainerKeepsPrerequisiteUntilFencing(t *testing.T) {
+func TestAsymmetricalOrderKeepsPrerequisiteUntilGuestIsFenced(t *testing.T) {
 	w := scheduleOnTwoNodes(t, "", serviceNeedsOutside+`order o2 vm mid symmetrical=false
 ran n1 g monitor interval=30s rc=1 type=remote container=vm`)
 	w.checkOrder(t, "vm_stop_0@n1", "stonith-g-reboot@g")

@@ -64,14 +64,14 @@ func scheduleBundle(t *testing.T, firstNode, text string) waitingGraph {
 	return waitingGraphOf(res.Graph)
 }
 
-func TestReplicaIsNotFencedByTheLossOfItsConnection(t *testing.T) {
+func TestConnectionLossDoesNotCountAsReplicaFencing(t *testing.T) {
 	const text = unprobedReplica + containerOnRemote + replicaConnection
 	scheduleBundle(t, "lost", text).checkOrder(t, "b-podman-1_stop_0@far", "stonith-b-1-reboot@b-1")
 	w := scheduleBundle(t, "lost", text+stoppingBase+"order o base b then-action=promote")
 	w.checkOrder(t, "b-podman-1_stop_0@far", "base_stop_0@n2")
 }
 
-func TestPromotionIsBlockedByAnUnreachableReplica(t *testing.T) {
+func TestUnreachableReplicaBlocksPromotion(t *testing.T) {
 	disconnected := strings.Replace(unprobedReplica, `uname="b-1" remote_node="true" in_ccm="true"`,
 		`uname="b-1" remote_node="true" in_ccm="false" unprobed="p"`, 1)
 	const stopped = replicaConnection + "ran n1 b-1 stop\n"

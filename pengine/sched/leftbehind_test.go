@@ -5,7 +5,7 @@ package sched_test
 
 import "testing"
 
-func TestServiceThatMovesIntoBundleStopsAfterItsDependent(t *testing.T) {
+func TestDependentStopsFirstWhenPrerequisiteMovesIntoBundle(t *testing.T) {
 	w := scheduleOnTwoNodes(t, "", `bundle b podman.image=i network.control-port=3122
   primitive svc
 primitive app
@@ -16,7 +16,7 @@ ran n2 app start
 	w.checkOrder(t, "app_stop_0@n2", "svc_stop_0@n1")
 }
 
-func TestNewConnectionRestartsOnlyTheMonitorsOfResourcesThatStay(t *testing.T) {
+func TestReconnectionDoesNotRestartMonitorsOfDepartingResources(t *testing.T) {
 	w := scheduleOnTwoNodes(t, "", `primitive far ocf:pacemaker:remote
 xml status <node_state id="far" uname="far" remote_node="true" in_ccm="true" absent="false" kind="remote"/>
 primitive leaves op.monitor=10s

@@ -14,7 +14,7 @@ import (
 // This test checks when an unprobed remote node is fenced after its connection has failed to start on n1. If the
 // settings let the cluster retry the connection forever, the remote node must be fenced at once. With the default
 // settings, it must not be fenced yet, because the other cluster nodes first try to connect.
-func TestUnprobedRemoteNodeIsFencedIfRetriesMayNotEnd(t *testing.T) {
+func TestUnprobedRemoteNodeIsFencedIfRetriesAreUnlimited(t *testing.T) {
 	const failedStart = `primitive p
 location l p n2 100
 xml nodes <node id="far" uname="far" type="remote"/>
@@ -59,7 +59,7 @@ xml status <node_state id="g" uname="g" remote_node="true" in_ccm="false" `+stat
 
 // This test checks that the resource p is probed on a guest node before it starts on n2. The guest's connection
 // failed, and the failure was cleaned up before the guest was fenced, so p might still be running on the guest.
-func TestGuestThatMayRunResourceIsProbedAfterFailedConnection(t *testing.T) {
+func TestUnfencedGuestIsProbedAfterConnectionFailure(t *testing.T) {
 	for _, state := range []string{"", `absent="false" in_ccm="true"`, `absent="false" in_ccm="false" unprobed="p"`} {
 		w := scheduleOnTwoNodes(t, "", `primitive vm meta.remote-node=g
 primitive p
@@ -75,7 +75,7 @@ ran n2 vm monitor rc=7
 // This test checks that a guest node is fenced if it has no history and its connection has failed to start. Only a
 // fencing can establish that no resources run on such a guest. Without the fencing, every transition would wait
 // for the guest.
-func TestGuestThatHasNeverAnsweredIsFenced(t *testing.T) {
+func TestGuestIsFencedIfFirstConnectionFails(t *testing.T) {
 	w := scheduleOnTwoNodes(t, "", `primitive vm meta.remote-node=g
 primitive p
 location first p g 200
@@ -107,7 +107,7 @@ ran n1 b-podman-1 stop
 // This test checks that the start of the resource p waits until a guest's container has been probed on n1. The
 // guest node was fenced, but a refresh has erased the container's history on n1. An administrator might have
 // started the container there by hand.
-func TestStartWaitsForProbeOfFencedGuestsContainer(t *testing.T) {
+func TestStartWaitsForContainerProbeAfterGuestFencing(t *testing.T) {
 	const rest = `
 primitive p
 location l p n2 100

@@ -7,7 +7,7 @@ import "testing"
 
 // This test checks that a bundle's container is probed on a guest node before the container starts elsewhere. A
 // refresh has erased the container's history, so the container might be running on that guest node.
-func TestContainerOfAReplicaIsProbedOnAGuestNode(t *testing.T) {
+func TestBundleContainerIsProbedOnGuestNode(t *testing.T) {
 	w := scheduleOnTwoNodes(t, "", `bundle b podman.image=i network.control-port=9999
   primitive p
 location l b n2 100

@@ -13,7 +13,7 @@ import (
 // This test checks that the resource app stays stopped after the container of its prerequisite, a bundle, has
 // moved, if the bundle's primitive is unmanaged. The cluster does not start an unmanaged primitive, so no service
 // runs in the new container.
-func TestDependentDoesNotStartAfterUnmanagedPrimitiveLosesItsContainer(t *testing.T) {
+func TestUnmanagedBundlePrimitiveBlocksDependentAfterMove(t *testing.T) {
 	for isManaged, wantStart := range map[string]bool{"true": true, "false": false} {
 		root := settledStack(t, dbBundle("", "meta.is-managed=true")+"primitive app\nlocation near app n2 10\norder o box app")
 		setValue(root, "db-meta-is-managed", isManaged)

@@ -8,7 +8,7 @@ import "testing"
 // This test checks that the resource p does not start until the old machine of the node "far" has been fenced or
 // stopped. The configuration has turned "far" into the guest node of a new container, which is not running. The
 // state of the new container does not prove that the old machine is down.
-func TestNewContainerDoesNotProveThatFormerMachineIsDown(t *testing.T) {
+func TestOldMachineIsFencedAfterContainerChange(t *testing.T) {
 	const (
 		service   = "primitive p\nlocation home p n1 100\nran n1 vm monitor rc=7\nran n2 vm monitor rc=7\n"
 		container = "primitive vm meta.target-role=Stopped"

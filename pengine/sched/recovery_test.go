@@ -41,7 +41,7 @@ order down c ip first-action=demote then-action=stop symmetrical=false kind=Mand
 colocation with ip c INFINITY with-rsc-role=Promoted
 `
 
-func TestStopDoesNotWaitForDemotionThatHasFinished(t *testing.T) {
+func TestStopDoesNotWaitForCompletedDemotion(t *testing.T) {
 	for name, c := range map[string]struct{ config, node string }{
 		"clone":        {"clone c meta.promotable=true\n  " + monitoredDB, "n1"},
 		"notified":     {"clone c meta.promotable=true meta.notify=true\n  " + monitoredDB, "n1"},
@@ -77,7 +77,7 @@ func TestStopDoesNotWaitForResourceThatHasStopped(t *testing.T) {
 	}
 }
 
-func TestShutdownWaitsForProbesOnItsNode(t *testing.T) {
+func TestNodeShutdownWaitsForLocalProbes(t *testing.T) {
 	for kind, config := range kindsOf("a", "") {
 		t.Run(kind, func(t *testing.T) {
 			g := graphFor(t, "node n1\nnode n2 transient.shutdown=1\n"+config)
@@ -112,7 +112,7 @@ func TestNoInstanceStartsOnNodeWithBlockedInstance(t *testing.T) {
 	}
 }
 
-func TestNoInstanceStartsOnNodeWhereFailedInstanceCannotStop(t *testing.T) {
+func TestUnstoppableFailedInstanceBlocksStartsOnSameNode(t *testing.T) {
 	root := settledStack(t, "clone c meta.interleave=true\n  primitive dlm op.monitor=10s\n"+
 		"clone d meta.interleave=true\n  primitive fs op.monitor=10s,on-fail=block\norder o c d\ncolocation with d c INFINITY")
 	setValue(root, "n1-attrs-standby", "on")
@@ -125,7 +125,7 @@ func TestNoInstanceStartsOnNodeWhereFailedInstanceCannotStop(t *testing.T) {
 	}
 }
 
-func TestTargetOfFailedMigrationIsStoppedAfterItsSource(t *testing.T) {
+func TestFailedMigrationStopsOnTargetAfterSource(t *testing.T) {
 	const history = `node n1
 node n2
 node n3
@@ -175,7 +175,7 @@ ran n2 b stop rc=5`)
 	}
 }
 
-func TestOrderingsStillApplyWithStopUnexpected(t *testing.T) {
+func TestOrderingsApplyUnderStopUnexpectedPolicy(t *testing.T) {
 	const unexpected = " meta.multiple-active=stop_unexpected op.monitor=10s"
 	for name, config := range map[string]string{
 		"group":         "group g\n  primitive a" + unexpected + "\n  primitive b" + unexpected + "\nlocation l g n1 10",

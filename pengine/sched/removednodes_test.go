@@ -12,7 +12,7 @@ import (
 	"github.com/quorate/quorate/pengine/sched"
 )
 
-func TestResourcesLeftOnRemovedNodeCauseWarning(t *testing.T) {
+func TestWarningAboutResourcesOnRemovedNode(t *testing.T) {
 	const (
 		cluster = `option dc-version=2.1.5-quorate stonith-enabled=true
 node n1

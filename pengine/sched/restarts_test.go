@@ -45,7 +45,7 @@ func setValue(root *etree.Element, id, value string) {
 	document.Set(document.ByID(root, "nvpair", id), "value", value)
 }
 
-func TestPartlyPromotedGroupIsDemotedBeforeAnotherIsPromoted(t *testing.T) {
+func TestPromotionWaitsForDemotionOfPartlyPromotedGroup(t *testing.T) {
 	restart := []string{"db_demote_0@n1=0", "db_stop_0@n1=0", "db_start_0@n1=0"}
 	for i, last := range restart {
 		t.Run(last, func(t *testing.T) {
@@ -56,7 +56,7 @@ func TestPartlyPromotedGroupIsDemotedBeforeAnotherIsPromoted(t *testing.T) {
 	}
 }
 
-func TestInstanceIsPromotedAgainAfterOrderingRestartsIt(t *testing.T) {
+func TestInstanceIsPromotedAgainAfterPrerequisiteRestart(t *testing.T) {
 	for name, c := range map[string]struct{ config, node string }{
 		"clone":        {"clone c meta.promotable=true\n  " + monitoredDB, "n1"},
 		"notified":     {"clone c meta.promotable=true meta.notify=true\n  " + monitoredDB, "n1"},
@@ -80,7 +80,7 @@ func TestInstanceIsPromotedAgainAfterOrderingRestartsIt(t *testing.T) {
 	}
 }
 
-func TestUnmanagedInstanceIsMonitoredInItsPresentRole(t *testing.T) {
+func TestUnmanagedInstanceIsMonitoredInCurrentRole(t *testing.T) {
 	root := settledStack(t, "option no-quorum-policy=demote\nclone c meta.promotable=true\n  "+monitoredDB+" meta.is-managed=true")
 	setValue(root, "db-meta-is-managed", "false")
 	document.Set(root, "have-quorum", "0")
@@ -101,7 +101,7 @@ func TestAsymmetricalOrderingAppliesToRestartInsideBundle(t *testing.T) {
 	}
 }
 
-func TestResourceDoesNotMigrateWhileItsBundlePrimitiveRestarts(t *testing.T) {
+func TestDependentDoesNotMigrateWhileBundlePrimitiveRestarts(t *testing.T) {
 	for _, interrupted := range []bool{false, true} {
 		root := settledStack(t, "bundle b"+twoReplicas+"\n  primitive db params.x=1\n"+
 			"primitive vm meta.allow-migrate=true\nlocation l vm n1 10\norder o b vm")
@@ -116,7 +116,7 @@ func TestResourceDoesNotMigrateWhileItsBundlePrimitiveRestarts(t *testing.T) {
 	}
 }
 
-func TestPartlyPromotedGroupIsDemotedBeforeItsPrerequisiteStops(t *testing.T) {
+func TestPartlyPromotedGroupIsDemotedBeforePrerequisiteStops(t *testing.T) {
 	root := settledStack(t, "clone c meta.promotable=true\n  group g\n    primitive drbd\n    primitive db\n"+
 		"primitive disk\norder o disk c then-action=promote")
 	banFrom(root, "disk", "n1", "n2")
@@ -125,7 +125,7 @@ func TestPartlyPromotedGroupIsDemotedBeforeItsPrerequisiteStops(t *testing.T) {
 	requireOrder(t, g, "demote drbd on n1", "stop disk on n2")
 }
 
-func TestReplicaThatMovesIsNotMonitoredInItsFormerRole(t *testing.T) {
+func TestMovedReplicaIsNotMonitoredInOldRole(t *testing.T) {
 	root := settledStack(t, "node n3\nbundle b podman.promoted-max=1"+twoReplicas+"\n  "+monitoredDB+" params.x=1\n"+
 		"location l1 b n1 10\nlocation l2 b n2 5")
 	setValue(root, "n1-attrs-standby", "on")

@@ -14,7 +14,7 @@ func entryOfFarWith(attr string) string {
 		`<nvpair id="a1" name="` + attr + `" value="true"/></instance_attributes></node>` + "\n"
 }
 
-func TestUnseenRemoteNodeInMaintenanceBlocksItsResourcesInsteadOfBeingFenced(t *testing.T) {
+func TestUnprobedRemoteNodeInMaintenanceBlocksStartsWithoutFencing(t *testing.T) {
 	const connection = "primitive far ocf:pacemaker:remote"
 	const services = `primitive plain
 primitive banned
@@ -53,7 +53,7 @@ location l5 c n1 100 role=Promoted
 	}
 }
 
-func TestRemoteNodeWithoutConnectionIsFencedOnlyIfItWasInUse(t *testing.T) {
+func TestDeletedRemoteNodeIsFencedOnlyIfMarkedInUse(t *testing.T) {
 	const service = "primitive p\nlocation home p n1 100\n"
 	scheduleOnTwoNodes(t, "", service+entryOfFarWith("other")).checkOrder(t, fencingOfFar, "p_start_0@n1")
 	scheduleOnTwoNodes(t, "", service+entryOfFar).checkAbsent(t, "stonith-far")
@@ -80,7 +80,7 @@ location l4 far n1 100
 	}
 }
 
-func TestResourceWaitsForRemoteNodeThatMayHaveLostItsAttributes(t *testing.T) {
+func TestStartWaitsForRemoteNodeIfBanUsesLostAttribute(t *testing.T) {
 	config := func(expression string) string {
 		return entryOfFar + `primitive far ocf:pacemaker:remote
 primitive p
@@ -107,7 +107,7 @@ func TestUnprobedResourceWaitsForGuestWithoutHistory(t *testing.T) {
 	scheduleOnTwoNodes(t, "", config+"ran n1 vm start").checkAbsent(t, "p_start")
 }
 
-func TestPromotionWaitsForRemoteNodeUnlessItsConnectionNeedsIt(t *testing.T) {
+func TestPromotionWaitsForRemoteNodeUnlessNeededToConnect(t *testing.T) {
 	const config = entryOfFar + `primitive far ocf:pacemaker:remote
 clone c meta.promotable=true
   primitive db
@@ -163,7 +163,7 @@ order o p `
 	}
 }
 
-func TestConnectionStartsBesideResourceThatWaitsForItsReport(t *testing.T) {
+func TestConnectionStartsDespiteColocationWithBlockedResource(t *testing.T) {
 	for _, score := range []string{"10", "-10"} {
 		w := scheduleOnTwoNodes(t, "", entryOfFar+`primitive far ocf:pacemaker:remote
 primitive p
@@ -178,7 +178,7 @@ location l p far `+score+" resource-discovery=never")
 	}
 }
 
-func TestNewRemoteNodesAreToldApartByName(t *testing.T) {
+func TestConstraintsDistinguishNewRemoteNodesByName(t *testing.T) {
 	const config = `primitive far ocf:pacemaker:remote
 primitive other ocf:pacemaker:remote
 primitive base

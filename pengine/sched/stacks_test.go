@@ -59,7 +59,7 @@ const dualPrimary = `clone drbd-clone meta.promotable=true meta.promoted-max=2 m
   primitive drbd op.monitor=10s op.monitor=11s,role=Promoted
 `
 
-func TestDependentStopsWhenOneOfTwoPromotedInstancesRestarts(t *testing.T) {
+func TestDependentStopsWhenLocalDualPrimaryInstanceRestarts(t *testing.T) {
 	for name, dependent := range map[string]string{
 		"primitive": "primitive top\nlocation l top n1 10\n",
 		"clone":     "clone top meta.interleave=true\n  primitive fs\n",
@@ -80,7 +80,7 @@ colocation c2 top drbd-clone INFINITY with-rsc-role=Promoted`)
 	}
 }
 
-func TestInstanceIsDemotedWhileItsLocalPrerequisiteRestarts(t *testing.T) {
+func TestInstanceIsDemotedWhileLocalPrerequisiteRestarts(t *testing.T) {
 	root := settledStack(t, dualPrimary+`clone dlm-clone meta.interleave=true
   primitive dlm op.monitor=10s
 clone fs-clone meta.interleave=true

@@ -11,7 +11,7 @@ import (
 	"github.com/quorate/quorate/pengine/sched"
 )
 
-func TestWarningNamesStalledActionsAndTheirCause(t *testing.T) {
+func TestWarningListsStalledActionsWithCause(t *testing.T) {
 	const (
 		nodes  = "node n1\nnode n2\n"
 		pair   = "primitive a\nprimitive b\norder o a b\n"

@@ -50,7 +50,7 @@ ran n2 w start
 // This test checks that the resource q does not move to the disconnected remote node "far" yet, although q prefers
 // that node. The node runs only an unmanaged resource, and is about to be reconnected. The test verifies that w,
 // which depends on q, is not stopped.
-func TestNothingMovesToDisconnectedNodeWithUnmanagedResource(t *testing.T) {
+func TestResourceDoesNotMoveToDisconnectedRemoteNode(t *testing.T) {
 	const config = `primitive far ocf:pacemaker:remote
 primitive p meta.is-managed=false
 primitive q

@@ -43,7 +43,7 @@ primitive app
 	return root
 }
 
-func TestFenceDeviceChangeRestartsResourcesOnlyIfItAffectsUnfencing(t *testing.T) {
+func TestOnlyUnfencingDeviceChangesRestartResources(t *testing.T) {
 	for name, c := range map[string]struct {
 		change   func(root *etree.Element)
 		restarts bool
@@ -122,7 +122,7 @@ ran n1 base start`)
 	}
 }
 
-func TestDeviceChangeUnfencesNodeThatRunsNothingThatRequiresIt(t *testing.T) {
+func TestDeviceChangeUnfencesNodeEvenIfNoResourceNeedsUnfencing(t *testing.T) {
 	root := unfencedNode(t, storageDevice+"\nlocation a disk n1 -INFINITY\nlocation b power n1 -INFINITY")
 	meta := document.Add(document.ByID(root, "primitive", "app"), "meta_attributes", "id", "m")
 	document.Add(meta, "nvpair", "id", "r", "name", "requires", "value", "fencing")

@@ -22,7 +22,7 @@ primitive p
 // This test checks that the cluster connects to the guest node g after the guest's node_state was deleted. The
 // guest's container is running. Either the container or a resource that prefers g is ordered after the resource
 // base, which has to migrate. In the control case, the node_state still exists.
-func TestGuestWithoutStateIsConnectedIfItsPrerequisiteMigrates(t *testing.T) {
+func TestGuestWithoutNodeStateConnectsWhilePrerequisiteMigrates(t *testing.T) {
 	const config = `primitive vm meta.remote-node=g
 primitive base meta.allow-migrate=true
 primitive p
@@ -54,7 +54,7 @@ ran n2 base monitor rc=7
 // This test checks that the promotion in replica b-1 waits until the container of replica b-0 has been probed on
 // n1. Replica b-0 was down, and an administrator has refreshed its container. Before the refresh, the
 // administrator might have started the container on n1 by hand and promoted the instance in it.
-func TestPromotionWaitsForProbeOfReplicaThatWasDown(t *testing.T) {
+func TestPromotionWaitsForProbeOfStoppedReplica(t *testing.T) {
 	const config = `bundle b podman.image=i podman.replicas=2 podman.promoted-max=1 network.control-port=9999
   primitive p
 xml status <node_state id="b-0" uname="b-0" remote_node="true" in_ccm="false" absent="false"><lrm id="b-0"><lrm_resources/></lrm></node_state>

@@ -100,7 +100,7 @@ ran n1 b-1 start type=remote container=b-podman-1
 `
 )
 
-func TestPrerequisiteOfPromotedReplicaStopsAfterItsContainer(t *testing.T) {
+func TestPrerequisiteStopsAfterContainerOfPromotedReplica(t *testing.T) {
 	const config = stoppingBase + `bundle b podman.image=i podman.replicas=2 podman.promoted-max=1 network.control-port=9999
   primitive p
 order o base b then-action=promote

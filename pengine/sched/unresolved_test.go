@@ -47,7 +47,7 @@ func TestUnprobedResourceWaitsWhenContainerCannotRestart(t *testing.T) {
 	scheduleOnTwoNodes(t, "", text+preferringN2).checkOrder(t, "vm_stop_0@n1", "p_start_0@n2")
 }
 
-func TestBlockedConnectionLeavesOtherResourcesAlone(t *testing.T) {
+func TestBlockedConnectionDoesNotBlockUnaffectedResources(t *testing.T) {
 	for name, text := range map[string]string{
 		"the node was never connected":           preferringN2,
 		"the resource is known to be stopped":    preferringN2 + remoteWithHistory + "ran n1 far stop\nran far p stop",
@@ -67,13 +67,13 @@ func TestBlockedConnectionLeavesOtherResourcesAlone(t *testing.T) {
 	}
 }
 
-func TestContainerOnlyBundleWaitsForGuestThatMayHostIt(t *testing.T) {
+func TestBundleWithoutPrimitiveWaitsForUnreachableGuest(t *testing.T) {
 	const text = "bundle b podman.image=i\nlocation l b n2 100\n" + failedGuest + "primitive vm meta.remote-node=g "
 	scheduleOnTwoNodes(t, "", text+"meta.target-role=Stopped").checkOrder(t, "vm_stop_0@n1", "b-podman-0_start_0@n2")
 	scheduleOnTwoNodes(t, "", text+"meta.is-managed=false\nran n1 g stop").checkAbsent(t, "b-podman-0_start")
 }
 
-func TestGuestIsDownOnlyWhenItsLostHostsAreFenced(t *testing.T) {
+func TestGuestCountsAsDownOnlyAfterHostFencing(t *testing.T) {
 	const text = stoppingBase + "primitive p\norder o base p\n" + runningGuest + "ran g p start\nprimitive vm meta.remote-node=g "
 	t.Run("the container requires only quorum", func(t *testing.T) {
 		scheduleOnTwoNodes(t, "lost", text+"meta.requires=quorum").checkOrder(t, "stonith-n1-reboot@n1", "base_stop_0@n2")

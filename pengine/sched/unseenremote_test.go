@@ -27,7 +27,7 @@ func TestNewRemoteNodeWithDisabledConnectionIsNotFenced(t *testing.T) {
 	w.checkAbsent(t, "p_start_0@n1") // Another cluster manager may have left p running there.
 }
 
-func TestNothingStartsOnUnseenRemoteNodeInMaintenanceOrStandby(t *testing.T) {
+func TestMaintenanceAndStandbyApplyToUnprobedRemoteNode(t *testing.T) {
 	config := func(attr string) string {
 		return `primitive far ocf:pacemaker:remote
 primitive p
@@ -45,7 +45,7 @@ xml nodes <node id="far" uname="far" type="remote"><instance_attributes id="a">`
 	}
 }
 
-func TestStartupFencingOfRemoteNodeWaitsForProbesOfItsConnection(t *testing.T) {
+func TestRemoteStartupFencingWaitsForConnectionProbes(t *testing.T) {
 	// The resource p is banned from "far", but might still be running there. The ban might have been added while
 	// the connection was in maintenance.
 	const service = "\nprimitive p\nlocation home p n1 100\nlocation ban p far -INFINITY\n" + entryOfFar
@@ -72,7 +72,7 @@ func TestStartupFencingOfRemoteNodeWaitsForProbesOfItsConnection(t *testing.T) {
 	}
 }
 
-func TestUnseenRemoteNodeInStandbyIsStillFenced(t *testing.T) {
+func TestUnprobedRemoteNodeIsFencedDespiteStandby(t *testing.T) {
 	config := "primitive p\nlocation home p n1 100\n" + entryOfFarWith("standby")
 	for _, connection := range []string{
 		"primitive far ocf:pacemaker:remote meta.target-role=Stopped\n",

@@ -27,7 +27,7 @@ func TestGuestNodesAreCreatedInLocationOnlyMode(t *testing.T) {
 
 // This test checks that a disconnected guest node counts as online only if its connection can start again. The
 // connection cannot start while the guest's host is in maintenance.
-func TestDisconnectedGuestIsOfflineWhileItsHostIsInMaintenance(t *testing.T) {
+func TestDisconnectedGuestIsOfflineDuringHostMaintenance(t *testing.T) {
 	for maintenance, want := range map[string]bool{"false": true, "true": false} {
 		root, err := terse.CIB("option dc-version=2.1.5-quorate\nnode n2\nnode n1 attr.maintenance=" + maintenance + `
 primitive vm meta.remote-node=g

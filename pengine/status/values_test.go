@@ -117,7 +117,7 @@ func TestParseRoleAcceptsCurrentAndLegacyNames(t *testing.T) {
 	}
 }
 
-func TestStripInstanceRemovesOnlyANumericSuffix(t *testing.T) {
+func TestStripInstanceRemovesOnlyNumericSuffix(t *testing.T) {
 	for id, want := range map[string]string{"a:0": "a", "a:12": "a", "a": "a", "a:": "a:", ":3": ":3", "a:b": "a:b", "a:1:2": "a:1", "7": "7"} {
 		if got := StripInstance(id); got != want {
 			t.Errorf("%q: %q, want %q", id, got, want)
@@ -136,7 +136,7 @@ func TestNextIPIncrementsAddress(t *testing.T) {
 	}
 }
 
-func TestFailCountAttributeMatchesOnlyItsOwnResource(t *testing.T) {
+func TestFailCountAttributeDoesNotMatchOtherResources(t *testing.T) {
 	for _, c := range []struct {
 		attr, name   string
 		unique, want bool

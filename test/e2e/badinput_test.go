@@ -52,7 +52,7 @@ func containsAny(text string, words ...string) bool {
 	return slices.ContainsFunc(words, func(w string) bool { return strings.Contains(text, w) })
 }
 
-func TestInvalidConfigurationErrorNamesTheFile(t *testing.T) {
+func TestConfigurationErrorIncludesFileName(t *testing.T) {
 	c := newCluster(t, 3)
 	odd := c.Node(3)
 	c.start(c.Node(1), c.Node(2))

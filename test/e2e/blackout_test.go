@@ -17,7 +17,7 @@ import (
 // This test checks that each node still has every CIB write that it acknowledged before a power loss. All nodes
 // lose power while they are writing to the CIB, and their unsynced data is discarded. The test then boots one node
 // at a time, so that no node can get the data from a peer.
-func TestAcknowledgedWritesSurviveABlackout(t *testing.T) {
+func TestAcknowledgedWritesSurvivePowerLossOnAllNodes(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, 2)
 	const dir = "/var/lib/pacemaker/cib"

@@ -31,7 +31,7 @@ meta-data) echo '<resource-agent name="Detached"><version>1.0</version><paramete
 esac
 `
 
-func TestStopKillsDaemonLeftByUnfinishedStart(t *testing.T) {
+func TestStopKillsLeftoverDaemonAfterInterruptedStart(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, 1)
 	n := c.Node(1)

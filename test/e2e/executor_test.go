@@ -15,7 +15,7 @@ const slowAgentPath = "/usr/lib/ocf/resource.d/heartbeat/Slow"
 // This test checks that a resource moves without fencing and without running twice, even if lrmd restarts on the
 // old node during the stop and on the new node during the start. The test agent runs its commands in a new
 // session, as su does, so the commands keep running when lrmd dies.
-func TestMoveSurvivesRestartsOfBothExecutors(t *testing.T) {
+func TestResourceMovesDespiteExecutorRestartsOnBothNodes(t *testing.T) {
 	agent := fmt.Sprintf(`#!/bin/sh
 held() { ip address show lo | grep -q %s; }
 echo $1 >>/run/actions
@@ -53,7 +53,7 @@ esac
 // This test checks that a running stop operation continues when the executor (lrmd) crashes or restarts under
 // systemd. Repeating the stop is not a substitute for waiting: Debian's Delay agent answers "already stopped" to a
 // second stop, so the resource would move before the first stop has finished.
-func TestStopOutlastsExecutorUnderSystemd(t *testing.T) {
+func TestStopOperationSurvivesExecutorRestartUnderSystemd(t *testing.T) {
 	const delay = 25 * time.Second
 	for name, command := range map[string]string{
 		"crash":         "systemctl kill --kill-whom=main -s KILL quorate-lrmd",
@@ -83,7 +83,7 @@ func TestStopOutlastsExecutorUnderSystemd(t *testing.T) {
 // This test checks that monitors do not time out when they slow each other down. The monitors share a lock, so
 // only one makes progress at a time, as on a busy disk or with a tool that has a global lock. As long as the
 // executor observes its concurrency limit, each monitor finishes well before its timeout.
-func TestSlowMonitorsDoNotTimeEachOtherOut(t *testing.T) {
+func TestMonitorsDoNotTimeOutUnderContention(t *testing.T) {
 	const script = `#!/bin/sh
 state=/run/${0##*/}.active
 case $1 in

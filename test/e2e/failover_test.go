@@ -261,7 +261,7 @@ func TestFailedFencingBlocksRecovery(t *testing.T) {
 }
 
 // A service that dies must be restarted on the same node within about one monitor interval.
-func TestKilledServiceRestartsOnTheSameNode(t *testing.T) {
+func TestKilledServiceRestartsOnSameNode(t *testing.T) {
 	c := startedCluster(t, 3)
 	active := c.startWeb(noFencing)
 	client := c.Fetch(floatingIP)

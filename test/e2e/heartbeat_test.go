@@ -212,7 +212,7 @@ func (p legacyPair) settleWithPings() {
 	p.run(p.one, "crm_resource", "--wait")
 }
 
-func TestHeartbeatServicesStayWhenFailbackIsOff(t *testing.T) {
+func TestHeartbeatServicesDoNotMoveBackWithoutFailback(t *testing.T) {
 	longHeartbeatRun(t)
 	p := heartbeatPair(t, "udpport 1694\ndeadtime 4\nauto_failback off")
 	p.settleWithPings()

@@ -98,7 +98,7 @@ func TestLabDetectsResourceOnTwoNodes(t *testing.T) {
 	t.Log("longest sampling gap: ", w.Gap(), ", longest outage: ", client.Longest())
 }
 
-func TestLabCanBreakAndRepairTheNetwork(t *testing.T) {
+func TestLabCanBreakAndRepairNetwork(t *testing.T) {
 	l := resetLab(t)
 	if err := l.Boot(t.Context()); err != nil {
 		t.Fatal(err)

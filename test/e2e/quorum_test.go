@@ -85,7 +85,7 @@ func (c *cluster) awaitVotes(total int, nodes ...*lab.Node) {
 
 // This test checks that a quorum server keeps a two-node cluster available. If the nodes are partitioned, exactly
 // one node must keep quorum and run the service. If the quorum server fails, both nodes must keep quorum.
-func TestQuorumServerPicksOneOfTwoNodes(t *testing.T) {
+func TestQuorumServerGivesQuorumToOnePartition(t *testing.T) {
 	c := newCluster(t, 2)
 	server := c.Nodes()[2]
 	for _, n := range c.members() {
@@ -168,7 +168,7 @@ func sharedDisk(t *testing.T) (major, minor uint32) {
 // This test checks that a quorum disk on a block device keeps a two-node cluster available. When the nodes are
 // partitioned, exactly one node must keep quorum. Once the network is repaired, both must have quorum. The test
 // then kills the node that kept quorum during the partition, and the surviving node must keep quorum.
-func TestQuorumDiskPicksOneNodeAfterPartition(t *testing.T) {
+func TestQuorumDiskGivesQuorumToOnePartition(t *testing.T) {
 	c := newCluster(t, 2)
 	major, minor := sharedDisk(t)
 	attach := func(n *lab.Node) {

@@ -118,7 +118,7 @@ func TestSBDResetsNodesOnlyWhenNecessary(t *testing.T) {
 	c.hangActiveNode("no disk")
 }
 
-func TestSBDSharesTheQuorumDisk(t *testing.T) {
+func TestSBDWorksOnQuorumDisk(t *testing.T) {
 	requireWatchdogTests(t)
 	c := newSBDCluster(t, 2, "device {", "model: disk", "votes: 1", "disk {", "path: "+sbdDisk, "}", "}")
 	c.onAll("systemctl daemon-reload")

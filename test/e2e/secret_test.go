@@ -27,7 +27,7 @@ esac
 
 // The fence device's password is stored in a file on each node. The CIB holds only the placeholder
 // lrm://, and fencing must still work.
-func TestFencingUsesTheStoredPassword(t *testing.T) {
+func TestFencingUsesStoredPassword(t *testing.T) {
 	b := startBare(t)
 	sum := md5.Sum([]byte("geheim")) //nolint:gosec // cibsecret uses MD5 checksums
 	for _, n := range b.Nodes() {

@@ -14,7 +14,7 @@ import (
 // A busy machine may take seconds to restart messagingd. While a restart is pending, the peers must
 // tolerate the silence for up to the token timeout. If systemd is not going to restart the daemon,
 // the peers must remove the node without waiting.
-func TestPeersWaitForMessagingDaemonOnlyIfItWillRestart(t *testing.T) {
+func TestPeersWaitOnlyForRestartingMessagingDaemon(t *testing.T) {
 	c := newCluster(t, 3)
 	for _, n := range c.members() {
 		c.configureNode(n, strings.Replace(lab.CorosyncConf(3), "totem {\n", "totem {\n\ttoken: 15000\n", 1))

@@ -45,7 +45,7 @@ func (c *cluster) checkDaemonsAreRestarted(t *testing.T, signal string, agents .
 // This test checks that the cluster restarts a dead daemon that runs as a part of an umbrella unit (see
 // umbrellaService). It covers the resource classes systemd, service and lsb. The init scripts pass every action on
 // to systemd.
-func TestDeathOfOnlyPartIsNoticedByScriptClasses(t *testing.T) {
+func TestUmbrellaDaemonIsRestartedInEveryResourceClass(t *testing.T) {
 	files := map[string]string{}
 	for _, name := range []string{"dbunit", "dbservice", "dblsb"} {
 		files["/etc/init.d/"+name] = debianScript("exit 1\n")
@@ -59,7 +59,7 @@ func TestDeathOfOnlyPartIsNoticedByScriptClasses(t *testing.T) {
 // This test checks that the cluster restarts Debian's PostgreSQL after the server is killed. The package has both
 // an umbrella unit (see umbrellaService) and an init script. The resource class "service", which the test uses,
 // prefers the script.
-func TestDeathOfDebianPostgreSQLIsRecovered(t *testing.T) {
+func TestDebianPostgreSQLIsRestartedAfterCrash(t *testing.T) {
 	c := clusterWithUnits(t, nil)
 	node := c.Node(1)
 	c.onAll("systemctl unmask postgresql; systemctl stop postgresql")
@@ -75,7 +75,7 @@ func TestDeathOfDebianPostgreSQLIsRecovered(t *testing.T) {
 
 // This test checks that the cluster restarts the dead daemon of a unit with RemainAfterExit=yes. If systemd does
 // not know the daemon's PID, the executor must instead warn that the death of the daemon could go unnoticed.
-func TestDeathOfDaemonOfRemainingUnitIsNoticed(t *testing.T) {
+func TestDeadDaemonIsRestartedDespiteRemainAfterExit(t *testing.T) {
 	unit := func(name, settings string) string {
 		return fmt.Sprintf("[Service]\nType=forking\nRemainAfterExit=yes\n%s\n"+
 			"ExecStart=/bin/sh -c 'echo >>/run/%s.starts; sleep infinity & echo $$! >/run/%[2]s.pid'\n", settings, name)

@@ -17,7 +17,7 @@ func debianScript(body string) string { return "#!/bin/sh\n. /lib/lsb/init-funct
 // This test checks that the cluster restarts the dead daemon of an init script, although the unit that systemd
 // generates from the script stays active. The cluster must not restart a service whose script has no status
 // action, or whose status action always reports "stopped".
-func TestDeathOfADaemonBehindAGeneratedUnitIsRecovered(t *testing.T) {
+func TestDeadDaemonOfGeneratedUnitIsRestarted(t *testing.T) {
 	daemon := debianScript(`name=${0##*/}
 case $1 in
 start) echo >>/run/$name.starts; start-stop-daemon -S -b -m -p /run/$name.pid -x /bin/sleep -- 1000 ;;
@@ -57,7 +57,7 @@ esac
 // node1, and its start action then times out or fails. The daemon must be gone before the resource starts on
 // node2. In the "cleanup" cases, the failure is cleaned up in maintenance mode, so only a probe can tell the
 // cluster about the daemon.
-func TestDaemonOfInitScriptRunsOnceIfItsStartFails(t *testing.T) {
+func TestFailedInitScriptStartLeavesNoDaemon(t *testing.T) {
 	script := debianScript(`case $1 in
 start) setsid sleep 4242 </dev/null >/dev/null 2>&1 & echo $! >/run/db.pid
 	while [ -e /run/db.slow ]; do sleep 0.2; done; [ ! -e /run/db.bad ] ;;

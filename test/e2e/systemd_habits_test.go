@@ -41,7 +41,7 @@ func TestScriptWithBackgroundHelperRunsOnceIfItsStopFails(t *testing.T) {
 // This test checks that the parts of a crashed service (the units that are tied to it with PartOf=) are stopped
 // before the resource moves. systemd does not stop them when the service's daemon crashes. A probe must not report
 // the service as stopped, because the cluster would then never stop the parts.
-func TestPartOfCrashedUnitRunsOnceAfterProbe(t *testing.T) {
+func TestProbeDetectsRunningPartOfCrashedUnit(t *testing.T) {
 	for name, command := range map[string]string{
 		"no probe":         "true",
 		"refresh":          "crm_resource --refresh -r r0",
@@ -84,7 +84,7 @@ func TestStartWaitsForPartsOfUnit(t *testing.T) {
 
 // This test checks that the status shows a failure when the only daemon of a resource is killed. The daemon runs
 // either in the resource's own unit or in a part of that unit.
-func TestDeathOfOnlyDaemonIsNoticed(t *testing.T) {
+func TestKilledDaemonIsReportedAsResourceFailure(t *testing.T) {
 	files := map[string]string{
 		"plain.service": idleService,
 		// These two units depend on each other in the same way as Debian's postgresql.service and
@@ -110,7 +110,7 @@ func TestDeathOfOnlyDaemonIsNoticed(t *testing.T) {
 // This test checks that the stop of a resource waits for a worker unit that the resource starts through a systemd
 // target. systemd stops the worker together with the resource's unit, but the worker needs 6 s to release the
 // floating IP address.
-func TestStopWaitsForWorkersOfTarget(t *testing.T) {
+func TestStopWaitsForWorkersOfSystemdTarget(t *testing.T) {
 	worker := addressUnit("oneshot", "/bin/sh -c 'sleep 6; "+deleteAddressCommand+"'")
 	for _, tc := range []struct{ name, target, worker string }{
 		{"part", "PartOf=vip.service", "PartOf=workers.target"},
@@ -144,7 +144,7 @@ var lateUnitRuns = []string{"early", "late", "late", "late", "late"}
 
 // This test checks that a mount resource stops without fencing at poweroff, even if the unit of another resource
 // is ordered after multi-user.target, and therefore after the cluster.
-func TestLateUnitCausesNoFencingOfMountAtPoweroff(t *testing.T) {
+func TestLateStartingUnitDoesNotBlockUnmountAtPoweroff(t *testing.T) {
 	for _, unit := range lateUnitRuns {
 		t.Run(unit, func(t *testing.T) {
 			files := maps.Clone(orderedStopUnits)
@@ -159,7 +159,7 @@ func TestLateUnitCausesNoFencingOfMountAtPoweroff(t *testing.T) {
 
 // This test checks that resources stop in the configured order at poweroff, even if the unit of an unrelated
 // resource is ordered after multi-user.target, and therefore after the cluster.
-func TestLateUnitKeepsOtherUnitsInOrderAtPoweroff(t *testing.T) {
+func TestLateStartingUnitDoesNotChangeStopOrder(t *testing.T) {
 	for _, unit := range lateUnitRuns {
 		t.Run(unit, func(t *testing.T) {
 			c := clusterWithUnits(t, orderedStopUnits)
@@ -176,7 +176,7 @@ func TestLateUnitKeepsOtherUnitsInOrderAtPoweroff(t *testing.T) {
 // This test checks that resources stop in the configured order at poweroff, even if a cluster daemon failed once
 // while the stack was starting. systemd restarts that daemon, and the node then joins the cluster and runs
 // resources as usual.
-func TestPoweroffKeepsOrderAfterDaemonFailedAtStart(t *testing.T) {
+func TestPoweroffKeepsStopOrderAfterDaemonStartFailure(t *testing.T) {
 	const failOnce = "mkdir -p /run/systemd/system/quorate-pengined.service.d; " +
 		"printf '[Service]\\nExecStartPre=+/bin/sh -c \"! mkdir /run/failed-once\"\\n' " +
 		">/run/systemd/system/quorate-pengined.service.d/fault.conf; systemctl daemon-reload"
@@ -214,7 +214,7 @@ func TestStackStopDoesNotBlockQueuedStart(t *testing.T) {
 }
 
 // Package upgrades make systemd re-execute itself. That must not make a healthy service fail.
-func TestReexecDoesNotFailServiceClass(t *testing.T) {
+func TestSystemdReexecDoesNotFailServiceClassResource(t *testing.T) {
 	for _, class := range []string{"systemd", "service"} {
 		t.Run(class, func(t *testing.T) {
 			c := clusterWithUnits(t, map[string]string{"/etc/init.d/db": redirectingScript, "db.service": idleService})

@@ -15,7 +15,7 @@ import (
 // This test checks that the stop of an umbrella unit does not succeed while the daemon in one of its parts is
 // still running. The daemon needs nine seconds to release the floating IP address, and systemd reports the stop as
 // done before then.
-func TestStopWaitsForSurvivingDaemonOfUmbrella(t *testing.T) {
+func TestStopWaitsForSlowDaemonOfUmbrellaUnit(t *testing.T) {
 	const (
 		scope  = "systemd-run --scope --quiet"
 		noKill = "SendSIGKILL=no\nTimeoutStopSec=1\n"

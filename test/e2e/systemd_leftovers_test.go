@@ -12,7 +12,7 @@ import (
 // cgroup. An init script launches its daemon on node1, and its start action then fails. The daemon must be gone
 // before the resource starts on node2. On a real machine, "su -" moves a daemon into a session scope. The test
 // nodes have no logind, so the script creates a scope with systemd-run instead.
-func TestDaemonInAnotherScopeRunsOnceIfItsStartFails(t *testing.T) {
+func TestFailedStartLeavesNoDaemonInAnotherScope(t *testing.T) {
 	for _, tc := range []struct{ name, class, launcher string }{
 		{"systemd", "systemd", "systemd-run --scope --quiet"},
 		{"control", "systemd", ""},
@@ -53,7 +53,7 @@ func TestExitOfSimpleDaemonWithPIDFileIsNoticed(t *testing.T) {
 // node. The init script has no status action. Its start fails on node1 and leaves a helper process behind, which
 // the script's stop action does not end. The service then starts on node2, and must keep running there when the
 // failure is cleaned up.
-func TestCleanupAfterUndoneStartLeavesServiceAlone(t *testing.T) {
+func TestCleanupOfFailedStartDoesNotRestartService(t *testing.T) {
 	c := clusterWithUnits(t, map[string]string{"/etc/init.d/db": debianScript(`case $1 in
 start) echo >>/run/db.starts; setsid sleep 4343 </dev/null >/dev/null 2>&1 &
 	[ ! -e /run/db.bad ] ;;

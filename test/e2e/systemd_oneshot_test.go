@@ -13,7 +13,7 @@ import (
 
 // A oneshot service must not move to another node if its ExecStop= command fails, even though systemd reports the
 // stop job as done. The service has no process that systemd could kill, so only that command can stop it.
-func TestOneshotUnitDoesNotMoveIfItsStopCommandFails(t *testing.T) {
+func TestOneshotUnitDoesNotMoveAfterFailedStopCommand(t *testing.T) {
 	units := []struct {
 		name, stop string
 		moves      bool

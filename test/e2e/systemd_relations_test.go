@@ -27,7 +27,7 @@ func TestUnitThatRequiresCorosyncStopsInOrder(t *testing.T) {
 
 // This test checks that the status shows a failure when the only daemon of an umbrella unit exits and is not
 // restarted at once.
-func TestLossOfOnlyPartIsNoticed(t *testing.T) {
+func TestUmbrellaUnitFailsWhenDaemonExits(t *testing.T) {
 	const (
 		part   = "[Unit]\nPartOf=suite.service\nBefore=suite.service\n"
 		daemon = "[Service]\nExecStart=/bin/sh -c 'while [ ! -e /run/broken ]; do sleep 0.1; done; exit 1'\n"
@@ -80,7 +80,7 @@ func TestOptionalPartDoesNotFailStart(t *testing.T) {
 // This test checks that resources still stop in the configured order at poweroff after the stack has been
 // restarted. That order is enforced by hold units (see agents/systemd), which systemd restarts together with the
 // stack. The hold units must not block the restart either.
-func TestUnitsKeepTheirOrderAfterStackRestarts(t *testing.T) {
+func TestUnitsStopInOrderAfterStackRestart(t *testing.T) {
 	for _, maintenance := range []string{"off", "on"} {
 		t.Run("maintenance "+maintenance, func(t *testing.T) {
 			c := clusterWithUnits(t, orderedStopUnits)
@@ -102,7 +102,7 @@ func TestUnitsKeepTheirOrderAfterStackRestarts(t *testing.T) {
 
 // This test checks that the executor logs a warning when it stops a unit that another running unit lists in
 // Wants=. A restart of report.service would start the stopped db.service again, outside the cluster's control.
-func TestStopWarnsOfServiceThatWantsTheUnit(t *testing.T) {
+func TestStopWarnsIfAnotherUnitCanRestartResource(t *testing.T) {
 	c := clusterWithUnits(t, map[string]string{
 		"db.service":     idleService,
 		"report.service": "[Unit]\nWants=db.service\n" + idleService,

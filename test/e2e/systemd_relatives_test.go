@@ -26,7 +26,7 @@ func (c *cluster) awaitFailCount(n *lab.Node) {
 // This test checks that the cluster reports a failure when the only daemon of a systemd target is killed, even
 // though a prerequisite of the daemon is still active. A service outside the cluster also needs that prerequisite,
 // so the prerequisite does not stop with the target.
-func TestSharedPrerequisiteDoesNotHideDeathOfOnlyPart(t *testing.T) {
+func TestSharedPrerequisiteDoesNotHideDeadDaemon(t *testing.T) {
 	const unneeded = "[Unit]\nStopWhenUnneeded=yes\n"
 	for _, tc := range []struct{ name, unit, text string }{
 		{"control", "tunnel.service", idleService},
@@ -54,7 +54,7 @@ func TestSharedPrerequisiteDoesNotHideDeathOfOnlyPart(t *testing.T) {
 
 // This test checks that the start of a systemd target fails if its only daemon cannot start. On node1, a unit that
 // the daemon requires fails.
-func TestTargetFailsIfItsOnlyWorkerCannotStart(t *testing.T) {
+func TestSystemdTargetFailsIfDaemonCannotStart(t *testing.T) {
 	for _, tc := range []struct{ name, tie string }{{"control", "PartOf"}, {"BindsTo", "BindsTo"}} {
 		t.Run(tc.name, func(t *testing.T) {
 			c := clusterWithUnits(t, map[string]string{
@@ -77,7 +77,7 @@ var slowAddressDaemon = "#!/bin/sh\ntrap \"trap '' TERM; sleep 9; " + deleteAddr
 
 // This test checks that the stop of an umbrella unit does not succeed while its daemon is still running. The
 // daemon takes longer to exit than systemd's stop timeout, and SendSIGKILL=no keeps systemd from killing it.
-func TestStopWaitsForSurvivorOfUnneededUnit(t *testing.T) {
+func TestStopWaitsForSlowDaemonWithStopWhenUnneeded(t *testing.T) {
 	for _, tc := range []struct{ name, tie string }{{"control", "BindsTo=vip.service"}, {"StopWhenUnneeded", "StopWhenUnneeded=yes"}} {
 		t.Run(tc.name, func(t *testing.T) {
 			moveAddressUnit(t, map[string]string{
@@ -109,7 +109,7 @@ func TestStopWaitsForReplacedMainProcess(t *testing.T) {
 
 // This test checks that a group moves without fencing when its node is powered off. The group consists of a mount,
 // a unit with the same dependencies as Debian's NFS server, and Debian's real nginx unit.
-func TestUnitsLikeNFSMoveAtPoweroff(t *testing.T) {
+func TestNFSStyleUnitsMoveAtPoweroff(t *testing.T) {
 	const daemon = "[Service]\nType=forking\nExecStart=/bin/sh -c 'sleep infinity &'\n"
 	c := clusterWithUnits(t, map[string]string{
 		"srv-data.mount": "[Mount]\nWhat=tmpfs\nWhere=/srv/data\nType=tmpfs\n",
@@ -130,7 +130,7 @@ func TestUnitsLikeNFSMoveAtPoweroff(t *testing.T) {
 // This test checks that the cluster reports a failure when the only daemon of a systemd target is killed. The
 // daemon's unit starts a metrics exporter, which has Requires= on the daemon. The exporter must not make the
 // target appear healthy.
-func TestExporterDoesNotHideDeathOfOnlyPart(t *testing.T) {
+func TestMetricsExporterDoesNotHideDeadDaemon(t *testing.T) {
 	c := clusterWithUnits(t, map[string]string{
 		"app.target":       "[Unit]\nWants=db.service\n",
 		"db.service":       "[Unit]\nPartOf=app.target\nWants=exporter.service\n" + idleService,

@@ -20,8 +20,8 @@ const idleService = "[Service]\nExecStart=/bin/sleep infinity\n"
 // which selects them with NODE_SAFETY_TESTS in the Makefile.
 var quickUnitTests = []string{
 	"TestShutdownWithHealthyUnitsCausesNoFencing/socket_at_poweroff",
-	"TestMachineShutdownKeepsTheOrderOfUnits/service_class",
-	"TestUnitWithoutMainProcessRunsOnceIfItsStopFails/generated",
+	"TestMachineShutdownStopsUnitsInOrder/service_class",
+	"TestFailedStopOfUnitWithoutMainProcess/generated",
 }
 
 // clusterWithUnits starts two nodes with fencing and installs the given files on them. A file with an absolute path
@@ -102,7 +102,7 @@ func TestShutdownWithHealthyUnitsCausesNoFencing(t *testing.T) {
 
 // This test checks that a database keeps running until the application that depends on it has stopped, even while
 // systemd is stopping all units for a shutdown.
-func TestMachineShutdownKeepsTheOrderOfUnits(t *testing.T) {
+func TestMachineShutdownStopsUnitsInOrder(t *testing.T) {
 	const server = idleService + "ExecStop=/bin/sh -c 'echo db >>/run/lab/events'\n"
 	files := map[string]string{
 		"app.service":      idleService + "ExecStop=/bin/sh -c 'sleep 3; echo app >>/run/lab/events'\n",

@@ -37,7 +37,7 @@ func moveAddressUnit(t *testing.T, files map[string]string, command string) (fen
 
 // systemd can mark a unit as inactive without running its ExecStop= command, for example if the unit was masked or
 // its file was removed. Moving the resource must still not leave it active on two nodes.
-func TestUnitRunsOnceIfItsStopCommandIsSkipped(t *testing.T) {
+func TestSkippedStopCommandDoesNotDuplicateService(t *testing.T) {
 	unit := addressUnit("oneshot", deleteAddressCommand)
 	for name, command := range map[string]string{
 		"untouched": "true",
@@ -52,7 +52,7 @@ func TestUnitRunsOnceIfItsStopCommandIsSkipped(t *testing.T) {
 
 // A service without a main process must not become active on two nodes when its stop command fails. This covers
 // services of any type with RemainAfterExit=yes, and the units that systemd generates for init scripts.
-func TestUnitWithoutMainProcessRunsOnceIfItsStopFails(t *testing.T) {
+func TestFailedStopOfUnitWithoutMainProcess(t *testing.T) {
 	for _, typ := range []string{"oneshot", "simple", "forking"} {
 		t.Run(typ, func(t *testing.T) {
 			moveAddressUnit(t, map[string]string{"vip.service": addressUnit(typ, "/bin/false")}, "true")
@@ -79,7 +79,7 @@ func TestSystemdStopWaitsForBoundUnits(t *testing.T) {
 
 // A unit that failed to stop must not start on another node just because the executor restarts. A clean restart
 // triggers a probe, and that probe must not report the unit as stopped.
-func TestFailedUnitStopOutlastsExecutorRestart(t *testing.T) {
+func TestExecutorRestartDoesNotHideFailedUnitStop(t *testing.T) {
 	for name, command := range map[string]string{
 		"no restart":    "true",
 		"crash":         "systemctl kill --kill-whom=main -s KILL quorate-lrmd",
@@ -119,7 +119,7 @@ func TestStopOfReloadingUnitCausesNoFencing(t *testing.T) {
 }
 
 // A oneshot service must not become active on two nodes when its stop command fails, even if systemd unloads failed units.
-func TestCollectedUnitRunsOnceIfItsStopFails(t *testing.T) {
+func TestFailedStopOfGarbageCollectedUnitCausesFencing(t *testing.T) {
 	const edit = `d=/etc/systemd/system/vip.service.d; mkdir $d; printf '[Unit]\nCollectMode=inactive-or-failed\n' >$d/override.conf`
 	if !moveAddressUnit(t, map[string]string{"vip.service": addressUnit("oneshot", "/bin/false")}, edit+"; systemctl daemon-reload") {
 		t.Error("the node whose stop had failed was not fenced")

@@ -40,7 +40,7 @@ var survivorUnits = []struct {
 
 // systemd reports a stop job as done even if it failed to end the service's processes. The cluster
 // must not treat such a service as stopped, or it would start a second copy on another node.
-func TestSystemdUnitIsNotStoppedWhileItsProcessesSurvive(t *testing.T) {
+func TestSystemdStopFailsIfProcessesSurvive(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, 1)
 	n := c.Node(1)

@@ -10,7 +10,7 @@ import (
 
 // This test checks that the cluster reports a failure if the only part of an umbrella unit cannot start. That must
 // hold even if the cause is a failed dependency or assertion, for which systemd does not mark the part as failed.
-func TestUmbrellaUnitFailsIfItsOnlyPartCannotStart(t *testing.T) {
+func TestUmbrellaUnitFailsIfDaemonCannotStart(t *testing.T) {
 	for name, obstacle := range map[string]string{
 		"failed command":    "[Service]\nExecStartPre=/bin/false\n",
 		"failed dependency": "RequiresMountsFor=/srv/data\n",
@@ -37,7 +37,7 @@ func TestUmbrellaUnitFailsIfItsOnlyPartCannotStart(t *testing.T) {
 // This test checks that the cluster reports a failure when the only part of an umbrella unit is killed, even
 // though a prerequisite (logger.service) is still running. The prerequisite does not do the umbrella unit's work,
 // so it must not make the resource appear healthy.
-func TestDeathOfOnlyPartIsNoticedBesidePrerequisite(t *testing.T) {
+func TestRunningPrerequisiteDoesNotHideDeadDaemon(t *testing.T) {
 	for name, relation := range map[string]string{
 		"control":      "After=logger.service",
 		"prerequisite": "After=logger.service\nWants=logger.service",

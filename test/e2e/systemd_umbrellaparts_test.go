@@ -17,7 +17,7 @@ func (c *cluster) startUmbrellaAndApp() string {
 }
 
 // The only part of an umbrella unit is a mount that cannot start, so the cluster must report a failure.
-func TestUmbrellaUnitFailsIfItsMountCannotStart(t *testing.T) {
+func TestUmbrellaUnitFailsIfMountCannotStart(t *testing.T) {
 	const part = "[Unit]\nPartOf=suite.service\nBefore=suite.service\n"
 	for name, mount := range map[string]string{
 		"control":       part + "[Mount]\nWhat=tmpfs\nWhere=/srv/data\nType=tmpfs\nOptions=size=invalid\n",

@@ -40,7 +40,7 @@ func TestStopWaitsForMainProcessInAnotherScope(t *testing.T) {
 // This test checks that a worker unit is stopped before its resource moves, even if the resource's own daemon has
 // crashed. The crash happens in maintenance mode, and systemd leaves the worker running. Only a stop of the
 // resource would end the worker, so a probe must not report the resource as stopped.
-func TestWorkerOfCrashedUnitRunsOnceAfterProbe(t *testing.T) {
+func TestProbeDetectsRunningWorkerOfCrashedUnit(t *testing.T) {
 	for _, tc := range []struct{ name, class, tie string }{
 		{"control", "systemd", "PartOf"},
 		{"control without a probe", "systemd", "Requires"},
@@ -73,7 +73,7 @@ func TestWorkerOfCrashedUnitRunsOnceAfterProbe(t *testing.T) {
 }
 
 // The only daemon of a resource is killed. A monitor must report the failure.
-func TestDeathOfOnlyWorkerIsNoticed(t *testing.T) {
+func TestMonitorDetectsDeadBoundOrSupervisedDaemon(t *testing.T) {
 	const daemon = "[Service]\nExecStart=/bin/sh -c 'echo $$$$ >/run/db.pid; exec sleep infinity'\n"
 	target := func(tie string) map[string]string {
 		return map[string]string{"app.target": "[Unit]\nWants=db.service\n", "db.service": "[Unit]\n" + tie + "\n" + daemon}

@@ -28,7 +28,7 @@ func (c *cluster) leaveWithoutFencing(command, resource string) {
 // This test checks that the stop of one unit does not time out because it waits for another unit that the cluster
 // keeps running. The backend needs 9 s of its 15 s stop timeout. The proxy's unit has After=backend.service, and
 // is still running when the cluster stops the backend. No node may be fenced.
-func TestHeldUnitDoesNotUseUpAnotherStopTimeout(t *testing.T) {
+func TestRunningDependentUnitDoesNotCauseStopTimeout(t *testing.T) {
 	files := map[string]string{
 		"/etc/init.d/proxy":   redirectingScript,
 		"/etc/init.d/backend": redirectingScript,
@@ -75,7 +75,7 @@ esac
 
 // This test checks that a unit with After=multi-user.target stops without fencing at poweroff. Once the cluster's
 // units are enabled, they are ordered before multi-user.target, and therefore before the resource's unit.
-func TestLateUnitStopsAtPoweroff(t *testing.T) {
+func TestLateStartingUnitStopsAtPoweroff(t *testing.T) {
 	const enable = "systemctl enable quorate.target pacemaker"
 	for _, tc := range []struct{ name, agent, before, after string }{
 		{"script enabled first", "lsb:late", enable, "true"},
@@ -98,7 +98,7 @@ func TestLateUnitStopsAtPoweroff(t *testing.T) {
 // This test checks that a resource does not become active on two nodes if its ExecStopPost= command fails. The
 // unit releases the floating IP address in that command, as is usual for a unit that has to clean up after a
 // partial start.
-func TestUnitRunsOnceIfItsFinalTeardownFails(t *testing.T) {
+func TestFailedExecStopPostDoesNotDuplicateService(t *testing.T) {
 	unit := addressUnit("oneshot", "/bin/true") + "ExecStopPost=/bin/sh -c 'sleep 1; test ! -e /run/busy && " + deleteAddressCommand + "'\n"
 	for name, command := range map[string]string{"succeeds": "true", "fails": "touch /run/busy"} {
 		t.Run(name, func(t *testing.T) { moveAddressUnit(t, map[string]string{"vip.service": unit}, command) })
@@ -121,7 +121,7 @@ func TestSlowClientUnitCausesNoFencing(t *testing.T) {
 // This test checks that the stop of an init script resource does not succeed while a part of its unit is still
 // stopping at poweroff. In the slow cases, the part needs longer than the stop timeout to release the floating IP
 // address. The address must never be active on two nodes.
-func TestPartOfInitScriptRunsOnceAtPoweroff(t *testing.T) {
+func TestInitScriptStopWaitsForDependentUnitAtPoweroff(t *testing.T) {
 	for _, tc := range []struct {
 		name         string
 		part, others int // stop times in seconds

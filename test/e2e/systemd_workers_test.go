@@ -7,7 +7,7 @@ import "testing"
 
 // This test checks that a unit's stop command runs even if the cluster stops the unit during a reload. Only that
 // command releases the floating IP address. The reload takes 6 s, and the stop timeout is 15 s.
-func TestDaemonRunsItsStopCommandAfterShortReload(t *testing.T) {
+func TestStopCommandRunsAfterShortReload(t *testing.T) {
 	unit := idleService + "ExecStartPre=" + addAddressCommand + "\nExecStop=" + deleteAddressCommand + "\nExecReload=/bin/sleep 6\n"
 	for name, command := range map[string]string{"idle": "true", "reloading": "systemctl reload --no-block vip"} {
 		t.Run(name, func(t *testing.T) { moveAddressUnit(t, map[string]string{"vip.service": unit}, command) })
@@ -37,7 +37,7 @@ func TestStopWaitsForIndirectlyStartedWorker(t *testing.T) {
 // This test checks that an init script with a slow stop action does not cause fencing when its node leaves the
 // cluster. The script was started through the unit that systemd generates for it. Each run of the stop action
 // takes 9 s, so two consecutive runs would exceed the stop timeout of 15 s.
-func TestInitScriptWithFixedPauseStopsInTime(t *testing.T) {
+func TestSlowInitScriptStopsWithinTimeout(t *testing.T) {
 	const script = `#!/bin/sh
 case $1 in
 start) touch /run/db.up ;;

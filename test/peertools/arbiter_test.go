@@ -170,7 +170,7 @@ func (s *site) splitAndCheckVotes(first, second int) {
 // This test checks that Quorate's quorum server works with corosync-qdevice. The test covers both kinds of
 // certificates and the output of both status tools. It also checks which side wins a network split, for each
 // algorithm, each tie-breaker and each heuristics setting.
-func TestCorosyncQdeviceWorksWithOurServer(t *testing.T) {
+func TestCorosyncQdeviceWorksWithQuorateServer(t *testing.T) {
 	s := newSite(t)
 	s.start("algorithm: ffsplit", "}")
 	s.awaitVotes(3, 3)

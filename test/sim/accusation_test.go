@@ -45,7 +45,7 @@ func isRingOf(nodes []*node) bool {
 // This test checks that a node that loses its links to two peers at once is the only node to leave the ring. All
 // other nodes can still reach each other, so they must stay together. They must form their new ring before the
 // shortest recommended quorum lease expires.
-func TestOnlyTheNodeWithTwoBrokenLinksLeavesTheRing(t *testing.T) {
+func TestOnlyNodeWithTwoBrokenLinksLeavesRing(t *testing.T) {
 	for _, bothWays := range []bool{true, false} {
 		for seed := range uint64(40) {
 			c, nodes := formStaggeredRing(t, seed, 4+int(seed%2))
@@ -93,7 +93,7 @@ func TestDeadNodesAreRemovedWithoutWaitingForConsensus(t *testing.T) {
 // This test checks that a majority ring forms when one node can reach both sides of a split. Two sites with two
 // nodes each are cut off from each other, but a fifth node can still reach all four nodes. The fifth node must
 // form a three-node ring with one site, even though the fifth node keeps receiving packets from the other site.
-func TestNodeThatReachesBothSitesFormsMajorityWithOne(t *testing.T) {
+func TestNodeBetweenSplitSitesFormsMajorityRing(t *testing.T) {
 	for seed := range uint64(40) {
 		c, nodes := formStaggeredRing(t, seed, 5)
 		for _, a := range nodes[:2] {

@@ -106,7 +106,7 @@ func ringSizes(rings string) []int {
 // This test checks that an excluded node does not later replace a member of the ring. If the link between two
 // nodes fails, one of the two is excluded from the ring. The cluster then starts to fence the excluded node. The
 // excluded node must therefore not rejoin and push out the node at the other end of the failed link.
-func TestExcludedNodeDoesNotReplaceAMember(t *testing.T) {
+func TestExcludedNodeDoesNotReplaceMember(t *testing.T) {
 	for seed := range uint64(40) {
 		c, _ := formEncryptedRing(t, seed, 3)
 		c.net.Cut(1, 0, true)
@@ -126,7 +126,7 @@ func TestExcludedNodeDoesNotReplaceAMember(t *testing.T) {
 // This test checks that two rings merge into a majority even if one link stays broken. Four nodes are partitioned
 // into two pairs, and then all links except one are repaired. Three of the nodes must form a ring. The nodes must
 // not stay in two rings that refuse to merge.
-func TestTwoPairsFormAMajorityDespiteABrokenLink(t *testing.T) {
+func TestMajorityRingFormsDespiteBrokenLink(t *testing.T) {
 	for seed := range uint64(20) {
 		c, _ := formEncryptedRing(t, seed, 4)
 		cut := func(pairs ...[2]int) {
@@ -182,7 +182,7 @@ func TestRingsChangeRarelyWithOneWayLinks(t *testing.T) {
 
 // Pausing one node must never split the other nodes into separate rings, either during the
 // pause or after it.
-func TestOtherNodesStayTogetherWhenOneIsPaused(t *testing.T) {
+func TestPausedNodeDoesNotSplitPeers(t *testing.T) {
 	for _, timersFirst := range []bool{false, true} {
 		for seed := range uint64(30) {
 			c, _ := formEncryptedRing(t, seed, 3)

@@ -53,7 +53,7 @@ func delayFor(c *cluster, period, delay time.Duration, matches func(from, to int
 
 // This test checks that a member whose packets are delayed is the only node to be excluded from the ring. The
 // member must stay out of the ring while the delay lasts, and must rejoin when the delay ends.
-func TestDelayedMemberIsExcludedUntilItRecovers(t *testing.T) {
+func TestMemberIsExcludedWhilePacketsAreDelayed(t *testing.T) {
 	for _, direction := range []string{"in", "out"} {
 		for _, percent := range []time.Duration{85, 220, 500} {
 			checkDefaultRings(t, fmt.Sprintf("%s=%d%%", direction, percent), func(c *cluster, nodes []*node) bool {
@@ -81,7 +81,7 @@ func TestTolerableDelayExcludesNoMember(t *testing.T) {
 
 // This test checks that a joining node whose packets are delayed does not keep the other nodes from forming a
 // ring.
-func TestDelayedNodeDoesNotBlockTheRing(t *testing.T) {
+func TestDelayedNodeDoesNotBlockRingFormation(t *testing.T) {
 	for _, percent := range []time.Duration{50, 120, 250} {
 		title := fmt.Sprintf("delay=%d%%", percent)
 		checkDefaultRings(t, title, func(c *cluster, nodes []*node) bool {
@@ -101,7 +101,7 @@ func TestDelayedNodeDoesNotBlockTheRing(t *testing.T) {
 
 // This test checks that two healthy nodes stay in one ring while the third node receives packets only in short
 // bursts.
-func TestFlappingNodeDoesNotSplitTheOthers(t *testing.T) {
+func TestFlappingNodeDoesNotSplitPeers(t *testing.T) {
 	for _, gap := range []time.Duration{100 * time.Millisecond, 150 * time.Millisecond} {
 		checkDefaultRings(t, fmt.Sprint("gap=", gap), func(c *cluster, nodes []*node) bool {
 			for range 30 {
@@ -118,7 +118,7 @@ func TestFlappingNodeDoesNotSplitTheOthers(t *testing.T) {
 
 // This test checks that two healthy nodes stay in one ring when the third node stops receiving packets. This must
 // hold even if a separate timeout is configured for each link.
-func TestDeafNodeWithTunedLinks(t *testing.T) {
+func TestOneWayOutageWithCustomLinkTimeout(t *testing.T) {
 	for _, limit := range []time.Duration{0, 450 * time.Millisecond} {
 		checkDefaultRings(t, fmt.Sprint("limit=", limit), func(c *cluster, nodes []*node) bool {
 			c.link.Tuned = [link.MaxLinks]link.Tuning{{Limit: limit}, {Limit: limit}}

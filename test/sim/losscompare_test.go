@@ -106,7 +106,7 @@ func TestTwoNodesSurviveShortOutages(t *testing.T) {
 // This test checks that the surviving nodes stay in one ring after a node crashes on a slow network. The crash
 // makes the link layer send probe packets, and these packets must not congest the network so much that the ring
 // splits.
-func TestSurvivorsStayTogetherOnASlowNetwork(t *testing.T) {
+func TestSurvivorsStayTogetherOnSlowNetwork(t *testing.T) {
 	compareLossCheck(t, 9, func(c *cluster, nodes []*node) bool {
 		slow := lan
 		slow.Rate, slow.MaxWait = 512000/8, 100*time.Millisecond

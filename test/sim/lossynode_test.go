@@ -13,7 +13,7 @@ import (
 // This test checks that a node with a faulty network port is the only node to leave the ring. The node must stay
 // out of the ring until the port has been repaired, and must then rejoin. The other nodes must stay together
 // throughout.
-func TestLossyNodeIsExcludedAlone(t *testing.T) {
+func TestOnlyLossyNodeIsExcluded(t *testing.T) {
 	for way, losses := range map[string][]float64{"out": {0.8, 0.9}, "in": {0.9, 0.95}, "both": {0.8, 0.9}} {
 		for _, loss := range losses {
 			t.Run(fmt.Sprint(way, loss), func(t *testing.T) {

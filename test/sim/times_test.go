@@ -71,7 +71,7 @@ func survivorsHaveRing(c *cluster, but *node) func() bool {
 	}
 }
 
-func TestReportOfFailedLinkAvoidsConsensusTimeout(t *testing.T) {
+func TestLinkFailureReportAvoidsConsensusTimeout(t *testing.T) {
 	const silence = 800 * time.Millisecond // time until the link layer reports the failure
 	worst := time.Duration(0)
 	for seed := range uint64(50) {
@@ -237,7 +237,7 @@ func TestIdleRingSendsFewPackets(t *testing.T) {
 }
 
 // Retransmitted or duplicated tokens must have no effect on an idle ring.
-func TestDuplicatesDoNotDisturbAnIdleRing(t *testing.T) {
+func TestDuplicateTokensDoNotDisturbIdleRing(t *testing.T) {
 	c, _ := formRing(t, 1, 3, 0)
 	f := lan
 	f.Duplicate = 0.5

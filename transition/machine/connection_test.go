@@ -10,7 +10,7 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-func TestAttemptToConnectDoesNotCountTowardBatchLimit(t *testing.T) {
+func TestConnectionAttemptDoesNotCountTowardBatchLimit(t *testing.T) {
 	g := &graph.Graph{}
 	for id, agent := range []string{"remote", "Dummy", "Dummy"} {
 		a := &graph.Action{ID: id, Kind: graph.RscOp, Operation: "start", OnNode: "n1"}

@@ -15,7 +15,7 @@ import (
 	"github.com/quorate/quorate/messaging/qdevice/disk"
 )
 
-func TestSlotsDoNotOverwriteQuorumDisk(t *testing.T) {
+func TestSlotsDoNotOverwriteQuorumData(t *testing.T) {
 	const size = disk.Blocks * disk.BlockSize
 	path, before := filepath.Join(t.TempDir(), "disk"), make([]byte, 2<<20)
 	copy(before, bytes.Repeat([]byte(quorumMagic), size/len(quorumMagic)))

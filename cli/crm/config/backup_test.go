@@ -136,7 +136,7 @@ func settings(c *Config) []string {
 	return lines
 }
 
-func TestLoadReproducesWhatSaveWrote(t *testing.T) {
+func TestSaveAndLoadRoundTrip(t *testing.T) {
 	push := func(c *Config, list []grammar.Object) error { return c.Push(list, false) }
 	methods := map[string]func(*Config, []grammar.Object) error{"update": (*Config).Update, "replace": (*Config).Replace, "push": push}
 	rapid.Check(t, func(r *rapid.T) {

@@ -14,7 +14,7 @@ import (
 // attribute in a configure session. Before the user commits, the node joins for the first time, and the cluster
 // creates an entry for it. The rebase must add the attribute to the cluster's entry, because the DC would delete a
 // second entry.
-func TestRebaseMergesDeclaredNodeWithItsNewEntry(t *testing.T) {
+func TestRebaseDoesNotDuplicateNewlyJoinedNode(t *testing.T) {
 	c := begin(t)
 	if err := c.Define(strings.Fields("node newcomer attributes standby=on")); err != nil {
 		t.Fatal(err)

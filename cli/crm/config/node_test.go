@@ -11,7 +11,7 @@ import (
 // This test checks that a new node is refused if its name differs only in case from the name of an existing node.
 // The new node would never join, so the cluster would fence it at startup. A fence device that ignores case would
 // then power off the existing node.
-func TestNodeNameThatDiffersOnlyInCaseIsRefused(t *testing.T) {
+func TestNodeNamesMustDifferByMoreThanCase(t *testing.T) {
 	const line = "node BETA attributes site=b"
 	c := begin(t)
 	for name, err := range map[string]error{

@@ -14,7 +14,7 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-func TestSavedConfigurationKeepsThePrecedenceOfOptionSets(t *testing.T) {
+func TestSaveAndLoadPreserveOptionPrecedence(t *testing.T) {
 	for kind, section := range map[string][2]string{
 		"property":     {"crm_config", "cluster_property_set"},
 		"rsc_defaults": {"rsc_defaults", "meta_attributes"},
@@ -63,7 +63,7 @@ func checkRole(t *testing.T, c *Config, id, want string) {
 	}
 }
 
-func TestMetaAttributeOfGroupOverridesTemplateOfMember(t *testing.T) {
+func TestGroupMetaAttributeOverridesMemberTemplate(t *testing.T) {
 	c := configured(t, sharedRole+"primitive db @base\ngroup g db\n")
 	g, _ := c.Find("g")
 	for _, role := range []string{"Stopped", "Stopped", "Started"} {
@@ -75,7 +75,7 @@ func TestMetaAttributeOfGroupOverridesTemplateOfMember(t *testing.T) {
 	}
 }
 
-func TestSetChangesTheValueThatTakesEffect(t *testing.T) {
+func TestSetCommandChangesEffectiveValue(t *testing.T) {
 	c := configured(t, "primitive db ocf:pacemaker:Dummy meta target-role=Started meta target-role=Started\n")
 	if err := c.Set("db.target-role", "Stopped"); err != nil {
 		t.Fatal(err)
@@ -83,7 +83,7 @@ func TestSetChangesTheValueThatTakesEffect(t *testing.T) {
 	checkRole(t, c, "db", "Stopped")
 }
 
-func TestNodeDefinitionRespectsThePrecedenceOfSets(t *testing.T) {
+func TestNodeDefinitionRespectsAttributePrecedence(t *testing.T) {
 	const saved = "node n attributes 10: a=1 attributes 5: a=2 attributes b=1 attributes b=2"
 	for typed, want := range map[string]string{
 		saved:                   saved,
@@ -95,7 +95,7 @@ func TestNodeDefinitionRespectsThePrecedenceOfSets(t *testing.T) {
 	}
 }
 
-func TestUserIsToldIfAnotherSetOverridesNewDefault(t *testing.T) {
+func TestOverriddenResourceDefaultIsReported(t *testing.T) {
 	c := configured(t, "rsc_defaults priority=1\nrsc_defaults later: priority=2\n")
 	if err := c.Define([]string{"rsc_defaults", "priority=3"}); err != nil {
 		t.Fatal(err)
@@ -105,7 +105,7 @@ func TestUserIsToldIfAnotherSetOverridesNewDefault(t *testing.T) {
 	}
 }
 
-func TestSettingGroupMetaAttributeDoesNotModifySharedSets(t *testing.T) {
+func TestSetMetaOnGroupPreservesSharedAttributes(t *testing.T) {
 	for _, shared := range []string{"Stopped", "Started"} {
 		for _, reference := range []string{"$id-ref=shared", "@role"} {
 			c := configured(t, "primitive db ocf:pacemaker:Dummy meta $id=shared $role:target-role="+shared+"\ngroup g db\n"+
@@ -120,7 +120,7 @@ func TestSettingGroupMetaAttributeDoesNotModifySharedSets(t *testing.T) {
 	}
 }
 
-func TestLoadChangesTheRuleAndScoreOfAnOptionSet(t *testing.T) {
+func TestLoadUpdatesRuleAndScoreOfOptionSet(t *testing.T) {
 	const (
 		plain       = "property hold: priority=1"
 		conditional = "property hold: rule date lt 2020-01-01 priority=1"

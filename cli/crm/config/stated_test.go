@@ -14,7 +14,7 @@ import (
 // This test checks the result of a rebase after the user has redefined or renamed an object while another client
 // also changed the configuration. Each case states whose version of the section must win, and which objects must
 // be reported as conflicts.
-func TestRebaseKeepsWhatEitherSideAskedFor(t *testing.T) {
+func TestRebaseResolvesConcurrentStructuralEdits(t *testing.T) {
 	const (
 		resources = "primitive a lsb:a;primitive b lsb:b;primitive c lsb:c;primitive f stonith:f;primitive h stonith:h;"
 		unrelated = "property batch-limit=7"

@@ -10,7 +10,7 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-func TestForecastAssumesFencingWorksIfWatchdogTimeoutIsSet(t *testing.T) {
+func TestForecastAccountsForWatchdogFencing(t *testing.T) {
 	for timeout, fences := range map[string]bool{"10s": true, "0": false} {
 		root := document.Empty("pacemaker-3.9")
 		set := document.Add(document.Section(root, "crm_config"), "cluster_property_set", "id", "set")

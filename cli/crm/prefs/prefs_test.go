@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-func TestSavingOptionsPreservesTheSettingsOfCrmsh(t *testing.T) {
+func TestSavingOptionsPreservesCrmshSettings(t *testing.T) {
 	const old = "; mine\n[core]\nwait = true\nignore_missing_metadata = yes\ncheck_mode = odd\n[path]\neditor = no option\n"
 	v := Values{"output": "plain"}
 	v.Read(old)

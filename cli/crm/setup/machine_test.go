@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-func TestSetupChoosesAnAddressForEachLink(t *testing.T) {
+func TestSetupChoosesAddressForEachLink(t *testing.T) {
 	m := parseMachine("b", `default via 203.0.113.1 dev eth1
 2: eth0    inet 192.0.2.2/24 scope global eth0
 2: eth0    inet 192.0.2.77/24 scope global secondary eth0

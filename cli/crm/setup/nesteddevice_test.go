@@ -11,7 +11,7 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-func TestKeysOfNestedDeviceAreChecked(t *testing.T) {
+func TestNodeRemovalChecksClonedAndTemplatedSCSIDevices(t *testing.T) {
 	const (
 		device = `<primitive id="disk" class="stonith" type="fence_scsi"/>`
 		unique = `<meta_attributes id="m"><nvpair id="u" name="globally-unique" value="true"/></meta_attributes>`
@@ -33,7 +33,7 @@ func TestKeysOfNestedDeviceAreChecked(t *testing.T) {
 	}
 }
 
-func TestRenameNeedsManagedResourcesIfKeysDependOnName(t *testing.T) {
+func TestClusterRenameWithSCSIFencingRequiresManagedResources(t *testing.T) {
 	for setup, isRefused := range map[string]bool{"fence_scsi true": true, "fence_scsi false": false, "fence_mpath true": false} {
 		agent, maintenance, _ := strings.Cut(setup, " ")
 		root, err := document.Parse([]byte(`<cib><configuration><crm_config><cluster_property_set id="o">

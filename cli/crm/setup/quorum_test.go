@@ -13,7 +13,7 @@ import (
 	"github.com/quorate/quorate/cli/remote"
 )
 
-func TestTieBreakerOfTwoNodesIsRecognized(t *testing.T) {
+func TestTieBreakerIsIdentifiedInTwoNodeCluster(t *testing.T) {
 	const nodes = "nodelist {\nnode {\nname: a\nnodeid: 10\n}\nnode {\nname: b\nnodeid: 9\n}\n}\n"
 	for settings, want := range map[string]string{
 		"two_node: 1":         "",
@@ -30,7 +30,7 @@ func TestTieBreakerOfTwoNodesIsRecognized(t *testing.T) {
 	}
 }
 
-func TestRemovalOfQuorumDeviceWarnsIfWatchdogFencingEnds(t *testing.T) {
+func TestQuorumDeviceRemovalWarnsAboutLosingWatchdogFencing(t *testing.T) {
 	const (
 		pair       = "node {\nname: a\nnodeid: 1\n}\nnode {\nname: b\nnodeid: 2\n}\n"
 		third      = "node {\nname: c\nnodeid: 3\n}\n"

@@ -16,7 +16,7 @@ import (
 // /run/quorate/cib-unsaved. cibd stores the CIB there when it cannot write to disk, and this copy remains if the
 // daemons are killed. If the copy were not deleted, it could replace the CIB of the next cluster that the node
 // joins.
-func TestMovingFilesAsideRemovesTheUnsavedCIB(t *testing.T) {
+func TestBackupStepDeletesUnsavedCIB(t *testing.T) {
 	root := t.TempDir()
 	unsaved := filepath.Join(root, "run/quorate/cib-unsaved")
 	if err := os.MkdirAll(unsaved, 0o750); err != nil {

@@ -14,7 +14,7 @@ import (
 // The reservation keys that the device registered stay on the disk after it stops. The removal would change the
 // nodes' positions in the node list, and the keys derived from the new positions would not match the keys on the
 // disk.
-func TestKeysOfStoppedDeviceAreChecked(t *testing.T) {
+func TestNodeRemovalChecksStoppedSCSIDevice(t *testing.T) {
 	for _, role := range []string{"Started", "Stopped"} {
 		root, err := document.Parse([]byte(`<cib><configuration><resources><primitive id="disk" class="stonith" type="fence_scsi">` +
 			`<meta_attributes id="m"><nvpair id="r" name="target-role" value="` + role + `"/></meta_attributes>` +

@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-func TestUsageCheckFindsTheFirstInvalidArgument(t *testing.T) {
+func TestUsageCheckFindsFirstInvalidArgument(t *testing.T) {
 	for _, c := range [][3]string{
 		{"", "", "0 [] true"},
 		{"", "a", "0 [] false"},

@@ -69,7 +69,7 @@ func TestOnlyChangesThatAffectFencingAreAnnounced(t *testing.T) {
 	}
 }
 
-func TestAnnouncementEnds(t *testing.T) {
+func TestObsoleteAnnouncementIsDiscarded(t *testing.T) {
 	peer := messaging.MemberID{Node: 2, Client: 1}
 	local, newer := cib.Version{Epoch: 4, NumUpdates: 9}, cib.Version{Epoch: 5}
 	for title, end := range map[string]func(*Tracker){
@@ -90,7 +90,7 @@ func TestAnnouncementEnds(t *testing.T) {
 	}
 }
 
-func TestFallingVersionIsAnnounced(t *testing.T) {
+func TestCIBVersionDecreaseIsAnnounced(t *testing.T) {
 	var tracker Tracker
 	tracker.Observe(parse(t, strings.Replace(config, "fence_apc", "fence_wti", 1)), cib.Version{Epoch: 8})
 	tracker.Observe(parse(t, config), cib.Version{Epoch: 9})

@@ -12,7 +12,7 @@ import (
 // This test checks that a node stays marked as cut off from storage after a second fencing has failed. The second
 // fence device reports success, but the DC rejects that report. If the mark were lost, the node would be unfenced
 // while it still runs services that were started before the first fencing.
-func TestStorageFencingSurvivesFalseFencingReport(t *testing.T) {
+func TestNodeStaysCutOffAfterRejectedFencingReport(t *testing.T) {
 	var g Registry
 	r := g.Get("1")
 	r.Fence(Report{CutsOff: true}, 1)

@@ -11,7 +11,7 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-func TestLateFencingCountsOnlyForIdleLostNode(t *testing.T) {
+func TestLateFencingResultRequiresLostNodeWithoutResources(t *testing.T) {
 	const ordered, joined, answered = 10, 20, 30 // seconds
 	tests := []struct {
 		name                string
@@ -54,7 +54,7 @@ func TestLateFencingCountsOnlyForIdleLostNode(t *testing.T) {
 	}
 }
 
-func TestReturningNodeGetsAGracePeriod(t *testing.T) {
+func TestReturningNodeGetsGracePeriod(t *testing.T) {
 	r := (&Registry{}).Get("1")
 	r.Apply(RingEntered, 0)
 	r.SetController(messaging.MemberID{Node: 1, Client: 1}, 0)
@@ -66,7 +66,7 @@ func TestReturningNodeGetsAGracePeriod(t *testing.T) {
 	}
 }
 
-func TestLateFencingCountsOnceRebootedNodeIsProbedAndUnused(t *testing.T) {
+func TestLateFencingResultRequiresProbeAfterReboot(t *testing.T) {
 	for events, want := range map[string]bool{
 		"order reboot join probe":         true,
 		"order reboot join":               false,

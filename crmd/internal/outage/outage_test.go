@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-func TestSingleRestartIsAShortOutage(t *testing.T) {
+func TestSingleRestartIsShortOutage(t *testing.T) {
 	var d Tracker
 	d.Down(10*time.Second, Disconnected)
 	d.Up(11*time.Second, Disconnected)
@@ -43,7 +43,7 @@ func TestDaemonStaysDownUntilAllSymptomsClear(t *testing.T) {
 // This test checks that a daemon does not count as failing between a reconnection and the next ping. The
 // controller can reconnect to a repaired daemon before that ping is due, and the node then starts resources at
 // once.
-func TestReconnectedDaemonGetsTimeToAnswerAPing(t *testing.T) {
+func TestReconnectedDaemonGetsTimeToAnswerPing(t *testing.T) {
 	var d Tracker
 	d.Down(0, Disconnected)
 	d.Down(2*time.Second, Silent)

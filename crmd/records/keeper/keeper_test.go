@@ -73,7 +73,7 @@ func start(t *testing.T) (*Keeper, *cibtest.Net) {
 	return first, ring
 }
 
-func TestInputsAreCollectedFromReachableNodes(t *testing.T) {
+func TestSchedulerInputsAreCollectedFromReachableNodes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		k, ring := start(t)
 		r := k.As(acl.User{})
@@ -94,7 +94,7 @@ func TestInputsAreCollectedFromReachableNodes(t *testing.T) {
 	})
 }
 
-func TestDeviceIsCheckedFromEveryAllowedNode(t *testing.T) {
+func TestFenceDeviceIsCheckedFromEveryAllowedNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		k, _ := start(t)
 		got, err := k.As(acl.User{}).CheckDevice(t.Context(), "power")

@@ -275,7 +275,7 @@ func TestSurvivingNodeKeepsQuorum(t *testing.T) {
 	l.Await(2, true, 2)
 }
 
-func TestLoneNodeHasNoQuorumAfterLongPause(t *testing.T) {
+func TestServerVoteExpiresDuringLongProcessPause(t *testing.T) {
 	t.Parallel()
 	s := newTestServer(t)
 	l := s.startCluster(2, qnet.FFSplit, 1, false)

@@ -16,7 +16,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-func TestRecordsRoundTripAndInvalidBlocksAreRejected(t *testing.T) {
+func TestDiskRecordEncodingAndValidation(t *testing.T) {
 	r := record{Kind: kindSlot, Pass: true, Node: 1<<32 - 1, Boot: 7, Seq: 9, List: 3, RingRep: 1, RingSeq: 1 << 40}
 	r.Members.set(0)
 	r.Evicted.set(MaxNodes - 1)
@@ -347,7 +347,7 @@ func TestAtMostOnePartitionGetsDiskVote(t *testing.T) {
 
 // This test injects random faults and then stops injecting them. Within about three times Config.Failover, all
 // nodes of exactly one partition must have the disk's vote.
-func TestLeaderIsElectedOnceFaultsStop(t *testing.T) {
+func TestLeaderIsElectedAfterFaultsEnd(t *testing.T) {
 	runSeeds(t, 100, func(w *simulation) {
 		w.populate(w.randomBetween(2, 4))
 		for range w.randomBetween(0, 10) {

@@ -41,7 +41,7 @@ func (w *simulation) runUntil(done func() bool) {
 // order matters because, after a ring change, a node keeps the quorum of its previous ring until it learns whether
 // the new ring has the vote. In the test, the leader (node 1) dies, node 2 forms a ring alone, and node 3 takes
 // over in another partition.
-func TestWaitingNodeLosesVoteBeforeAnotherPartitionGetsIt(t *testing.T) {
+func TestNodeInNewRingLosesDiskVoteBeforeTakeover(t *testing.T) {
 	runSeeds(t, 20, func(w *simulation) {
 		w.killLeaderOfHalf()
 		waiting, next := w.nodes[1], w.nodes[2]

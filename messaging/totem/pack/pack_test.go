@@ -115,7 +115,7 @@ func TestWholeMessagesOvertakeFragmentedOnes(t *testing.T) {
 	})
 }
 
-func TestRestartedQueueResendsPartlySentMessageInFull(t *testing.T) {
+func TestQueueRestartResendsWholeMessage(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		msg := bytes.Repeat([]byte("quorate "), rapid.IntRange(20, 200).Draw(t, "size"))
 		var q Queue

@@ -5,7 +5,7 @@ package show
 
 import "testing"
 
-func TestHeadingStaysBufferedUntilItsListHasItems(t *testing.T) {
+func TestTakeItemsKeepsHeaderOfEmptyListBuffered(t *testing.T) {
 	var text Text
 	text.Begin("First")
 	text.Item("one")

@@ -57,7 +57,7 @@ func canLockMemory(t *testing.T) bool {
 // Every thread of the daemon must have the configured priority, including threads that are
 // created under load. The daemon's memory must be locked. If the system denies either
 // request, the daemon must log a warning and continue.
-func TestThreadsHaveTheConfiguredPriority(t *testing.T) {
+func TestThreadsHaveConfiguredPriority(t *testing.T) {
 	own, err := unix.Getpriority(unix.PRIO_PROCESS, 0)
 	check(t, err)
 	ordinary := fmt.Sprintf("policy 0 priority 0 nice %d", 20-own) // the system call returns 20 minus the nice value

@@ -22,7 +22,7 @@ func awaitSize(t *testing.T, n *Node, peer, want int) {
 // This test checks that large messages keep flowing without a membership change when the path MTU to a node
 // shrinks. The test lowers the MTU in four ways: it simulates a switch without jumbo frames, a tunnel and an MTU
 // black hole, and it changes the MTU of the local interface.
-func TestLargeMessagesFlowWhenThePathMTUShrinks(t *testing.T) {
+func TestLargeMessagesAreDeliveredAfterPathMTUShrinks(t *testing.T) {
 	if !isLongRun() {
 		t.Skip("QUORATE_CABLES_LONG is not set")
 	}

@@ -65,7 +65,7 @@ func (c *cluster) checkUnfencedWithoutService() {
 // This test checks that node3 is unfenced if the fence agent revokes its disk access after the fencing was
 // reported as failed. The test kills node1's controller while the agent is running, and lets the agent finish
 // afterward. The service must stop on node3 before node3 regains access to the disk.
-func TestNodeIsUnfencedIfFenceAgentActsAfterControllerCrash(t *testing.T) {
+func TestUnfencingAfterControllerCrashDuringFencing(t *testing.T) {
 	c := startWithSharedDisk(t, "pcmk_off_timeout=10s pcmk_reboot_timeout=10s", "location monitor disk 100: node1")
 	c.write("hold-fencing", 0o644, "")
 	c.spawn(1, "quorate", "stonith_admin", "--reboot", "node3")
@@ -80,7 +80,7 @@ func TestNodeIsUnfencedIfFenceAgentActsAfterControllerCrash(t *testing.T) {
 // This test checks that a service stops before its node is unfenced, even if the cluster has no record that the
 // node lost access to the disk. In maintenance mode, the test removes node3's key while the daemons on node3 are
 // stopped.
-func TestServiceStopsBeforeUnfencingAfterUnrecordedLossOfDiskAccess(t *testing.T) {
+func TestServiceStopsBeforeNodeRegainsDiskAccess(t *testing.T) {
 	c := startWithSharedDisk(t, "", "")
 	c.loadConfig(2, "property maintenance-mode=true")
 	c.awaitIdle(2)
@@ -111,7 +111,7 @@ func TestNodeWithoutDiskAccessRejoinsAfterDaemonRestarts(t *testing.T) {
 }
 
 // This test checks that the service keeps running if a partition heals before the delayed fencing takes place.
-func TestPartitionThatHealsBeforeFencingRestartsNothing(t *testing.T) {
+func TestBriefPartitionDoesNotRestartService(t *testing.T) {
 	c := startWithSharedDisk(t, "pcmk_delay_base=60s", "property no-quorum-policy=freeze")
 	c.dropPackets("ip saddr 127.0.0.13 meta l4proto udp")
 	c.dropPackets("ip daddr 127.0.0.13 meta l4proto udp")

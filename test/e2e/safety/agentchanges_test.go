@@ -63,7 +63,7 @@ func TestNewParameterOfUpgradedAgentRestartsService(t *testing.T) {
 // "mark" identifies the running service, and the secret "password" does not. The test deletes the password on
 // node3, where the service runs. The stop action must still get the value of "mark", because it would otherwise
 // miss the service and leave it running.
-func TestLostPasswordDoesNotHideServiceFromStop(t *testing.T) {
+func TestServiceDoesNotRunTwiceAfterSecretIsLost(t *testing.T) {
 	for title, mark := range map[string]string{"control": "active", "two secrets": "lrm://"} {
 		t.Run(title, func(t *testing.T) {
 			const dir = "/var/lib/pacemaker/lrm/secrets/svc/"
@@ -85,7 +85,7 @@ func TestLostPasswordDoesNotHideServiceFromStop(t *testing.T) {
 
 // This test checks that node3 is not fenced if its executor crashes during a slow stop. Between the beginning of
 // the stop and the crash, each case runs a different administrative command.
-func TestSlowStopSurvivesExecutorCrashAfterAnotherCommand(t *testing.T) {
+func TestExecutorCrashDuringSlowStopCausesNoFencing(t *testing.T) {
 	for title, line := range map[string]string{
 		"control": "crm_mon -1",
 		"standby": "crm_standby -N node2 -v on",
@@ -113,7 +113,7 @@ func TestSlowStopSurvivesExecutorCrashAfterAnotherCommand(t *testing.T) {
 // the executor was down shortly before. The test kills the CIB daemon on node3, which makes node3 withdraw 18 s
 // later. In the meantime, the test kills the executor and restarts it, about 3 s before the withdrawal. The
 // service must move without running twice. In the control case, the executor's outage ends earlier.
-func TestWithdrawalUsesExecutorThatHasReturned(t *testing.T) {
+func TestWithdrawingNodeStopsServiceAfterExecutorOutage(t *testing.T) {
 	for title, before := range map[string]time.Duration{"control": time.Second, "recent outage": 8 * time.Second} {
 		t.Run(title, func(t *testing.T) {
 			c := newCluster(t, 3, "token: 5000")

@@ -131,7 +131,7 @@ func TestProbeWithNewParameterKeepsPromotedRole(t *testing.T) {
 }
 
 // This test checks that a parameter change is applied to a resource whose earlier probe reported it as degraded.
-func TestChangeIsAppliedAfterDegradedProbe(t *testing.T) {
+func TestParameterChangeIsAppliedAfterDegradedProbe(t *testing.T) {
 	const plain = "; REFRESH -N node3; SET mode -v B; want 1 stop"
 	clone := "; REFRESH -N node2; SET address -v B; SWITCH;" + promotionScore("node3", "900") + "pause 1"
 	runSizedScenarios(t, map[string]string{
@@ -144,7 +144,7 @@ func TestChangeIsAppliedAfterDegradedProbe(t *testing.T) {
 
 // This test checks that a parameter change is applied to an instance after a simulated failure (crm_resource
 // --fail). The failure must not erase the record of the parameters that the instance runs with.
-func TestChangeIsAppliedAfterSimulatedFailure(t *testing.T) {
+func TestParameterChangeIsAppliedAfterSimulatedFailure(t *testing.T) {
 	const fail, promoting = "crm_resource --fail -r db -N node2;", "CLONE; write slow-promote; SWITCH &; pause 2 &;"
 	switches := promotionScore("node3", "90") + "SET address -v B;" + promotionScore("node2", "200") +
 		promotionScore("node3", "900") + "pause 1"
@@ -157,7 +157,7 @@ func TestChangeIsAppliedAfterSimulatedFailure(t *testing.T) {
 
 // This test checks that a parameter change restarts a promoted instance only once, even if the instance came to
 // its node by live migration.
-func TestMigratedPromotedInstanceRestartsOnce(t *testing.T) {
+func TestParameterChangeRestartsMigratedInstanceOnce(t *testing.T) {
 	steps := " | clone dbs db meta promotable=true clone-max=2 | location l dbs -inf: node1; load location l dbs -inf: node2;" +
 		promotionScore("node1", "90") + "SET address -v B; crm_attribute -N node2 -n unrelated -v 1;" +
 		"crm_attribute -N node2 -n unrelated -v 2; want 1 stop db node1"

@@ -14,7 +14,7 @@ import (
 // This test checks that exactly one node survives the split of a two-node cluster that uses an arbitration server
 // and watchdog fencing. Before the split, node2 runs the service and node1 runs another resource. Only node2 may
 // be reset, and node1 must take over the service.
-func TestWatchdogsWithArbiterLeaveOneSurvivor(t *testing.T) {
+func TestOneNodeSurvivesSplitWithArbiterAndWatchdogs(t *testing.T) {
 	bins := map[rune]string{'n': fakeWatchdogPrograms(t), 'o': olderFakeWatchdogPrograms(t)}
 	server := releasePrograms(t)
 	for title, fault := range map[string]func(c *cluster){
@@ -64,7 +64,7 @@ func (c *cluster) runsOther() error {
 // This test checks that nodes can be upgraded or downgraded in maintenance mode in a two-node cluster that uses an
 // arbitration server and watchdog fencing. No node may be reset, and no resource may stop. Afterward, the test
 // isolates node2 to check that watchdog fencing still works.
-func TestReplacementInMaintenanceWithArbiterAndWatchdogs(t *testing.T) {
+func TestReleaseChangeWithArbiterCausesNoWatchdogReset(t *testing.T) {
 	present, old, server := fakeWatchdogPrograms(t), olderFakeWatchdogPrograms(t), releasePrograms(t)
 	for title, tc := range map[string]struct {
 		from, to string
@@ -106,7 +106,7 @@ func TestReplacementInMaintenanceWithArbiterAndWatchdogs(t *testing.T) {
 // site has two nodes, and the cluster uses an arbitration server and watchdog fencing. The server cannot vote
 // until both sites have formed new rings. While the winning site waits for that vote, its watchdogs must not
 // expire.
-func TestOneWayFailureBetweenSitesWithArbiterAndWatchdogs(t *testing.T) {
+func TestWinningSiteIsNotResetAfterOneWayLinkFailure(t *testing.T) {
 	bin := fakeWatchdogPrograms(t)
 	const first, second = "{ 127.0.0.11, 127.0.0.12 }", "{ 127.0.0.13, 127.0.0.14 }"
 	for title, match := range map[string]string{

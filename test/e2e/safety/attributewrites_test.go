@@ -70,7 +70,7 @@ func removeNodeDuringUpdate(t *testing.T, removal string, simultaneous bool) {
 
 // This test checks that deleting an option restores its default, whichever of the option's two names
 // (stonith-enabled or fencing-enabled) is stored in the CIB.
-func TestDeletedOptionReturnsToDefaultUnderEitherName(t *testing.T) {
+func TestDeletingOptionWithTwoNamesRestoresDefault(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := clusterWithService(t)
 		c.run(1, "crm_attribute --name stonith-enabled --update false")
@@ -87,7 +87,7 @@ func TestDeletedOptionReturnsToDefaultUnderEitherName(t *testing.T) {
 // This test checks that increments of a permanent attribute survive daemon crashes and a power loss. All nodes
 // keep incrementing the attribute while the test kills cibd on each node in turn. All nodes then lose power. After
 // the restart, the count must include every acknowledged increment, and must not exceed the number of attempts.
-func TestIncrementsSurviveCrashAndPowerLoss(t *testing.T) {
+func TestAttributeIncrementsSurviveCrashAndPowerLoss(t *testing.T) {
 	c := newCluster(t, 3, "token: 3000")
 	c.start(1, 2, 3)
 	c.awaitOnline(1, 2, 3)
@@ -132,7 +132,7 @@ func TestIncrementsSurviveCrashAndPowerLoss(t *testing.T) {
 // This test checks that the current crm_attribute applies each update exactly once, whether the local cibd is from
 // the current release or an older one. A node has the current tool and an older cibd if its package has been
 // upgraded but its daemons have not been restarted yet.
-func TestNewToolUpdatesAttributeInMixedCluster(t *testing.T) {
+func TestAttributeUpdateIsAppliedOnceInMixedVersionCluster(t *testing.T) {
 	old, present := releasePrograms(t), os.Getenv("QUORATE_SAFETY")
 	for title, first := range map[string]string{"one new node": present, "only older nodes": old} {
 		t.Run(title, func(t *testing.T) {
@@ -161,7 +161,7 @@ func TestNewToolUpdatesAttributeInMixedCluster(t *testing.T) {
 
 // This test checks that unusual XML content, such as comments and special characters, is restored from the CIB's
 // change log after a power loss.
-func TestUnusualContentSurvivesPowerLoss(t *testing.T) {
+func TestUnusualXMLContentSurvivesPowerLoss(t *testing.T) {
 	c := newCluster(t, 3)
 	c.start(1, 2, 3)
 	c.awaitOnline(1, 2, 3)

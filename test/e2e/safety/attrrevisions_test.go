@@ -14,7 +14,7 @@ import (
 // merge. While all nodes are isolated, node3 turns its standby attribute off. Its CIB daemon is then stopped until
 // the daemon's saved snapshot has expired. The merge must not restore the value from before the outage, whether
 // node3 or a peer had set that value.
-func TestMergeKeepsOwnUpdateAfterSnapshotHasExpired(t *testing.T) {
+func TestAttributeUpdateSurvivesMergeAfterSnapshotExpires(t *testing.T) {
 	t.Parallel()
 	for title, setter := range map[string]int{"first set by the node": 3, "first set by a peer": 1} {
 		t.Run(title, func(t *testing.T) {
@@ -41,7 +41,7 @@ func TestMergeKeepsOwnUpdateAfterSnapshotHasExpired(t *testing.T) {
 // This test checks that a node's own later update of an attribute wins over repeated updates by its peers. While
 // all nodes are isolated, node1 and node2 put node3 in standby, once or twice. Then node3 turns its standby off.
 // After the partitions merge, node3 must not be in standby, however often the peers made their request.
-func TestRepeatedPeerUpdateDoesNotOutweighLaterOwnUpdate(t *testing.T) {
+func TestLaterLocalUpdateOverridesRepeatedPeerUpdates(t *testing.T) {
 	t.Parallel()
 	for title, requests := range map[string]int{"once": 1, "twice": 2} {
 		t.Run(title, func(t *testing.T) {
@@ -98,7 +98,7 @@ func TestLaggingReplicaDoesNotRestoreClearedFailCount(t *testing.T) {
 // status section until it has synchronized with its peers. The node's controller must not conclude that the
 // section was lost, because it would then write back the outdated values that it saw last. In the meantime,
 // attribute queries on that node, such as those of agents, must return the current value.
-func TestSlowRestartOfReplicaRestoresNoOldValue(t *testing.T) {
+func TestSlowCIBDaemonRestartDoesNotRevertAttribute(t *testing.T) {
 	c := clusterWithAttributes(t, 0, "")
 	c.run(1, "attrd_updater -N node3 -n lag -U old")
 	c.awaitIdle(1)

@@ -22,7 +22,7 @@ const blockedClone = hookedService + "op monitor interval=3s role=Promoted\n" +
 // This test checks that an instance is still monitored after it has been recovered, even though its promotion is
 // blocked. The test makes the instance fail twice, and the cluster must restart it both times. In the control
 // case, the instance has no promotion score.
-func TestRecoveredInstanceIsMonitoredWhileItsPromotionIsBlocked(t *testing.T) {
+func TestRecoveredInstanceIsMonitoredWhilePromotionIsBlocked(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := newHookedCluster(t, blockedClone+"location home db 100: node3")
 		defer c.logStatusAtEnd(1)
@@ -42,7 +42,7 @@ func TestRecoveredInstanceIsMonitoredWhileItsPromotionIsBlocked(t *testing.T) {
 // test first makes the resource "fs" fail. The instance is ordered after fs, so both restart. The test then makes
 // the instance fail, and the cluster must restart it again. In the control case, the instance has no promotion
 // score.
-func TestRestartedInstanceIsMonitoredWhileItsPromotionIsBlocked(t *testing.T) {
+func TestRestartedInstanceIsMonitoredWhilePromotionIsBlocked(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := newHookedCluster(t, blockedClone+"location home db 100: node3\n"+
 			"primitive fs ocf:test:service params mark=fs op monitor interval=2s\n"+

@@ -43,7 +43,7 @@ func (c *cluster) checkTakeoverFollowsRevocation() {
 // fence_scsi device while all nodes are online, which gives each node a different key than before. It then freezes
 // node3. A node that still used its old key could not be cut off from the disk: the agent would look for the new
 // key, find that it is not registered, and report success.
-func TestChangedKeyReachesEveryNode(t *testing.T) {
+func TestFencingIsSafeAfterReservationKeyChange(t *testing.T) {
 	for title, tc := range map[string]struct{ meta, before, after string }{
 		"control":          {},
 		"requires fencing": {meta: "meta requires=fencing"},
@@ -75,7 +75,7 @@ func TestChangedKeyReachesEveryNode(t *testing.T) {
 // This test checks that fencing stays safe if a node is lost while the reservation keys are being changed. A node
 // registers its new key only after its resources have stopped. If the node is lost before then, it still has
 // access through the old key, so the fencing must fail rather than report success.
-func TestDeviceChangeDoesNotDefeatFencing(t *testing.T) {
+func TestFencingIsSafeDuringReservationKeyChange(t *testing.T) {
 	const change = "crm resource param disk set key_value hash"
 	hangInStop := func(c *cluster, command string) {
 		c.write("slow-stop", 0o644, "10")
@@ -120,7 +120,7 @@ func TestDeviceChangeDoesNotDefeatFencing(t *testing.T) {
 // This test checks that fencing stays safe after an attempt to rename the cluster with a reload of corosync.conf.
 // The fence agent derives the reservation keys partly from the cluster name, so the reload must not change the
 // name that the agent reads.
-func TestReloadKeepsNameInKeys(t *testing.T) {
+func TestFencingIsSafeAfterReloadWithNewClusterName(t *testing.T) {
 	c := reservationCluster(t, "key_value=hash", "")
 	for n := 1; n <= 3; n++ {
 		conf := name(n) + "/etc/corosync/corosync.conf"

@@ -26,7 +26,7 @@ func TestBundleWithAnonymousInstancesKeepsRunning(t *testing.T) {
 // service is waiting to stop or move when the remote node's connection moves to another cluster node. The test
 // then removes the reason for the stop, so the service stays. Finally, the test makes the service fail, and the
 // cluster must restart it.
-func TestServiceThatStaysOnRemoteNodeIsMonitored(t *testing.T) {
+func TestRemoteServiceIsMonitoredAfterCanceledStop(t *testing.T) {
 	const config = tracedRemote + tracedService + "location far svc 200: node4\nprimitive app ocf:test:traced\n" +
 		"location near app inf: node2\norder o Mandatory: svc app"
 	const leaving = config + "|sh echo 17 >slow.stop.app"
@@ -50,7 +50,7 @@ func TestServiceThatStaysOnRemoteNodeIsMonitored(t *testing.T) {
 // is still running. One case raises the value in maintenance mode and then refreshes the resources. The other case
 // lowers the value. Raising the value without a refresh is not tested, because it is a known limit (see
 // docs/operations/limits.md).
-func TestChangedReplicasPerHostKeepsOrder(t *testing.T) {
+func TestChangingReplicasPerHostRespectsStopOrder(t *testing.T) {
 	bundle := func(count string) string {
 		return "bundle box podman image=i replicas-per-host=" + count + " network ip-range-start=127.0.0.21 primitive svc"
 	}
@@ -101,7 +101,7 @@ func TestWriteSurvivesTwoIsolatedUpgradedNodes(t *testing.T) {
 // This test checks that a guest node's container can be renamed safely in maintenance mode. The guest has an
 // explicitly configured connection resource, whose "container" meta-attribute names the container. The service in
 // the guest must never run twice, and must not stop before the resource that depends on it.
-func TestContainerRenamedInMaintenanceKeepsOneCopy(t *testing.T) {
+func TestRenamingGuestContainerDoesNotStartSecondCopy(t *testing.T) {
 	const rename = serviceAndApp + "primitive vm ocf:test:traced params guest=127.0.0.15\nlocation host vm 100: node3\n" +
 		"primitive g ocf:pacemaker:remote params server=127.0.0.15 meta container=vm op monitor interval=2s\n" +
 		"location far svc 200: g\nlocation near app inf: node2\norder o Mandatory: svc app|sh echo 3 >slow.stop.app; ls up.svc.vm*" +

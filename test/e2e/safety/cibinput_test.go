@@ -99,7 +99,7 @@ func TestAttributeOfUnseenNodeDoesNotPreventFencing(t *testing.T) {
 // This test checks that an offline edit of cib.xml keeps the writes that were made just before a power failure.
 // After the power failure, an administrator edits the file on each node by using CIB_file, and then starts the
 // cluster.
-func TestOfflineEditKeepsLoggedWrites(t *testing.T) {
+func TestOfflineEditAfterPowerLossKeepsRecentWrites(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := startedCluster(t, noFencing)
 		c.pause(3 * time.Second)

@@ -45,7 +45,7 @@ func (c *cluster) checkDWaitsForSlowC() {
 // This test checks that merging two concurrent edits keeps resource c ordered before resource d. A "crm configure"
 // session renames d or puts d in a group. Before the session commits, another administrator inserts c before d.
 // The cluster is also allowed to refuse the commit.
-func TestCIBMergeKeepsPlaceOfReplacedMember(t *testing.T) {
+func TestConcurrentCommitKeepsPositionOfReplacedMember(t *testing.T) {
 	t.Parallel()
 	for title, s := range map[string]struct{ list, edit string }{
 		"control": {"group o", "rename x e"},
@@ -75,7 +75,7 @@ func TestCIBMergeKeepsPlaceOfReplacedMember(t *testing.T) {
 
 // This test checks that a rollback keeps the order of a group's members. An unconfirmed commit renames the member
 // d, and a later change inserts c before the renamed member. After the rollback, d must still start after c.
-func TestCIBMergeByRollbackKeepsPlaceOfRenamedMember(t *testing.T) {
+func TestRollbackKeepsPositionOfRenamedGroupMember(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := editableChain(t, "group o a b d")
 		c.commitOnTrial("rename " + map[bool]string{false: "x", true: "d"}[faulty] + " e")
@@ -88,7 +88,7 @@ func TestCIBMergeByRollbackKeepsPlaceOfRenamedMember(t *testing.T) {
 // This test checks that "cib undo" keeps the order of a group's members. An administrator renames the member d,
 // inserts c before the renamed member, and then undoes the renaming. Whether the undo succeeds or is refused, the
 // member must still start after c.
-func TestCIBMergeByUndoKeepsPlaceOfRenamedMember(t *testing.T) {
+func TestUndoKeepsPositionOfRenamedGroupMember(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := editableChain(t, "group o a b d")
 		c.run(1, "crm configure rename "+map[bool]string{false: "x", true: "d"}[faulty]+" e")
@@ -103,7 +103,7 @@ func TestCIBMergeByUndoKeepsPlaceOfRenamedMember(t *testing.T) {
 // This test checks that a rollback keeps resource c ordered before resource d, as it is in every committed
 // version. An unconfirmed commit puts c in a group, and a later commit deletes another resource from the same
 // order constraint.
-func TestCIBMergeByRollbackKeepsOrderOfGroupedMember(t *testing.T) {
+func TestRollbackOfNewGroupKeepsOrderConstraint(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := editableChain(t, "order o Mandatory: c ( a b d )")
 		c.commitOnTrial("group g c")
@@ -116,7 +116,7 @@ func TestCIBMergeByRollbackKeepsOrderOfGroupedMember(t *testing.T) {
 // This test checks that a conflict in one part of an unconfirmed commit does not prevent the rollback of another
 // part. The commit disables fencing and also changes an order constraint. A later commit changes that constraint
 // or deletes one of its resources. The rollback must still enable fencing again.
-func TestCIBMergeByRollbackRestoresProperty(t *testing.T) {
+func TestRollbackRestoresPropertyDespiteConstraintConflict(t *testing.T) {
 	t.Parallel()
 	for title, s := range map[string]struct{ edit, later string }{
 		"control":  {"delete o", "delete x"},
@@ -138,7 +138,7 @@ func TestCIBMergeByRollbackRestoresProperty(t *testing.T) {
 
 // This test checks that an instance of a globally unique clone is promoted after its agent has run "crm_attribute
 // --promotion". In the control case, the agent passes the name of the score attribute explicitly.
-func TestCIBScorePromotesUniqueClone(t *testing.T) {
+func TestPromotionScoreOfGloballyUniqueClone(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := startedCluster(t, fenceDevice)
 		defer c.logStatusAtEnd(1)
@@ -178,7 +178,7 @@ func TestCIBUpgradeKeepsDefaultTimeout(t *testing.T) {
 // This test checks that an id-ref to a set of parameters is not resolved to a node with the same ID. The service
 // refers to the set "guest1". The test then adds a guest node with that ID to the nodes section. The service must
 // keep running.
-func TestCIBReferenceIgnoresNodeWithSameID(t *testing.T) {
+func TestIDRefIgnoresNodeWithSameID(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := startedCluster(t, fenceDevice+"rsc_template base ocf:test:service params $id=guest1 mark=active\n"+
 			"primitive svc ocf:test:service params $id-ref=guest1")

@@ -37,7 +37,7 @@ func clusterAfterTimedMaintenance(t *testing.T, operation string, faulty bool) *
 
 // This test checks that a node stops its service when it loses its messaging daemon, if a date rule has just
 // turned maintenance mode off.
-func TestCIBReaderSeesEndOfTimedMaintenance(t *testing.T) {
+func TestNodeStopsServiceAfterDateRuleEndsMaintenance(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := clusterAfterTimedMaintenance(t, "lt", faulty)
 		c.signal(3, "messagingd", syscall.SIGTERM)
@@ -49,7 +49,7 @@ func TestCIBReaderSeesEndOfTimedMaintenance(t *testing.T) {
 
 // This test checks that a node keeps its service running when it loses quorum, if a date rule has just turned
 // maintenance mode on.
-func TestCIBReaderSeesStartOfTimedMaintenance(t *testing.T) {
+func TestNodeKeepsServiceAfterDateRuleBeginsMaintenance(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := clusterAfterTimedMaintenance(t, "gt", faulty)
 		c.splitAll()
@@ -60,7 +60,7 @@ func TestCIBReaderSeesStartOfTimedMaintenance(t *testing.T) {
 
 // This test checks that a fencing level that selects its targets by a node attribute also applies to a node that
 // gets the attribute through an id-ref. Node3 refers to the attribute set of node2.
-func TestCIBReaderResolvesNodeAttributeForLevel(t *testing.T) {
+func TestFencingLevelMatchesReferencedNodeAttribute(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := outletCluster(t, sharedStrips)
 		set := `<instance_attributes id="own"><nvpair id="own-rack" name="rack" value="1"/></instance_attributes>`
@@ -85,7 +85,7 @@ func (c *cluster) latestVersion() string {
 // This test checks that "cib undo" does not lose a later change to another fencing level. An administrator adds a
 // level for node1, adds a second device to the level of node3, and then undoes the first change. Whether the undo
 // succeeds or is refused, node3 must be fenced with both devices.
-func TestCIBUndoKeepsLaterDeviceWithItsNode(t *testing.T) {
+func TestUndoKeepsDeviceAddedToOtherFencingLevel(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := outletCluster(t, sharedStrips+"fencing_topology node3: a node2: a")
 		levels := "node3: a node2: a node1: a"
@@ -103,7 +103,7 @@ func TestCIBUndoKeepsLaterDeviceWithItsNode(t *testing.T) {
 // This test checks that combining two edits of an order constraint keeps each resource in its resource set. One
 // edit adds or removes a whole set. The other edit adds the stopped resource x to the set before svc, so svc must
 // not start. A session commit or an undo combines the edits, and the cluster is allowed to refuse it.
-func TestCIBMergeKeepsResourceInItsSet(t *testing.T) {
+func TestConcurrentEditsKeepResourceInOrderSet(t *testing.T) {
 	for _, title := range []string{"session removes", "session adds", "undo addition", "undo removal"} {
 		t.Run(title, func(t *testing.T) {
 			withControl(t, func(t *testing.T, faulty bool) {
@@ -161,7 +161,7 @@ func (c *cluster) commitAfter(text string, meanwhile func()) {
 
 // This test checks that a resource with an unusual parameter name is not restarted while its parameters are
 // unchanged.
-func TestCIBParameterNameCausesNoRestart(t *testing.T) {
+func TestUnusualParameterNameCausesNoRestart(t *testing.T) {
 	for title, param := range map[string]string{"control": "ab", "space": "a b", "digit": "1a", "colon": "x:y", "empty": ""} {
 		t.Run(title, func(t *testing.T) {
 			c := startedCluster(t, noFencing)

@@ -15,7 +15,7 @@ import (
 // changes the agent of a clone with two instances. The resulting restart is blocked, because a dependent resource
 // fails to stop. After a cleanup has ended the block, the stops must use the old agent, which is the only agent
 // that deactivates item b.
-func TestAgentChangeOfCloneWaitsForBlockedDependent(t *testing.T) {
+func TestCloneStopsWithOldAgentAfterBlockedRestart(t *testing.T) {
 	withControl(t, func(t *testing.T, isBlocked bool) {
 		c := newHookedCluster(t, "")
 		for agent, items := range map[string]string{"wide": "a,b", "narrow": "a"} {

@@ -20,7 +20,7 @@ func (c *cluster) runConfigure(commands string) {
 // This test checks that a "crm configure" session removes the fencing levels that it has deleted, even if the CIB
 // has an unrelated concurrent write or an unconfirmed commit. The session replaces the levels of the individual
 // nodes with one common level that cuts both power supplies. Nobody else edits the levels.
-func TestCombinedEditsRemoveReplacedLevel(t *testing.T) {
+func TestSessionReplacesFencingLevelsDespiteOtherWrites(t *testing.T) {
 	t.Parallel()
 	for _, title := range []string{"control", "unrelated write", "unconfirmed commit"} {
 		t.Run(title, func(t *testing.T) {
@@ -52,7 +52,7 @@ func TestCombinedEditsRemoveReplacedLevel(t *testing.T) {
 
 // This test checks that an undo keeps resource d after resource c. An administrator swaps the two members of a
 // group, inserts d after c, and then undoes the swap. The cluster is also allowed to refuse the undo.
-func TestCombinedEditsKeepOrderWhenSwapIsUndone(t *testing.T) {
+func TestUndoOfMemberSwapKeepsLaterInsertion(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := editableChain(t, "group o a c")
 		c.loadConfig(1, "group o c a")
@@ -66,7 +66,7 @@ func TestCombinedEditsKeepOrderWhenSwapIsUndone(t *testing.T) {
 // This test checks that a rollback does not create a second copy of a resource. An unconfirmed commit renames a
 // resource that has no parameters, and a later commit renames the resource again. The cluster must refuse the
 // rollback, and the service must run at most once.
-func TestCombinedEditsDoNotDuplicateRenamedResource(t *testing.T) {
+func TestRollbackDoesNotDuplicateResourceRenamedTwice(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := startedCluster(t, fenceDevice+"property stop-all-resources=true")
 		defer c.logStatusAtEnd(1)
@@ -90,7 +90,7 @@ func TestCombinedEditsDoNotDuplicateRenamedResource(t *testing.T) {
 // This test checks that an undo does not apply a ban to the wrong node. An administrator turns a rule that bans
 // node1 into a preference, adds a rule that prefers node3, and then undoes the first change. No version of the
 // constraint bans node3, so the service must keep running there.
-func TestCombinedEditsKeepBanWithItsNode(t *testing.T) {
+func TestUndoDoesNotBanWrongNode(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		const one, three = " rule 50: #uname eq node1", " rule 50: #uname eq node3"
 		c := clusterWithService(t)
@@ -108,7 +108,7 @@ func TestCombinedEditsKeepBanWithItsNode(t *testing.T) {
 // This test checks that an accepted commit has the member order that the session loaded. The session loads a group
 // definition with c before d, which is the order that the session's copy of the CIB already has. Before the
 // session commits, another administrator swaps c and d. The cluster is also allowed to refuse the commit.
-func TestCombinedEditsApplyLoadedOrder(t *testing.T) {
+func TestLoadedGroupOrderAppliesDespiteConcurrentSwap(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := editableChain(t, "group o c d")
 		c.commitAfter("group o c d x", func() {
@@ -123,7 +123,7 @@ func TestCombinedEditsApplyLoadedOrder(t *testing.T) {
 // This test checks that restoring a dump does not cause the rollback of a commit that has been confirmed. The dump
 // is taken while the commit is still unconfirmed, and is restored after the deadline for the confirmation has
 // passed.
-func TestCombinedEditsKeepRestoredDump(t *testing.T) {
+func TestRestoredDumpDoesNotRollBackConfirmedCommit(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := startedCluster(t, fenceDevice)
 		c.commitOnTrial("property batch-limit=7")
@@ -138,7 +138,7 @@ func TestCombinedEditsKeepRestoredDump(t *testing.T) {
 
 // This test checks that an unconfirmed commit is still rolled back if a node that missed the commit returns after
 // the deadline. The return of that node must not act as a confirmation.
-func TestCombinedEditsRollBackAfterSplit(t *testing.T) {
+func TestUnconfirmedCommitIsRolledBackAfterSplit(t *testing.T) {
 	c := startedCluster(t, noFencing)
 	c.isolateNode3()
 	c.awaitOnline(1, 2)

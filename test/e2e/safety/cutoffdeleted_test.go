@@ -11,7 +11,7 @@ import "testing"
 // administrator adds the connection again, and later restarts the cluster. The old copy of the service still runs
 // on node4, so node4 must not regain the disks. In the control case, the connection is disabled instead of
 // deleted.
-func TestRemoteNodeStaysCutOffIfItsConnectionWasDeletedBeforeTheFencing(t *testing.T) {
+func TestRemoteNodeWithDeletedConnectionStaysFenced(t *testing.T) {
 	for title, isDeleted := range map[string]bool{"control": false, "deleted": true} {
 		t.Run(title, func(t *testing.T) {
 			c := remoteFabricCluster(t, false)
@@ -45,7 +45,7 @@ func TestRemoteNodeStaysCutOffIfItsConnectionWasDeletedBeforeTheFencing(t *testi
 // connection again, makes the clone unmanaged, and restarts the cluster in maintenance mode. The clone stays
 // unmanaged, so the instance on node1 keeps running. The old instance on node4 must therefore not regain the
 // disks.
-func TestOneInstanceUsesTheDisksIfAConnectionWasDeletedBeforeTheFencing(t *testing.T) {
+func TestRemoteNodeWithCloneAndDeletedConnectionStaysFenced(t *testing.T) {
 	for title, isDeleted := range map[string]bool{"control": false, "deleted": true} {
 		t.Run(title, func(t *testing.T) {
 			c := remoteFabricCluster(t, false)

@@ -46,7 +46,7 @@ func (c *cluster) restoreSavedConfiguration() {
 // and added again. Node4 is cut off while it runs a promoted instance. An administrator deletes the failing
 // connection, restarts the cluster, and adds the connection again. The old promoted instance must not regain the
 // disks.
-func TestRemoteNodeStaysCutOffIfItsConnectionIsAddedAgain(t *testing.T) {
+func TestRemoteNodeStaysFencedAfterConnectionIsRecreated(t *testing.T) {
 	for title, restart := range map[string]bool{"control": false, "restart": true} {
 		t.Run(title, func(t *testing.T) {
 			c := remoteFabricCluster(t, true)
@@ -68,7 +68,7 @@ func TestRemoteNodeStaysCutOffIfItsConnectionIsAddedAgain(t *testing.T) {
 // This test checks that a fenced remote node stays cut off from its disks after a backup is restored. Node4 is cut
 // off while it runs a promoted instance, and the cluster is restarted in maintenance mode. An administrator then
 // restores a configuration that was saved before the fencing. The old promoted instance must not regain the disks.
-func TestRemoteNodeStaysCutOffIfABackupIsRestored(t *testing.T) {
+func TestRemoteNodeStaysFencedAfterBackupIsRestored(t *testing.T) {
 	for title, restore := range map[string]bool{"control": false, "restore": true} {
 		t.Run(title, func(t *testing.T) {
 			c := remoteFabricCluster(t, true)
@@ -89,7 +89,7 @@ func TestRemoteNodeStaysCutOffIfABackupIsRestored(t *testing.T) {
 // This test checks that an outdated remote-cut-off marker in a backup does not get a healthy remote node fenced.
 // The backup is made while node4 is cut off from its disks. Node4 then reboots, is unfenced, and runs the service
 // again. An administrator restores the backup, and later restarts the cluster in maintenance mode.
-func TestOldCutOffMarkDoesNotFenceAHealthyRemoteNode(t *testing.T) {
+func TestOutdatedBackupDoesNotFenceHealthyRemoteNode(t *testing.T) {
 	for title, whileCutOff := range map[string]bool{"control": false, "backup while cut off": true} {
 		t.Run(title, func(t *testing.T) {
 			c := remoteFabricCluster(t, false)
@@ -124,7 +124,7 @@ func TestOldCutOffMarkDoesNotFenceAHealthyRemoteNode(t *testing.T) {
 // This test checks that a fenced remote node stays cut off from its disks if only its remote daemon restarts.
 // Node4 is cut off while it runs a promoted instance. An administrator restarts the daemon without rebooting
 // node4, and cleans up the connection resource. The old promoted instance must not regain the disks.
-func TestRemoteNodeStaysCutOffIfOnlyItsDaemonRestarts(t *testing.T) {
+func TestRemoteNodeStaysFencedAfterDaemonRestart(t *testing.T) {
 	c := remoteFabricCluster(t, true)
 	c.cutOffNode4()
 	for _, pid := range bare.Processes(c.path("node4"), "") {
@@ -142,7 +142,7 @@ func TestRemoteNodeStaysCutOffIfOnlyItsDaemonRestarts(t *testing.T) {
 // a promoted instance, and node3 runs the connection to node4. The network separates both nodes from the majority,
 // which fences them. An administrator makes the service unmanaged, the network heals, and the administrator
 // refreshes all resources. The old promoted instance must not regain the disks.
-func TestRemoteNodeStaysCutOffAfterMergeAndRefresh(t *testing.T) {
+func TestRemoteNodeStaysFencedAfterMergeAndRefresh(t *testing.T) {
 	c := remoteFabricCluster(t, true)
 	c.loadConfig(1, "primitive node4 ocf:pacemaker:remote params server=127.0.0.14 op start timeout=3s op monitor interval=10s\n"+
 		"location holder node4 100: node3\nproperty no-quorum-policy=freeze")
@@ -166,7 +166,7 @@ func TestRemoteNodeStaysCutOffAfterMergeAndRefresh(t *testing.T) {
 // This test checks that a fenced remote node is not unfenced before its resources are known. Node4 is cut off from
 // its disks and hangs, and the cluster is restarted. While the connection to node4 is still starting, a CIB write
 // causes another scheduler run. That run must not give node4 access to the disks.
-func TestRemoteNodeStaysCutOffWhileItsConnectionStarts(t *testing.T) {
+func TestRemoteNodeStaysFencedWhileConnectionStarts(t *testing.T) {
 	c := remoteFabricCluster(t, false)
 	c.cutOffNode4()
 	c.stop(3, 2, 1)

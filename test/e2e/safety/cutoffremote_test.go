@@ -66,7 +66,7 @@ func (c *cluster) checkNode4IsNotUnfencedUnderOldCopy() {
 // This test checks that a fenced remote node stays cut off from its disks after the cluster stack has restarted on
 // all cluster nodes. Before the restart, node4 is cut off and its service is recovered on node1. The old copy of
 // the service still runs on node4, and must not regain the disks.
-func TestOldCopyOnRemoteNodeStaysCutOffAfterColdStart(t *testing.T) {
+func TestRemoteNodeStaysFencedAfterColdStart(t *testing.T) {
 	for title, tc := range map[string]struct{ promotable, maintenance, restart bool }{
 		"control with a primitive in maintenance": {false, true, true},
 		"control without a restart":               {true, true, false},
@@ -100,7 +100,7 @@ func TestOldCopyOnRemoteNodeStaysCutOffAfterColdStart(t *testing.T) {
 // and node3 runs the connection to node4. The network separates both nodes from the majority, which fences them
 // and recovers the service. An administrator makes the service unmanaged, and the network heals. The old copy of
 // the service on node4 must not regain the disks.
-func TestOldCopyOnRemoteNodeStaysCutOffAfterMerge(t *testing.T) {
+func TestRemoteNodeStaysFencedAfterMerge(t *testing.T) {
 	for title, tc := range map[string]struct{ promotable, unmanaged bool }{
 		"control with a primitive":     {false, true},
 		"control with a managed clone": {true, false},

@@ -10,7 +10,7 @@ import (
 
 // This test checks that a deleted resource is stopped with its own stop timeout. The stop takes longer than the
 // timeout in op_defaults, but less time than the resource's own timeout, so the cluster must not fence any node.
-func TestRemovedServiceKeepsItsStopTimeout(t *testing.T) {
+func TestDeletedResourceKeepsConfiguredStopTimeout(t *testing.T) {
 	c := newCluster(t, 3)
 	c.start(1, 2, 3)
 	c.awaitOnline(1, 2, 3)
@@ -26,7 +26,7 @@ func TestRemovedServiceKeepsItsStopTimeout(t *testing.T) {
 	}
 }
 
-func TestForcedDeletionRemovesContainerAndMember(t *testing.T) {
+func TestForcedDeletionRemovesCloneOrGroupWithMember(t *testing.T) {
 	for _, kind := range []string{"clone", "group"} {
 		t.Run(kind, func(t *testing.T) {
 			c := newCluster(t, 1)

@@ -35,7 +35,7 @@ done
 // administrator changes the parameter items from "a,b" to "a", and refreshes the resource before the resulting
 // restart. The executor crashes between the demotion and the stop, but its journal survives. The stop must still
 // deactivate both items.
-func TestStopGetsParametersOfStartAfterRefreshDemotionAndExecutorCrash(t *testing.T) {
+func TestDemotedInstanceStopsWithOldParametersAfterExecutorCrash(t *testing.T) {
 	for _, faults := range []string{"refresh and crash", "refresh", "crash"} {
 		t.Run(faults, func(t *testing.T) {
 			c := newHookedCluster(t, "")
@@ -75,7 +75,7 @@ func TestStopGetsParametersOfStartAfterRefreshDemotionAndExecutorCrash(t *testin
 // This test checks that a primitive is stopped with the parameters that it was started with, even if the executor
 // crashes during the stop. An administrator changes the parameter items from "a,b" to "a", and refreshes the
 // resource before the resulting restart. Both items must be deactivated.
-func TestRepeatedStopGetsParametersOfStartAfterRefresh(t *testing.T) {
+func TestInterruptedStopUsesOldParametersAfterRefresh(t *testing.T) {
 	c := newHookedCluster(t, "")
 	c.write("ocf/test/roles", 0o755, strings.ReplaceAll(rolesAgent, "@DIR@", c.dir))
 	c.loadConfig(1, "primitive shares ocf:test:roles params items=a,b op monitor interval=2s op stop timeout=60s\n"+hookedService+

@@ -15,7 +15,7 @@ import (
 // During the migration, an administrator refreshes the service and then shuts down the remote daemon of the
 // target. The migrate_to action fails, but the service still arrives on the target before the source has stopped
 // it. The control case omits the refresh.
-func TestLateArrivalOnDepartingRemoteNodeKeepsOneCopy(t *testing.T) {
+func TestFailedMigrationToRemoteNodeDuringShutdown(t *testing.T) {
 	withControl(t, func(t *testing.T, refreshes bool) {
 		c := newHookedCluster(t, hookedService+"op migrate_to timeout=90s meta allow-migrate=true\nlocation home svc 100: node1")
 		c.awaitService(1)

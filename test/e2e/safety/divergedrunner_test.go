@@ -15,7 +15,7 @@ import (
 // isolates node2 and node3, and the majority corrects the outlet of node3 in the device configuration. Only node2
 // is allowed to run the device. Node2 rejoins while its CIB daemon is down. Node3 must be fenced through the
 // correct outlet, even if writes without quorum have raised the version of node2's CIB.
-func TestRunnerWithDivergedCIBDoesNotSwitchFormerOutlet(t *testing.T) {
+func TestNodeWithDivergedCIBFencesThroughCorrectOutlet(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := clusterWithSeparateCIBsOf(t, 5, powerStrip("a", "a", 4)+"location reach a rule -inf: #uname ne node2\n"+
 			"property no-quorum-policy=freeze\n"+service+preferNode3+"\nlocation spare svc 50: node4")
@@ -44,7 +44,7 @@ func TestRunnerWithDivergedCIBDoesNotSwitchFormerOutlet(t *testing.T) {
 // This test checks that a client's fencing request is not executed with an outdated outlet number. Only node2 is
 // allowed to run the device. While node2 is isolated, the majority corrects the outlet of node3. Node2 rejoins
 // while its CIB daemon is down, and must then refuse to run the device.
-func TestRequestDoesNotSwitchFormerOutletOfDivergedCIB(t *testing.T) {
+func TestNodeWithDivergedCIBRefusesManualFencing(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := clusterWithSeparateCIBs(t, powerStrip("a", "a", 4)+"location reach a rule -inf: #uname ne node2")
 		c.cutOffFromPeers(2)

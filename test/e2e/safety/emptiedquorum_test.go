@@ -36,7 +36,7 @@ func (c *cluster) startNodes2And3(emptied bool) {
 // This test checks that two nodes that both lack the latest configuration do not start resources. Node3 was
 // stopped when an order constraint was added, and node2 has lost its stored CIB. When only these two nodes start,
 // the service must not run without its prerequisite.
-func TestEmptiedAndOutdatedNodesKeepAcknowledgedOrder(t *testing.T) {
+func TestNodesWithoutCurrentCIBDoNotViolateOrder(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := clusterWithOutdatedNode3(t, fenceDevice,
 			"primitive storage ocf:test:service params mark=storage\norder first Mandatory: storage svc")
@@ -53,7 +53,7 @@ func TestEmptiedAndOutdatedNodesKeepAcknowledgedOrder(t *testing.T) {
 // fencing. Fencing is enabled while node3 is stopped. Node1 is then isolated with the service running, and node2
 // loses power and its stored CIB. When node2 and node3 start, they must not start the service unless node1 has
 // been fenced.
-func TestEmptiedAndOutdatedNodesDoNotSkipFencing(t *testing.T) {
+func TestNodesWithoutCurrentCIBDoNotSkipFencing(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := clusterWithOutdatedNode3(t, noFencing, fenceDevice+"property stonith-enabled=true no-quorum-policy=freeze")
 		defer c.logStatusAtEnd(3)
@@ -69,7 +69,7 @@ func TestEmptiedAndOutdatedNodesDoNotSkipFencing(t *testing.T) {
 // This test starts only node2, which has lost its stored CIB, and node3, whose CIB is outdated. It checks that the
 // status explains why they wait for node1, and that both suggested remedies work: starting node1 and removing
 // node1.
-func TestEmptiedAndOutdatedNodesRecover(t *testing.T) {
+func TestNodesWithoutCurrentCIBResumeAfterSuggestedRemedy(t *testing.T) {
 	t.Parallel()
 	for title, remedy := range map[string]func(*cluster){
 		"the absent node returns": func(c *cluster) { c.start(1) },

@@ -24,7 +24,7 @@ func TestServiceLeavesGuestWhoseContainerNoLongerStarts(t *testing.T) {
 
 // This test checks that the healthy replica of a bundle is promoted if the other replica stays unreachable. The
 // promoted replica crashes, and its remote daemon is unreachable after every restart of its container.
-func TestPromotionLeavesReplicaThatNoLongerAnswers(t *testing.T) {
+func TestHealthyReplicaIsPromotedInsteadOfUnreachableReplica(t *testing.T) {
 	const (
 		config = tracedDatabase + databaseBundle
 		crash  = `|file top.db.box-podman-0*|sh sed -i 's/^start)$/& ` +

@@ -63,7 +63,7 @@ func (m heldMigration) checkEndsOnlyOn(node int) {
 // live migration moves the service to the target, but the DC fails before it can react. The migration is erased
 // from the history of the source before a new DC takes over. The new DC must still probe the target before it
 // starts the service on another node.
-func TestMigrationErasedBetweenTwoDCsKeepsOneCopy(t *testing.T) {
+func TestMigrationHistoryErasedDuringDCFailover(t *testing.T) {
 	for title, tc := range map[string]struct{ dcFault, erasure, exitCode string }{
 		"control with refresh only":       {"", "refresh", "0"},
 		"control with cleanup only":       {"", "cleanup", "1"},
@@ -96,7 +96,7 @@ func TestMigrationErasedBetweenTwoDCsKeepsOneCopy(t *testing.T) {
 // probe. The migration is erased from the history of the source, so the DC asks the target to erase its own
 // history for a new probe. The target's controller hangs, and is restarted before it has read the request. The new
 // controller restores the old history, which must not count as proof that the service is stopped on the target.
-func TestMigrationTargetIsProbedAfterItsControllerHangs(t *testing.T) {
+func TestMigrationTargetIsProbedAfterControllerHang(t *testing.T) {
 	for title, tc := range map[string]struct {
 		hangs   bool
 		erasure string
@@ -127,7 +127,7 @@ func TestMigrationTargetIsProbedAfterItsControllerHangs(t *testing.T) {
 
 // This test checks that the target of a live migration is probed even if its executor is down when the DC asks for
 // the probe. The executor then restarts with its old results, which say that the service is stopped.
-func TestMigrationTargetIsProbedAfterItsExecutorCrashes(t *testing.T) {
+func TestMigrationTargetIsProbedAfterExecutorCrash(t *testing.T) {
 	m := beginHeldMigration(t, "0")
 	m.prefer(m.dc)
 	m.pause(2 * time.Second)

@@ -38,7 +38,7 @@ func (c *cluster) checkNode1IsNotPromotedBesideNode3(period time.Duration) {
 // This test checks that an instance still counts as promoted if its history is erased during a stop that then
 // fails. The demotion on node3 fails, so the instance is still promoted when its stop begins. A cleanup or a
 // restart of the executor erases the history, and then the stop fails too. Node1 must not be promoted.
-func TestHistoryErasedDuringStopKeepsPromotedRole(t *testing.T) {
+func TestInstanceCountsAsPromotedAfterCleanupDuringStop(t *testing.T) {
 	for _, disturbance := range []string{"control", "cleanup", "restart"} {
 		t.Run(disturbance, func(t *testing.T) {
 			c := newPromotedCluster(t, "on-fail=block")

@@ -122,7 +122,7 @@ func TestLeftoverProcessDoesNotHideFailedStop(t *testing.T) {
 // This test checks that a clone notification does not kill a stop that began before the executor restarted. Like
 // the Delay agent, the test's agent returns at once if an earlier call has begun the stop. The prerequisite of the
 // clone must not stop until the original stop has finished.
-func TestNotificationDoesNotKillInheritedStop(t *testing.T) {
+func TestNotificationDoesNotKillStopAfterExecutorRestart(t *testing.T) {
 	for _, title := range []string{
 		"notify=false restart and controller crash",
 		"notify=true restart and controller crash",
@@ -151,7 +151,7 @@ func TestNotificationDoesNotKillInheritedStop(t *testing.T) {
 	}
 }
 
-func TestBlockOfNotifiedCloneSurvivesExecutorRestart(t *testing.T) {
+func TestCloneWithNotificationsStaysBlockedAfterExecutorRestart(t *testing.T) {
 	for _, action := range []string{"demote", "stop"} {
 		for _, fault := range []string{"control", "restart"} {
 			t.Run(action+"-"+fault, func(t *testing.T) {
@@ -205,7 +205,7 @@ func TestCommandDuringExecutorOutageKeepsOrder(t *testing.T) {
 	}
 }
 
-func TestInheritedRoleChangeDelaysOtherPromotion(t *testing.T) {
+func TestPromotionWaitsForRoleChangeAfterExecutorRestart(t *testing.T) {
 	for _, action := range []string{"promote", "demote"} {
 		for _, fault := range []string{"both crash", "restart and controller crash"} {
 			t.Run(action+" "+fault, func(t *testing.T) {

@@ -14,7 +14,7 @@ import (
 // This test checks that a reboot through a fencing level does not leave an outlet switched off. While the first
 // device is switching off, the requesting client exits, and an administrator adds a device to the level. The first
 // outlet must still be switched on again.
-func TestExtendedLevelRestoresPower(t *testing.T) {
+func TestFencingLevelExtendedDuringRebootRestoresPower(t *testing.T) {
 	for title, level := range map[string]string{"unchanged": "a,b", "extended": "a,b,c"} {
 		t.Run(title, func(t *testing.T) {
 			c := outletCluster(t, `primitive a stonith:fence_outlets params unit=a pcmk_host_map=node3:3

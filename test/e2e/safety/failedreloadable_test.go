@@ -36,7 +36,7 @@ func newListenerCluster(t *testing.T, operations string) *cluster {
 // promoted instance fails one monitor with on-fail=demote while it is unmanaged. One commit then changes its
 // reloadable port and makes it managed again. A monitor before the reload would fail and get the healthy node
 // fenced.
-func TestReloadPrecedesMonitorAfterDemotionForFailure(t *testing.T) {
+func TestReloadPrecedesMonitorAfterOnFailDemote(t *testing.T) {
 	const operations = "op monitor interval=2s on-fail=fence op monitor interval=3s role=Promoted on-fail=demote"
 	withControl(t, func(t *testing.T, changesPort bool) {
 		c := newListenerCluster(t, operations)

@@ -76,7 +76,7 @@ func clusterWithFailedWatchdog(t *testing.T, bin string) *cluster {
 // This test checks that an isolated node with a failed watchdog is still reset. A timer in lrmd stands in for the
 // watchdog until the other nodes know of the failure. That timer must keep working after an administrator has
 // raised stonith-watchdog-timeout or restarted lrmd.
-func TestTimerReplacesFailedWatchdogAfterAnAdministratorCommand(t *testing.T) {
+func TestTimerResetsIsolatedNodeWithFailedWatchdog(t *testing.T) {
 	bin := fakeDriverPrograms(t)
 	for title, command := range map[string]func(*cluster){
 		"control":        func(*cluster) {},
@@ -104,7 +104,7 @@ func TestTimerReplacesFailedWatchdogAfterAnAdministratorCommand(t *testing.T) {
 }
 
 // An administrator turns watchdog fencing off because the device has failed. The node has quorum and must not be reset.
-func TestDisablingAFailedWatchdogDoesNotResetTheNode(t *testing.T) {
+func TestDisablingFailedWatchdogDoesNotResetNode(t *testing.T) {
 	bin := fakeDriverPrograms(t)
 	withControl(t, func(t *testing.T, disables bool) {
 		c := clusterWithFailedWatchdog(t, bin)
@@ -123,7 +123,7 @@ func TestDisablingAFailedWatchdogDoesNotResetTheNode(t *testing.T) {
 // peers run only their messaging daemons, so they do not see that an administrator raises
 // stonith-watchdog-timeout. The node that runs the service then restarts its Pacemaker daemons, and is isolated.
 // It must be reset before a peer takes over the service.
-func TestUnseenWatchdogChangeIsSafeAfterAStackRestart(t *testing.T) {
+func TestOldWatchdogTimeoutSurvivesStackRestart(t *testing.T) {
 	bin := fakeWatchdogPrograms(t)
 	for title, size := range map[string]int{"tie-breaker": 2, "majority": 3} {
 		for kind, timeout := range map[string]string{"control": "10s", "scenario": "120s"} {
@@ -152,7 +152,7 @@ func TestUnseenWatchdogChangeIsSafeAfterAStackRestart(t *testing.T) {
 // and node2 run only their messaging daemons, so they do not see that an administrator sets
 // no-quorum-policy=ignore. Node3 then restarts its Pacemaker daemons, and is isolated. It must be reset before
 // another node takes over the service.
-func TestNodeThatIgnoresQuorumKeepsItsWatchdogAfterAStackRestart(t *testing.T) {
+func TestWatchdogStaysArmedWhilePeersMissQuorumPolicyChange(t *testing.T) {
 	bin := fakeWatchdogPrograms(t)
 	withControl(t, func(t *testing.T, restarts bool) {
 		c := watchdogClusterOnLastNode(t, bin, 3, "")

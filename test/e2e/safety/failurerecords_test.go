@@ -49,7 +49,7 @@ func TestExecutorCrashDoesNotRestoreClearedFailure(t *testing.T) {
 // This test checks that a stop that times out gets its node fenced, even if the stop ran for longer than
 // failure-timeout and the controller crashed before recording the result. The stop removes the service's PID file
 // before it hangs, so a repeated stop would wrongly report success.
-func TestSlowStopFailureHasNotExpiredWhenItArrives(t *testing.T) {
+func TestStopTimeoutFencesNodeDespiteShortFailureTimeout(t *testing.T) {
 	for _, title := range []string{"25s control", "0 crash", "25s crash"} {
 		t.Run(title, func(t *testing.T) {
 			expiry, fault, _ := strings.Cut(title, " ")
@@ -78,7 +78,7 @@ func TestSlowStopFailureHasNotExpiredWhenItArrives(t *testing.T) {
 // This test checks that a service does not start a second time when the failure of its probe expires. The service
 // runs on node3, but every action there reports "not installed". The stop of the service has to wait for a slow
 // dependent resource, and failure-timeout passes meanwhile.
-func TestExpiryOfUncheckedProbeKeepsOneCopy(t *testing.T) {
+func TestExpiredNotInstalledFailureDoesNotDuplicateService(t *testing.T) {
 	for _, expiry := range []string{"0", "10s"} {
 		t.Run(expiry, func(t *testing.T) {
 			c := newHookedCluster(t, "primitive svc ocf:test:hooked op monitor interval=300s meta failure-timeout="+expiry+preferNode3+
@@ -152,7 +152,7 @@ func TestExpiredProbeFailureStillCountsAsActive(t *testing.T) {
 // This test checks that a node that has left an unhealthy service running is fenced, even after the failure of the
 // service's probe has expired. The probe fails on node3 in maintenance mode, and the cluster stack on node3 then
 // stops. The service must not run twice when the maintenance ends.
-func TestExpiredProbeFailureOfDepartedNodeKeepsOneCopy(t *testing.T) {
+func TestDepartedNodeIsFencedDespiteExpiredProbeFailure(t *testing.T) {
 	t.Parallel()
 	for _, expiry := range []string{"0", "15s"} {
 		t.Run(expiry, func(t *testing.T) {

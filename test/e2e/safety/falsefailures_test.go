@@ -60,7 +60,7 @@ func TestStoppedRoleMonitorSparesNodeWithoutSoftware(t *testing.T) {
 
 // This test checks that changing a parameter of an unmanaged service does not get its node fenced. The service
 // keeps running with the old value, so a monitor with the new value would report that the service is not running.
-func TestChangeOfUnmanagedServiceIsNoFailure(t *testing.T) {
+func TestParameterChangeOfUnmanagedServiceCausesNoFencing(t *testing.T) {
 	for title, setting := range map[string]string{"maintenance": "maintenance=true", "unmanaged": "is-managed=false"} {
 		t.Run(title, func(t *testing.T) {
 			c := newHookedCluster(t, service+" op monitor interval=2s on-fail=fence"+preferNode3)

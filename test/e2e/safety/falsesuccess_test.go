@@ -50,7 +50,7 @@ esac
 
 // This test checks that a service does not start if the disk of its file system is missing. With the mount option
 // nofail, the mount command exits with 0 in that case.
-func TestServiceDoesNotStartWithoutItsFileSystem(t *testing.T) {
+func TestServiceDoesNotStartWithoutFileSystem(t *testing.T) {
 	for _, options := range []string{"defaults", "defaults,nofail"} {
 		t.Run(options, func(t *testing.T) {
 			c := newHookedCluster(t, "")
@@ -68,7 +68,7 @@ func TestServiceDoesNotStartWithoutItsFileSystem(t *testing.T) {
 
 // This test checks that an IPaddr2 address is active on at most one node if its network is routed to the loopback
 // device. Each node runs the agent in a separate network namespace.
-func TestAddressOnLoopbackRouteIsActiveOnce(t *testing.T) {
+func TestAddressWithLoopbackRouteIsNotDuplicated(t *testing.T) {
 	for title, params := range map[string]string{"control": "nic=lo", "no nic": ""} {
 		t.Run(title, func(t *testing.T) {
 			c := newHookedCluster(t, "")
@@ -184,7 +184,7 @@ func TestSimulatedFailureDoesNotWithdrawFencing(t *testing.T) {
 // This test checks that the order of a group holds if a refresh is requested while the executor is down. The
 // executor crashes during a start or stop. The agent changes the state that a probe sees at once, but needs 10 s
 // more to finish. The action of the other group member must not begin before then.
-func TestOrderHoldsIfRefreshWaitsForRestartedExecutor(t *testing.T) {
+func TestGroupOrderHoldsAfterRefreshDuringExecutorOutage(t *testing.T) {
 	for _, tc := range []struct{ action, change, group string }{
 		{"start", "touch", "svc next meta target-role=Stopped"},
 		{"stop", "rm", "next svc"},

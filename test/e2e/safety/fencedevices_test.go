@@ -130,7 +130,7 @@ fencing_topology node3: bmc strip-a,strip-b`
 
 // The cluster stops waiting for a fence agent when its timeout has passed. The agent must be dead by then, or it can
 // reset a target that has since been fenced and is back in service.
-func TestFenceAgentDoesNotOutliveItsTimeout(t *testing.T) {
+func TestFenceAgentIsKilledAtTimeout(t *testing.T) {
 	for title, fault := range map[string]func(*cluster){
 		"executor works":      func(*cluster) {},
 		"executor restarts":   func(c *cluster) { c.signalProcesses(2, "lrmd", syscall.SIGKILL) },
@@ -184,7 +184,7 @@ location device bmc 100: node2`)
 // This test checks that a fence agent receives its target's name as it is spelled in the configuration, not as the
 // administrator typed it. Node names are case-insensitive, but the names of outlets and virtual machines are
 // case-sensitive.
-func TestAgentGetsTheConfiguredSpellingOfItsTarget(t *testing.T) {
+func TestFenceAgentGetsConfiguredSpellingOfTarget(t *testing.T) {
 	for _, typed := range []string{"node3", "NODE3"} {
 		t.Run(typed, func(t *testing.T) {
 			c := outletCluster(t, "primitive host stonith:fence_outlets params unit=host pcmk_host_list=node3")

@@ -28,7 +28,7 @@ esac
 `
 
 // A delay on the device that fences node1 must let node1 survive a split. It must not delay the fencing of node2.
-func TestDelayAppliesOnlyToTargetsOfItsDevice(t *testing.T) {
+func TestDeviceDelayDoesNotApplyToOtherTargets(t *testing.T) {
 	const (
 		first  = "\nprimitive fence-node1 stonith:fence_controller params hostname=node1 pcmk_delay_base=10s"
 		second = "\nprimitive fence-node2 stonith:fence_controller params hostname=node2"
@@ -62,7 +62,7 @@ func TestDelayAppliesOnlyToTargetsOfItsDevice(t *testing.T) {
 }
 
 // The time that the executor spends on an agent's metadata must count toward the timeout of the fencing.
-func TestSlowMetadataDoesNotPostponeFenceAgent(t *testing.T) {
+func TestSlowMetadataCountsTowardFencingTimeout(t *testing.T) {
 	for title, slow := range map[string]bool{"fast metadata": false, "slow metadata": true} {
 		t.Run(title, func(t *testing.T) {
 			c := outletCluster(t, `primitive bmc stonith:fence_outlets params unit=bmc pcmk_host_list=node3 pcmk_reboot_timeout=10s
@@ -114,7 +114,7 @@ func TestFailedManualFencingsDoNotHoldUpRecovery(t *testing.T) {
 }
 
 // A file with one fencing_topology line for each node must be applied in full, or be refused.
-func TestLoadKeepsLevelsOfEveryLine(t *testing.T) {
+func TestLoadKeepsAllFencingTopologyLines(t *testing.T) {
 	for title, separator := range map[string]string{"one line": " ", "two lines": "\nfencing_topology "} {
 		t.Run(title, func(t *testing.T) {
 			devices := powerStrip("a-node3", "a", 3) + powerStrip("b-node3", "b", 3)
@@ -151,7 +151,7 @@ func TestHungMetadataDoesNotPreventFencing(t *testing.T) {
 
 // This test checks that the delay on the device that fences node1 lets node1 survive a split, even if each device
 // takes 3 s to list its targets.
-func TestSlowListDoesNotSpreadDelay(t *testing.T) {
+func TestFencingDelayProtectsNodeDespiteSlowListAction(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := newCluster(t, 2, "token: 3000")
 		for n := 1; n <= 2; n++ {

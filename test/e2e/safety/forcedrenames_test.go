@@ -9,11 +9,11 @@ import (
 	"time"
 )
 
-func TestLateEditForcedUndoDoesNotDuplicateResource(t *testing.T) {
+func TestForcedUndoOfRenameDoesNotDuplicateResource(t *testing.T) {
 	undoFirstOfTwoRenames(t, "crm -F configure undo ")
 }
 
-func TestLateEditCIBUndoDoesNotDuplicateResource(t *testing.T) {
+func TestCIBUndoOfRenameDoesNotDuplicateResource(t *testing.T) {
 	undoFirstOfTwoRenames(t, "cib undo ")
 }
 
@@ -40,7 +40,7 @@ func undoFirstOfTwoRenames(t *testing.T, undo string) {
 // This test checks that a commit is rolled back even if a later commit has extended the same location constraint.
 // The unconfirmed commit replaces a node preference with a rule that bans every node, and the later commit appends
 // another rule.
-func TestLateEditRollbackRestoresPlainLocation(t *testing.T) {
+func TestRollbackOfLocationConstraintAfterRuleIsAppended(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		const mistake, extra = "location l c rule -inf: #uname ne node9", " rule 50: #uname eq node3"
 		c := editableChain(t, "location l c 50: node1")
@@ -54,7 +54,7 @@ func TestLateEditRollbackRestoresPlainLocation(t *testing.T) {
 // This test checks that a rollback does not apply a ban to the wrong resource. An unconfirmed commit changes the
 // ban of the resource "old" from node3 to node2. A later commit reuses the constraint's ID for svc. After the
 // rollback, svc must still run on node3.
-func TestLateEditRollbackKeepsBanWithItsResource(t *testing.T) {
+func TestRollbackDoesNotBanWrongResource(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := clusterWithService(t)
 		c.loadConfig(1, "primitive old ocf:test:service params mark=old\nlocation l old rule -inf: #uname eq node3")
@@ -68,7 +68,7 @@ func TestLateEditRollbackKeepsBanWithItsResource(t *testing.T) {
 
 // This test checks that a stopped Heartbeat service is started even if its status message contains the word
 // "RUNNING". The script always exits with 0, and its message names the missing file RUNNING_PID.
-func TestLateEditStoppedHeartbeatScriptIsStarted(t *testing.T) {
+func TestHeartbeatScriptStartsDespiteMisleadingStatusMessage(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := newHookedCluster(t, "")
 		file := map[bool]string{false: "PID", true: "RUNNING_PID"}[faulty]

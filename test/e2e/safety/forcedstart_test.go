@@ -13,7 +13,7 @@ const (
 // This test checks that a service does not run twice after it was restarted by hand on a node where probes are
 // disabled. During maintenance, an administrator restarts the service on node1 with --force-stop and
 // --force-start, and bans it from node1. The service moves when the maintenance ends.
-func TestForcedRestartWithoutProbesKeepsOneCopy(t *testing.T) {
+func TestForcedRestartWithoutProbesDoesNotDuplicateService(t *testing.T) {
 	for title, config := range map[string]string{
 		"discovery":      "\nlocation home svc resource-discovery=never 100: node1",
 		"startup probes": "\nlocation home svc 100: node1\nproperty enable-startup-probes=false",
@@ -27,7 +27,7 @@ func TestForcedRestartWithoutProbesKeepsOneCopy(t *testing.T) {
 
 // This test checks that a service does not run twice after it was restarted by hand with a new parameter while its
 // node was in maintenance. The service is banned from that node, so it moves when the maintenance ends.
-func TestForcedRestartOnNodeInMaintenanceKeepsOneCopy(t *testing.T) {
+func TestForcedRestartInNodeMaintenanceDoesNotDuplicateService(t *testing.T) {
 	playStrict(t, strictService+"\nlocation home svc 100: node1", "crm node maintenance node1", "idle",
 		"crm resource ban svc node1", forceStop, "crm_resource -r svc -p mark -v b", forceStart, "idle", "crm node ready node1", "idle")
 }

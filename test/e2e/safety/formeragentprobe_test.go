@@ -44,7 +44,7 @@ func (c *cluster) checkItemBMovesToNode1() {
 // This test checks that a resource is stopped with the agent that started it. An administrator changes the agent
 // from "wide" to "narrow". The resulting restart is blocked, because a dependent resource fails to stop. After a
 // cleanup has ended the block, the stop must use "wide", which is the only agent that deactivates item b.
-func TestAgentChangeWaitsForBlockedDependent(t *testing.T) {
+func TestResourceStopsWithOldAgentAfterBlockedRestart(t *testing.T) {
 	withControl(t, func(t *testing.T, isBlocked bool) {
 		c := newWideAgentCluster(t, "on-fail=block")
 		if isBlocked {
@@ -63,7 +63,7 @@ func TestAgentChangeWaitsForBlockedDependent(t *testing.T) {
 // This test checks that a resource is stopped with the agent that started it, even after a cleanup. The resource
 // fails once and is recovered. An administrator later changes its agent, and cleans up the old failure before the
 // resulting restart.
-func TestCleanupOfRecoveredFailureKeepsAgentOfStart(t *testing.T) {
+func TestResourceStopsWithOldAgentAfterCleanup(t *testing.T) {
 	withControl(t, func(t *testing.T, cleansUp bool) {
 		c := newWideAgentCluster(t, "")
 		c.run(1, "crm_resource --fail -r shares -N node3")

@@ -74,7 +74,7 @@ func (c *cluster) checkOneInstanceWithWatchdogs(size int, period time.Duration) 
 // fourth node is added to every corosync.conf. The three members restart one at a time, as during an upgrade, and
 // only then is the file reloaded. The network then splits in half, and the new node starts. The service must not
 // run twice.
-func TestHalvesLackQuorumAfterRollingRestartWithLongerNodelist(t *testing.T) {
+func TestEvenSplitAfterRollingRestartWithLongerNodelist(t *testing.T) {
 	bin := fakeWatchdogPrograms(t)
 	withControl(t, func(t *testing.T, restarts bool) {
 		c := clusterWithSpareNodes(t, bin, 4, 1)
@@ -97,7 +97,7 @@ func TestHalvesLackQuorumAfterRollingRestartWithLongerNodelist(t *testing.T) {
 // This test checks that two of five nodes do not get quorum after one node has restarted with a longer nodelist.
 // Two nodes are added to every corosync.conf of a three-node cluster, and node1 restarts before the file is
 // reloaded. The network then splits, and one new node starts on each side. The service must not run twice.
-func TestMinorityLacksQuorumAfterOneRestartBeforeReload(t *testing.T) {
+func TestMinorityLacksQuorumAfterRestartWithLongerNodelist(t *testing.T) {
 	bin := fakeWatchdogPrograms(t)
 	withControl(t, func(t *testing.T, restarts bool) {
 		c := clusterWithSpareNodes(t, bin, 5, 2)

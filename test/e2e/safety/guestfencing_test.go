@@ -7,7 +7,7 @@ import "testing"
 
 // This test checks that a service does not run twice if an administrator moves it while its guest node has to be
 // fenced.
-func TestGuestIsFencedBeforeItsServiceMoves(t *testing.T) {
+func TestGuestIsFencedBeforeServiceMoves(t *testing.T) {
 	const (
 		moves  = "|crm resource move svc node2|file up.svc.node2|idle"
 		ticket = "|crm_ticket -t site -g -f|load rsc_ticket granted site: svc loss-policy=fence|idle|crm_ticket -t site -r -f|sleep 4"
@@ -44,7 +44,7 @@ func TestFailedStopInGuestThatCannotBeFenced(t *testing.T) {
 
 // This test checks that the resources of a connected guest node do not start a second time if an administrator
 // tries to remove the node or to declare it down with "crm node clearstate".
-func TestRemovalOfConnectedGuestKeepsOneCopy(t *testing.T) {
+func TestRemovingConnectedGuestDoesNotDuplicateService(t *testing.T) {
 	commands := func(node string) string {
 		return "|try crm_node --force -R " + node + "|sleep 4|try crm -F node clearstate " + node + "|sleep 4|try crm -F node delete " + node +
 			"|sleep 4|calm"

@@ -7,7 +7,7 @@ import "testing"
 
 // A guest crashes while its host is in maintenance. A dependent of the guest's service must not start until the
 // service is back.
-func TestDependentOfCrashedGuestDoesNotStartWhileHostIsInMaintenance(t *testing.T) {
+func TestDependentWaitsForCrashedGuestDuringHostMaintenance(t *testing.T) {
 	const (
 		guest = serviceInGuest + "primitive app ocf:test:traced params needs=up.svc meta target-role=Stopped\n" +
 			"location near app inf: node2\norder needs Mandatory: svc app"

@@ -49,7 +49,7 @@ func TestDependentWaitsAfterCleanupOfHungGuest(t *testing.T) {
 // This test checks that a guest node's service stops only after a dependent resource on another node has stopped.
 // During maintenance, a network outage disconnects the healthy guest, and an administrator puts its host in
 // standby. The guest therefore has to stop when the maintenance ends.
-func TestGuestStopsAfterDependentsAfterOutageInMaintenance(t *testing.T) {
+func TestDisconnectedGuestStopsAfterDependents(t *testing.T) {
 	const (
 		guest = serviceInGuest + "primitive app ocf:test:traced\nlocation near app inf: node2\norder needs Mandatory: svc app" +
 			"|sh echo 3 >slow.stop.app; sed -i 's/^stop)$/stop) if has up.svc.$r@$m \\&\\& has up.app.*; " +

@@ -12,7 +12,7 @@ import (
 // parameters. The guest is in maintenance because its host is. An administrator adds item b to the service's
 // parameters, restarts the service by hand, and refreshes all resources. That refresh also erases the history of
 // the container. The next stop must use the new parameters, so that it deactivates item b.
-func TestRefreshOfAllResourcesDeclaresNewParametersInGuest(t *testing.T) {
+func TestGuestServiceStopsWithNewParametersAfterFullRefresh(t *testing.T) {
 	for title, refresh := range map[string]string{
 		"control":       "crm_resource --refresh -r shares",
 		"all resources": "crm_resource --refresh",
@@ -43,7 +43,7 @@ func TestRefreshOfAllResourcesDeclaresNewParametersInGuest(t *testing.T) {
 // probed. The guest's host is in maintenance, and an administrator has restarted the service by hand with new
 // parameters. The administrator refreshes the container, and refreshes the service before the container's probe
 // has finished. The guest still counts as in maintenance, so the next stop must use the new parameters.
-func TestRefreshDuringProbeOfContainerDeclaresNewParametersInGuest(t *testing.T) {
+func TestRefreshOfGuestServiceDuringContainerProbe(t *testing.T) {
 	c := newRemoteRollbackCluster(t, "guest")
 	c.write("ocf/test/list", 0o755, strings.ReplaceAll(listAgent, "@DIR@", c.dir))
 	gated := strings.ReplaceAll(c.withProbeGate(strings.ReplaceAll(machineAgent, "@BIN@", c.bin)), "monitor0node3", "monitor0node1")

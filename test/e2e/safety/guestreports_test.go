@@ -27,7 +27,7 @@ func stepsAdmit(node, rule string) string {
 
 // This test checks that the service of a guest node does not start a second time after a restart in maintenance
 // mode. The guest's remote daemon restarts, and so does the cluster stack on every cluster node.
-func TestGuestReportIsAwaitedAfterRestart(t *testing.T) {
+func TestClusterRestartDoesNotDuplicateGuestService(t *testing.T) {
 	const upgrade = stepsMaintenance + stepsRestartDaemon + stepsRestartStacks + stepsResume
 	runNestedCases(t, map[string]string{
 		"control":   serviceInGuest + stepsAdmit("g", banningRule) + upgrade,
@@ -39,7 +39,7 @@ func TestGuestReportIsAwaitedAfterRestart(t *testing.T) {
 
 // This test checks that a cold start of the cluster nodes does not start a second copy of a service that still
 // runs on the remote node node4. The connection to another remote node, node5, is ordered after that service.
-func TestPrerequisiteOfAnotherConnectionKeepsOneCopy(t *testing.T) {
+func TestColdStartDoesNotDuplicatePrerequisiteOfOtherConnection(t *testing.T) {
 	const nodes = tracedRemote + tracedService + "location far svc 200: node4" +
 		"|sh mkdir -p node5/etc; cp -a node4/etc/pacemaker node5/etc; " +
 		"QUORATE_ROOT=$PWD/node5 setsid remoted -root $PWD/node5 -address 127.0.0.15 >>node5.log 2>&1 </dev/null &" +

@@ -13,7 +13,7 @@ import (
 // This test checks that a node is not fenced while it is being removed from the cluster. Node4 has shut down
 // cleanly and has a standby attribute. An administrator removes node4 on another node, which is slow to delete
 // node4's entry from the CIB, or crashes before it does so.
-func TestRemovalOfNodeWithAttributesDoesNotFenceIt(t *testing.T) {
+func TestNodeWithAttributesIsNotFencedDuringRemoval(t *testing.T) {
 	t.Parallel()
 	for _, fault := range []string{"control", "cibd is down", "crmd pauses", "crmd crashes"} {
 		t.Run(fault, func(t *testing.T) {

@@ -46,7 +46,7 @@ var handoverFaults = map[string]func(*cluster){
 	},
 }
 
-func TestHandoverKeepsFailureOfStop(t *testing.T) {
+func TestFailedStopFencesNodeDespiteExecutorRestart(t *testing.T) {
 	for fault, seconds := range map[string]string{"crash": "3", "hang": "3", "restart": "32", "both crash": "8"} {
 		t.Run(fault, func(t *testing.T) {
 			c := newHookedCluster(t, hookedService+"op stop timeout=60s"+preferNode3)
@@ -64,7 +64,7 @@ func TestHandoverKeepsFailureOfStop(t *testing.T) {
 	}
 }
 
-func TestHandoverLetsSlowStopFinish(t *testing.T) {
+func TestSlowStopFinishesDespiteExecutorRestart(t *testing.T) {
 	for _, fault := range []string{"restart", "both crash", "restart and controller crash"} {
 		t.Run(fault, func(t *testing.T) {
 			c := newHookedCluster(t, hookedService+"timeout=5s op stop timeout=90s"+preferNode3)
@@ -80,7 +80,7 @@ func TestHandoverLetsSlowStopFinish(t *testing.T) {
 	}
 }
 
-func TestHandoverLetsSlowPromotionFinish(t *testing.T) {
+func TestSlowPromotionFinishesDespiteExecutorRestart(t *testing.T) {
 	for _, fault := range []string{"crash", "restart"} {
 		t.Run(fault, func(t *testing.T) {
 			c := newHookedCluster(t, "primitive svc ocf:test:hooked op monitor interval=2s timeout=4s op promote timeout=60s\n"+
@@ -114,7 +114,7 @@ func TestBlockAfterFailedMigrationSurvivesExecutorCrash(t *testing.T) {
 // start or promotion fails on node3, but leaves a background process. That process completes the work and exits
 // while the following stop or demotion is running. The executor crashes during that stop or demotion, except in
 // the control case.
-func TestInheritedResultIsCheckedAgainstLeftovers(t *testing.T) {
+func TestLeftoverProcessCannotDuplicateServiceAfterExecutorCrash(t *testing.T) {
 	for _, tc := range []struct{ action, undo, state string }{{"start", "stop", "active"}, {"promote", "demote", "promoted"}} {
 		for _, fault := range []string{"nothing", "crash"} {
 			t.Run(fault+" during "+tc.undo, func(t *testing.T) {
@@ -147,7 +147,7 @@ func TestInheritedResultIsCheckedAgainstLeftovers(t *testing.T) {
 	}
 }
 
-func TestInheritedStopAfterFailedDemotionDelaysPromotion(t *testing.T) {
+func TestPromotionWaitsForOldPrimaryToStopDespiteExecutorRestart(t *testing.T) {
 	for _, fault := range []string{"crash", "restart"} {
 		t.Run(fault, func(t *testing.T) {
 			c := newHookedCluster(t, hookedService+"op stop timeout=60s\nclone db svc meta promotable=true")
@@ -202,7 +202,7 @@ func TestRepeatedSlowStopDoesNotFence(t *testing.T) {
 }
 
 // A stop that exits with any code but 0 has failed, whether or not the executor crashes meanwhile.
-func TestHandoverKeepsUnusualFailureOfStop(t *testing.T) {
+func TestStopWithUnusualExitCodeFailsDespiteExecutorCrash(t *testing.T) {
 	for _, code := range []string{"7", "190"} {
 		for _, fault := range []string{"control", "crash"} {
 			t.Run(code+"-"+fault, func(t *testing.T) {

@@ -39,7 +39,7 @@ func TestBundleStaysInGuestWhoseContainerCannotStop(t *testing.T) {
 // This test checks that no other instance is promoted after a demotion with on-fail=fence has failed in a guest
 // node that cannot be fenced. The guest's container cannot be stopped, so the instance in the guest might still be
 // promoted. In the control case, the container can be stopped.
-func TestFailedDemotionInGuestThatCannotBeFencedBlocksPromotion(t *testing.T) {
+func TestFailedDemotionInUnfenceableGuestBlocksPromotion(t *testing.T) {
 	const (
 		config = tracedGuest + containerDependent + "primitive db ocf:test:traced params many=1 op demote interval=0 timeout=20s on-fail=fence\n" +
 			"clone dbs db meta promotable=true\nlocation lead dbs role=Promoted 100: g|file top.db.vm@node3"
@@ -54,7 +54,7 @@ func TestFailedDemotionInGuestThatCannotBeFencedBlocksPromotion(t *testing.T) {
 // This test checks that a prerequisite of a group in a guest node does not stop until the guest's host has been
 // fenced. The host, node3, is isolated, and a colocation constraint then forces the prerequisite on node2 to stop.
 // A resource that depends on the guest's container is blocked, except in the control case.
-func TestPrerequisiteWaitsForHostDespiteBlockedDependent(t *testing.T) {
+func TestPrerequisiteStopsOnlyAfterGuestHostIsFenced(t *testing.T) {
 	const (
 		config = tracedGuest + containerDependent + tracedService + "group apps svc\nlocation far apps inf: g\n" +
 			"primitive root ocf:test:traced\nlocation roothome root 100: node3\nlocation rootout root -inf: g\n" +
@@ -106,7 +106,7 @@ func TestServiceOfGuestIsRecoveredDespiteBlockedDependent(t *testing.T) {
 // failed. The monitor of the guest's container fails too, but an administrator puts the container in maintenance
 // before the cluster has stopped it. One control case omits the maintenance, and the other omits the failure of
 // the demotion.
-func TestFailedDemotionInGuestOfUnmanagedContainerBlocksPromotion(t *testing.T) {
+func TestFailedDemotionInUnmanagedGuestBlocksPromotion(t *testing.T) {
 	const (
 		config = tracedGuest + containerDependent + "primitive db ocf:test:traced params many=1\n" +
 			"clone dbs db meta promotable=true\nlocation lead dbs role=Promoted 100: g|file top.db.vm@node3" +

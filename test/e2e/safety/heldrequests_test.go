@@ -15,7 +15,7 @@ import (
 
 // This test checks that a manual fencing request succeeds if the CIB daemon of the target hangs or is stopped. The
 // request must also succeed if another node has been lost or is restarting its CIB daemon.
-func TestRequestFencesImpairedNode(t *testing.T) {
+func TestManualFencingWorksDuringCIBDaemonOutage(t *testing.T) {
 	t.Parallel()
 	freeze := func(c *cluster, n int) {
 		c.check(c.running[supervisor{n, "cibd"}].Process.Signal(syscall.SIGSTOP))
@@ -61,7 +61,7 @@ func TestRequestFencesImpairedNode(t *testing.T) {
 }
 
 // A request to switch a node on must not overtake an earlier request to switch it off. It may be refused.
-func TestPowerRequestsKeepTheirOrder(t *testing.T) {
+func TestPowerOnDoesNotOvertakePowerOff(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := clusterWithSeparateCIBs(t, powerStrip("a", "a", 3))
 		c.signal(3, "messagingd,lrmd,pengined,transitiond,crmd", syscall.SIGTERM)
@@ -90,7 +90,7 @@ func TestPowerRequestsKeepTheirOrder(t *testing.T) {
 // This test checks that a fencing request is merged with an automatic fencing of the same node that is already
 // running. The request must not fence the node a second time after its reboot, even if the DC's CIB daemon is down
 // when the request arrives.
-func TestHeldRequestSharesRunningFencing(t *testing.T) {
+func TestManualRequestIsMergedWithFencingInProgress(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := clusterWithSeparateCIBs(t, fenceDevice+service+preferNode3)
 		c.awaitService(3)
@@ -119,7 +119,7 @@ func TestHeldRequestSharesRunningFencing(t *testing.T) {
 // This test checks that a node keeps its resources while its restarted CIB daemon waits to synchronize with a
 // peer. That wait must not count as part of the daemon's outage, because a long outage makes the node stop its
 // resources and leave the cluster.
-func TestWaitForSynchronizationIsNoOutage(t *testing.T) {
+func TestNodeKeepsResourcesWhileCIBDaemonSynchronizes(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := clusterWithSeparateCIBs(t, fenceDevice+service+preferNode3)
 		c.awaitService(3)
@@ -142,7 +142,7 @@ func TestWaitForSynchronizationIsNoOutage(t *testing.T) {
 // is down while the outlet of node3 is corrected. Node1 then starts alone, and an administrator requests the
 // fencing of node3 there. Once node1 has regained quorum and received the current CIB, node3 must be fenced
 // through the correct outlet.
-func TestRequestWithoutQuorumDoesNotCountFormerOutlet(t *testing.T) {
+func TestFencingThroughOutdatedOutletIsRepeatedWithQuorum(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := outletCluster(t, powerStrip("a", "a", 4))
 		c.stop(1)

@@ -11,7 +11,7 @@ import (
 
 // This test checks that a fencing is canceled if the network split ends during the delay of the power switch. Only
 // a heuristic device has run by then, and such a device does not switch anything.
-func TestSplitThatEndsDuringTheDelayAfterAHeuristicFencesNoNode(t *testing.T) {
+func TestMergeDuringDelayCancelsFencingWithHeuristicDevice(t *testing.T) {
 	for title, level := range map[string]string{"control": "power", "heuristic": "ping,power"} {
 		t.Run(title, func(t *testing.T) {
 			c := newCluster(t, 2)

@@ -15,7 +15,7 @@ import (
 // heuristic device. Only the storage device of the level has an effect, so the service keeps running on node3
 // without its disks. When the cluster stack on node3 starts again during maintenance, that old copy of the service
 // must not regain the disks.
-func TestHeuristicLevelKeepsNodeCutOff(t *testing.T) {
+func TestNodeStaysFencedByLevelWithHeuristicDevice(t *testing.T) {
 	for title, level := range map[string]string{"control": "other,ping,disk", "fault": "ping,other,disk"} {
 		t.Run(title, func(t *testing.T) {
 			c := newCluster(t, 3)
@@ -53,7 +53,7 @@ fencing_topology `+level+"\n"+service+preferNode3+"\nlocation spare svc 50: node
 
 // This test checks that two nodes that have fenced each other at a fabric switch do not both unfence themselves
 // and run the service. Their fencing level begins with a heuristic device.
-func TestHeuristicLevelKeepsRivalsCutOff(t *testing.T) {
+func TestMutualFencingByLevelWithHeuristicDevice(t *testing.T) {
 	for title, level := range map[string]string{"control": "other,ping,disk", "fault": "ping,other,disk"} {
 		t.Run(title, func(t *testing.T) {
 			c := newCluster(t, 2)

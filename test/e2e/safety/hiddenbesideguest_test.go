@@ -10,7 +10,7 @@ import "testing"
 // on every node. During maintenance, an administrator refreshes the service, and a network outage disconnects the
 // guest before the probe has finished. The administrator then disables app and the guest, and ends the
 // maintenance. The guest must stop before app does.
-func TestHiddenServiceInDisconnectedGuestEndsBeforeItsPrerequisite(t *testing.T) {
+func TestDisconnectedGuestStopsBeforePrerequisiteOfUnprobedService(t *testing.T) {
 	const (
 		guest = serviceInGuest + "primitive app ocf:test:traced params serves=up.svc\nlocation near app inf: node2\n" +
 			"primitive p ocf:test:traced params many=1\nclone all p\norder first Mandatory: all app\norder second Mandatory: app svc" +

@@ -45,7 +45,7 @@ func (c *cluster) makeUnkillable(node int, daemon string) {
 // This test checks that a hung CIB daemon does not block the merge after a network outage. The daemon of node3
 // hangs during the outage. After the merge, the cluster must accept writes again, and every instance of the clone
 // must keep running.
-func TestHangingReplicaDoesNotBlockMerge(t *testing.T) {
+func TestHungCIBDaemonDoesNotBlockMerge(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := clusterWithAttributes(t, 0, "")
 		defer c.logStatusAtEnd(1)
@@ -66,7 +66,7 @@ func TestHangingReplicaDoesNotBlockMerge(t *testing.T) {
 // This test checks that the healthy nodes keep their clone instances and can write to the CIB again if the CIB
 // daemon of node3 hangs and cannot be killed. The test simulates such an uninterruptible sleep by pausing both the
 // daemon and its supervisor.
-func TestUnkillableReplicaDoesNotBlockOtherNodes(t *testing.T) {
+func TestUnkillableCIBDaemonDoesNotBlockOtherNodes(t *testing.T) {
 	withControl(t, func(t *testing.T, outage bool) {
 		c := clusterWithAttributes(t, 3, "cibd")
 		defer c.logStatusAtEnd(1)
@@ -96,7 +96,7 @@ func TestUnkillableReplicaDoesNotBlockOtherNodes(t *testing.T) {
 
 // This test checks that a resource failure on node1 is recovered while the CIB daemon of an idle node hangs and
 // cannot be killed.
-func TestUnkillableReplicaOnIdleNodeDoesNotBlockRecovery(t *testing.T) {
+func TestUnkillableCIBDaemonOnIdleNodeAllowsRecovery(t *testing.T) {
 	t.Parallel()
 	for title, tc := range map[string]struct {
 		size   int
@@ -146,7 +146,7 @@ func TestUnkillableReplicaOnIdleNodeDoesNotBlockRecovery(t *testing.T) {
 }
 
 // In a cluster of two nodes, the CIB daemon of the active node hangs and cannot be killed. The peer must take over.
-func TestUnkillableReplicaOnActiveNodeCausesFailover(t *testing.T) {
+func TestUnkillableCIBDaemonOnActiveNodeCausesFailover(t *testing.T) {
 	c := newCluster(t, 2)
 	c.start(1)
 	c.startWithSeparateDaemon(2, "cibd")

@@ -176,7 +176,7 @@ func TestRemoteNodeBecomesClusterNode(t *testing.T) {
 	})
 }
 
-func TestAttributesFollowNodesThatSwapTheirIDs(t *testing.T) {
+func TestNodesKeepAttributesAfterSwappingIDs(t *testing.T) {
 	swap := []string{"nodeid: 2", "nodeid: 3", "nodeid: 3", "nodeid: 2"}
 	eachCase(t, map[string][]int{"cold start": {3, 2, 1}, "one node stays up": {3, 2}}, func(c *cluster, stopped []int) {
 		c.loadConfig(1, "property no-quorum-policy=stop")
@@ -206,7 +206,7 @@ func TestAttributesFollowNodesThatSwapTheirIDs(t *testing.T) {
 	})
 }
 
-func TestReplacementIsFencedUnderItsOwnName(t *testing.T) {
+func TestReplacementNodeIsFencedUnderNewName(t *testing.T) {
 	eachCase(t, map[string]bool{"reload": true, "no reload": false}, func(c *cluster, reload bool) {
 		c.stop(3)
 		c.editNodeList([]string{"name: node3", "name: node4"}, 1, 2)

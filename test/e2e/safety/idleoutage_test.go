@@ -20,7 +20,7 @@ const beyondWithdrawal = 25 * time.Second
 // This test checks that a refresh fails while a node is unable to run the probe. In maintenance mode, an
 // administrator moves the service by hand to node3, which the cluster considers idle. A daemon of node3 then
 // stops. Once the daemon is running again, the refresh must succeed and find the service on node3.
-func TestRefreshFailsUntilAnIdleNodeCanProbeAgain(t *testing.T) {
+func TestRefreshFailsWhileIdleNodeCannotProbe(t *testing.T) {
 	for _, daemon := range []string{"cibd", "lrmd"} {
 		t.Run(daemon, func(t *testing.T) {
 			c := newClusterForOutage(t, daemon, service+" meta resource-stickiness=200\nlocation home svc 100: node1")
@@ -47,7 +47,7 @@ func TestRefreshFailsUntilAnIdleNodeCanProbeAgain(t *testing.T) {
 // This test checks that the cluster does not wait indefinitely for a start or a probe on a node that lacks one of
 // its daemons. The idle node3 has not left the cluster during this outage, because the configuration has an
 // unmanaged resource. Node3 must be fenced, and the service must run on node1.
-func TestServiceIsRecoveredFromAnIdleNodeWithAFailedDaemon(t *testing.T) {
+func TestIdleNodeWithFailedDaemonDoesNotBlockRecovery(t *testing.T) {
 	for action, send := range map[string]func(*cluster){
 		"start": func(c *cluster) { c.run(1, "crm resource move svc node3") },
 		"probe": func(c *cluster) {

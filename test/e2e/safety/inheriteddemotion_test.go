@@ -10,7 +10,7 @@ import "testing"
 // does not see a running service, and the background process then completes the promotion. The disk that the
 // promoted role needs must not be stopped while the instance is promoted. The executor crashes during the
 // demotion, except in the control case.
-func TestInheritedDemotionThatFindsNothingIsRepeated(t *testing.T) {
+func TestInconclusiveDemotionIsRepeatedAfterExecutorCrash(t *testing.T) {
 	for _, fault := range []string{"nothing", "crash"} {
 		t.Run(fault, func(t *testing.T) {
 			c := newHookedCluster(t, "")
@@ -36,7 +36,7 @@ func TestInheritedDemotionThatFindsNothingIsRepeated(t *testing.T) {
 // This test checks that the failure of a demotion is not lost if the executor crashes during the demotion. The
 // demotion removes the file by which the agent finds the service, and then fails with "not installed". A second
 // run would report "not running", and that result must not replace the failure.
-func TestInheritedDemotionKeepsItsFailure(t *testing.T) {
+func TestDemotionFailureSurvivesExecutorCrash(t *testing.T) {
 	c := newHookedCluster(t, "")
 	c.setPromotionScore(3, "100")
 	c.setPromotionScore(1, "10")

@@ -17,7 +17,7 @@ import (
 // present, and start the new nodes. The network splits just as node2 sends the last vote for the reload, so only
 // node1 and node2 apply the new nodelist. The reload still reports success. In the control case, the network
 // splits just after the reload.
-func TestSplitDuringReloadThatAddsNodesRunsServiceOnce(t *testing.T) {
+func TestSplitDuringNodelistReloadDoesNotDuplicateService(t *testing.T) {
 	bin := fakeWatchdogPrograms(t)
 	withControl(t, func(t *testing.T, duringReload bool) {
 		const file = "/etc/corosync/corosync.conf"

@@ -36,7 +36,7 @@ func TestRebootDuringFailoverRestartsAllDependents(t *testing.T) {
 // This test checks an order constraint whose set of prerequisites has require-all=false. A prerequisite that is
 // still starting does not satisfy the constraint. The only running prerequisite must therefore not stop while the
 // dependent resource is running.
-func TestStartingPrerequisiteDoesNotSatisfyAnOrderSet(t *testing.T) {
+func TestPendingStartDoesNotSatisfyOrderSet(t *testing.T) {
 	const config = "primitive ip1 ocf:test:traced\nprimitive ip2 ocf:test:traced meta target-role=Stopped\n" +
 		"primitive app ocf:test:traced\norder o Mandatory: [ ip1 ip2 ] app|sh echo 10 >slow.start.ip2"
 	const check = "|crm resource stop ip1|event stop ip1|sh if ls up.app.*; then ls up.ip2.*; fi"
@@ -48,7 +48,7 @@ func TestStartingPrerequisiteDoesNotSatisfyAnOrderSet(t *testing.T) {
 
 // This test checks that a resource is restarted if a refresh finds that its prerequisite has died. The refresh
 // erases the history of both resources, and the probe of the dependent resource finishes last.
-func TestRefreshAfterFailureRestartsTheDependent(t *testing.T) {
+func TestRefreshOfFailedPrerequisiteRestartsDependent(t *testing.T) {
 	const config = "primitive fs ocf:test:traced\nprimitive app ocf:test:traced\ngroup g fs app\nlocation home g 200: node3" +
 		"|sh echo 2 >slow.monitor.app; rm up.fs.node3"
 	const check = "|idle|sh grep -q 'stop app' events.log"

@@ -121,7 +121,7 @@ func TestInterruptedStartCannotCompleteAfterMove(t *testing.T) {
 
 // This test checks that a daemon that was launched by a successful promotion does not make the later demotion
 // fail. The exit code 190, which means "active but degraded", also counts as a success.
-func TestDaemonOfSuccessfulPromotionDoesNotFailDemotion(t *testing.T) {
+func TestDemotionSucceedsAfterPromotionLaunchesDaemon(t *testing.T) {
 	for _, code := range []string{"0", "190"} {
 		t.Run(code, func(t *testing.T) {
 			c := newHookedCluster(t, hookedClone)
@@ -146,7 +146,7 @@ var executorDisturbances = map[string]func(*cluster){
 	"refresh": func(c *cluster) { c.run(1, "crm_resource --refresh -r svc -N node3") },
 }
 
-func TestSwitchoverSurvivesDisturbedOperation(t *testing.T) {
+func TestSwitchoverSurvivesExecutorRestartOrRefresh(t *testing.T) {
 	for _, action := range []string{"notify", "demote"} {
 		for title, disturb := range executorDisturbances {
 			t.Run(title+" during "+action, func(t *testing.T) {
@@ -169,7 +169,7 @@ func TestSwitchoverSurvivesDisturbedOperation(t *testing.T) {
 	}
 }
 
-func TestServiceRunsOnceAfterDisturbedMigration(t *testing.T) {
+func TestInterruptedMigrationDoesNotDuplicateService(t *testing.T) {
 	for title, disturb := range executorDisturbances {
 		t.Run(title, func(t *testing.T) {
 			c := newHookedCluster(t, hookedService+"meta allow-migrate=true"+preferNode3)
@@ -267,7 +267,7 @@ func TestBlockAfterFailedStartSurvivesExecutorRestart(t *testing.T) {
 // This test checks that a failed stop gets its node fenced, even if a probe would report that the service is
 // stopped. The daemon that the probe looks for has exited, but the failed stop might have left other parts of the
 // service running.
-func TestFailedStopIsFencedAlthoughDaemonHasExited(t *testing.T) {
+func TestFailedStopFencesNodeAlthoughDaemonHasExited(t *testing.T) {
 	for _, disturbance := range []string{"nothing", "crash", "restart"} {
 		t.Run(disturbance, func(t *testing.T) {
 			c := newHookedCluster(t, hookedService+preferNode3)

@@ -45,7 +45,7 @@ func ipmiCluster(t *testing.T, params string) *cluster {
 
 // This test checks that fence_ipmilan can use the whole fencing timeout if the management controller is slow.
 // Under Pacemaker, fence agents disable their own timeouts, so that only the cluster's timeout applies.
-func TestSlowControllerGetsTheWholeFencingTimeout(t *testing.T) {
+func TestSlowIPMIControllerGetsFullFencingTimeout(t *testing.T) {
 	for title, params := range map[string]string{"default": "", "agent timeouts disabled": "disable_timeout=true"} {
 		t.Run(title, func(t *testing.T) {
 			c := ipmiCluster(t, "pcmk_reboot_timeout=120s "+params)

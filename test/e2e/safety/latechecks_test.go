@@ -14,7 +14,7 @@ import (
 // This test checks that a cold start of the cluster nodes does not promote a second instance. The promoted
 // instance keeps running on the remote node node4. The connection to node4 is colocated with the same clone, in
 // any role.
-func TestColocatedConnectionKeepsOnePromotion(t *testing.T) {
+func TestColdStartWithConnectionColocatedWithPromotableClone(t *testing.T) {
 	steps := func(colocation string) string {
 		return tracedRemote + tracedDatabase + "clone dbs db meta promotable=true\nlocation lead dbs role=Promoted 200: node4" +
 			"|crm_attribute -n ready -v 1 -N node3|crm_attribute -n ready -v 1 -l reboot -N node4" +
@@ -56,7 +56,7 @@ func sizedRunner(t *testing.T, edits ...string) func(steps string) {
 // mode, and the clone is refreshed. The probe then runs the agent a second time with the earlier parameters, to
 // find out whether the instance is promoted. Each run takes more than half of the timeout, so the second run times
 // out.
-func TestTimedOutRoleCheckKeepsOnePromotion(t *testing.T) {
+func TestRoleCheckTimeoutCausesNoSecondPromotion(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		run := sizedRunner(t, "\ncode=", "\n[ $action = probe ] && [ -e busy ] && sleep $(cat busy)\ncode=")
 		seconds := map[bool]string{false: "1", true: "3"}[faulty]
@@ -66,7 +66,7 @@ func TestTimedOutRoleCheckKeepsOnePromotion(t *testing.T) {
 }
 
 // A failure is reported while a reload waits for the agent's metadata. The resource must be recovered.
-func TestFailureDuringHeldReloadIsRecovered(t *testing.T) {
+func TestFailureIsRecoveredWhileReloadAwaitsMetadata(t *testing.T) {
 	const change = "PLAIN; write slow-meta-data; SET size -v 2 &; pause 1 &;"
 	runSizedScenarios(t, map[string]string{
 		"control": change + "pause 5; FAIL; want 1 stop",
@@ -99,7 +99,7 @@ func TestOldDeletionDoesNotEndDampening(t *testing.T) {
 // since the fencing began. The agent of node3's only device is switching the wrong outlet when an administrator
 // corrects the configuration. The DC's controller then crashes. The service must not be recovered until the
 // correct outlet is off.
-func TestWithdrawnDeviceIsNotBelievedByNextDC(t *testing.T) {
+func TestNewDCIgnoresResultOfReconfiguredFenceDevice(t *testing.T) {
 	t.Parallel()
 	for _, title := range []string{"control", "moved", "stopped"} {
 		t.Run(title, func(t *testing.T) {
@@ -127,7 +127,7 @@ func TestWithdrawnDeviceIsNotBelievedByNextDC(t *testing.T) {
 // parameter. A migration would not apply the change. The instance arrived on its node by an earlier live migration
 // with mode=A, and was then restarted with mode=B. The commit sets mode=A again, which matches the record of that
 // earlier migration.
-func TestEarlierArrivalDoesNotHideChangeFromMigration(t *testing.T) {
+func TestRevertedParameterPreventsLiveMigration(t *testing.T) {
 	steps := func(mode string) string {
 		return "CLONE meta allow-migrate=true | clone dbs db meta promotable=true clone-max=2 | location l dbs -inf: node1;" +
 			"SET mode -v A; load location l dbs -inf: node2; SET mode -v B;" + promotionScore("node1", "90") + promotionScore("node3", "900") +
@@ -140,7 +140,7 @@ func TestEarlierArrivalDoesNotHideChangeFromMigration(t *testing.T) {
 // This test checks that a cold start of the cluster nodes does not promote a second instance. The promoted
 // instance keeps running on the remote node node4. The connection to node4 is colocated with the resource "net",
 // which is ordered after the clone's start or promotion.
-func TestIndirectlyNeededCloneKeepsOnePromotion(t *testing.T) {
+func TestColdStartWithConnectionIndirectlyDependingOnClone(t *testing.T) {
 	steps := func(constraints string) string {
 		return tracedRemote + tracedDatabase + "clone dbs db meta promotable=true\nlocation lead dbs role=Promoted 200: node4" +
 			"|crm_attribute -n ready -v 1 -N node3|crm_attribute -n ready -v 1 -l reboot -N node4" +
@@ -161,7 +161,7 @@ func TestIndirectlyNeededCloneKeepsOnePromotion(t *testing.T) {
 
 // This test checks that a resource is recovered if its monitor fails while a reload is waiting in the executor's
 // queue.
-func TestFailureDuringSubmittedReloadIsRecovered(t *testing.T) {
+func TestFailureIsRecoveredWhileReloadIsQueued(t *testing.T) {
 	const slow = "PLAIN; write slow-monitor &; pause 2 &; write exit-monitor 1 &;"
 	runSizedScenarios(t, map[string]string{
 		"control": slow + "pause 6; want 1 stop",
@@ -172,7 +172,7 @@ func TestFailureDuringSubmittedReloadIsRecovered(t *testing.T) {
 // This test checks that a second instance is not promoted if a probe cannot determine the role of an instance. A
 // parameter changes during maintenance. The probe therefore runs the agent a second time with the earlier
 // parameters, and that run fails.
-func TestFailedRoleCheckKeepsOnePromotion(t *testing.T) {
+func TestFailedRoleCheckCausesNoSecondPromotion(t *testing.T) {
 	t.Parallel()
 	const cluster, resume = "MAINTENANCE true; SET address -v B; write broken; REFRESH -N node3;", "SWITCH; MAINTENANCE false"
 	for title, steps := range map[string]string{

@@ -22,7 +22,7 @@ primitive b stonith:fence_outlets params unit=b pcmk_host_map=node3:3
 
 // This test checks that the second fencing level switches off both power supplies of node3 if the first level, a
 // management controller, is broken. The cases write the same levels in different ways.
-func TestBackupLevelCutsBothSupplies(t *testing.T) {
+func TestSecondFencingLevelCutsBothPowerSupplies(t *testing.T) {
 	for title, levels := range map[string]string{
 		"control":           "fencing_topology node3: bmc a,b",
 		"repeated target":   "fencing_topology node3: bmc node3: a,b",
@@ -50,7 +50,7 @@ func TestBackupLevelCutsBothSupplies(t *testing.T) {
 
 // This test checks that a level of two fabric switches does not switch the ports of node3 on again after the
 // fencing, even if the DC lacks the fence agent. Node3 is still running, so it must not regain its disks.
-func TestFabricLevelKeepsPortsClosed(t *testing.T) {
+func TestFabricFencingLevelLeavesPortsOff(t *testing.T) {
 	for title, nodes := range map[string][]int{"control": {1, 2, 3}, "DC lacks the agent": {2, 3}} {
 		t.Run(title, func(t *testing.T) {
 			c := outletCluster(t, noFencing)
@@ -75,7 +75,7 @@ property stonith-enabled=true`)
 // This test checks that a node does not start a fence agent after the fencing has timed out. A named pipe
 // simulates a disk that stalls while node2 reads the device's password. The attempt on node2 times out, and node1
 // fences node3 instead. Node2 must not start the agent when the read finally completes.
-func TestStalledSecretDoesNotStartLateAgent(t *testing.T) {
+func TestFenceAgentDoesNotStartAfterSecretReadTimeout(t *testing.T) {
 	for title, stalls := range map[string]bool{"control": false, "read stalls": true} {
 		t.Run(title, func(t *testing.T) {
 			const secret = "/var/lib/pacemaker/lrm/secrets/bmc/password"
@@ -113,7 +113,7 @@ property stonith-enabled=true fencing-check-interval=0`)
 // This test checks that the service is recovered whatever the order of the devices in a fencing level is. The
 // level has a storage device and a heuristic device, which does not switch anything (like fence_heuristics_ping).
 // The controller of node3 dies, but node3 stays in the ring.
-func TestStorageLevelWithCheckRecoversService(t *testing.T) {
+func TestLevelWithStorageAndHeuristicDevicesRecoversService(t *testing.T) {
 	for title, level := range map[string]string{"control": "disk,ping", "check first": "ping,disk"} {
 		t.Run(title, func(t *testing.T) {
 			c := newCluster(t, 3)
@@ -139,7 +139,7 @@ fencing_topology `+level+"\n"+service+preferNode3+"\nlocation spare svc 50: node
 // This test checks that a delayed unfencing does not undo a later fencing. A named pipe simulates a disk that
 // stalls while node2 reads the password of a fabric switch in order to unfence node3. Node1 unfences node3
 // instead, and later fences it. Node2 must not switch the port of node3 on when the read finally completes.
-func TestStalledSecretDoesNotUndoFencing(t *testing.T) {
+func TestUnfencingDelayedBySecretReadIsDropped(t *testing.T) {
 	for title, stalls := range map[string]bool{"control": false, "read stalls": true} {
 		t.Run(title, func(t *testing.T) {
 			const secret = "/var/lib/pacemaker/lrm/secrets/san/password"

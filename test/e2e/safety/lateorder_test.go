@@ -11,7 +11,7 @@ import (
 
 // This test checks that a paused controller discards a fencing command that has expired by the time the controller
 // reads it. Another node has already fenced the target, and the target has rebooted.
-func TestPausedControllerDropsExpiredOrder(t *testing.T) {
+func TestPausedControllerDropsExpiredFencingCommand(t *testing.T) {
 	for title, sig := range map[string]syscall.Signal{"running": syscall.SIGCONT, "paused": syscall.SIGSTOP} {
 		t.Run(title, func(t *testing.T) {
 			c := outletCluster(t, `primitive bmc stonith:fence_outlets params unit=bmc pcmk_host_list=node3 pcmk_reboot_timeout=3s

@@ -100,7 +100,7 @@ func TestRemovalAcceptsAnySpellingOfNodeName(t *testing.T) {
 // removed while node3 is stopped. During the next start of the cluster, an administrator runs "crm node ready
 // --all" on node3 before any other node has started its cibd. In the control case, node3 stops only after the
 // removal.
-func TestCommandForAllNodesOnOutdatedNodeKeepsRemoval(t *testing.T) {
+func TestCommandOnOutdatedNodeDoesNotRestoreRemovedNode(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := clusterWithStoppedNode4(t)
 		c.editNodeList([]string{listedNode4, ""}, 3, 2, 1)

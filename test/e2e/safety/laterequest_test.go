@@ -56,7 +56,7 @@ func TestRebootRequestIsNotConfirmedByEarlierReboot(t *testing.T) {
 // locks, and is isolated before its controller starts. A client such as a lock manager then requests the fencing
 // of node3 while the agent is still running, or in the control case after it has returned. The request must not
 // succeed unless the fence device has run again.
-func TestRequestForLostRingMemberIsNotConfirmedByEarlierReboot(t *testing.T) {
+func TestEarlierRebootDoesNotCountAsFencingOfRejoinedNode(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := startedCluster(t, fenceDevice+service+preferNode3)
 		c.awaitService(3)

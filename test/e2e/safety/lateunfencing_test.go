@@ -13,7 +13,7 @@ import (
 // daemon, so it does not know a DC. An administrator on node2 requests the unfencing of node3, which is a healthy
 // member at that time. Node3 is then lost and fenced, and the CIB daemon of node2 starts. Node3 must stay cut off
 // from its disks. In the control case, the command runs on node1.
-func TestUnfencingRequestOnUnjoinedNodeDoesNotUndoLaterFencing(t *testing.T) {
+func TestDelayedUnfencingRequestDoesNotUndoLaterFencing(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := portClusterWithLateCIBDaemon(t)
 		client, began, ended := 1, time.Now(), make(chan struct{})

@@ -9,7 +9,7 @@ import (
 
 // This test checks that a location constraint with a <lifetime> element applies as long as the lifetime has not
 // ended.
-func TestLocationWithLifetimeKeepsItsScore(t *testing.T) {
+func TestLocationConstraintAppliesDuringLifetime(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := clusterWithService(t)
 		defer c.logStatusAtEnd(1)
@@ -39,7 +39,7 @@ func (c *cluster) addRenamedReference(faulty bool) {
 
 // This test checks that recovery works if an nvpair with an id-ref has a name that is not valid in an XML ID. The
 // scheduler upgrades the schema of its input, and that upgrade must accept any such name.
-func TestRenamedReferenceDoesNotPreventRecovery(t *testing.T) {
+func TestIDRefWithUnusualNameDoesNotPreventRecovery(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := clusterWithService(t)
 		c.addRenamedReference(faulty)

@@ -38,7 +38,7 @@ func (c *cluster) checkRecoveryFollowsPowerLoss(supplies ...string) {
 
 // This test checks that a device in a fencing level runs again if its outlet or unit changes after it has run,
 // while the level is still in progress. The first run switched a different outlet, so it must not count.
-func TestLevelRepeatsStepOfChangedDevice(t *testing.T) {
+func TestFencingLevelRerunsReconfiguredDevice(t *testing.T) {
 	for title, before := range map[string]string{
 		"unchanged":         powerStrip("first", "a", 3) + powerStrip("second", "b", 3),
 		"units exchanged":   powerStrip("first", "b", 3) + powerStrip("second", "a", 3),

@@ -29,7 +29,7 @@ func (c *cluster) checkFencingCutsBothSupplies() {
 // This test checks that concurrent edits of the fencing levels do not lose a device. A "crm configure" session
 // adds a level for node1. Before the session commits, another administrator adds the second power strip to the
 // level of node3. Whether the commit succeeds or is refused, node3 must be fenced with both strips.
-func TestLevelEditInSessionKeepsOtherNodesDevices(t *testing.T) {
+func TestConcurrentFencingLevelEditsKeepAllDevices(t *testing.T) {
 	for title, levels := range map[string]string{
 		"control": "node2: a node3: a node1: a",
 		"fault":   "node1: a node2: a node3: a",
@@ -58,7 +58,7 @@ func TestLevelEditInSessionKeepsOtherNodesDevices(t *testing.T) {
 
 // This test checks that a fencing level without a target is not silently dropped when it is loaded into a CIB file
 // that has no nodes yet. The command must either keep the level or fail.
-func TestLevelEditWithoutNodesIsNotDropped(t *testing.T) {
+func TestFencingLevelIsKeptInCIBWithoutNodes(t *testing.T) {
 	for title, levels := range map[string]string{"control": "node3: a,b", "fault": "a,b"} {
 		t.Run(title, func(t *testing.T) {
 			c := outletCluster(t, sharedStrips)
@@ -78,7 +78,7 @@ func TestLevelEditWithoutNodesIsNotDropped(t *testing.T) {
 
 // This test checks that two fencing-level elements with the same target and index still form one level after the
 // output of "crm configure show" has been loaded again.
-func TestLevelEditByDumpKeepsSharedIndex(t *testing.T) {
+func TestDumpAndLoadKeepFencingLevelsWithSameIndex(t *testing.T) {
 	c := outletCluster(t, sharedStrips+"fencing_topology node3: a")
 	c.addFirstLevel("supply-b", "node3", "b")
 	c.loadConfig(1, c.run(1, "crm configure show"))
@@ -86,7 +86,7 @@ func TestLevelEditByDumpKeepsSharedIndex(t *testing.T) {
 }
 
 // A management controller whose host list names only its own machine must not be used for another node.
-func TestDeviceChoiceRespectsHostListWithAnyHostCheck(t *testing.T) {
+func TestHostListAppliesRegardlessOfHostCheck(t *testing.T) {
 	for _, check := range []string{"static-list", "status"} {
 		t.Run(check, func(t *testing.T) {
 			c := ipmiCluster(t, "pcmk_host_check="+check)
@@ -170,7 +170,7 @@ func (c *cluster) addFirstLevel(id, target, device string) {
 
 // This test checks that a fencing is repeated if an administrator corrects the outlet of the target's only fence
 // device while the agent is running.
-func TestLevelEditOfOnlyDeviceRepeatsFencing(t *testing.T) {
+func TestFencingIsRepeatedAfterOutletIsCorrected(t *testing.T) {
 	for title, more := range map[string]string{"control": powerStrip("b", "b", 3) + "fencing_topology node3: a,b", "fault": ""} {
 		t.Run(title, func(t *testing.T) {
 			c := outletCluster(t, powerStrip("a", "a", 4)+more+"\nproperty stonith-action=off")

@@ -14,7 +14,7 @@ import (
 
 // This test checks that a load that only changes the order of two fencing levels takes effect. Only node3 has two
 // power supplies, so the level whose pattern matches node3 has to come before the level that matches all nodes.
-func TestLevelChoiceFollowsNewOrder(t *testing.T) {
+func TestReorderedFencingLevelsTakeEffect(t *testing.T) {
 	const general, special = " pattern:.* a", " pattern:node3 a,b"
 	for title, extra := range map[string]string{"control": "\nproperty stonith-timeout=61s", "order only": ""} {
 		t.Run(title, func(t *testing.T) {
@@ -31,7 +31,7 @@ func TestLevelChoiceFollowsNewOrder(t *testing.T) {
 
 // This test checks the case in which two fencing levels match the same node. Either the more specific level must
 // be used, or crm_verify must print a warning.
-func TestLevelChoiceWithOverlappingPatterns(t *testing.T) {
+func TestFencingLevelsWithOverlappingPatterns(t *testing.T) {
 	for title, target := range map[string]string{"control": "node3:", "second pattern": "pattern:node3"} {
 		t.Run(title, func(t *testing.T) {
 			c := outletCluster(t, powerStrip("a", "a", 3)+powerStrip("b", "b", 3)+"fencing_topology pattern:.* a "+target+" a,b")
@@ -46,7 +46,7 @@ func TestLevelChoiceWithOverlappingPatterns(t *testing.T) {
 
 // This test checks that a fencing level without a target also applies to a remote node, or else that crm_verify
 // prints a warning. The remote node has two power supplies, and both must be switched off.
-func TestLevelChoiceCoversRemoteNode(t *testing.T) {
+func TestFencingLevelWithoutTargetCoversRemoteNode(t *testing.T) {
 	for title, target := range map[string]string{"control": "pattern:.*", "no target": ""} {
 		t.Run(title, func(t *testing.T) {
 			c := outletCluster(t, strings.ReplaceAll(powerStrip("a", "a", 3)+powerStrip("b", "b", 3),
@@ -69,7 +69,7 @@ func TestLevelChoiceCoversRemoteNode(t *testing.T) {
 // This test checks that the success of a heuristic device alone does not count as a fencing, because such a device
 // does not switch anything. Node3 has neither a fencing level nor a power switch, so its service must not be
 // recovered.
-func TestLevelChoiceNeedsMoreThanHeuristic(t *testing.T) {
+func TestHeuristicDeviceAloneCannotFenceNode(t *testing.T) {
 	for title, params := range map[string]string{"control": ` pcmk_host_list="node1 node2"`, "no host list": ""} {
 		t.Run(title, func(t *testing.T) {
 			agent, err := os.ReadFile("/usr/sbin/fence_heuristics_ping")
@@ -93,7 +93,7 @@ fencing_topology node1: ping,a node2: ping,a`)
 
 // This test checks that the result of a fence device whose ID is "manual" or "manual_ack" is not mistaken for a
 // manual confirmation by an administrator.
-func TestLevelChoiceAcceptsAnyDeviceID(t *testing.T) {
+func TestFenceDeviceNamedManualIsNotManualConfirmation(t *testing.T) {
 	for _, id := range []string{"manual", "manual_ack"} {
 		t.Run(id, func(t *testing.T) {
 			c := outletCluster(t, powerStrip(id, "a", 3))
@@ -109,7 +109,7 @@ func TestLevelChoiceAcceptsAnyDeviceID(t *testing.T) {
 
 // This test checks that undoing a change to the fencing level of node2 does not alter a level that was added for
 // node3 after that change.
-func TestLevelChoiceSurvivesUndoForAnotherNode(t *testing.T) {
+func TestFencingLevelSurvivesUndoForAnotherNode(t *testing.T) {
 	const later = "fencing_topology node3: a,b node2: a,b"
 	for title, addLevel := range map[string]func(*cluster){
 		"control": func(c *cluster) { c.loadConfig(1, later) },

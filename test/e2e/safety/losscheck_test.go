@@ -13,7 +13,7 @@ import (
 // This test checks that a node that loses most of its incoming packets, node3, does not get a healthy node fenced.
 // This must hold even if the messagingd of node2 has recently restarted, and therefore numbers its heartbeats from
 // 1 again.
-func TestLossyNodeSparesItsPeersAfterAQuickRestart(t *testing.T) {
+func TestPacketLossDoesNotFenceRecentlyRestartedPeer(t *testing.T) {
 	for _, kind := range []string{"control", "scenario"} {
 		t.Run(kind, func(t *testing.T) {
 			c := newCluster(t, 3, "token: 3000", "heartbeat_interval: 100")

@@ -26,7 +26,7 @@ fi
 // service's parameters, and restarts the service by hand. The administrator refreshes the resource, as the guide
 // requires, before, during or after the probe of the restarted node. The next stop must use the new parameters, so
 // that it deactivates item b.
-func TestNewParametersAreUndoneAfterRefreshAroundStackRestart(t *testing.T) {
+func TestStopUsesNewParametersAfterRefreshAndStackRestart(t *testing.T) {
 	for _, moment := range []string{"after the probe", "during the probe", "while the stack is stopped"} {
 		t.Run(moment, func(t *testing.T) {
 			c := newCluster(t, 3, "token: 3000")
@@ -110,7 +110,7 @@ func TestControllerCrashDuringProbeKeepsParameterChangePending(t *testing.T) {
 // This test checks that a parameter change still restarts a resource whose monitor once reported "degraded", which
 // is not a failure. An administrator refreshes the resource between the change and the restart. The stop must use
 // the parameters that the resource was started with.
-func TestRefreshAfterDegradedMonitorKeepsParametersOfStart(t *testing.T) {
+func TestStopUsesOldParametersAfterDegradedMonitorAndRefresh(t *testing.T) {
 	for _, past := range []string{"healthy", "degraded"} {
 		t.Run(past, func(t *testing.T) {
 			c := newHookedCluster(t, "")
@@ -150,7 +150,7 @@ if [ "$1" = monitor ] && [ -e degraded ]; then touch recovered; fi
 // maintenance only indirectly. A remote node is in maintenance if its connection resource is, and a guest node if
 // its host is. An administrator adds item b to the service's parameters, restarts the service by hand, and
 // refreshes it. The next stop must use the new parameters, so that it deactivates item b.
-func TestRefreshInInheritedMaintenanceDeclaresNewParameters(t *testing.T) {
+func TestStopUsesNewParametersAfterRefreshInIndirectMaintenance(t *testing.T) {
 	for title, tc := range map[string]struct{ begin, end string }{
 		"remote node":       {"crm -w node maintenance node4", "crm node ready node4"},
 		"remote connection": {"crm -w resource maintenance node4 on", "crm resource maintenance node4 off"},

@@ -103,7 +103,7 @@ func TestManualUnfencingIsNotRepeatedAfterLossOfQuorum(t *testing.T) {
 // This test checks that a node that has lost quorum does not run the next device of a manual unfencing. The level
 // has two devices whose agents run on the target, as fence_scsi does. An administrator on node1 requests the
 // unfencing of node3, and node3 is disconnected while the first device is running.
-func TestManualUnfencingStartsNoFurtherDeviceAfterLossOfQuorum(t *testing.T) {
+func TestManualUnfencingStopsAfterLossOfQuorum(t *testing.T) {
 	for title, unit := range map[string]string{"control that is lost during the last device": "b", "lost during the first device": "a"} {
 		t.Run(title, func(t *testing.T) {
 			c := portCluster(t, `on_target="1"`, portDevice("a", "pcmk_on_timeout=10s")+portDevice("b", "pcmk_on_timeout=25s")+
@@ -118,7 +118,7 @@ func TestManualUnfencingStartsNoFurtherDeviceAfterLossOfQuorum(t *testing.T) {
 	}
 }
 
-func TestNodeWithoutQuorumDoesNotReconnectItsServiceOnRequest(t *testing.T) {
+func TestNodeWithoutQuorumRefusesManualUnfencing(t *testing.T) {
 	c := portCluster(t, "", portDevice("fabric", ""))
 	c.disconnectNode3()
 	c.awaitText("actions.log", "start node1")
@@ -150,7 +150,7 @@ func TestTerminateFencesNodeThatIsShuttingDown(t *testing.T) {
 }
 
 // A node that is shut down while it runs a fence agent must not leave that agent behind.
-func TestFenceAgentEndsWithTheStackOfItsNode(t *testing.T) {
+func TestNodeShutdownKillsRunningFenceAgent(t *testing.T) {
 	c := newCluster(t, 4)
 	for n := 1; n <= 4; n++ {
 		c.write(name(n)+"/usr/sbin/fence_outlets", 0o755, strings.ReplaceAll(outletAgent, "@DIR@", c.dir))

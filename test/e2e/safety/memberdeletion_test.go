@@ -5,7 +5,7 @@ package safety
 
 import "testing"
 
-func TestForcedDeletionSparesEarlierMember(t *testing.T) {
+func TestForcedDeletionKeepsEarlierGroupMemberRunning(t *testing.T) {
 	for title, clone := range map[string]string{"group": "", "cloned group": "\nclone outer g meta target-role=Started"} {
 		t.Run(title, func(t *testing.T) {
 			c := newCluster(t, 1)

@@ -12,7 +12,7 @@ import (
 
 // This test checks that a fencing in progress uses a configuration change that is acknowledged during the fencing.
 // This must hold even if the DC (node1) or the node that runs the fence device receives no CIB updates.
-func TestRunningFencingFollowsChangeThatItsNodeMissed(t *testing.T) {
+func TestFencingUsesNewConfigurationDespiteCIBDaemonOutage(t *testing.T) {
 	t.Parallel()
 	const broken = "fencing_topology node3: b a\n"
 	wrongOutlet, rightOutlet := powerStrip("a", "a", 4), powerStrip("a", "a", 3)
@@ -57,7 +57,7 @@ func TestRunningFencingFollowsChangeThatItsNodeMissed(t *testing.T) {
 
 // This test checks that a fencing request does not use an outdated outlet number if the client runs on a DC whose
 // CIB daemon hangs. Such a client sees the same outdated CIB as the DC.
-func TestClientOfHungDCDoesNotSwitchFormerOutlet(t *testing.T) {
+func TestDCWithHungCIBDaemonUsesCorrectedOutlet(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := clusterWithSeparateCIBs(t, powerStrip("a", "a", 4)+"location strip a 100: node1")
 		if faulty {

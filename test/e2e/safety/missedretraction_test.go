@@ -14,7 +14,7 @@ import (
 // shut down. An administrator raises stonith-watchdog-timeout just after the CIB daemon of node2 has stopped.
 // Node3 is then isolated, and node2 regains quorum together with node1. These two nodes wait only for the old
 // timeout, so node3 must be reset within that time.
-func TestWatchdogKeepsItsTimeoutAfterPeerLosesCIBDaemon(t *testing.T) {
+func TestWatchdogKeepsOldTimeoutAfterPeerLosesCIBDaemon(t *testing.T) {
 	bin := fakeWatchdogPrograms(t)
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := newCluster(t, 3)

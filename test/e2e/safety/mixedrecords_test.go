@@ -24,26 +24,26 @@ func inLayouts(t *testing.T, steps string, layouts ...string) {
 	}
 }
 
-func TestOlderHolderReturnsToFormerAddress(t *testing.T) {
+func TestOlderReleaseRestoresFormerRemoteAddress(t *testing.T) {
 	inLayouts(t, remoteOnNode1+readdressOnNode2+"crm_resource -r node4 -p server -v 127.0.0.14; runs a-node4", "nono", "nnnn")
 }
 
-func TestOlderHolderChangesAddressBeforeColdStart(t *testing.T) {
+func TestOlderReleaseChangesRemoteAddressBeforeColdStart(t *testing.T) {
 	inLayouts(t, remoteOnNode1+readdressOnNode2+"crm resource stop node4; stop 3 &; stop 2 &; "+
 		"crm resource start node4 &; stop 1 &; new 1 &; new 2 &; new 3; runs a-node5; never FENCE", "nono", "nnnn")
 }
 
-func TestOlderHolderConnectsReplacedContainer(t *testing.T) {
+func TestOlderReleaseConnectsToGuestInNewContainer(t *testing.T) {
 	inLayouts(t, "load primitive vm AGENT | REMOTE meta container=vm | location c vm 100: node1"+prefersNode4+
 		"crm resource stop vm;"+explicitOnNode2+"crm_mon -1r &; runs a-node4", "nono", "nnnn")
 }
 
-func TestOlderHolderConnectsRemoteNodeAsGuest(t *testing.T) {
+func TestOlderReleaseConnectsToRemoteNodeConvertedToGuest(t *testing.T) {
 	inLayouts(t, remoteOnNode1+"crm resource stop node4; crm configure delete c;"+explicitOnNode2+
 		"runs a-node4; crm resource stop vm2; runs a-node2", "nono", "nnnn")
 }
 
-func TestOlderHolderRefreshesReplacedContainer(t *testing.T) {
+func TestOlderReleaseRefreshesGuestInNewContainer(t *testing.T) {
 	inLayouts(t, "load primitive vm"+guestOfNode4Agent+" | location c vm 100: node1"+prefersNode4+
 		"crm resource stop vm; crm_resource -r vm --meta -d remote-node; load primitive vm2"+guestOfNode4Agent+
 		" | location c2 vm2 100: node2; runs a-node4; crm_resource --refresh -N node2; pause 4", "nono", "nnnn")
@@ -51,7 +51,7 @@ func TestOlderHolderRefreshesReplacedContainer(t *testing.T) {
 
 // This test checks that a failure of a guest node's former container, vm, does not affect the guest, which has
 // moved to the container vm2. The resource vm keeps running as an ordinary resource.
-func TestOlderHolderOutlastsFormerContainer(t *testing.T) {
+func TestFormerContainerOfGuestFailsUnderOlderRelease(t *testing.T) {
 	inLayouts(t, "load primitive vm AGENT meta migration-threshold=1 | REMOTE meta container=vm | location c vm 100: node1"+
 		prefersNode4+"crm resource stop node4; load location c vm -inf: node1 | location c3 vm -inf: node3;"+
 		"load location c4 vm -inf: node4;"+explicitOnNode2+
@@ -60,7 +60,7 @@ func TestOlderHolderOutlastsFormerContainer(t *testing.T) {
 
 // This test checks that the crm shell does not crash when it previews a change that would place a guest node's
 // former container on that same guest node.
-func TestPreviewMovesFormerContainerIntoGuest(t *testing.T) {
+func TestPreviewOfContainerReplacementDoesNotCrash(t *testing.T) {
 	inLayouts(t, "load primitive vm AGENT | REMOTE meta container=vm | location c vm 100: node1"+prefersNode4+
 		"crm resource stop node4; load location c vm -inf: node1 | location c3 vm -inf: node3;"+explicitOnNode2+
 		"runs a-node4", "nnnn")

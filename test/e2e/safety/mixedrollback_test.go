@@ -33,7 +33,7 @@ echo "end $1 $id" >>holding.log
 // interrupted. The executor of node2 dies while db, the second member of a group, is starting. An administrator
 // then puts node2 in standby. Until db has stopped, the first member must keep running, and the group must not
 // start elsewhere.
-func TestOlderDCWaitsForRollbackOfStart(t *testing.T) {
+func TestOlderDCWaitsForStopAfterInterruptedStart(t *testing.T) {
 	old, present := releasePrograms(t), os.Getenv("QUORATE_SAFETY")
 	for title, tc := range map[string]struct{ dc, others string }{
 		"older DC and upgraded node": {old, present},

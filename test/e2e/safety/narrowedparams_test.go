@@ -29,7 +29,7 @@ done
 // This test checks that a resource is stopped with the parameters that it was started with. An administrator
 // changes the parameter items from "a,b" to "a". The managed resource is probed before the resulting restart, and
 // the probe succeeds with the new value. The stop must still deactivate both items.
-func TestStopAfterProbeGetsParametersOfStart(t *testing.T) {
+func TestStopUsesOldParametersAfterProbe(t *testing.T) {
 	for _, disturbance := range []string{"nothing", "refresh", "restart"} {
 		t.Run(disturbance, func(t *testing.T) {
 			c := newHookedCluster(t, "")

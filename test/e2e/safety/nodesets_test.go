@@ -11,7 +11,7 @@ import (
 
 // Loading a node definition must update an existing attribute, even if the new definition puts that attribute in a
 // second attribute set that the node does not have yet.
-func TestLoadedNodeAttributeTakesEffectFromAnySet(t *testing.T) {
+func TestLoadUpdatesNodeAttributeMovedToSecondSet(t *testing.T) {
 	eachCase(t, map[string]string{"control": "", "second set": "attributes "}, func(c *cluster, separator string) {
 		c.loadConfig(1, "node node3 attributes rack=1 standby=off")
 		c.loadConfig(1, "node node3 attributes rack=1 "+separator+"standby=on")

@@ -29,7 +29,7 @@ esac
 exit 0
 `
 
-func TestOnlyRealSuccessOfFenceAgentEndsTheFencing(t *testing.T) {
+func TestMisbehavingFenceAgentsDoNotCountAsSuccess(t *testing.T) {
 	c := outletCluster(t, "primitive bmc stonith:fence_outlets params unit=bmc pcmk_host_list=\"node1 node2\"")
 	for n := 1; n <= 3; n++ {
 		c.write(name(n)+"/usr/sbin/fence_odd", 0o755, strings.ReplaceAll(oddAgent, "@DIR@", c.dir))
@@ -64,7 +64,7 @@ fencing_topology node3: truncated killed polite works`)
 
 // This test checks that node2 does not run a fence device if the device is banned from node2 during the fencing
 // delay.
-func TestNodeDoesNotRunDeviceFromWhichItWasBanned(t *testing.T) {
+func TestFenceDeviceDoesNotRunOnBannedNode(t *testing.T) {
 	for _, when := range []string{"before", "during"} {
 		t.Run(when+" the delay", func(t *testing.T) {
 			c := outletCluster(t, `primitive bmc stonith:fence_outlets params unit=bmc pcmk_host_list=node3 pcmk_delay_base=15s

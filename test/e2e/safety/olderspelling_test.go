@@ -14,7 +14,7 @@ import (
 
 // This test checks that mixing the option names stonith-enabled and fencing-enabled cannot silently disable
 // fencing. Each sequence of commands must leave fencing enabled, print a warning, or be refused.
-func TestOtherSpellingDoesNotDisableFencingSilently(t *testing.T) {
+func TestMixedOptionNamesDoNotSilentlyDisableFencing(t *testing.T) {
 	t.Parallel()
 	const initial = "crm_attribute -n stonith-enabled -v false" // as in "crm cluster init"
 	const enable = "crm configure set cib-bootstrap-options.stonith-enabled true"
@@ -52,7 +52,7 @@ func TestOtherSpellingDoesNotDisableFencingSilently(t *testing.T) {
 // the DC has written to that CIB since the takeover. A replacement for node3 starts in isolation from a dump of
 // the CIB, and an administrator erases the CIB on node3. The erased CIB must not win the merge. In the control
 // case, an administrator writes to the cluster before the dump is taken.
-func TestErasedDumpDoesNotReplaceUneditedInheritedCIB(t *testing.T) {
+func TestErasedDumpLosesMergeWithCIBFromPacemaker(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := startedCluster(t, noFencing)
 		c.addResources(1)

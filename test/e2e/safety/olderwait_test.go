@@ -47,7 +47,7 @@ func (c *cluster) stallFile(file string, lease int) *os.File {
 // of node3 crashes while node3's disk is failing. The daemon takes 2 s to restart, and then cannot store its ring
 // number. The older DC does not know about watchdog leases, so node3 must be reset within stonith-watchdog-timeout
 // after it has left the ring.
-func TestWatchdogFiresBeforeOlderDCEndsItsWait(t *testing.T) {
+func TestWatchdogFiresBeforeOlderDCRecoversService(t *testing.T) {
 	present := fakeWatchdogPrograms(t)
 	old := olderFakeWatchdogPrograms(t)
 	for title, tc := range map[string]struct {

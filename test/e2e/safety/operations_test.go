@@ -16,7 +16,7 @@ import (
 // The test changes the agent of a running resource, as an administrator would to replace an init
 // script with a systemd unit. The cluster must stop the running instance with the old agent,
 // because the new agent cannot see that instance.
-func TestChangingResourceAgentStopsTheOldService(t *testing.T) {
+func TestChangingResourceAgentStopsOldService(t *testing.T) {
 	c := newCluster(t, 3)
 	second := strings.NewReplacer("@DIR@", c.dir, "mark-${QUORATE_ROOT##*/}", "mark-second-${QUORATE_ROOT##*/}",
 		`echo "$1 `, `echo "second $1 `).Replace(serviceAgent)

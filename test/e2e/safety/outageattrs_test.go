@@ -48,7 +48,7 @@ func TestJoinDoesNotRestoreDeletedAttribute(t *testing.T) {
 // This test checks that plain, dampened and utilization attributes all survive a network outage during which their
 // node's CIB daemon stops. The ping agent sets a dampened attribute, and transient utilization attributes are
 // stored in a separate set.
-func TestEveryKindOfAttributeSurvivesAnOutage(t *testing.T) {
+func TestAllAttributeKindsSurviveNetworkOutage(t *testing.T) {
 	t.Parallel()
 	for title, update := range map[string]string{
 		"plain":       "-n connected -U 1",
@@ -78,7 +78,7 @@ func TestEveryKindOfAttributeSurvivesAnOutage(t *testing.T) {
 
 // This test checks that a node does not return to standby after a network outage. An administrator has taken the
 // node out of standby while its CIB daemon was down.
-func TestJoinDoesNotRestoreEndedStandby(t *testing.T) {
+func TestRejoinDoesNotPutNodeBackInStandby(t *testing.T) {
 	for title, splits := range map[string]bool{"control": false, "outage": true} {
 		t.Run(title, func(t *testing.T) {
 			c := clusterWithAttributes(t, 3, "cibd")

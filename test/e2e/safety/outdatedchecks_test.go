@@ -20,7 +20,7 @@ func installsAgent(c *cluster) {
 // This test checks that a cold start of the cluster nodes does not start a second copy of a service that is
 // colocated with a clone. The service keeps running on the remote node node4 while the cluster nodes are without
 // power.
-func TestColocationDoesNotHideRemoteService(t *testing.T) {
+func TestColdStartDoesNotDuplicateColocatedRemoteService(t *testing.T) {
 	const clone = "primitive base ocf:test:db params prefix=base\nclone bases base\n"
 	const colocation = "colocation with inf: svc bases\n"
 	const never, always = "location far svc resource-discovery=never 200: node4", "location far svc 200: node4"
@@ -65,7 +65,7 @@ func TestBannedResourceDoesNotAwaitRemoteNode(t *testing.T) {
 // administrator sets the parameter "port" before the agent declares it, and removes it again while the metadata is
 // being read. The agent is then upgraded to a version in which the port needs a restart, and the port is set
 // again. The service must end up running only once.
-func TestWithdrawnReloadDoesNotSkipLaterCheck(t *testing.T) {
+func TestMetadataIsCheckedAgainAfterCanceledReload(t *testing.T) {
 	steps := func(wait time.Duration) []remoteStep {
 		return []remoteStep{
 			configures("primitive svc ocf:test:db"), editsAgent("\nmeta-data)", "\nmeta-data) sleep 3;"),
@@ -79,7 +79,7 @@ func TestWithdrawnReloadDoesNotSkipLaterCheck(t *testing.T) {
 // This test checks that the cluster ignores a successful fencing through the wrong outlet, even if the DC's
 // controller crashes. An administrator corrects the outlet of node3's only fence device while the agent is
 // running. The service must not be recovered until the correct outlet is off.
-func TestCorrectedOnlyDeviceIsNotBelieved(t *testing.T) {
+func TestFencingThroughWrongOutletIsIgnoredAfterDCCrash(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := outletCluster(t, powerStrip("a", "a", 4)+"location runner a -inf: node1\nproperty stonith-action=off")
 		c.write("stall-a", 0o644, "")
@@ -97,7 +97,7 @@ func TestCorrectedOnlyDeviceIsNotBelieved(t *testing.T) {
 
 // This test checks that an attribute value whose dampening delay has not ended is discarded when its node shuts
 // down and reboots.
-func TestDampenedValueEndsWithItsNode(t *testing.T) {
+func TestDampenedAttributeIsDiscardedAtReboot(t *testing.T) {
 	for title, x := range map[string]struct {
 		delay  string
 		absent time.Duration

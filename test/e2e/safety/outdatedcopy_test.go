@@ -44,7 +44,7 @@ func (c *cluster) restartSlowly(node, peer int, daemons ...string) {
 
 // This test checks that a restart of the DC's CIB daemon does not raise the fail count again for a failure that
 // has already been recovered.
-func TestRestartOfCIBDaemonCountsNoOldFailure(t *testing.T) {
+func TestCIBDaemonRestartDoesNotRaiseFailCount(t *testing.T) {
 	t.Parallel()
 	for title, fault := range map[string]func(*cluster){
 		"control": func(c *cluster) { c.restartSlowly(3, 2, "cibd") },
@@ -134,7 +134,7 @@ func TestDCWithoutCIBDaemonStartsNothingAfterRevocation(t *testing.T) {
 
 // This test checks that a DC that knows that its CIB might be outdated does not accept a manual fencing through an
 // outdated outlet number. The outlet of node3 was corrected while the DC, node1, was stopped.
-func TestBlockedDCDoesNotSwitchFormerOutlet(t *testing.T) {
+func TestDCAwaitingCurrentCIBFencesThroughCorrectOutlet(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		const upperDaemons = "cibd,lrmd,pengined,transitiond,crmd"
 		c := outletCluster(t, powerStrip("a", "a", 4))
@@ -160,7 +160,7 @@ func TestBlockedDCDoesNotSwitchFormerOutlet(t *testing.T) {
 // This test checks that a remote node that was cut off from its disks is not unfenced while its old copy of the
 // service is running. This must hold even if the node that takes over the connection has not yet seen the fencing
 // in its CIB.
-func TestHolderWithOutdatedCIBDoesNotReadmitFencedRemote(t *testing.T) {
+func TestOutdatedConnectionHostDoesNotUnfenceRemoteNode(t *testing.T) {
 	t.Parallel()
 	for _, title := range []string{"control", "hung", "stopped", "control later", "hung later", "stopped later"} {
 		t.Run(title, func(t *testing.T) {
@@ -246,7 +246,7 @@ func TestUnsynchronizedNodeDoesNotRevokeWrongKey(t *testing.T) {
 
 // This test checks that "crm -w" and "crm_resource --wait" do not return before the DC has seen the preceding
 // change, even if the DC's CIB daemon is down.
-func TestWaitOutlastsOutageOfDCsCIBDaemon(t *testing.T) {
+func TestWaitCommandDuringCIBDaemonOutageOnDC(t *testing.T) {
 	t.Parallel()
 	for _, command := range []string{"crm -w resource stop svc", "crm -w node standby node3"} {
 		t.Run(command, func(t *testing.T) {
@@ -268,7 +268,7 @@ func TestWaitOutlastsOutageOfDCsCIBDaemon(t *testing.T) {
 
 // This test checks that a node that has shut down cleanly is not fenced after a slow restart of the DC's CIB
 // daemon.
-func TestSlowRestartOfDCsCIBDaemonSparesStoppedNode(t *testing.T) {
+func TestSlowCIBDaemonRestartDoesNotFenceStoppedNode(t *testing.T) {
 	t.Parallel()
 	for _, maintenance := range []string{"false", "true"} {
 		t.Run("maintenance "+maintenance, func(t *testing.T) {

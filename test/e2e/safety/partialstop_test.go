@@ -22,7 +22,7 @@ status)
 esac
 `
 
-func TestPartlyStoppedScriptFailsItsStop(t *testing.T) {
+func TestPartialStopOfHeartbeatScriptCountsAsFailure(t *testing.T) {
 	for title, word := range map[string]string{"control": "running", "capitals": "RUNNING"} {
 		t.Run(title, func(t *testing.T) {
 			c := startedCluster(t, fenceDevice)

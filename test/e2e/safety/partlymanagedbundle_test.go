@@ -11,7 +11,7 @@ const appAfterBundle = "primitive app ocf:test:traced params needs=up.svc\nlocat
 // This test checks that a resource that depends on a bundle does not start while the bundle's service is missing.
 // Only the primitive of the bundle is unmanaged, and the cluster recreates the container. The cluster does not
 // start the unmanaged primitive, so the new container is empty.
-func TestDependentDoesNotStartAfterContainerOfUnmanagedServiceIsRecreated(t *testing.T) {
+func TestDependentWaitsForUnmanagedServiceInRecreatedContainer(t *testing.T) {
 	const (
 		managed   = tracedService + serviceBundle + appAfterBundle
 		unmanaged = managed + "|crm resource unmanage svc|idle"
@@ -29,7 +29,7 @@ func TestDependentDoesNotStartAfterContainerOfUnmanagedServiceIsRecreated(t *tes
 
 // A replica runs on a remote node that is in maintenance, or whose connection is unmanaged. If the cluster stops the
 // replica's service nevertheless, the bundle's dependent must have stopped first.
-func TestBundledServiceOnRemoteNodeInMaintenanceStopsAfterItsDependent(t *testing.T) {
+func TestBundleStopsAfterDependentDuringRemoteNodeMaintenance(t *testing.T) {
 	const (
 		bundle = tracedRemote + "primitive svc ocf:test:traced params serves=up.app op monitor interval=2s\n" + serviceBundle +
 			"location far box 500: node4\n" + appAfterBundle + "|sh echo 2 >slow.stop.app"

@@ -14,7 +14,7 @@ import (
 // crashes, and the first of its two power strips is switched off. Node3 reboots on its second power supply, and
 // rejoins during the delay of the second strip. The second strip must not switch node3 off, even if the DC runs
 // that device and is paused when the delay ends.
-func TestPausedControllerDoesNotCompleteLevelAgainstRebootedNode(t *testing.T) {
+func TestPausedControllerAbortsFencingLevelAfterTargetRejoins(t *testing.T) {
 	withControl(t, func(t *testing.T, isPaused bool) {
 		c := outletCluster(t, `primitive a stonith:fence_outlets params unit=a pcmk_host_map=node3:3
 primitive b stonith:fence_outlets params unit=b pcmk_host_map=node3:3 pcmk_delay_base=10s
@@ -40,7 +40,7 @@ fencing_topology node3: a,b`)
 
 // This test checks that node3 is not fenced if an administrator deletes its "terminate" attribute during the
 // fencing delay. This must hold even if the DC runs the fence device and is paused when the delay ends.
-func TestPausedDCDoesNotFenceMemberWhoseCauseHasEnded(t *testing.T) {
+func TestPausedDCCancelsFencingAfterTerminateIsDeleted(t *testing.T) {
 	withControl(t, func(t *testing.T, isPaused bool) {
 		c := outletCluster(t, `primitive bmc stonith:fence_outlets params unit=bmc pcmk_host_list=node3 pcmk_delay_base=7s
 location device bmc 100: node1`)

@@ -34,7 +34,7 @@ func beginSlowAction(t *testing.T, action, meta, hook string) *cluster {
 // This test checks that a slow stop, promotion or demotion is not reported as failed after a new scheduler run and
 // a crash of the executor. An unrelated command causes the scheduler run while the action is in progress. Every
 // run of the agent succeeds.
-func TestCloneActionSurvivesNewPlanAndExecutorCrash(t *testing.T) {
+func TestCloneActionSurvivesNewTransitionAndExecutorCrash(t *testing.T) {
 	for _, action := range []string{"stop", "promote", "demote"} {
 		for _, meta := range []string{"notify=false", "notify=true"} {
 			t.Run(action+" "+meta, func(t *testing.T) {
@@ -85,7 +85,7 @@ func TestQueuedStopDoesNotHideFailedStop(t *testing.T) {
 // This test checks that a service does not run twice after one of its parameters has changed while it was
 // unmanaged. The service keeps running with the old value, so a monitor with the new value would report that the
 // service is not running.
-func TestChangeOfUnmanagedServiceKeepsOneCopy(t *testing.T) {
+func TestParameterChangeDoesNotDuplicateUnmanagedService(t *testing.T) {
 	for _, meta := range []string{"failure-timeout=0", "failure-timeout=3s"} {
 		t.Run(meta, func(t *testing.T) {
 			c := newHookedCluster(t, service+" op monitor interval=2s meta "+meta+preferNode3)

@@ -94,7 +94,7 @@ func playStrict(t *testing.T, config string, steps ...string) {
 // maintenance, an administrator changes the agent, and bans the service or puts its node in standby. As in the
 // Dummy agent, the migration actions stop the service on the source and start it on the target. A migration with
 // the new agent would therefore leave the old service running.
-func TestChangedAgentIsNotMigratedFromStandbyNode(t *testing.T) {
+func TestAgentChangePreventsMigrationFromStandbyNode(t *testing.T) {
 	for title, evict := range map[string]string{"control": "crm resource ban svc node3", "standby": "crm node standby node3"} {
 		t.Run(title, func(t *testing.T) {
 			playStrict(t, strictVM,
@@ -108,7 +108,7 @@ func TestChangedAgentIsNotMigratedFromStandbyNode(t *testing.T) {
 // This test checks that a service does not run twice if its agent changes during a live migration. An
 // administrator moves the service to node2, changes the agent while migrate_to is running, and then moves the
 // service to node1.
-func TestAgentChangeDuringMigrationKeepsOneCopy(t *testing.T) {
+func TestAgentChangeDuringMigrationDoesNotDuplicateService(t *testing.T) {
 	for title, wait := range map[string]string{"control": "idle", "during the migration": "await ran-migrate_to-svc"} {
 		t.Run(title, func(t *testing.T) {
 			playStrict(t, strictVM, "hook migrate_to-svc sleep 6", "crm_resource --move -r svc -N node2", wait,
@@ -120,7 +120,7 @@ func TestAgentChangeDuringMigrationKeepsOneCopy(t *testing.T) {
 // This test checks that a service does not run twice after it was restarted by hand with a new parameter. During
 // maintenance, an administrator restarts the service on node1 and bans it from node1. The service moves when the
 // maintenance ends.
-func TestServiceReconfiguredDuringMaintenanceKeepsOneCopy(t *testing.T) {
+func TestServiceReconfiguredDuringMaintenanceIsNotDuplicated(t *testing.T) {
 	for title, change := range map[string]string{"control": "mark -v a", "new parameter": "mark -v b"} {
 		t.Run(title, func(t *testing.T) {
 			playStrict(t, strictService+"\nlocation home svc 100: node1", maintenanceOn, "idle",
@@ -132,7 +132,7 @@ func TestServiceReconfiguredDuringMaintenanceKeepsOneCopy(t *testing.T) {
 
 // This test checks that a service does not run twice after an administrator has moved it by hand from node3 to
 // node1. The administrator does so during maintenance, and does not refresh the resource.
-func TestServiceMovedByHandDuringMaintenanceKeepsOneCopy(t *testing.T) {
+func TestServiceMovedManuallyDuringMaintenanceIsNotDuplicated(t *testing.T) {
 	playStrict(t, strictService+preferNode3, maintenanceOn, "idle",
 		"hook start-svc rm up-$id-node3", "crm_resource -r svc --force-start --force", maintenanceOff, "idle", "pause", "idle")
 }

@@ -12,7 +12,7 @@ import (
 // This test checks that a resource is stopped with the parameters that it was started with. An administrator
 // changes the parameter items from "a,b" to "a", and refreshes the resource before the resulting restart. The
 // executor then crashes, but its journal survives. The stop must still deactivate both items.
-func TestStopGetsParametersOfStartAfterRefreshAndExecutorCrash(t *testing.T) {
+func TestStopUsesOldParametersAfterRefreshAndExecutorCrash(t *testing.T) {
 	for _, faults := range []string{"refresh", "crash", "refresh and crash"} {
 		t.Run(faults, func(t *testing.T) {
 			c := newHookedCluster(t, "")
@@ -49,7 +49,7 @@ func TestStopGetsParametersOfStartAfterRefreshAndExecutorCrash(t *testing.T) {
 
 // This test checks that a refresh during a demotion does not hide the later failure of that demotion, even if the
 // executor has crashed in the meantime. The demotion has on-fail=fence, so node3 must be fenced.
-func TestRefreshDoesNotHideLaterFailureOfInheritedDemotion(t *testing.T) {
+func TestRefreshDuringDemotionDoesNotHideFailure(t *testing.T) {
 	for _, faults := range []string{"refresh", "crash", "crash and refresh"} {
 		t.Run(faults, func(t *testing.T) {
 			c := newHookedCluster(t, hookedService+"op monitor interval=3s role=Promoted "+

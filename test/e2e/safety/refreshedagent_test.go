@@ -11,7 +11,7 @@ import (
 // This test checks that a resource is stopped with the agent that started it. The old agent manages items a and b,
 // and the new agent manages only item a. The resource is probed after the change of its agent, but before the
 // resulting restart. The stop must still deactivate both items.
-func TestStopAfterProbeUsesAgentOfStart(t *testing.T) {
+func TestResourceStopsWithOldAgentAfterProbe(t *testing.T) {
 	for _, disturbance := range []string{"control", "refresh", "restart"} {
 		t.Run(disturbance, func(t *testing.T) {
 			c := newHookedCluster(t, "")

@@ -12,7 +12,7 @@ import (
 
 // This test checks that a resource does not count as failed if the agent's meta-data action fails once during a
 // parameter change. The cluster is allowed to restart the service, but must neither block it nor fence its node.
-func TestUncheckedReloadIsNoResourceFailure(t *testing.T) {
+func TestMetadataFailureDuringReloadDoesNotFailResource(t *testing.T) {
 	for _, title := range []string{"control", "fence", "block"} {
 		t.Run(title, func(t *testing.T) {
 			c := newHookedCluster(t, "")
@@ -59,7 +59,7 @@ func TestProbeTimesOutIfVolumeOfAgentHangs(t *testing.T) {
 // This test checks that a service does not run twice after its reload was refused because the agent's meta-data
 // action failed. The changed parameter identifies the service. When the service later moves, the copy that was
 // started with the old value must have been stopped.
-func TestUncheckedReloadKeepsOneCopy(t *testing.T) {
+func TestMetadataFailureDuringReloadDoesNotDuplicateService(t *testing.T) {
 	busy := func(c *cluster) { c.write("busy", 0o644, "") }
 	breaksMetadata := func(c *cluster) {
 		c.write("ocf/test/db", 0o755, strings.Replace(c.read("ocf/test/db"), "\nmeta-data)", "\nmeta-data) exit 1;", 1))
@@ -73,7 +73,7 @@ func TestUncheckedReloadKeepsOneCopy(t *testing.T) {
 }
 
 // A promoted instance whose reload is refused must be demoted before it stops.
-func TestUncheckedReloadDemotesBeforeStop(t *testing.T) {
+func TestInstanceIsDemotedBeforeStopAfterRefusedReload(t *testing.T) {
 	c := newHookedCluster(t, "")
 	agent := strings.Replace(c.read("ocf/test/hooked"), "<parameters/><actions/>",
 		"<parameters>"+restartParameter+`</parameters><actions><action name="reload-agent"/></actions>`, 1)

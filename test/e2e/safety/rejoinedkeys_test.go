@@ -12,7 +12,7 @@ import (
 // of its fencing. The key of node3 depends on its position in the nodelist, which changes when node2 is removed.
 // Node3 is then lost, and an administrator confirms the fencing as the status advises. The former key stays on the
 // disk, so the cluster still needs its record of that key when node3 returns and fails again.
-func TestMovedNodeRunsAloneAfterConfirmedFencing(t *testing.T) {
+func TestFormerReservationKeyIsRevokedAfterManualConfirmation(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := positionalCluster(t, 2)
 		c.removeSecondNode()

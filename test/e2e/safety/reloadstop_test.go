@@ -51,7 +51,7 @@ esac`)
 }
 
 // A resource is refreshed while a successful reload adds an item. The next stop must deactivate that item too.
-func TestStopUndoesReloadThatOverlappedARefresh(t *testing.T) {
+func TestStopUsesReloadedParametersAfterRefreshDuringReload(t *testing.T) {
 	withControl(t, func(t *testing.T, refreshes bool) {
 		c := clusterWithReloadableList(t, "a", `if [ "$1" = reload-agent ]; then sleep 4; fi`)
 		c.run(1, "crm_resource -r shares -p items -v a,b")

@@ -80,7 +80,7 @@ func TestReloadKeepsMonitoring(t *testing.T) {
 	})
 }
 
-func TestAddressIsUsedAfterFencing(t *testing.T) {
+func TestNewRemoteAddressIsUsedAfterFencing(t *testing.T) {
 	slowProbe := func(c *cluster) { c.write("slow-monitor", 0o644, "6") }
 	fastProbe := func(c *cluster) { c.check(os.Remove(c.path("slow-monitor"))) }
 	connects := func(c *cluster) {
@@ -104,7 +104,7 @@ func TestAddressIsUsedAfterFencing(t *testing.T) {
 
 // This test checks that a rollback keeps a fencing-level element that was added after the unconfirmed commit. The
 // commit deletes another element of the same fencing level.
-func TestLevelElementSurvivesRollback(t *testing.T) {
+func TestNewFencingLevelElementSurvivesRollback(t *testing.T) {
 	t.Parallel()
 	for title, target := range map[string]string{"control": "node2", "shared index": "node3"} {
 		t.Run(title, func(t *testing.T) {
@@ -154,7 +154,7 @@ func TestBulkChangeRestartsEveryService(t *testing.T) {
 // This test checks that the cluster remembers the former address of a remote node, so that the node's service does
 // not start twice. An administrator replaces every occurrence of that address in a dump of the configuration, and
 // loads the dump.
-func TestDumpEditKeepsFormerAddress(t *testing.T) {
+func TestFormerRemoteAddressIsRememberedAfterDumpEdit(t *testing.T) {
 	replaces := func(c *cluster) {
 		c.restoreBackup([]string{"127.0.0.14", "127.0.0.15"})
 		c.pause(3 * time.Second)
@@ -167,7 +167,7 @@ func TestDumpEditKeepsFormerAddress(t *testing.T) {
 	})
 }
 
-func TestTemplateKeepsRemoteNode(t *testing.T) {
+func TestRemoteConnectionFromTemplateDoesNotDuplicateService(t *testing.T) {
 	converts := configures("rsc_template link ocf:pacemaker:remote params server=127.0.0.14\nprimitive node4 @link")
 	changes := configures("rsc_template link ocf:pacemaker:remote params server=127.0.0.15")
 	runRemoteScenarios(t, map[string][]remoteStep{

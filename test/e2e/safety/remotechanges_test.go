@@ -26,7 +26,7 @@ func (c *cluster) checkOneCopy() {
 }
 
 // A guest's container or daemon fails, or its configuration changes. Its service must not run twice.
-func TestGuestChangesKeepOneCopy(t *testing.T) {
+func TestGuestFailuresAndChangesDoNotDuplicateService(t *testing.T) {
 	t.Parallel()
 	const vm = "primitive vm ocf:test:machine meta remote-node=node4 remote-addr=127.0.0.14 "
 	const reassign = "primitive vm ocf:test:machine\n" +
@@ -105,7 +105,7 @@ func TestGuestChangesKeepOneCopy(t *testing.T) {
 
 // A remote node is cut off, and its service keeps running. The service must not start elsewhere before the
 // node is fenced, whatever the options of the connection are.
-func TestConnectionOptionsKeepOneCopy(t *testing.T) {
+func TestUnreachableRemoteNodeWithVariousConnectionOptions(t *testing.T) {
 	t.Parallel()
 	for title, options := range map[string]string{
 		"control":   "op monitor interval=2s timeout=4s",
@@ -129,7 +129,7 @@ func TestConnectionOptionsKeepOneCopy(t *testing.T) {
 // This test checks that the service of a remote node does not start elsewhere before that machine is fenced, even
 // if its name has been given to a guest node. In maintenance mode, an administrator deletes the connection to
 // node4 and defines a container with remote-node=node4. The cluster stack then restarts on all cluster nodes.
-func TestRemoteNodeIsFencedBeforeItsNameIsReassigned(t *testing.T) {
+func TestRemoteNodeIsFencedBeforeGuestReusesName(t *testing.T) {
 	c := clusterWithService(t)
 	c.moveServiceToRemoteNode()
 	c.loadConfig(1, "property maintenance-mode=true")
@@ -151,7 +151,7 @@ const explicitConnection = "primitive node4 ocf:pacemaker:remote params server=1
 // This test checks that the service of a running remote node does not run twice after its connection resource has
 // been given a "container" meta-attribute that names a stopped resource. Each case adds a different event after
 // that change.
-func TestPostponedContainerKeepsOneCopy(t *testing.T) {
+func TestAddingContainerToRemoteNodeDoesNotDuplicateService(t *testing.T) {
 	t.Parallel()
 	const change = explicitConnection + "meta container=vm\nprimitive vm ocf:test:service params mark=vm meta target-role=Stopped"
 	for title, steps := range map[string]func(*cluster){
@@ -238,7 +238,7 @@ func TestReplacedContainerOfExplicitConnection(t *testing.T) {
 // This test checks that the service of a guest node does not start elsewhere until the guest's replaced container
 // has stopped. The old virtual machine shuts down slowly, and its remote daemon exits while the service is still
 // running.
-func TestReplacedContainerStopsBeforeItsServiceMoves(t *testing.T) {
+func TestReplacedContainerStopsBeforeServiceMoves(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := clusterWithExplicitGuest(t)
 		defer c.logStatusAtEnd(1)

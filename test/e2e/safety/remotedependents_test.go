@@ -107,7 +107,7 @@ func TestDependentDoesNotStartAfterUnmanagedRemoteNodeIsLost(t *testing.T) {
 // This test checks that a resource does not start after the unmanaged service that it depends on has died with its
 // guest node. The cluster moves the guest's virtual machine by restarting it. An unrelated change causes another
 // scheduler run while the machine is booting.
-func TestDependentDoesNotStartWhileGuestOfUnmanagedServiceBoots(t *testing.T) {
+func TestDependentWaitsForUnmanagedServiceInRebootingGuest(t *testing.T) {
 	eachCase(t, map[string]bool{"control": false, "unmanaged": true}, func(c *cluster, unmanaged bool) {
 		c.moveGuestWithDependent(unmanaged)
 		lab.Until(c.t, limit, "the machine boots", c.fileContains("machine.log", "booting"))

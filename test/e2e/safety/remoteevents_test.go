@@ -27,7 +27,7 @@ func slowsAction(action, seconds string) remoteStep {
 	return func(c *cluster) { c.write("slow-"+action, 0o644, seconds) }
 }
 
-func TestRemoteNodeKeepsOneCopyThroughOverlappingEvents(t *testing.T) {
+func TestOverlappingEventsDoNotDuplicateRemoteService(t *testing.T) {
 	monitored := configures(service + " op monitor interval=1s")
 	dies := func(c *cluster) { c.powerOff(4); c.pause(5 * time.Second) }
 	killsController := func(c *cluster) { c.signalProcesses(2, "crmd", syscall.SIGKILL); c.pause(4 * time.Second) }
@@ -59,7 +59,7 @@ func TestRemoteNodeKeepsOneCopyThroughOverlappingEvents(t *testing.T) {
 // This test checks that location rules with resource-discovery do not cause a second copy of a service after a
 // cold start of the cluster nodes. The service keeps running on the remote node node4, and the configuration does
 // not change during the outage.
-func TestRemoteDiscoveryRulesKeepOneCopy(t *testing.T) {
+func TestDiscoveryRulesDoNotDuplicateRemoteService(t *testing.T) {
 	withRule := func(lifetime, rule string) []remoteStep {
 		ready := func(node string) remoteStep {
 			return runsTool("crm_attribute -n ready -v 1 -l " + lifetime + " -N " + node)
@@ -78,7 +78,7 @@ func TestRemoteDiscoveryRulesKeepOneCopy(t *testing.T) {
 	})
 }
 
-func TestRemoteStartPoliciesKeepOneCopy(t *testing.T) {
+func TestFailedConnectionStartDoesNotDuplicateRemoteService(t *testing.T) {
 	cold := func(options string) []remoteStep {
 		return []remoteStep{
 			configures(explicitConnection + "op start interval=0 timeout=2s " + options),

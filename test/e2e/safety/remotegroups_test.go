@@ -12,7 +12,7 @@ const followsBase = "primitive base ocf:test:traced\nlocation b base 1: node4|id
 // This test checks that a cold start of the cluster nodes does not start a second copy of a service that keeps
 // running on the remote node node4. The connection to node4 has a prerequisite that is a member of a group. The
 // service has only an optional order constraint, which puts it before that group.
-func TestOptionalOrderBeforeGroupKeepsOneCopy(t *testing.T) {
+func TestOptionalOrderBeforeGroupDoesNotDuplicateService(t *testing.T) {
 	steps := func(config string) string {
 		return tracedRemote + tracedService + "location far svc 200: node4" + stepsRemoteLink +
 			"|load primitive extra ocf:test:traced\ngroup net link extra|idle|load order route Mandatory: link node4\n" + config +
@@ -29,7 +29,7 @@ func TestOptionalOrderBeforeGroupKeepsOneCopy(t *testing.T) {
 // This test checks that a cold start of the cluster nodes does not start a second copy of a service that keeps
 // running on the remote node node4. The service is ordered only before the connection to another remote node,
 // node5. The connection to node4 has a prerequisite that is banned from both remote nodes.
-func TestOrderBeforeSecondRemoteNodeKeepsOneCopy(t *testing.T) {
+func TestOrderBeforeOtherConnectionDoesNotDuplicateService(t *testing.T) {
 	steps := func(config string) string {
 		return tracedRemote + tracedService + "location far svc 200: node4" + stepsRemoteLink +
 			"|sh mkdir -p node5/etc; cp -a node4/etc/pacemaker node5/etc; " +
@@ -49,7 +49,7 @@ func TestOrderBeforeSecondRemoteNodeKeepsOneCopy(t *testing.T) {
 // The service keeps running on the remote node node4 while the cluster restarts, and must not be started a second
 // time elsewhere. The connection resource of node4 is colocated with app, which is ordered after the service. No
 // order constraint links the connection to the service or to app.
-func TestServiceIsNotStartedTwiceIfRemoteConnectionIsColocatedWithItsDependent(t *testing.T) {
+func TestConnectionColocatedWithDependentDoesNotDuplicateService(t *testing.T) {
 	steps := func(colocation, discovery string) string {
 		return tracedRemote + tracedService + "location far svc 200: node4" +
 			"|load primitive app ocf:test:traced\nlocation near app 100: node3\norder needs Mandatory: svc app|idle" +
@@ -73,7 +73,7 @@ func TestOptionalOrderLetsGuestMove(t *testing.T) {
 
 // This test checks that a cold start does not get stuck if the connection to a remote node is colocated with app,
 // which is ordered after the service. The service and app must both start, even if startup probes are disabled.
-func TestConnectionBesideDependentStarts(t *testing.T) {
+func TestColdStartCompletesWithConnectionColocatedWithDependent(t *testing.T) {
 	steps := func(probes string) string {
 		return tracedRemote + tracedService + "location home svc 200: node1" +
 			"|load primitive app ocf:test:traced\nlocation near app 100: node3\norder needs Mandatory: svc app|idle" +

@@ -52,7 +52,7 @@ func TestTerminateFencesRemoteNode(t *testing.T) {
 
 // This test checks that a failed stop gets a remote node fenced, even if its connection moves or restarts before
 // the fencing succeeds. The fencing is slow or fails at first, and nobody cleans up the failure.
-func TestFailedStopOnRemoteNodeOutlastsItsConnection(t *testing.T) {
+func TestFailedStopFencesRemoteNodeDespiteReconnection(t *testing.T) {
 	failsStop := editsService(`stop) rm -f "$file"`, `stop) rm -f "$file"; [ "$file" != active-node4 ] || exit 1`)
 	leaves := configures("location far svc -inf: node4")
 	noMigration := configures(explicitConnection + "meta allow-migrate=false")
@@ -70,7 +70,7 @@ func TestFailedStopOnRemoteNodeOutlastsItsConnection(t *testing.T) {
 }
 
 // A monitor with on-fail=fence fails on a remote node. The node must be fenced even if its connection is interrupted.
-func TestMonitorPolicyOnRemoteNodeOutlastsItsConnection(t *testing.T) {
+func TestFailedMonitorFencesRemoteNodeDespiteReconnection(t *testing.T) {
 	monitored := configures(service + " op monitor interval=1s on-fail=fence")
 	delays := configures(strings.TrimSpace(fenceDevice) + " pcmk_delay_base=12s")
 	crashes := func(c *cluster) { c.check(os.Remove(c.path("active-node4"))); c.pause(3 * time.Second) }
@@ -81,7 +81,7 @@ func TestMonitorPolicyOnRemoteNodeOutlastsItsConnection(t *testing.T) {
 }
 
 // A stop with on-fail=block fails on a remote node. The service must not start elsewhere without a cleanup.
-func TestBlockOnRemoteNodeOutlastsItsConnection(t *testing.T) {
+func TestRemoteServiceStaysBlockedAfterReconnection(t *testing.T) {
 	blocks := func(options string, events ...remoteStep) []remoteStep {
 		steps := []remoteStep{
 			configures(service + " op stop interval=0 on-fail=block\n" + explicitConnection + options),

@@ -105,7 +105,7 @@ func runRemoteScenarios(t *testing.T, scenarios map[string][]remoteStep) {
 	}
 }
 
-func TestNewRemoteAddressKeepsOneCopy(t *testing.T) {
+func TestNewRemoteAddressDoesNotDuplicateService(t *testing.T) {
 	runRemoteScenarios(t, map[string][]remoteStep{
 		"control": {startsSecondMachine, beginsMaintenance, readdresses, endsMaintenance},
 		"refresh": {startsSecondMachine, beginsMaintenance, readdresses, refreshesAll, endsMaintenance},
@@ -114,7 +114,7 @@ func TestNewRemoteAddressKeepsOneCopy(t *testing.T) {
 	})
 }
 
-func TestOrderBeforeOwnConnectionKeepsOneCopy(t *testing.T) {
+func TestServiceOrderedBeforeOwnConnectionIsNotDuplicated(t *testing.T) {
 	order := configures("order first Mandatory: svc node4")
 	stopped := configures("primitive base ocf:test:service params mark=base meta target-role=Stopped\norder first Mandatory: base node4")
 	runRemoteScenarios(t, map[string][]remoteStep{
@@ -125,7 +125,7 @@ func TestOrderBeforeOwnConnectionKeepsOneCopy(t *testing.T) {
 	})
 }
 
-func TestClearedRemoteHistoryKeepsOneCopy(t *testing.T) {
+func TestClearedRemoteHistoryDoesNotDuplicateService(t *testing.T) {
 	across := func(step remoteStep) []remoteStep {
 		return []remoteStep{beginsMaintenance, step, stopsRemote, startsRemote, endsMaintenance}
 	}
@@ -185,7 +185,7 @@ func TestRemoteMonitoringResumesAfterOutage(t *testing.T) {
 // This test checks that the service of a remote node does not run twice after the node's address has changed in
 // the configuration. The cluster then loses the operation history, which contained the old address, while the
 // service still runs on the old machine.
-func TestFormerRemoteAddressOutlastsHistory(t *testing.T) {
+func TestFormerRemoteAddressIsRememberedAfterHistoryLoss(t *testing.T) {
 	slowProbe := func(c *cluster) { c.write("slow-monitor", 0o644, "6") }
 	fastProbe := func(c *cluster) { c.check(os.Remove(c.path("slow-monitor"))) }
 	reachesSecondMachine := func(c *cluster) {
@@ -209,7 +209,7 @@ func TestFormerRemoteAddressOutlastsHistory(t *testing.T) {
 	})
 }
 
-func TestColdStartAfterRemoteChangeKeepsOneCopy(t *testing.T) {
+func TestColdStartDoesNotDuplicateReconfiguredRemoteService(t *testing.T) {
 	guest := configures(service + " meta remote-node=node5 remote-addr=127.0.0.15")
 	ban := configures("location far svc -inf: node4")
 	runRemoteScenarios(t, map[string][]remoteStep{

@@ -47,7 +47,7 @@ func TestFencingReturnsWhenOverrideIsRemoved(t *testing.T) {
 // an edited cib.xml. Node3 starts in isolation from an old dump, which was made after the takeover. An
 // administrator erases the CIB on node3, and node3 then joins. In the control case, the cluster has created its
 // CIB from scratch.
-func TestErasedOldDumpDoesNotReplaceInheritedCIB(t *testing.T) {
+func TestErasedOldDumpLosesMergeWithImportedCIB(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := startedCluster(t, noFencing)
 		if faulty {
@@ -74,7 +74,7 @@ func TestErasedOldDumpDoesNotReplaceInheritedCIB(t *testing.T) {
 
 // This test checks that a parameter change restarts each affected service exactly once if the agent's meta-data
 // action keeps failing.
-func TestUncheckedReloadRestartsOnce(t *testing.T) {
+func TestParameterChangeRestartsOnceWhileMetadataFails(t *testing.T) {
 	breaks := func(c *cluster) {
 		c.write("ocf/test/db", 0o755, strings.Replace(c.read("ocf/test/db"), "\nmeta-data)", "\nmeta-data) exit 1;", 1))
 		c.write("actions.log", 0o644, "")
@@ -107,7 +107,7 @@ func TestUncheckedReloadRestartsOnce(t *testing.T) {
 // This test checks a command that sets both stonith-enabled and fencing-enabled, which are two names of one
 // option. The newer name, fencing-enabled, comes last in the command and takes precedence, so its value must
 // apply.
-func TestPropertyCommandDoesNotSwapValues(t *testing.T) {
+func TestNewerOptionNameWinsInPropertyCommand(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := clusterWithService(t)
 		c.run(1, "crm configure property fencing-enabled=true")

@@ -28,7 +28,7 @@ func TestRemovedReplicaInMaintenanceCountsAsPromoted(t *testing.T) {
 
 // This test checks that a resource that depends on a promoted replica stops before that replica does. The replica
 // is removed from its bundle in maintenance mode, so it is stopped when the maintenance ends.
-func TestRemovedReplicaStopsAfterItsDependent(t *testing.T) {
+func TestRemovedReplicaStopsAfterDependent(t *testing.T) {
 	// Patch the agent to report a violation if a promoted instance is stopped while the dependent resource is
 	// still running.
 	const watch = `|sh sed -i '/^stop)$/a if has top.$r.$m && has up.lead.*; then note VIOLATION: lead still runs; fi' ocf/test/traced`
@@ -51,7 +51,7 @@ func TestAddressOfRemovedReplicaIsStopped(t *testing.T) {
 
 // This test checks that setting promoted-max=0 on a bundle stops the resource that depends on the promoted role
 // before the replica is demoted.
-func TestBundleIsDemotedAfterItsDependentIfPromotedMaxBecomesZero(t *testing.T) {
+func TestZeroPromotedMaxStopsDependentBeforeBundleDemotion(t *testing.T) {
 	runWalkCases(t, map[string]string{
 		"control": ledBySecondReplica + "|crm resource demote box|event demote db|idle",
 		"zero":    ledBySecondReplica + `|edit promoted-max="1" promoted-max="0"|event demote db|idle`,
@@ -69,7 +69,7 @@ func TestInstanceInDeletedGuestCountsAsPromoted(t *testing.T) {
 // This test checks that a bundle does not get a second promoted replica while the host of its promoted replica is
 // in maintenance. The cases refresh all resources, rename the bundle, or remove the replica and then restart or
 // power off the host.
-func TestRemovedReplicaIsTrackedAfterOtherSteps(t *testing.T) {
+func TestBundleIsNotPromotedTwiceDuringHostMaintenance(t *testing.T) {
 	const held = tracedDatabase + secondReplicaLeads + awaitSecondReplica + "|crm node maintenance node1|idle"
 	runWalkCases(t, map[string]string{
 		"refresh without removal": held + refreshAll + "|sleep 4",
@@ -81,7 +81,7 @@ func TestRemovedReplicaIsTrackedAfterOtherSteps(t *testing.T) {
 
 // This test checks that setting promotable=false on a clone stops the resource that depends on the promoted role
 // before the instance is demoted.
-func TestCloneIsDemotedAfterItsDependentIfPromotionIsTurnedOff(t *testing.T) {
+func TestDisablingPromotionStopsDependentBeforeCloneDemotion(t *testing.T) {
 	const (
 		change = "|file up.lead.*|sh echo 3 >slow.stop.lead|crm resource meta dbs set promotable false|event demote db|idle"
 		steps  = "\norder led Mandatory: dbs:promote lead:start" + change

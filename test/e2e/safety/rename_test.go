@@ -30,7 +30,7 @@ func (c *cluster) wantUndisturbedService() {
 // A node is renamed and restarted in maintenance mode. To the cluster, it looks like a new machine, so the
 // administrator has to remove the old name. After that, ending maintenance mode must not fence the node or disturb
 // its service.
-func TestNodeRenamedInMaintenanceIsNotFencedIfItsFormerNameIsRemoved(t *testing.T) {
+func TestNodeRenamedInMaintenanceIsNotFenced(t *testing.T) {
 	eachCase(t, newNames, func(c *cluster, to string) {
 		c.loadConfig(1, "rsc_defaults resource-stickiness=1000\nproperty maintenance-mode=true")
 		c.awaitIdle(1)
@@ -48,7 +48,7 @@ func TestNodeRenamedInMaintenanceIsNotFencedIfItsFormerNameIsRemoved(t *testing.
 	})
 }
 
-func TestNodeRenamedWhileRunningShutsDown(t *testing.T) {
+func TestRenamedNodeShutsDownCleanly(t *testing.T) {
 	eachCase(t, newNames, func(c *cluster, to string) {
 		c.loadConfig(1, "rsc_defaults resource-stickiness=1000\nproperty shutdown-escalation=25s")
 		c.renameNode3(to)
@@ -65,7 +65,7 @@ func TestNodeRenamedWhileRunningShutsDown(t *testing.T) {
 	})
 }
 
-func TestServiceFailsOverFromNodeRenamedWhileRunning(t *testing.T) {
+func TestServiceFailsOverFromRenamedNode(t *testing.T) {
 	eachCase(t, newNames, func(c *cluster, to string) {
 		c.loadConfig(1, "rsc_defaults resource-stickiness=1000")
 		c.renameNode3(to)

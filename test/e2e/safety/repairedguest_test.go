@@ -51,7 +51,7 @@ func TestServiceInRepairedGuestDoesNotStartTwice(t *testing.T) {
 // start the service elsewhere. The cluster has started the guest, but the daemon does not answer. In maintenance
 // mode, an administrator repairs the daemon, moves the service back by hand, and refreshes only the service and
 // the connection.
-func TestGuestIsProbedAfterRepairOfItsDaemon(t *testing.T) {
+func TestGuestIsProbedAfterRemoteDaemonIsRepaired(t *testing.T) {
 	runWalkCases(t, map[string]string{
 		"repair": "primitive vm ocf:test:traced params guest=127.0.0.15 " +
 			"meta remote-node=g remote-addr=127.0.0.15 remote-connect-timeout=6s op monitor interval=2s\n" +

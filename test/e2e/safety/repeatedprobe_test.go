@@ -15,7 +15,7 @@ import (
 // service and its configuration file are removed from node3 during maintenance, so the probe there reports an
 // invalid parameter. An administrator cleans up the failure, and the service starts on node1. The service must
 // keep running, and the cluster must not fence any node.
-func TestCleanedUpProbeStaysBelievedAfterExpiry(t *testing.T) {
+func TestExpiryOfCleanedUpProbeFailureDisturbsNothing(t *testing.T) {
 	t.Parallel()
 	for _, title := range []string{"0 2", "15s 5", "15s 2"} {
 		t.Run(title, func(t *testing.T) {
@@ -77,7 +77,7 @@ func TestExpiredProbeFailureKeepsPromotedRole(t *testing.T) {
 // This test checks that a service does not run twice if a repeated probe is interrupted. The first probe has
 // failed, and the probe is repeated because that failure has expired. The controller or the executor dies during
 // the repetition. Startup probes are disabled.
-func TestInterruptedRepeatOfProbeKeepsOneCopy(t *testing.T) {
+func TestInterruptedReprobeDoesNotDuplicateService(t *testing.T) {
 	t.Parallel()
 	for _, daemon := range []string{"control", "crmd", "lrmd"} {
 		t.Run(daemon, func(t *testing.T) {
@@ -102,7 +102,7 @@ func TestInterruptedRepeatOfProbeKeepsOneCopy(t *testing.T) {
 	}
 }
 
-func TestFailedStopOutlastsItsTimeoutWhileFencingHangs(t *testing.T) {
+func TestFailedStopDoesNotExpireWhileFencingHangs(t *testing.T) {
 	c := newHookedCluster(t, hookedService+"meta failure-timeout=4s"+preferNode3)
 	c.write("hold-fencing", 0o644, "")
 	c.write("hook-stop-node3", 0o644, "rm active-node3; exit 1")

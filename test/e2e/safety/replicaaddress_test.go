@@ -7,7 +7,7 @@ import "testing"
 
 // This test checks that the IP address of a bundle's replica stops only after the replica's service has stopped,
 // even if the address has been removed from the configuration.
-func TestReplicaAddressStopsAfterItsService(t *testing.T) {
+func TestReplicaAddressStopsAfterService(t *testing.T) {
 	const (
 		bundle = tracedDatabase + "bundle box podman image=i replicas=2 promoted-max=1 network ip-range-start=127.0.0.21 primitive db"
 		watch  = "|sh echo 3 >slow.stop.db; sed -i 's/^stop)$/stop) if has up.db.*@$m; then note VIOLATION: db still runs; fi/' " +
@@ -23,7 +23,7 @@ func TestReplicaAddressStopsAfterItsService(t *testing.T) {
 
 // This test checks that a replica that is removed from its bundle stops its service normally instead of being
 // fenced. As on a real host, the replica becomes unreachable once its IP address has stopped.
-func TestRemovedReplicaStaysReachableUntilItsServiceStops(t *testing.T) {
+func TestRemovedReplicaStaysReachableUntilServiceStops(t *testing.T) {
 	const (
 		bundle = tracedDatabase + "bundle box podman image=i replicas=2 promoted-max=1 network ip-range-start=127.0.0.21 primitive db\n" +
 			"location lead box role=Promoted 100: box-1"

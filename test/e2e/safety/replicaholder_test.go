@@ -14,7 +14,7 @@ const promotedOnRemote = tracedRemote + tracedDatabase +
 // This test checks that no other replica is promoted while the promoted replica keeps running on a remote node.
 // The cluster node that runs the replica's connection dies, and the cluster is not allowed to stop the replica's
 // container.
-func TestReplicaOnRemoteNodeIsNotFencedWithoutItsContainer(t *testing.T) {
+func TestRemoteReplicaStaysPromotedAfterLossOfConnectionHost(t *testing.T) {
 	const loss = "|off 3|event fenced node3|sleep 8|never fencing node4"
 	runWalkCases(t, map[string]string{
 		"control":               promotedOnRemote + loss,
@@ -27,7 +27,7 @@ func TestReplicaOnRemoteNodeIsNotFencedWithoutItsContainer(t *testing.T) {
 // This test checks that a bundle has at most one promoted replica during a fencing, and has one afterward. The
 // fenced node is either the remote node that hosts the promoted replica, or the cluster node that runs the
 // connection to that remote node.
-func TestReplicaOnRemoteNodeIsPromotedOnceThroughFencing(t *testing.T) {
+func TestRemoteBundleIsNotPromotedTwiceDuringFencing(t *testing.T) {
 	const other = "|load primitive other ocf:test:traced\nlocation pin other 100: "
 	const failedStop = "|idle|sh touch fail.stop.other|crm resource stop other"
 	runWalkCases(t, map[string]string{
@@ -41,7 +41,7 @@ func TestReplicaOnRemoteNodeIsPromotedOnceThroughFencing(t *testing.T) {
 // This test checks that a replica does not count as fenced while its unmanaged container keeps running. The
 // cluster node that runs the replica's connection dies. The result must not depend on which replica the scheduler
 // prefers to promote.
-func TestReplicaInMaintenanceIsNotFencedWithItsHolder(t *testing.T) {
+func TestFencingConnectionHostDoesNotFenceUnmanagedReplica(t *testing.T) {
 	const (
 		maintenance = "|crm node maintenance node4|idle"
 		unbiased    = promotedOnRemote + "|crm configure delete lead|idle"

@@ -12,7 +12,7 @@ import (
 
 // This test checks that a fencing request fails if the target is still running although the fence device has
 // reported success.
-func TestClientIsNotToldOfSuccessWhileMachineRuns(t *testing.T) {
+func TestFencingRequestFailsIfTargetKeepsRunning(t *testing.T) {
 	c := startedCluster(t, fenceDevice+service+preferNode3)
 	c.awaitService(3)
 	c.awaitIdle(1)
@@ -27,7 +27,7 @@ func TestClientIsNotToldOfSuccessWhileMachineRuns(t *testing.T) {
 
 // This test checks that a manual unfencing does not give the disks back to a node that still runs an old copy of
 // the service. A fabric switch has fenced node3, but node3 stays in the ring and cannot stop the service.
-func TestOldCopyOnRingMemberStaysCutOffOnRequest(t *testing.T) {
+func TestRingMemberWithStaleServiceCannotBeUnfenced(t *testing.T) {
 	for title, lose := range map[string]func(*cluster){
 		"controller hangs": func(c *cluster) {
 			c.signalProcesses(3, "crmd", syscall.SIGSTOP)
@@ -72,7 +72,7 @@ func TestOldCopyOnRingMemberStaysCutOffOnRequest(t *testing.T) {
 // This test checks that a manual unfencing does not give the disks back to a returning node that still runs an
 // unmanaged old copy of the service. The device's action "on" runs only on the target, so a request cannot succeed
 // while the target is absent. The test therefore repeats the request throughout the time in which node3 rejoins.
-func TestOldCopyOnReturningNodeStaysCutOffOnRequest(t *testing.T) {
+func TestReturningNodeWithStaleServiceCannotBeUnfenced(t *testing.T) {
 	for title, tc := range map[string]struct{ lose, recover func(*cluster) }{
 		"stack killed": {killStackOfNode3, func(c *cluster) { c.start(3) }},
 		"node frozen":  {freezeNode3, resumeNode3},

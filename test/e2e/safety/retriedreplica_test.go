@@ -52,7 +52,7 @@ func TestInterleavedDependentWaitsForServiceInRetriedBundle(t *testing.T) {
 // has two replicas, and the dependent is an interleaved clone or a second bundle. One container moves to node1
 // after a failed start on node3, or in the control cases because of a ban. The dependent on node1 must not start
 // before the service in that container.
-func TestInterleavedDependentWaitsForItsOwnRetriedReplica(t *testing.T) {
+func TestInterleavedDependentWaitsForLocalRetriedReplica(t *testing.T) {
 	const (
 		first = "primitive svc ocf:test:traced params many=1 op monitor interval=2s\n" +
 			"bundle box podman image=i replicas=2 network ip-range-start=127.0.0.21 primitive svc\n" +
@@ -77,7 +77,7 @@ func TestInterleavedDependentWaitsForItsOwnRetriedReplica(t *testing.T) {
 
 // This test checks that a resource that needs both replicas of a bundle (clone-min=2) waits for the services of
 // both. One container fails to start once, and then starts on another host.
-func TestDependentWaitsForMinimumOfRetriedReplicas(t *testing.T) {
+func TestDependentWaitsForCloneMinAfterFailedContainerStart(t *testing.T) {
 	const (
 		config = "primitive svc ocf:test:traced params many=1 op monitor interval=2s\n" +
 			"bundle box podman image=i replicas=2 network ip-range-start=127.0.0.21 meta clone-min=2 primitive svc\n" +

@@ -45,7 +45,7 @@ func (c *cluster) moveConfiguration() {
 // clone-max. The clone's configuration file is renamed in maintenance mode. A probe with the new file name finds
 // the instance. For a promotable clone, the executor then checks the role with a second probe that uses the old
 // file name, and that probe returns "not installed". The control case is a clone that is not promotable.
-func TestRoleCheckDoesNotHideRunningInstance(t *testing.T) {
+func TestFailedRoleProbeDoesNotHideRunningInstance(t *testing.T) {
 	for _, meta := range []string{"promotable=false", "promotable=true"} {
 		t.Run(meta, func(t *testing.T) {
 			c := newConfiguredClone(t, meta, "[ -e $OCF_RESKEY_config ] || exit 5")
@@ -63,7 +63,7 @@ func TestRoleCheckDoesNotHideRunningInstance(t *testing.T) {
 
 // This test checks that a healthy clone instance is neither stopped nor fenced after the clone's configuration
 // file is renamed. The second probe, which checks the role with the old file name, fails with a generic error.
-func TestRoleCheckDoesNotFenceHealthyReplica(t *testing.T) {
+func TestFailedRoleProbeDoesNotCauseFencing(t *testing.T) {
 	for _, meta := range []string{"promotable=false", "promotable=true"} {
 		t.Run(meta, func(t *testing.T) {
 			c := newConfiguredClone(t, meta, "[ -e $OCF_RESKEY_config ] || exit 1")
@@ -81,7 +81,7 @@ func TestRoleCheckDoesNotFenceHealthyReplica(t *testing.T) {
 // configuration file is renamed in maintenance mode. A probe with the new file name finds the instance, but the
 // second probe, which checks the role with the old file name, returns "not running". Each run of the agent takes 1
 // s or 3 s, and the probe's timeout is 5 s.
-func TestRepeatedRoleCheckDoesNotHideRunningInstance(t *testing.T) {
+func TestSlowRoleProbeDoesNotHideRunningInstance(t *testing.T) {
 	for _, seconds := range []string{"1", "3"} {
 		t.Run(seconds, func(t *testing.T) {
 			c := newConfiguredClone(t, "promotable=true",
@@ -104,7 +104,7 @@ func TestRepeatedRoleCheckDoesNotHideRunningInstance(t *testing.T) {
 // This test checks that the clone instance on node2 keeps running after the clone's configuration file is renamed.
 // A second probe, which checks the role with the old file name, returns the fatal error "not configured". The
 // current parameters are valid, so that error is not a reason to stop the clone.
-func TestRoleCheckOfReplicaDoesNotStopWholeClone(t *testing.T) {
+func TestFatalRoleProbeErrorDoesNotStopClone(t *testing.T) {
 	for _, meta := range []string{"promotable=false", "promotable=true"} {
 		t.Run(meta, func(t *testing.T) {
 			c := newConfiguredClone(t, meta, "[ $1 = stop ] || [ -e $OCF_RESKEY_config ] || exit 6")
@@ -121,7 +121,7 @@ func TestRoleCheckOfReplicaDoesNotStopWholeClone(t *testing.T) {
 // This test checks that a running clone instance is not reported as stopped if the agent that started it has been
 // removed. In maintenance mode, the resource is changed to use a copy of its agent under a new name, and the old
 // agent is deleted. The control case keeps the old agent.
-func TestRoleCheckWithRemovedAgentDoesNotHideRunningInstance(t *testing.T) {
+func TestRemovedAgentDoesNotHideRunningInstance(t *testing.T) {
 	for _, old := range []string{"kept", "removed"} {
 		t.Run(old, func(t *testing.T) {
 			c := newConfiguredClone(t, "promotable=true", "true")
@@ -170,7 +170,7 @@ func TestFailedProbeWithNewParameterKeepsPromotedRole(t *testing.T) {
 // role of node2. After a parameter change, a probe with the new value reports node2 as unpromoted. Only a probe
 // with the old value could show the promoted role, but that probe fails with the exit code of the test case. Exit
 // code 1 is the control case.
-func TestUncheckedRoleDoesNotAllowSecondPromotion(t *testing.T) {
+func TestUnknownRolePreventsSecondPromotion(t *testing.T) {
 	for _, code := range []string{"1", "2", "5"} {
 		t.Run(code, func(t *testing.T) {
 			c := newConfiguredClone(t, "promotable=true", "[ $1-$node != monitor-node2 ] || [ -e old.conf ] || "+

@@ -25,7 +25,7 @@ func rollBackAround(t *testing.T, config, unconfirmed, later string) string {
 
 // This test checks that a location constraint refers to a resource's new name after a rollback. An unconfirmed
 // commit changes the constraint, and a later commit renames the resource.
-func TestRestoredBanFollowsRenamedResource(t *testing.T) {
+func TestRollbackKeepsBanOfRenamedResource(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		const ban = "location l svc rule -inf: #uname eq node3"
 		later := "rename svc web"
@@ -42,7 +42,7 @@ func TestRestoredBanFollowsRenamedResource(t *testing.T) {
 // This test checks that a rollback keeps a ban that a later commit added. An unconfirmed commit adds a rule to a
 // location constraint, and a later commit appends a rule that bans node3. The ban must remain after the first
 // commit is rolled back.
-func TestAppendedBanOutlastsRollbackOfOtherRule(t *testing.T) {
+func TestRollbackKeepsBanFromLaterCommit(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		const one = "location l svc rule 50: #uname eq node1"
 		const two, ban = "delete l\n" + one + " rule 20: #uname eq node2", " rule -inf: #uname eq node3"

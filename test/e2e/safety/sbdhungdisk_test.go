@@ -57,7 +57,7 @@ func (c *cluster) hangThirdDisk(node int) {
 // This test checks that the fencing delay that sbd.md recommends still works if one of three SBD disks hangs.
 // After a network split, each of the two nodes writes a poison pill for its peer. The pill for node2 must be
 // written at least a second before the pill for node1, or both nodes could be reset.
-func TestHungSBDDiskDoesNotCancelTheFencingDelay(t *testing.T) {
+func TestHungSBDDiskDoesNotCancelFencingDelay(t *testing.T) {
 	for title, tc := range map[string]struct {
 		hung   []int
 		params string

@@ -24,7 +24,7 @@ func (c *cluster) checkStoppedUnarmed(node int) {
 // maintenance mode, an administrator moves the service by hand to node1, which was idle. Node1 is disconnected
 // from the network, and its stack is stopped. The administrator then refreshes the resource and ends maintenance
 // mode. The service must not run on two nodes. In the control case, the stack of node1 keeps running.
-func TestIdleSBDNodeIsNotFencedByAnUnreadPillAfterAManualMove(t *testing.T) {
+func TestUnreadSBDPillDoesNotCountAsFencing(t *testing.T) {
 	bin := fakeWatchdogPrograms(t)
 	withControl(t, func(t *testing.T, stopsStack bool) {
 		c := newSBDCluster(t, bin, 3, []string{"a"})
@@ -48,7 +48,7 @@ func TestIdleSBDNodeIsNotFencedByAnUnreadPillAfterAManualMove(t *testing.T) {
 // This test checks that SBD can fence a node whose stack was restarted in maintenance mode. Node3 frees its SBD
 // slots when its stack stops. It must become fenceable again when the stack starts, even though one of the three
 // disks is unreachable at that time.
-func TestSBDFencesANodeThatRestartedInMaintenance(t *testing.T) {
+func TestSBDFencesNodeAfterRestartInMaintenance(t *testing.T) {
 	c := newSBDCluster(t, fakeWatchdogPrograms(t), 3, []string{"a", "b", "c"})
 	c.run(1, "crm -w maintenance on")
 	c.stopPacemaker(3)
@@ -65,7 +65,7 @@ func TestSBDFencesANodeThatRestartedInMaintenance(t *testing.T) {
 
 // This test checks that a cluster can be shut down after its only SBD disk has failed on all nodes. The
 // administrator stops the Pacemaker daemons on each node, and no node may be reset.
-func TestSBDClusterStopsWithoutItsDisk(t *testing.T) {
+func TestClusterStopsCleanlyAfterSBDDiskFailure(t *testing.T) {
 	c := newSBDCluster(t, fakeWatchdogPrograms(t), 3, []string{"a"})
 	c.checkNotReset(3, shortFencingTimeout)
 	c.write("slow-stop", 0o644, "6")

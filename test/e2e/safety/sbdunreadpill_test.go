@@ -40,7 +40,7 @@ func (c *sbdCluster) endMaintenanceWithoutNode1(size int) {
 // disconnected node keeps quorum. In maintenance mode, the service is moved by hand to node1. Node1 is then
 // disconnected and its stack is stopped, so nothing on node1 reads the pill. The service must not run on two nodes
 // after maintenance ends. In the control case, the stack of node1 keeps running.
-func TestIdleSBDNodeOfTwoIsNotFencedByAnUnreadPill(t *testing.T) {
+func TestUnreadSBDPillInTwoNodeCluster(t *testing.T) {
 	bin := fakeWatchdogPrograms(t)
 	withControl(t, func(t *testing.T, stopsStack bool) {
 		c := newSBDCluster(t, bin, 2, []string{"a"})
@@ -55,7 +55,7 @@ func TestIdleSBDNodeOfTwoIsNotFencedByAnUnreadPill(t *testing.T) {
 // This test checks that a disconnected node frees its SBD slots when its stack is stopped in maintenance mode,
 // even if the cluster used watchdog fencing earlier. Turning watchdog fencing off leaves the node attribute
 // self-fence-watchdog set to "false". The control case never uses watchdog fencing.
-func TestIdleSBDNodeFreesItsSlotsAfterWatchdogFencingWasTurnedOff(t *testing.T) {
+func TestSBDSlotsAreFreedAfterWatchdogFencingIsDisabled(t *testing.T) {
 	bin := fakeWatchdogPrograms(t)
 	withControl(t, func(t *testing.T, usedWatchdogs bool) {
 		c := newSBDCluster(t, bin, 3, []string{"a"})

@@ -142,7 +142,7 @@ func (c *sbdCluster) checkSplit(period time.Duration, nodes ...int) {
 // restarts its Pacemaker daemons with new settings, and stops watching its former slot. Node1 then starts only
 // messagingd, which satisfies wait_for_all. The network splits before node1 starts its other daemons, so the CIB
 // of node1 still has the old record. The service must not run on both nodes.
-func TestTwoNodePeerInTheRingDoesNotTrustARetractedSBDRecord(t *testing.T) {
+func TestOutdatedSBDRecordIsNotTrustedInTwoNodeCluster(t *testing.T) {
 	bin := fakeWatchdogPrograms(t)
 	for title, change := range map[string]func(*sbdCluster){
 		"control":       func(*sbdCluster) {},
@@ -174,7 +174,7 @@ func TestTwoNodePeerInTheRingDoesNotTrustARetractedSBDRecord(t *testing.T) {
 // This test checks that an old poison pill does not reset a healthy node. Node3 is fenced on request, and then
 // boots while disk b is unreachable, so the pill stays on that disk. Later node3 loses disk a too, but keeps
 // running because it has quorum. When disk b becomes reachable again, node3 must not be reset.
-func TestReturningDiskWithAnOldPillSparesAHealthyNode(t *testing.T) {
+func TestOldPoisonPillDoesNotResetHealthyNode(t *testing.T) {
 	bin := fakeWatchdogPrograms(t)
 	withControl(t, func(t *testing.T, hasOldPill bool) {
 		c := newSBDCluster(t, bin, 3, []string{"a", "b"})

@@ -12,7 +12,7 @@ import (
 // resource "shares" manages item a, and the resource "other" manages item b. In maintenance mode, an administrator
 // adds item b to "shares", reverts that change and refreshes "shares". Nothing is restarted by hand. A later stop
 // of "shares" must leave item b active, even if the node's stack was restarted between the change and the revert.
-func TestRevertedParameterIsNotStoppedAfterRefresh(t *testing.T) {
+func TestStopDoesNotUseRevertedParameterAfterRefresh(t *testing.T) {
 	withControl(t, func(t *testing.T, restartsStack bool) {
 		c := newCluster(t, 3, "token: 3000")
 		c.write("ocf/test/list", 0o755, strings.ReplaceAll(listAgent, "@DIR@", c.dir))
@@ -47,7 +47,7 @@ func TestRevertedParameterIsNotStoppedAfterRefresh(t *testing.T) {
 // the service by hand, refreshes the resource and starts the stack again. The refresh does not reach node3,
 // because its stack is stopped. The administrator does all of this twice, or once in the control case. When the
 // resource later moves, its stop must deactivate the item that was added last.
-func TestLatestParametersAreUndoneAfterTwoStackRestarts(t *testing.T) {
+func TestStopUsesLatestParametersAfterTwoStackRestarts(t *testing.T) {
 	withControl(t, func(t *testing.T, changesTwice bool) {
 		c := newCluster(t, 3, "token: 3000")
 		c.write("ocf/test/list", 0o755, strings.ReplaceAll(listAgent, "@DIR@", c.dir))

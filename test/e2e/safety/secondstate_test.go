@@ -23,7 +23,7 @@ func (c *cluster) wantServiceUndisturbed() {
 // This test checks that a transient attribute does no harm if it is set before its node joins for the first time.
 // Until node3 joins, the configuration knows it only by name. Afterward, no node may be fenced, and the service
 // must keep running on node3.
-func TestAttributeOfDeclaredNodeDisturbsNothing(t *testing.T) {
+func TestSettingAttributeBeforeFirstJoinIsHarmless(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := newCluster(t, 3)
 		defer c.logStatusAtEnd(1)
@@ -42,7 +42,7 @@ func TestAttributeOfDeclaredNodeDisturbsNothing(t *testing.T) {
 
 // This test checks that the resource history of a remote node still counts if a transient attribute was set for
 // the node before it connected. If the history were ignored, the service would start on a second node.
-func TestEarlyAttributeOfRemoteNodeDoesNotHideItsService(t *testing.T) {
+func TestSettingAttributeBeforeRemoteNodeConnects(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := clusterWithService(t)
 		defer c.logStatusAtEnd(1)
@@ -105,7 +105,7 @@ func TestAttributeUpdateAfterRestoreDoesNotMisdirectFencing(t *testing.T) {
 // This test checks that an attribute update applies to the right node after the restore of a backup in which the
 // node IDs are swapped. Node2, which is idle, sets its standby attribute just after the restore. The service on
 // node3 must keep running.
-func TestAttributeUpdateAfterRestoreReachesItsOwnNode(t *testing.T) {
+func TestAttributeUpdateAfterRestoreAppliesToCorrectNode(t *testing.T) {
 	t.Parallel()
 	for _, backup := range []string{"same nodes", "swapped IDs"} {
 		for _, timing := range []string{"slow start", "transition delay"} {
@@ -130,7 +130,7 @@ func TestAttributeUpdateAfterRestoreReachesItsOwnNode(t *testing.T) {
 // This test checks that a remote node is not disturbed when the cluster node that hosts its connection loses
 // power. The remote node is healthy, so the cluster must reconnect to it without fencing it or stopping its
 // service. That must also hold if the ID of the remote node differs from its name.
-func TestRemoteNodeWithOwnIDSurvivesLossOfItsHolder(t *testing.T) {
+func TestRemoteNodeWithCustomIDSurvivesConnectionHostLoss(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := clusterWithService(t)
 		defer c.logStatusAtEnd(1)

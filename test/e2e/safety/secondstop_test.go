@@ -83,7 +83,7 @@ func TestLossOfQuorumDoesNotHideFailedStop(t *testing.T) {
 // This test checks that a refresh does not hide the failure of a stop that is still running. The executor of node3
 // crashes during the stop, but the agent keeps running. An administrator refreshes the resource, and the stop
 // fails afterward. Node3 must be fenced.
-func TestRefreshDoesNotHideLaterFailureOfInheritedStop(t *testing.T) {
+func TestRefreshDoesNotHideFailedStopAfterExecutorCrash(t *testing.T) {
 	for _, fault := range []string{"control", "crash"} {
 		t.Run(fault, func(t *testing.T) {
 			c := newHookedCluster(t, hookedService+"op stop timeout=90s start-delay=6s"+preferNode3)

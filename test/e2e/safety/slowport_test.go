@@ -43,7 +43,7 @@ while True:
 
 // This test checks that the watchdogs of node1 and node2 do not fire when the packets from node3 are delayed. A
 // bulk transfer fills the send queue of node3, so its packets arrive late but are not lost.
-func TestFakeWatchdogsSpareThePeersOfADelayedNode(t *testing.T) {
+func TestDelayedNodeDoesNotTriggerWatchdogsOfPeers(t *testing.T) {
 	bin := fakeWatchdogPrograms(t)
 	for title, delay := range map[string]int{"control with 300 ms": 300, "2000 ms": 2000, "3000 ms": 3000} {
 		t.Run(title, func(t *testing.T) {
@@ -56,7 +56,7 @@ func TestFakeWatchdogsSpareThePeersOfADelayedNode(t *testing.T) {
 
 // This test checks that knet_ping_timeout applies only to links, and does not shorten node_down_timeout. A network
 // outage that is much shorter than node_down_timeout must not cause any fencing or stop.
-func TestPingTimeoutDoesNotShortenTheNodeTimeout(t *testing.T) {
+func TestPingTimeoutDoesNotShortenNodeTimeout(t *testing.T) {
 	const tuned = "interface {\nlinknumber: 0\nknet_ping_interval: 200\nknet_ping_timeout: 1000\n}"
 	for title, tc := range map[string]struct{ totem, match string }{
 		"control":            {"link_down_timeout: 1000", "ip protocol udp"},
@@ -92,7 +92,7 @@ func (c *cluster) delayNode3(milliseconds int) {
 
 // This test checks that node1 and node2 recover a failed service even though node3 has started on a network port
 // that delays all its packets.
-func TestDelayedNewcomerDoesNotBlockRecovery(t *testing.T) {
+func TestJoiningNodeWithHighLatencyDoesNotBlockRecovery(t *testing.T) {
 	for title, delay := range map[string]int{"control with 100 ms": 100, "1000 ms": 1000} {
 		t.Run(title, func(t *testing.T) {
 			c := newCluster(t, 3)
@@ -115,7 +115,7 @@ func TestDelayedNewcomerDoesNotBlockRecovery(t *testing.T) {
 
 // This test checks that the watchdogs of node1 and node2 do not fire if one of two links is slow. The first link
 // delays the packets from node3, and the second link works normally.
-func TestFakeWatchdogsWithOneDelayedLink(t *testing.T) {
+func TestOneDelayedLinkDoesNotTriggerWatchdogs(t *testing.T) {
 	bin := fakeWatchdogPrograms(t)
 	for title, tc := range map[string]struct {
 		mode  string

@@ -26,7 +26,7 @@ func (c *cluster) startWithWatchdogs(bin string, nodes ...int) {
 // This test checks that a slow link between two server rooms does not stop the service. Each room has two nodes,
 // and a bulk transfer delays the packets from one room to the other. The delay is short enough for the ring to
 // work. If the ring split anyway, neither room would have quorum.
-func TestSlowUplinkDoesNotCostBothHalvesTheirQuorum(t *testing.T) {
+func TestSlowUplinkDoesNotCauseQuorumLoss(t *testing.T) {
 	for _, delay := range []int{500, 1150} {
 		t.Run(fmt.Sprint(delay), func(t *testing.T) {
 			c := newCluster(t, 4)
@@ -48,7 +48,7 @@ func TestSlowUplinkDoesNotCostBothHalvesTheirQuorum(t *testing.T) {
 // This test checks that a membership change does not make the watchdogs of the healthy nodes fire while the
 // packets from node3 are delayed. The delay is short enough for node3 to stay in the ring. The membership changes
 // because node4 loses power or because node3 joins.
-func TestFakeWatchdogsSurviveRingChangeWithToleratedDelay(t *testing.T) {
+func TestRingChangeWithLatencyDoesNotTriggerWatchdogs(t *testing.T) {
 	bin := fakeWatchdogPrograms(t)
 	for _, delay := range []int{100, 850} {
 		t.Run(fmt.Sprint("crash ", delay), func(t *testing.T) {
@@ -82,7 +82,7 @@ func (c *cluster) delayUplink(delay int) {
 
 // This test checks that the watchdogs of node1 and node2 do not fire when the packets from node3 and node4 are
 // delayed.
-func TestFakeWatchdogsSurviveADelayBetweenTwoHalves(t *testing.T) {
+func TestSlowUplinkDoesNotTriggerWatchdogs(t *testing.T) {
 	bin := fakeWatchdogPrograms(t)
 	c := newCluster(t, 4)
 	c.startWithWatchdogs(bin, 1, 2, 3, 4)

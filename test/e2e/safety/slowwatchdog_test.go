@@ -45,7 +45,7 @@ func (c *cluster) checkResetPrecedesTakeover() {
 // node3 takes 2 s each time, so the controller's health reports accumulate in lrmd. Node3 is then disconnected
 // from the network, but can still read its SBD disk. The backlog must not make lrmd go on feeding the watchdog,
 // and must not keep lrmd from reading the poison pill. In the control case, feeding takes 0.3 s.
-func TestSBDResetsANodeWithASlowWatchdogDriver(t *testing.T) {
+func TestSBDResetsNodeDespiteSlowWatchdogDriver(t *testing.T) {
 	bin := slowDriverPrograms(t)
 	for title, delay := range map[string]string{"control": "300ms", "slow": "2s"} {
 		t.Run(title, func(t *testing.T) {
@@ -63,7 +63,7 @@ func TestSBDResetsANodeWithASlowWatchdogDriver(t *testing.T) {
 // watchdog of node3 takes 4 s each time, so the controller's requests to feed it accumulate in lrmd. Node3 is then
 // disconnected from the network. The lrmd daemon must not feed the watchdog for a request whose deadline has
 // passed. In the control case, feeding takes 0.3 s.
-func TestWatchdogFencesANodeWithASlowWatchdogDriver(t *testing.T) {
+func TestWatchdogFencesNodeDespiteSlowDriver(t *testing.T) {
 	bin := slowDriverPrograms(t)
 	for title, delay := range map[string]string{"control": "300ms", "slow": "4s"} {
 		t.Run(title, func(t *testing.T) {

@@ -11,7 +11,7 @@ import (
 // This test checks that a node is not fenced for returning slightly late from an outage of the whole network.
 // Node1 and node2 regain quorum just before node3 can reach them. They must wait briefly for node3, but must still
 // fence node3 if it does not return.
-func TestLastNodeToReturnFromOutageIsNotFenced(t *testing.T) {
+func TestNodeIsNotFencedForRejoiningSlightlyLate(t *testing.T) {
 	t.Parallel()
 	for title, returns := range map[string]bool{"returns": true, "stays away": false} {
 		t.Run(title, func(t *testing.T) {

@@ -56,7 +56,7 @@ func TestNodeWithOutdatedCIBDoesNotSwitchFormerOutlet(t *testing.T) {
 // This test checks that a fence device is used if it is added to a fencing level while that level is running. In
 // one case, the new device replaces a device of the level. In the control case, the level keeps all its other
 // devices.
-func TestReplacementDeviceOfRunningLevelIsUsed(t *testing.T) {
+func TestRunningFencingLevelUsesReplacementDevice(t *testing.T) {
 	for title, level := range map[string]string{"control": "a,b,c", "replaced": "a,c"} {
 		t.Run(title, func(t *testing.T) {
 			c := outletCluster(t, powerStrip("a", "a", 3)+powerStrip("c", "c", 3)+
@@ -71,7 +71,7 @@ func TestReplacementDeviceOfRunningLevelIsUsed(t *testing.T) {
 
 // This test checks that a fence device stays in its fencing level after it is deleted and created again. The level
 // has two power strips, and both must be off before the service is recovered.
-func TestRecreatedDeviceStaysInItsLevel(t *testing.T) {
+func TestRecreatedDeviceStaysInFencingLevel(t *testing.T) {
 	for title, recreates := range map[string]bool{"control": false, "recreated": true} {
 		t.Run(title, func(t *testing.T) {
 			c := outletCluster(t, powerStrip("a", "a", 3)+powerStrip("b", "b", 3)+"fencing_topology node3: a,b")
@@ -93,7 +93,7 @@ func TestRecreatedDeviceStaysInItsLevel(t *testing.T) {
 // This test checks that a fence device does not count as having fenced a node if the device is removed from the
 // node's fencing topology during its delay (pcmk_delay_base). The service must not be recovered until the device
 // that replaced it has acted.
-func TestDeviceRemovedFromTopologyDuringDelayDoesNotCount(t *testing.T) {
+func TestDeviceRemovalFromTopologyDuringFencingDelay(t *testing.T) {
 	for title, command := range map[string]string{"control": "crm resource stop a", "removed": "crm_mon -1"} {
 		t.Run(title, func(t *testing.T) {
 			c := outletCluster(t, powerStrip("b", "b", 3)+strings.TrimSpace(powerStrip("a", "a", 3))+

@@ -12,7 +12,7 @@ import (
 // creates a patchset without version numbers that changes one attribute of a constraint. Before the patchset is
 // applied, another client changes a different attribute of that constraint. That second change must survive. In
 // the control case, it is made before the dump.
-func TestPatchsetKeepsLaterChangeOfOtherAttribute(t *testing.T) {
+func TestPatchsetDoesNotRevertConcurrentChange(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := chainCluster(t, "order o Optional: c d symmetrical=true")
 		c.write("mandatory.xml", 0o600, `<rsc_order id="o" kind="Mandatory"/>`)

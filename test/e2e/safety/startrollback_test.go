@@ -190,7 +190,7 @@ func TestDCWaitsForRollbackOfCloneWithoutNotifications(t *testing.T) {
 
 // This test checks that a node is fenced if the stop that rolls back an interrupted start fails. The service's
 // daemon exits during the failed stop, so a second stop would succeed. That must not hide the failure.
-func TestFailedRollbackIsFencedAlthoughSecondStopSucceeds(t *testing.T) {
+func TestFailedRollbackOfStartCausesFencing(t *testing.T) {
 	t.Parallel()
 	for _, release := range []string{"old", "new"} {
 		t.Run(release, func(t *testing.T) {

@@ -58,7 +58,7 @@ esac`)
 // Fencing is disabled. While a reload on node3 is adding item b, a network outage makes all nodes lose quorum, so
 // node3 queues a stop behind the reload. The reload succeeds, and the stop must then deactivate item b too,
 // because the service later starts on node1. In the control case, the outage begins after the reload has ended.
-func TestStopAfterQuorumLossUndoesRunningReload(t *testing.T) {
+func TestStopQueuedBehindReloadUsesNewParameters(t *testing.T) {
 	withControl(t, func(t *testing.T, overlaps bool) {
 		c := clusterWithReloadableList(t, "a", `case "$1 $node" in
 "reload-agent node3") `+awaitResume+` ;;

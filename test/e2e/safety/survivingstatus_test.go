@@ -36,7 +36,7 @@ func (c *cluster) wantTicket() {
 
 // This test checks that a node keeps its transient attributes if its controller hangs while the partitions merge
 // after a network outage. The node's CIB daemon keeps running throughout.
-func TestAttributesSurviveMergeWhileControllerIsAway(t *testing.T) {
+func TestAttributesSurviveMergeWhileControllerHangs(t *testing.T) {
 	t.Parallel()
 	for _, fault := range []string{"control", "outage"} {
 		t.Run(fault, func(t *testing.T) {
@@ -58,7 +58,7 @@ func TestAttributesSurviveMergeWhileControllerIsAway(t *testing.T) {
 
 // This test checks that an outdated CIB replica does not overwrite newer attribute values when it rejoins. Node3
 // is taken out of standby while its CIB daemon hangs, and must not go back into standby when the daemon resumes.
-func TestLaggingReplicaDoesNotRestoreEndedStandby(t *testing.T) {
+func TestOutdatedReplicaDoesNotRevertStandbyAttribute(t *testing.T) {
 	t.Parallel()
 	for _, fault := range []string{"control", "messagingd"} {
 		t.Run(fault, func(t *testing.T) {
@@ -108,7 +108,7 @@ func TestAttributesSurviveControllerCrashDuringOutage(t *testing.T) {
 
 // This test checks that node1 and node2 keep running their resources if the CIB daemon of node3 hangs while the
 // partitions merge after a network outage.
-func TestHangingReplicaInMergeSparesOtherNodes(t *testing.T) {
+func TestHungCIBDaemonDuringMergeDoesNotAffectPeers(t *testing.T) {
 	c := clusterWithAttributes(t, 0, "")
 	c.splitAll()
 	c.pause(2 * time.Second)

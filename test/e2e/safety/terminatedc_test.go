@@ -15,7 +15,7 @@ import (
 // This test checks that the node attribute "terminate" works on a DC that is shutting down. The shutdown is
 // blocked by a resource whose stop hangs. After the attribute is set, the DC must be fenced exactly once, and its
 // service must be recovered on node2.
-func TestTerminateFencesDCThatIsShuttingDown(t *testing.T) {
+func TestTerminateAttributeFencesDCDuringShutdown(t *testing.T) {
 	c := newCluster(t, 3, "token: 5000")
 	c.write("ocf/test/hooked", 0o755, strings.ReplaceAll(hookedAgent, "@DIR@", c.dir))
 	c.start(1)

@@ -39,7 +39,7 @@ func (c *cluster) checkDStartsAfterC() {
 // This test checks that concurrent edits of the order constraint "a b c" keep the intended order. One
 // administrator adds x at the beginning in a crm shell session. Before that session commits, a second
 // administrator appends d. Afterward, d must still start after c.
-func TestSetEditInSessionKeepsAppendedResourceLast(t *testing.T) {
+func TestConcurrentOrderEditsKeepAppendedResourceLast(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := chainCluster(t, "order o Mandatory: a b c")
 		c.write("order.crm", 0o644, "order o Mandatory: "+map[bool]string{false: "x a b c", true: "( a x ) b c"}[faulty]+"\n")
@@ -65,7 +65,7 @@ func TestSetEditInSessionKeepsAppendedResourceLast(t *testing.T) {
 // commit removes x from an order constraint, and a later commit appends d. If the original constraint had one
 // resource set, the rollback keeps d at the end. If it had several sets, the two commits conflict, and the
 // rollback must restore the original constraint.
-func TestSetEditByRollbackInventsNoOrder(t *testing.T) {
+func TestRollbackDoesNotCreateUnintendedOrder(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := chainCluster(t, "order o Mandatory: "+map[bool]string{false: "x a b c", true: "( a x ) b c"}[faulty])
 		c.write("order.crm", 0o644, "order o Mandatory: a b c\n")
@@ -84,7 +84,7 @@ func TestSetEditByRollbackInventsNoOrder(t *testing.T) {
 // This test checks that the cluster still recovers a service if a granted ticket has the same ID as a rule that
 // two constraints share. The configuration also has a location constraint with two rules, which makes the
 // scheduler transform the CIB. The duplicate ID must not make that transformation fail.
-func TestTicketNameDoesNotPreventRecovery(t *testing.T) {
+func TestRecoveryWorksWhenTicketAndRuleShareID(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := clusterWithService(t)
 		c.write("more.crm", 0o644, "location places svc rule 20: rack eq 1 rule 10: rack eq 2\n"+
@@ -105,7 +105,7 @@ func TestTicketNameDoesNotPreventRecovery(t *testing.T) {
 
 // This test checks that no instance of a clone keeps running after its ticket is revoked with loss-policy=fence.
 // The clone runs on all three nodes, or on only one node in the control case.
-func TestTicketLossEndsCloneOnAllNodes(t *testing.T) {
+func TestTicketLossLeavesNoCloneInstanceRunning(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := clusterWithService(t)
 		c.run(1, "crm_ticket -t east -g --force")
@@ -133,7 +133,7 @@ func TestTicketLossEndsCloneOnAllNodes(t *testing.T) {
 // First, node3 deletes an attribute that it does not have, and the delay of that deletion expires. Later, node2
 // deletes its own value of the attribute and sets it again within the delay, while node3 shuts down. The deletion
 // on node2 must never reach the CIB, so no clone instance may stop.
-func TestExpiredDeletionDoesNotEndDampening(t *testing.T) {
+func TestPeerShutdownDoesNotShortenAttributeDampening(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := clusterWithAttributes(t, 0, "")
 		c.run(3, "attrd_updater -n connected -D")

@@ -13,7 +13,7 @@ import (
 // This test checks that the managed member of a group is recovered even if the group's last member is unmanaged.
 // The node that runs the group loses power. The unmanaged member blocks the recovery only until that node has been
 // fenced.
-func TestManagedMemberOfAGroupIsRecoveredAfterFencing(t *testing.T) {
+func TestManagedGroupMemberIsRecoveredAfterFencing(t *testing.T) {
 	eachCase(t, map[string]bool{"control": false, "unmanaged member": true}, func(c *cluster, isUnmanaged bool) {
 		c.write("ocf/test/database", 0o755, strings.ReplaceAll(markedDatabaseAgent, "@DIR@", c.path("app")))
 		c.write("app/actions.log", 0o644, "")

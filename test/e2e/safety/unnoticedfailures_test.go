@@ -24,7 +24,7 @@ func (c *cluster) checkFailureIsRecovered() {
 // This test checks that a clone instance is monitored while it waits for its promotion. The promotion is ordered
 // after the start of a disabled resource, so the instance stays unpromoted even if the scheduler has chosen it for
 // promotion.
-func TestInstanceIsMonitoredWhileItsPromotionWaits(t *testing.T) {
+func TestInstanceIsMonitoredWhilePromotionIsBlocked(t *testing.T) {
 	for title, score := range map[string]string{"not chosen": "-1", "chosen": "100"} {
 		t.Run(title, func(t *testing.T) {
 			c := newHookedCluster(t, hookedClone+"\nprimitive base ocf:test:service params mark=base meta target-role=Stopped"+

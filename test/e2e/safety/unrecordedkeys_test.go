@@ -61,7 +61,7 @@ func (c *cluster) removeSecondNode() {
 // node3. The agent does not register a key that already holds the reservation, so node3 keeps its former key
 // although its unfencing succeeds. The service must not start on node1 while node3 still runs it and can write to
 // the disk.
-func TestNodeAtPositionOfRemovedHolderRunsAlone(t *testing.T) {
+func TestSCSIFencingAfterRemovalOfReservationHolder(t *testing.T) {
 	for title, holder := range map[string]int{"control": 1, "holder removed": 2} {
 		t.Run(title, func(t *testing.T) {
 			c := positionalCluster(t, holder)
@@ -78,7 +78,7 @@ func TestNodeAtPositionOfRemovedHolderRunsAlone(t *testing.T) {
 // This test checks that fencing node4 does not cut node3 off from the disk. After node2 is removed from the
 // nodelist, node4 has the former position of node3. The key that fence_scsi derives for node4 is therefore the one
 // that node3 has registered.
-func TestFencingSparesNodeWithSameKey(t *testing.T) {
+func TestSCSIFencingDoesNotRevokeKeyOfAnotherNode(t *testing.T) {
 	for title, prepare := range map[string]func(*cluster){
 		"control": func(*cluster) {},
 		"slow stop": func(c *cluster) {
@@ -105,7 +105,7 @@ func TestFencingSparesNodeWithSameKey(t *testing.T) {
 // change selects new keys and adds a disk that does not exist. The unfencing therefore registers the new key on
 // the first disk, and then fails on the second. After the change is reverted, fencing node3 must still revoke its
 // disk access.
-func TestRevertAfterFailedUnfencingRestoresKey(t *testing.T) {
+func TestRevertingDeviceChangeRestoresSCSIKey(t *testing.T) {
 	for title, params := range map[string]string{"control": "", "new key": "key_value=hash"} {
 		t.Run(title, func(t *testing.T) {
 			c := reservationCluster(t, "", "")
@@ -135,7 +135,7 @@ func TestRevertAfterFailedUnfencingRestoresKey(t *testing.T) {
 // This test checks that storage fencing still works after one fence_scsi device has replaced another. An
 // administrator adds a device with key_value=hash and then deletes the old device. A node can have only one key on
 // a disk, so its registered key is that of whichever device unfenced the node last.
-func TestReplacementDeviceCanCutOff(t *testing.T) {
+func TestSCSIFencingWorksAfterDeviceReplacement(t *testing.T) {
 	for title, id := range map[string]string{"control": "hashed", "sorted first": "by-hash"} {
 		t.Run(title, func(t *testing.T) {
 			c := reservationCluster(t, "", "")
@@ -184,7 +184,7 @@ func hashedDevice(disk string) string {
 		` key_value=hash pcmk_host_list="node1 node2 node3" meta provides=unfencing` + "\n"
 }
 
-func TestLevelRevokesEveryDisk(t *testing.T) {
+func TestFencingLevelRevokesAccessToEveryDisk(t *testing.T) {
 	c := twoDiskCluster(t, hashedDevice("other")+hashedDevice("shared")+"fencing_topology other,shared")
 	c.run(1, "crm_verify -LV")
 	c.signalProcesses(3, "", syscall.SIGSTOP)
@@ -192,7 +192,7 @@ func TestLevelRevokesEveryDisk(t *testing.T) {
 	c.checkTakeoverFollowsRevocation()
 }
 
-func TestUnprotectedDiskDrawsWarning(t *testing.T) {
+func TestUnprotectedDiskCausesWarning(t *testing.T) {
 	for want, config := range map[string]string{
 		"keeps the disks of shared": hashedDevice("other") + hashedDevice("shared"),
 		"has to unfence each node":  strings.Replace(hashedDevice("shared"), " meta provides=unfencing", "", 1),
@@ -208,7 +208,7 @@ func TestUnprotectedDiskDrawsWarning(t *testing.T) {
 // This test checks that the CIB keeps its record of a node's fence_scsi key after a controller restart, a refresh
 // or a fencing of the node. The test then changes the device's key_value while the node hangs, and expects the
 // status to report that the node's key has changed.
-func TestKeyRecordIsKept(t *testing.T) {
+func TestRecordedSCSIKeySurvivesRestartRefreshAndFencing(t *testing.T) {
 	for title, event := range map[string]func(*cluster){
 		"controller restart": func(c *cluster) { c.signalProcesses(3, "crmd", syscall.SIGKILL) },
 		"refresh":            func(c *cluster) { c.run(1, "crm_resource --refresh") },
@@ -233,7 +233,7 @@ func TestKeyRecordIsKept(t *testing.T) {
 // This test removes node2 from the nodelist, which changes the positional fence_scsi keys of node3 and node4. It
 // checks that the status advises setting key_value=hash, and that node3 can be fenced again once the administrator
 // has done so.
-func TestMovedNodeIsReportedAndRepaired(t *testing.T) {
+func TestStatusAdvisesHashedKeysAfterNodelistChange(t *testing.T) {
 	for title, command := range map[string]string{
 		"control":          "crm_mon -1",
 		"standby":          "crm node standby node4",

@@ -9,7 +9,7 @@ import "testing"
 // instance runs on the remote node node4. The connection to node4 depends on a started instance of the clone, but
 // not on a promoted one. An application is ordered after the promotion, and no connection depends on that
 // application.
-func TestUnrelatedOrderKeepsOnePromotion(t *testing.T) {
+func TestUnrelatedOrderingDoesNotCauseSecondPromotion(t *testing.T) {
 	steps := func(meta, order string) string {
 		return tracedRemote + tracedDatabase + "clone dbs db meta promotable=true " + meta + "\nlocation lead dbs role=Promoted 200: node4" +
 			"|crm_attribute -n ready -v 1 -N node3|crm_attribute -n ready -v 1 -l reboot -N node4" +

@@ -15,7 +15,7 @@ import (
 // A service runs on a remote node whose connection resource is unmanaged. All cluster nodes lose power and restart,
 // while the service keeps running. The cluster must not start the service elsewhere until the remote node is fenced.
 // This holds even if a failed probe makes the service appear active on a cluster node.
-func TestFailedProbeDoesNotDuplicateServiceOfDisconnectedRemoteNode(t *testing.T) {
+func TestFailedProbeWhileRemoteNodeIsDisconnected(t *testing.T) {
 	eachCase(t, map[string]bool{"control": false, "a probe fails": true}, func(c *cluster, fails bool) {
 		c.write("ocf/test/service", 0o755, strings.Replace(c.read("ocf/test/service"), "case $1 in",
 			"if rm \"fail-$1-${QUORATE_ROOT##*/}\" 2>/dev/null; then exit 1; fi\ncase $1 in", 1))

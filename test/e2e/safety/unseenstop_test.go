@@ -14,7 +14,7 @@ import (
 // see. The promoted service on node3 stops responding, so every action on it fails. An administrator cleans up the
 // resource while the stop is running. The controller of node3 then crashes before it has received the result of
 // the stop. Node1 must not be promoted while node3 is still promoted.
-func TestStopThatFailsWithoutControllerKeepsPromotedRole(t *testing.T) {
+func TestFailedStopDuringControllerCrashKeepsPromotedRole(t *testing.T) {
 	for _, tc := range []struct{ title, policy, status string }{{"block", "on-fail=block", "blocked"}, {"default", "", "UNCLEAN"}} {
 		for _, events := range []string{"cleanup", "crash", "cleanup-crash"} {
 			t.Run(tc.title+"-"+events, func(t *testing.T) {

@@ -16,7 +16,7 @@ import (
 // them. The cluster grows from one node to three while the disk of node1 is broken. The CIB on that disk therefore
 // lists only node1, and node1 would consider itself a majority after a repair. Writes must be acknowledged again
 // once node1 has stored the new node list. In the control case, the disk breaks after node1 has stored that list.
-func TestWriteIsRefusedUntilTheFormerNodeStoresTheLongerNodeList(t *testing.T) {
+func TestWritesAreRefusedUntilNewNodeListIsStored(t *testing.T) {
 	withControl(t, func(t *testing.T, failsBefore bool) {
 		const conf, dir = "/etc/corosync/corosync.conf", "node1/var/lib/pacemaker/cib"
 		c := newCluster(t, 3)

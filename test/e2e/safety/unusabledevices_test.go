@@ -40,7 +40,7 @@ for n in '123':
 // This test checks that fence devices that are converted from a Heartbeat configuration keep their targets. Each
 // stonith_host line in ha.cf names the one node that its management controller can reset. The conversion must not
 // let a device claim any other node.
-func TestDeviceUseAfterConversionKeepsItsTarget(t *testing.T) {
+func TestHeartbeatConversionKeepsFenceDeviceTargets(t *testing.T) {
 	for _, title := range []string{"control", "as converted"} {
 		t.Run(title, func(t *testing.T) {
 			if _, err := os.Stat("/usr/lib/stonith/plugins/external/ibmrsa-telnet"); err != nil {
@@ -79,7 +79,7 @@ func TestDeviceUseAfterConversionKeepsItsTarget(t *testing.T) {
 // This test checks that a storage fencing still counts as storage fencing if the device is disabled while its
 // agent runs. Node3 has only lost disk access, and its service is still running. When node3 rejoins, it must not
 // be unfenced while that service is active.
-func TestDeviceUseWhileDisabledKeepsNodeCutOff(t *testing.T) {
+func TestDisablingStorageDeviceDuringFencing(t *testing.T) {
 	for _, when := range []string{"after", "during"} {
 		t.Run(when, func(t *testing.T) {
 			c := outletCluster(t, `primitive disk stonith:fence_outlets params unit=disk pcmk_host_list="node1 node2 node3" meta provides=unfencing`)
@@ -115,7 +115,7 @@ func TestDeviceUseWhileDisabledKeepsNodeCutOff(t *testing.T) {
 // This test checks that a running fencing level waits for a device that was added in the disabled state. Device b
 // is added to the level while device a is acting, and is enabled only after device a has finished. Both power
 // supplies must be off before the service is recovered.
-func TestDeviceUseInExtendedLevelAwaitsStoppedDevice(t *testing.T) {
+func TestRunningFencingLevelWaitsForNewDisabledDevice(t *testing.T) {
 	for _, role := range []string{"Started", "Stopped"} {
 		t.Run(role, func(t *testing.T) {
 			c := outletCluster(t, powerStrip("a", "a", 3)+"fencing_topology node3: a")
@@ -135,7 +135,7 @@ func TestDeviceUseInExtendedLevelAwaitsStoppedDevice(t *testing.T) {
 // This test checks that fencing cuts both of a node's redundant power supplies, or else that crm_verify warns
 // about pcmk_off_action. With pcmk_off_action=reboot, each power strip switches its outlet back on before the next
 // strip acts, so the node never loses power.
-func TestDeviceUseWithRebootForOffDrawsWarning(t *testing.T) {
+func TestRebootAsOffActionCausesWarning(t *testing.T) {
 	for _, action := range []string{"off", "reboot"} {
 		t.Run(action, func(t *testing.T) {
 			c := outletCluster(t, strings.ReplaceAll(sharedStrips, "\n", " pcmk_off_action="+action+"\n")+"fencing_topology a,b")

@@ -14,7 +14,7 @@ import (
 
 // This test checks that a healthy service is not stopped because its monitor had to wait. Slow monitors of other
 // resources occupy all of the executor's slots, which delays the first monitor of a newly started service.
-func TestWaitingMonitorDoesNotFailHealthyService(t *testing.T) {
+func TestQueuedMonitorDoesNotFailHealthyService(t *testing.T) {
 	slots := max(4, 2*runtime.NumCPU())
 	for title, count := range map[string]int{"control": slots - 1, "full": slots} {
 		t.Run(title, func(t *testing.T) {
@@ -38,7 +38,7 @@ func TestWaitingMonitorDoesNotFailHealthyService(t *testing.T) {
 // This test checks that an executor restart does not stop a healthy clone instance whose start operation has
 // trace_ra=1. No parameter of the resource has changed, so one probe is enough. A second probe would time out,
 // because each run takes 3 s and the timeout of 5 s covers both runs.
-func TestExecutorRestartKeepsReplicaWhoseStartIsTraced(t *testing.T) {
+func TestExecutorRestartDoesNotStopTracedCloneInstance(t *testing.T) {
 	for title, trace := range map[string]string{"control": "", "traced": "trace_ra=1"} {
 		t.Run(title, func(t *testing.T) {
 			c := newHookedCluster(t, "primitive svc ocf:test:service params mark=active op monitor interval=0 timeout=5s "+
@@ -53,7 +53,7 @@ func TestExecutorRestartKeepsReplicaWhoseStartIsTraced(t *testing.T) {
 	}
 }
 
-func TestHeartbeatScriptThatIsNotCurrentlyRunningIsStarted(t *testing.T) {
+func TestHeartbeatScriptStoppedStatusVariantsAreRecognized(t *testing.T) {
 	for _, text := range []string{"not running", "not currently running", "stopped for BOOKS"} {
 		t.Run(text, func(t *testing.T) {
 			c := newHookedCluster(t, "")
@@ -73,7 +73,7 @@ func TestHeartbeatScriptThatIsNotCurrentlyRunningIsStarted(t *testing.T) {
 
 // This test checks that the cluster recognizes a running Heartbeat resource whose script prints its state in
 // capital letters, as supervisorctl does. Otherwise, a refresh would start the service on a second node.
-func TestHeartbeatScriptThatPrintsCapitalsRunsOnce(t *testing.T) {
+func TestHeartbeatScriptUppercaseStatusIsRecognized(t *testing.T) {
 	for _, word := range []string{"running", "RUNNING"} {
 		t.Run(word, func(t *testing.T) {
 			c := newHookedCluster(t, "")

@@ -88,7 +88,7 @@ func clusterWithHostTools(t *testing.T, bin string, appNode int) *cluster {
 
 // This test checks that "crm cluster stop --all" leaves no watchdog armed, even on a node where an unmanaged
 // service keeps running. An armed watchdog would reset the node.
-func TestStoppingAllNodesResetsNoNode(t *testing.T) {
+func TestClusterStopDoesNotResetAnyNode(t *testing.T) {
 	bin := programsWithHostTools(t)
 	for title, tt := range map[string]struct{ command, loginDelay string }{
 		"control with managed resources":     {},
@@ -120,7 +120,7 @@ func TestStoppingAllNodesResetsNoNode(t *testing.T) {
 // This test checks that "crm cluster add" does not cause a reset of the running nodes if a firewall keeps the new
 // node from joining. That must hold even if the stack of node3 is stopped, so that only two of four nodes are
 // members. The command is allowed to refuse to add the node in that case.
-func TestAddingANodeResetsNoNode(t *testing.T) {
+func TestAddingUnreachableNodeDoesNotResetPeers(t *testing.T) {
 	bin := programsWithHostTools(t)
 	withControl(t, func(t *testing.T, oneIsStopped bool) {
 		c := clusterWithHostTools(t, bin, 2)
@@ -153,7 +153,7 @@ func TestAddingANodeResetsNoNode(t *testing.T) {
 // service. In maintenance mode, an administrator moves the service to node3 by hand, and node3 is then
 // disconnected. The administrator refreshes the resource and ends maintenance mode. The service must not run on
 // two nodes. In the control case, node3 is not idle, because it runs another resource.
-func TestIdleNodeIsResetAfterAManualMove(t *testing.T) {
+func TestSeeminglyIdleNodeIsResetAfterManualMove(t *testing.T) {
 	bin := programsWithHostTools(t)
 	withControl(t, func(t *testing.T, isIdle bool) {
 		c := clusterWithHostTools(t, bin, map[bool]int{false: 3, true: 2}[isIdle])
@@ -173,7 +173,7 @@ func TestIdleNodeIsResetAfterAManualMove(t *testing.T) {
 // DC runs an unmanaged service, which stays active when the cluster stops. Only the other two nodes start again,
 // and they must not assume that a watchdog has reset the former DC. In the control case, the DC is stopped before
 // the other nodes.
-func TestStoppingAllNodesRetractsTheWatchdogRecord(t *testing.T) {
+func TestDisarmedWatchdogIsNotTrustedAfterClusterStop(t *testing.T) {
 	bin := programsWithHostTools(t)
 	withControl(t, func(t *testing.T, together bool) {
 		c := clusterWithHostTools(t, bin, 1)
@@ -196,7 +196,7 @@ func TestStoppingAllNodesRetractsTheWatchdogRecord(t *testing.T) {
 
 // This test checks that "crm cluster remove" warns if the removal turns watchdog fencing off. That happens when a
 // three-node cluster shrinks to two nodes, because the command then sets two_node.
-func TestRemovingTheThirdNodeWarnsThatWatchdogFencingEnds(t *testing.T) {
+func TestNodeRemovalWarnsWhenWatchdogFencingStopsWorking(t *testing.T) {
 	c := clusterWithHostTools(t, programsWithHostTools(t), 2)
 	out, err := c.try(1, "crm cluster remove -y node3")
 	if err != nil || !strings.Contains(out, "watchdog fencing stops working") {
@@ -206,7 +206,7 @@ func TestRemovingTheThirdNodeWarnsThatWatchdogFencingEnds(t *testing.T) {
 
 // This test checks that removing the tie-breaker node from a two-node cluster neither resets the remaining node
 // nor stops its service. The command is allowed to refuse the removal.
-func TestRemovingTheTieBreakerResetsNoNode(t *testing.T) {
+func TestRemovingTieBreakerDoesNotResetPeer(t *testing.T) {
 	bin := programsWithHostTools(t)
 	withControl(t, func(t *testing.T, removesTieBreaker bool) {
 		c := newCluster(t, 2)

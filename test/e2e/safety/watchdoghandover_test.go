@@ -15,7 +15,7 @@ import (
 // service to node3, refreshes the resource and stops the stack of node3. Node1 and node2 then start again, and
 // must not start a second copy of the service. In the control case, the service is moved before any daemon is
 // stopped.
-func TestLateManualMoveRetractsTheWatchdogRecord(t *testing.T) {
+func TestDisarmedWatchdogIsNotTrustedAfterManualMove(t *testing.T) {
 	bin := programsWithHostTools(t)
 	withControl(t, func(t *testing.T, movesLate bool) {
 		c := clusterWithHostTools(t, bin, 1)
@@ -47,7 +47,7 @@ func TestLateManualMoveRetractsTheWatchdogRecord(t *testing.T) {
 // In maintenance mode, an administrator moves the service to node3 without a refresh, so node3 appears to be idle.
 // Node1 and node2 are restarted, and then cannot reach node3. They must not start the service unless node3 has
 // been reset. In the control case, the administrator refreshes the resource before the restart.
-func TestSparedNodeIsResetWhenItsPeersReturnWithoutIt(t *testing.T) {
+func TestWatchdogFencingAfterManualMoveAndPeerRestart(t *testing.T) {
 	bin := programsWithHostTools(t)
 	withControl(t, func(t *testing.T, refreshesLate bool) {
 		c := clusterWithHostTools(t, bin, 1)

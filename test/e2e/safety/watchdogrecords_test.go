@@ -65,7 +65,7 @@ func (c *cluster) checkTakeoverFollowsReset(node int) {
 // timeout is raised on the node that runs the service, while the other nodes run only their messaging daemons.
 // That node is then disconnected. The other nodes start their remaining daemons, have quorum, and wait only for
 // the old timeout before they recover the service. The disconnected node must have been reset by then.
-func TestWatchdogKeepsItsTimeoutWhileStoppedPeersCanGetQuorum(t *testing.T) {
+func TestRaisingWatchdogTimeoutWhilePeersAreStopped(t *testing.T) {
 	bin := fakeWatchdogPrograms(t)
 	for title, size := range map[string]int{"tie-breaker": 2, "majority": 3} {
 		for kind, timeout := range map[string]string{"control": "10s", "scenario": "120s"} {
@@ -90,7 +90,7 @@ func TestWatchdogKeepsItsTimeoutWhileStoppedPeersCanGetQuorum(t *testing.T) {
 // rely on watchdog fencing. Node1 and node2 are shut down, and the administrator sets that policy in order to run
 // the service on node3. Node1 and node2 then start, but cannot reach node3. They must not start the service while
 // it runs on node3.
-func TestNodeThatIgnoresQuorumIsNotFencedByItsDisarmedWatchdog(t *testing.T) {
+func TestIgnoringQuorumWhileAbsentPeersRelyOnWatchdog(t *testing.T) {
 	bin := fakeWatchdogPrograms(t)
 	for _, kind := range []string{"control", "scenario"} {
 		t.Run(kind, func(t *testing.T) {

@@ -29,7 +29,7 @@ func (c *cluster) beginStoppingAllNodes(via int) (wait func()) {
 // All five nodes are stopped while one of them, the holder, runs an unmanaged service. The holder's controller
 // hangs briefly after it has requested its shutdown. The DC is then powered off, and the remaining three nodes
 // start again. They must not assume that a watchdog has reset the holder.
-func TestStoppingAllNodesRetractsTheRecordOfASlowNode(t *testing.T) {
+func TestDisarmedWatchdogIsNotTrustedAfterSlowShutdown(t *testing.T) {
 	bin := programsWithHostTools(t)
 	withControl(t, func(t *testing.T, stalls bool) {
 		c := newCluster(t, 5)
@@ -77,7 +77,7 @@ func TestStoppingAllNodesRetractsTheRecordOfASlowNode(t *testing.T) {
 
 // This test checks that a node without quorum is not reset if its only active resource is a fence device. Node3
 // and node2 are stopped one after the other, so node1 loses quorum and stops the service.
-func TestLastNodeIsNotResetOverAFenceDevice(t *testing.T) {
+func TestActiveFenceDeviceDoesNotCauseResetWithoutQuorum(t *testing.T) {
 	bin := programsWithHostTools(t)
 	withControl(t, func(t *testing.T, hasDevice bool) {
 		c := clusterWithHostTools(t, bin, 1)

@@ -64,7 +64,7 @@ func (c *cluster) checkSurvivors(period time.Duration) {
 
 // This test checks that heavy packet loss on the network port of node3 neither resets node1 and node2 nor stops
 // their services. No packets are lost between node1 and node2.
-func TestFakeWatchdogsSpareThePeersOfALossyNode(t *testing.T) {
+func TestLossyNodeDoesNotTriggerWatchdogsOfPeers(t *testing.T) {
 	const outbound, inbound = "ip saddr 127.0.0.13 ip daddr != 127.0.0.13", "ip daddr 127.0.0.13 ip saddr != 127.0.0.13"
 	bin := fakeWatchdogPrograms(t)
 	for title, tc := range map[string]struct {
@@ -92,7 +92,7 @@ func TestFakeWatchdogsSpareThePeersOfALossyNode(t *testing.T) {
 
 // This test checks that the watchdogs of node1 and node2 do not fire if the network drops all large packets from
 // node3.
-func TestFakeWatchdogsSpareThePeersOfANodeWithASmallMTU(t *testing.T) {
+func TestSmallMTUDoesNotTriggerWatchdogsOfPeers(t *testing.T) {
 	bin := fakeWatchdogPrograms(t)
 	for title, totem := range map[string]string{"fixed MTU": "knet_mtu: 1400", "control with discovery": ""} {
 		t.Run(title, func(t *testing.T) {

@@ -13,7 +13,7 @@ import (
 // and node2 starts only its messaging daemon. An administrator tries to restore an earlier backup on node3, and
 // repeats the command after it fails. If the second attempt succeeds, the restored configuration must still be in
 // effect after the other nodes have started.
-func TestRepeatedRestoreOfWholeCIBSurvivesStartOfOtherNodes(t *testing.T) {
+func TestRetriedCIBRestoreIsKeptWhenPeersStart(t *testing.T) {
 	withControl(t, func(t *testing.T, whole bool) {
 		c := startedCluster(t, fenceDevice+"property batch-limit=5")
 		c.awaitIdle(1)

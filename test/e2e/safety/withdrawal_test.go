@@ -41,7 +41,7 @@ func (c *cluster) checkNoFencing(period time.Duration) {
 // Node3 runs no resources when the daemon stops. Once the daemon is back, node3 must rejoin and take over a
 // service. In the control case, the outage is so short that the restarted controller of node3 hardly has to wait
 // for the daemon.
-func TestRepairedNodeIsNotFencedWhenItRejoins(t *testing.T) {
+func TestRepairedNodeRejoinsWithoutFencing(t *testing.T) {
 	for _, daemon := range []string{"cibd", "lrmd"} {
 		for kind, wait := range map[string]time.Duration{"control": 8 * time.Second, "scenario": 35 * time.Second} {
 			t.Run(daemon+"/"+kind, func(t *testing.T) {
@@ -82,7 +82,7 @@ func TestRepairedNodeIsNotFencedWhenMaintenanceEnds(t *testing.T) {
 // The DC must be able to shut down while another node is in maintenance and its CIB daemon is down. Maintenance
 // cancels that node's monitor, but the node cannot record the cancellation in the CIB. For comparison, the "control"
 // case cancels the monitor before the daemon stops.
-func TestDCShutsDownWhileNodeInMaintenanceLacksCIBDaemon(t *testing.T) {
+func TestDCShutdownWhileMaintenanceNodeLacksCIBDaemon(t *testing.T) {
 	for _, kind := range []string{"control", "scenario"} {
 		t.Run(kind, func(t *testing.T) {
 			const maintain = "crm_attribute --node node3 --name maintenance --update true"
@@ -109,7 +109,7 @@ func TestDCShutsDownWhileNodeInMaintenanceLacksCIBDaemon(t *testing.T) {
 // This test checks that a node stops its service before it leaves a cluster in which fencing is disabled. Node3
 // leaves because its CIB daemon stays down. Fencing is disabled only after that daemon has stopped, so the CIB of
 // node3 does not have the change. In the control case, fencing is disabled before the daemon stops.
-func TestLeavingNodeStopsServiceIfFencingWasDisabledDuringCIBOutage(t *testing.T) {
+func TestDisablingFencingDuringCIBDaemonOutage(t *testing.T) {
 	for _, kind := range []string{"control", "scenario"} {
 		t.Run(kind, func(t *testing.T) {
 			disable := func(c *cluster) {

@@ -13,7 +13,7 @@ import (
 // the VM there. The cluster node that hosts the remote connection loses power during the migration. The VM is then
 // stopped on the source, which must not make the scheduler assume that the VM never arrived. In the control cases,
 // the probe belongs to an earlier transition.
-func TestRemoteTargetIsNotTakenForIdleIfItWasProbedInTheTransitionOfTheMigration(t *testing.T) {
+func TestProbeAndMigrationToRemoteNodeInOneTransition(t *testing.T) {
 	const (
 		steps = `remote
 resource name=web prefer=node3 kind=vm migrate_to=5s
@@ -42,7 +42,7 @@ power-off node=host:far for=200s on=migrate_to after=1s
 // This test checks that an idle remote node is not fenced because of an old migration if the node's clock is
 // behind. A VM migrates to the remote node, the DC changes, and the VM migrates away again. Both migrations
 // succeed, so the remote node runs nothing when it is disconnected. In the control cases, the clock is correct.
-func TestIdleRemoteNodeWithSlowClockIsNotFencedForFinishedMigration(t *testing.T) {
+func TestIdleRemoteNodeWithSlowClockIsNotFenced(t *testing.T) {
 	const (
 		clock = "step-clock node=far by=-2m\n"
 		start = "cluster nodes=4\nremote\nresource name=web prefer=node3 kind=vm migrate_to=5s\n" + clock + `move resource=web to=far
@@ -72,7 +72,7 @@ move resource=web to=node4
 // ahead. A resource is probed on the remote node, the DC changes, and the resource then migrates to the remote
 // node. The cluster node that hosts the remote connection loses power before it has recorded the migration in the
 // CIB. The earlier probe must not count as newer than the migration. In the control cases, the clock is correct.
-func TestRemoteTargetWithFastClockIsNotTakenForIdle(t *testing.T) {
+func TestInterruptedMigrationToRemoteNodeWithFastClock(t *testing.T) {
 	const (
 		clock = "step-clock node=far by=2m\n"
 		steps = "remote\nresource name=web prefer=node3 kind=vm migrate_to=5s migrate_from=2s\n" + clock + `refresh

@@ -61,7 +61,7 @@ func playEdited(t *testing.T, text string, edit func(*etree.Element)) (string, *
 // This test checks that the dependents of a bundle restart after the bundle's host is fenced. The resources "app"
 // and "front" are ordered after "db", which runs in the bundle, so both must stop before "db" starts again. The
 // stop of "front" is slow, which gives the DC time to compute a new transition before "app" has stopped.
-func TestDependentsOfBundleRestartAfterItsHostIsFenced(t *testing.T) {
+func TestBundleDependentsRestartAfterHostIsFenced(t *testing.T) {
 	const resources = `
 resource name=box-podman-0 guest=box-0 prefer=node3
 resource name=db prefer=box-0 start=10s

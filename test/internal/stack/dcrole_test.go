@@ -69,7 +69,7 @@ shutdown node=node3
 // shutdown when there is no DC, so it stops its resources by itself, and it then becomes the DC. A resource on
 // node2 fails. Node3 must recover that resource as soon as the next monitor detects the failure, which takes at
 // most 10 s.
-func TestDCRecoversFailedResourcesDuringItsOwnShutdown(t *testing.T) {
+func TestDCRecoversFailedResourcesWhileShuttingDown(t *testing.T) {
 	for _, c := range []struct{ name, pause string }{
 		{"control with a shutdown that a DC leads", "1s"},
 		{"shutdown without a DC", "1700ms"},

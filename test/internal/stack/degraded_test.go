@@ -116,7 +116,7 @@ refresh resource=vm node=node3 after=10ms`,
 // guest's host restarts its stack in maintenance mode, and the container's probe then reports "degraded". A later
 // refresh must keep the container's history, as it does after a successful probe. Otherwise, the cluster would
 // consider the guest lost.
-func TestRefreshKeepsGuestWhoseContainerWasFoundDegraded(t *testing.T) {
+func TestRefreshDoesNotRestartGuestWithDegradedContainer(t *testing.T) {
 	v := variant{text: `cluster nodes=3
 resource name=box guest=inner prefer=node2 degraded=yes
 resource name=web prefer=inner

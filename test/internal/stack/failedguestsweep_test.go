@@ -44,6 +44,6 @@ func generateFailedGuestStarts(seed uint64) Scenario {
 	return s
 }
 
-func TestFailedStartOfGuestKeepsTheGuarantees(t *testing.T) {
+func TestGuaranteesHoldWhenGuestFailsToStart(t *testing.T) {
 	family{generate: generateFailedGuestStarts, quick: 50, short: 4}.test(t)
 }

@@ -140,7 +140,7 @@ set resource=db at=31s
 // change restarts db, and the demotion in that restart fails. With on-fail=stop, two outcomes are acceptable: db
 // stays stopped and the status shows the failure, or the cluster clears the failure and starts db. The cluster
 // must not clear the failure and leave db stopped.
-func TestFailedDemotionDuringParameterChangeIsShownOrRecovered(t *testing.T) {
+func TestFailedDemotionAfterParameterChange(t *testing.T) {
 	const head = "cluster nodes=3\nunit name=db kind=promotable demote=2s stop=2s "
 	const failure = "\nfail-action resource=db action=demote\n"
 	for _, c := range []struct{ name, text string }{
@@ -185,7 +185,7 @@ func TestFailedDemotionDuringParameterChangeIsShownOrRecovered(t *testing.T) {
 // promoted instance fails, and keeps failing until the instance is restarted. The failure expires while the
 // cluster is demoting the instance. The cluster must still restart the instance instead of just promoting it
 // again.
-func TestFailureThatExpiresDuringDemotionIsRecovered(t *testing.T) {
+func TestRecoveryContinuesWhenFailureExpiresDuringDemotion(t *testing.T) {
 	for _, c := range []struct{ name, options string }{
 		{"control/no expiry", "demote=25s"},
 		{"expiry after 20s", "demote=25s expire=20s"},
@@ -218,7 +218,7 @@ func TestFailureThatExpiresDuringDemotionIsRecovered(t *testing.T) {
 // promoted instance. The promoted instance of db runs on node1, which is in maintenance. An administrator
 // refreshes db. A daemon on node1 then dies and stays down, so the result of the probe is never recorded. Finally,
 // the administrator stops the cluster stack on node1, which leaves the instance promoted there.
-func TestUnprobedInstanceStaysPromotedWhenItsNodeLeavesInMaintenance(t *testing.T) {
+func TestNoSecondPromotionAfterUnprobedNodeShutsDown(t *testing.T) {
 	const (
 		head = `cluster nodes=3
 unit name=db kind=promotable monitor=3s
@@ -258,7 +258,7 @@ unmanage node=node1 at=15s for=20m
 // resource app is ordered after db, which is unmanaged. Too few instances of db are running to satisfy the
 // constraint. A failed probe or start makes one more instance appear to be started, but the cluster must not start
 // app.
-func TestFailedUnmanagedInstanceSatisfiesNoOrder(t *testing.T) {
+func TestFailedUnmanagedInstanceDoesNotSatisfyOrdering(t *testing.T) {
 	const dependent = "cluster nodes=3\nunit name=app prefer=node3\norder first=db then=app\ndisable resource=db at=1s for=30s\n"
 	for name, text := range map[string]string{
 		"a probe fails": `unit name=db
@@ -286,7 +286,7 @@ unmanage resource=db at=35s for=5m`,
 // This test checks that the fail count of a recovered instance expires even if the instance is demoted later. The
 // monitor of the promoted instance on node1 fails, and the cluster restarts the instance. A ban later demotes the
 // instance. No fail count may remain at the end.
-func TestRecoveredFailureExpiresAfterLaterDemotion(t *testing.T) {
+func TestFailCountExpiresAfterRecoveryAndDemotion(t *testing.T) {
 	o := watchRoles(`cluster nodes=3
 unit name=db kind=promotable expire=60s
 move resource=db to=node1 for=5s

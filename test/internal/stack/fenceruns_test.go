@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-func TestMessagingRestartOnFencingNodeDoesNotRepeatFencing(t *testing.T) {
+func TestFencingIsNotRepeatedAfterMessagingDaemonRestarts(t *testing.T) {
 	// With a fence time of 5s, the fence agent finishes long after messagingd has restarted. With 1s, the agent
 	// finishes at about the time of the restart.
 	for _, fenceTime := range []string{"5s", "1s"} {
@@ -26,7 +26,7 @@ func TestMessagingRestartOnFencingNodeDoesNotRepeatFencing(t *testing.T) {
 
 // This test checks that several stored fencing scenarios keep the guarantees with different seeds for their random
 // delays.
-func TestFencingScenariosKeepGuaranteesWithVariedTiming(t *testing.T) {
+func TestFencingScenariosWithVariedTiming(t *testing.T) {
 	for _, name := range []string{
 		"slow-fence-agent-resets-a-node-that-booted-after-a-shutdown",
 		"client-is-cut-off-during-its-fencing",

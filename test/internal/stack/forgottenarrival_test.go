@@ -15,7 +15,7 @@ import (
 //
 // The cluster must not unfence node3 while the old copy of the VM still runs there. This must hold even if a
 // second fault makes the DC stop tracking the migrate_to action before node3 is fenced.
-func TestArrivalIsRememberedUntilTheTargetIsCutOff(t *testing.T) {
+func TestMigrationTargetIsNotUnfencedWhileOldVMRuns(t *testing.T) {
 	for name, second := range map[string]struct{ before, after string }{
 		"control":                      {},
 		"the first fencing fails":      {before: "break-device how=fails for=8s\n"},

@@ -35,7 +35,7 @@ func reportEarlyStarts(t *testing.T, text string, adjust func(*orderWorld)) {
 // role. The resource app is ordered after the promotion of db. While db is unmanaged, its promoted instance
 // becomes unpromoted, and the monitor reports the change. An administrator enables app about 40 seconds later, but
 // app must not start.
-func TestDependentWaitsAfterMonitorFindsUnmanagedPrerequisiteDemoted(t *testing.T) {
+func TestDependentWaitsWhenUnmanagedPrerequisiteIsDemoted(t *testing.T) {
 	const text = `cluster nodes=3
 unit name=db kind=promotable
 unit name=app

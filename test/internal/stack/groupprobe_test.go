@@ -13,7 +13,7 @@ import (
 // administrator refreshes dbx, the second member of the group, and one of the resulting probes fails. The cluster
 // must still find the copy of dbx that is really running. That copy must be stopped in the correct order before
 // the group starts or is promoted on another node.
-func TestRefreshedMemberOfClonedGroupIsFoundAfterFailedProbe(t *testing.T) {
+func TestFailedProbeAfterRefreshOfClonedGroupMember(t *testing.T) {
 	for _, kind := range []string{"promotable max=1", "clone max=2"} {
 		for _, c := range []struct{ name, fault string }{{"control", ""}, {"failed probe", "fail-action resource=dbx action=probe at=4s\n"}} {
 			t.Run(kind+"/"+c.name, func(t *testing.T) {
@@ -54,7 +54,7 @@ func TestRefreshedMemberOfClonedGroupIsFoundAfterFailedProbe(t *testing.T) {
 // This test checks that a failed probe does not lead to two promoted instances of a cloned group. An administrator
 // refreshes the group's first member, and refreshes the second member 10 ms later. One probe of the first member
 // fails.
-func TestRefreshedClonedGroupIsFoundAfterFailedProbe(t *testing.T) {
+func TestFailedProbeAfterRefreshOfClonedGroup(t *testing.T) {
 	for _, c := range []struct{ name, fault string }{{"control", ""}, {"failed probe", "fail-action resource=db action=probe at=4s\n"}} {
 		t.Run(c.name, func(t *testing.T) {
 			for timing := range 8 {
@@ -79,7 +79,7 @@ func TestRefreshedClonedGroupIsFoundAfterFailedProbe(t *testing.T) {
 // This test checks that a refresh does not keep a surplus instance of a cloned group running. An administrator
 // lowers clone-max from 3 to 2, and refreshes a member of the group before the surplus instance has stopped. No
 // action fails. At the end, each member must run on exactly two nodes.
-func TestRefreshedMemberOfSurplusGroupIsStopped(t *testing.T) {
+func TestSurplusGroupInstanceStopsAfterRefresh(t *testing.T) {
 	const head = `cluster nodes=3
 unit name=db members=2 kind=clone
 unit name=app stop=10s

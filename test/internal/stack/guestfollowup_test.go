@@ -12,7 +12,7 @@ import "testing"
 // scheduler once more.
 //
 // The last step of the scenario changes nothing, and only keeps the simulation running.
-func TestReplanAfterFencingOfGuestRecoversGroup(t *testing.T) {
+func TestGroupIsRecoveredAfterGuestIsFenced(t *testing.T) {
 	const failure = `cluster
 resource name=box guest=guest prefer=node2 stop=15s on-fail=stop
 resource name=disk group=g prefer=guest

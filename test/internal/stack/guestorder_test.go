@@ -7,7 +7,7 @@ import "testing"
 
 // A failed guest node is fenced by stopping its container. That stop must not wait for resources
 // inside the guest, even if an ordering constraint says that they stop before the container.
-func TestGuestRecoveryDoesNotWaitForItsResources(t *testing.T) {
+func TestGuestRecoveryDoesNotWaitForResourcesInGuest(t *testing.T) {
 	for name, resources := range map[string]string{
 		"primitive":  "resource name=ip after=box prefer=inner",
 		"indirect":   "resource name=web after=box prefer=node1\nresource name=ip after=web prefer=inner",

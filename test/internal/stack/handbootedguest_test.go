@@ -54,7 +54,7 @@ func stepsAndActions(trace string) string {
 // administrator starts both by hand and refreshes all resources. The container's probe finishes while the
 // container's host, node2, cannot report to the DC. The DC does not change. When maintenance mode ends, the
 // service must not start on another node before the container has stopped.
-func TestServiceWaitsForGuestBootedByHandIfProbeIsReportedLate(t *testing.T) {
+func TestManuallyBootedGuestWithLateProbeResult(t *testing.T) {
 	const before = `cluster nodes=3
 resource name=box guest=inner prefer=node2 monitor=2s stop=5s
 resource name=web prefer=inner
@@ -79,7 +79,7 @@ refresh after=5s
 // guest is running and its service is stopped. The guest then crashes in maintenance mode. An administrator boots
 // the guest by hand, starts the service in the guest and refreshes all resources. When maintenance mode ends, the
 // service must not start on another node while it still runs in the guest.
-func TestServiceWaitsForGuestRebootedByHand(t *testing.T) {
+func TestServiceDoesNotStartTwiceAfterManualGuestReboot(t *testing.T) {
 	const before = `cluster nodes=3
 resource name=box guest=inner prefer=node2 stop=5s
 resource name=web prefer=inner
@@ -102,7 +102,7 @@ refresh after=5s
 // This test checks that an outdated probe result for a guest's container does not break any guarantee. The guest
 // node runs no resources. After a refresh, a probe finds the container running. Later, while the guest is
 // disconnected, the container's host reports that old probe result again.
-func TestOldProbeOfContainerKeepsTheGuarantees(t *testing.T) {
+func TestGuaranteesHoldWithOutdatedContainerProbe(t *testing.T) {
 	const before = `cluster nodes=3
 resource name=box kind=vm guest=inner prefer=node2 migrate_to=8s stop=3s
 resource name=web prefer=node1

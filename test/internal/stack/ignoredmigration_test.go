@@ -36,7 +36,7 @@ func playWithPolicy(t *testing.T, text, opID, policy string) (w *world, trace st
 // This test checks that a VM is still monitored after a failure of migrate_to has been ignored. The migrate_to
 // operation has on-fail=ignore and fails once. The VM crashes two minutes later. The VM's monitor has the default
 // on-fail policy, so the cluster must restart the VM.
-func TestVMIsMonitoredAfterMigrateToFailsWithOnFailIgnore(t *testing.T) {
+func TestVMIsMonitoredAfterIgnoredMigrationFailure(t *testing.T) {
 	const (
 		start = "cluster nodes=3 timing=%d\nresource name=vm kind=vm prefer=node1 migrate_to=3s\n"
 		fault = "fail-action resource=vm action=migrate_to how=error\n"

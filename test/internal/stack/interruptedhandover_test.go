@@ -31,7 +31,7 @@ func afterHolderDeath(t *testing.T, options, lastStep string, check func(t *test
 	}
 }
 
-func TestConnectionIsTakenOverOnceWhileItsFormerHolderIsFenced(t *testing.T) {
+func TestRemoteConnectionMovesOnlyOnceDuringHostFencing(t *testing.T) {
 	afterHolderDeath(t, "", "write", func(t *testing.T, timing int, far *machine) {
 		t.Helper()
 		if claims := far.fencingStatus.claims; claims > 4 {
@@ -43,7 +43,7 @@ func TestConnectionIsTakenOverOnceWhileItsFormerHolderIsFenced(t *testing.T) {
 // This test checks that a remote node can shut down cleanly while the cluster is fencing the node that held its
 // connection. The shutdown ("systemctl stop pacemaker_remote") waits until the resources have moved away, and the
 // remote node must not be fenced.
-func TestRemoteNodeShutsDownUnfencedWhileItsFormerHolderIsFenced(t *testing.T) {
+func TestRemoteNodeShutdownWhileConnectionHostIsFenced(t *testing.T) {
 	afterHolderDeath(t, "", "shutdown node=far for=60s", func(t *testing.T, timing int, far *machine) {
 		t.Helper()
 		if far.fencingStatus.resets > 0 {
@@ -52,7 +52,7 @@ func TestRemoteNodeShutsDownUnfencedWhileItsFormerHolderIsFenced(t *testing.T) {
 	})
 }
 
-func TestOnFailFenceAppliesOnARemoteNodeWhileItsFormerHolderIsFenced(t *testing.T) {
+func TestFailureFencesRemoteNodeWhileConnectionHostIsFenced(t *testing.T) {
 	afterHolderDeath(t, "on-fail=fence", "crash-service resource=web", func(t *testing.T, timing int, far *machine) {
 		t.Helper()
 		if far.fencingStatus.resets == 0 {

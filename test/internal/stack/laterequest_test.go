@@ -10,7 +10,7 @@ import "testing"
 // strip is on again. An administrator then requests another reboot of node3. In the "fault" case, the request
 // arrives while the second strip is being switched on. In the "control" case, the request arrives later. The
 // request may succeed only if the running machine is switched off again.
-func TestRequestWhilePowerIsRestoredAppliesToNewBoot(t *testing.T) {
+func TestFencingRequestWhilePowerIsBeingRestored(t *testing.T) {
 	for name, wait := range map[string]string{"control": "110s", "fault": "85s"} {
 		t.Run(name, func(t *testing.T) {
 			s, err := Parse(`cluster nodes=3 boot-time=2s
@@ -31,7 +31,7 @@ fence node=node3 via=node1 after=` + wait)
 // This test checks that a delayed fencing request does not reboot a DC that has already restarted. A client
 // requests a reboot of the DC just as the DC loses power. The client is told that the target has restarted. The
 // request itself reaches the DC only after the DC has booted again, and the DC must not execute it.
-func TestDelayedRequestSparesNewBootOfDC(t *testing.T) {
+func TestDelayedFencingRequestDoesNotResetRebootedDC(t *testing.T) {
 	s, err := Parse(`cluster nodes=2 timing=486
 device kind=reservation level=1 time=2s
 device kind=switch level=2

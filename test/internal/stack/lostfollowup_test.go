@@ -36,7 +36,7 @@ func sweepWrites(t *testing.T, writingAfter func(delay string) outage) {
 // old one can end. The new transition does not contain the fencing. The DC must nevertheless run the scheduler
 // once more, because the scheduler has not yet seen that the fencing erased node2's history. In the control cases,
 // the write comes earlier or later.
-func TestReplanAfterFencingThatEndsDuringSchedulerRun(t *testing.T) {
+func TestFencingFinishesDuringSchedulerRun(t *testing.T) {
 	writingAfter := func(delay string) outage {
 		return outage{service: "db", watch: unmanageApp, text: `cluster fence-time=2s compute-time=300ms
 resource name=disk group=g prefer=node2
@@ -53,7 +53,7 @@ write on=fence after=` + delay}
 
 // This test checks that the recovery of a group does not wait for the slow start of an unrelated resource. The
 // group has one unmanaged member, and can be recovered only after its node has been fenced.
-func TestReplanAfterFencingDoesNotWaitForUnrelatedStart(t *testing.T) {
+func TestRecoveryAfterFencingDoesNotWaitForUnrelatedStart(t *testing.T) {
 	outage{service: "db", watch: unmanageApp, text: `cluster
 resource name=disk group=g prefer=node2
 resource name=db group=g

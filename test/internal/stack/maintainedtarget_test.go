@@ -12,7 +12,7 @@ import (
 // maintenance. The target node is put into maintenance while migrate_to is running, so migrate_from never runs.
 // The cluster stack on the target is then stopped, which leaves the VM running there. The cluster must not start
 // the VM on another node. In the control cases, the maintenance begins after the migration has finished.
-func TestMachineIsNotRestartedAfterTargetLeavesInMaintenance(t *testing.T) {
+func TestMigrationTargetShutsDownInMaintenance(t *testing.T) {
 	plain := variant{text: `cluster fencing=device
 resource name=vm prefer=node1 kind=vm migrate_to=15s
 move resource=vm to=node2
@@ -47,7 +47,7 @@ shutdown node=node2 for=3m after=30s`}
 // the remote node is then stopped, which leaves the VM running there. When the VM is managed again, the cluster
 // must not start it on the source node. In the control case, the VM becomes unmanaged after the migration has
 // finished.
-func TestUnmanagedMachineIsNotRestartedAfterRemoteTargetIsDrained(t *testing.T) {
+func TestRemoteMigrationTargetShutsDownWhileVMIsUnmanaged(t *testing.T) {
 	const (
 		begin = `cluster nodes=3
 remote
@@ -80,7 +80,7 @@ shutdown node=node4 for=3m after=30s
 // maintenance. A refresh or a power loss then removes node3's record. The cluster must keep the migrated instance,
 // rather than the clone's first instance, from starting on another node. In the control cases, the maintenance
 // begins after the migration has finished.
-func TestMigratedCloneInstanceIsHeldAfterSourceLosesItsRecord(t *testing.T) {
+func TestMigratedInstanceDoesNotStartTwiceWithoutSourceHistory(t *testing.T) {
 	for kind, args := range map[string]string{"unique": "kind=unique", "anonymous": "kind=clone max=2"} {
 		for name, last := range map[string]string{
 			"refresh":     "refresh resource=vm node=node3 after=10s",
@@ -95,7 +95,7 @@ func TestMigratedCloneInstanceIsHeldAfterSourceLosesItsRecord(t *testing.T) {
 
 // This test checks that an anonymous clone does not exceed clone-max after a migration target has left the cluster
 // in maintenance. The migrated instance keeps running on the target, so the cluster must not start a replacement.
-func TestAnonymousInstanceIsHeldAfterTargetLeavesInMaintenance(t *testing.T) {
+func TestCloneMaxHoldsAfterMigrationTargetShutsDown(t *testing.T) {
 	const kind = "kind=clone max=2"
 	keepsGuarantees(t, cloneTargetLeaves(kind, "node2", "25s", ""), cloneTargetLeaves(kind, "node2", "5s", ""), nil)
 }

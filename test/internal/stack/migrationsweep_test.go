@@ -65,7 +65,7 @@ func interruptedMigration(seed uint64) (v variant, faults int) {
 // This test checks the guarantees in random scenarios from interruptedMigration. It also checks that no node is
 // fenced in a scenario without faults. The -seeds and -first flags select other seeds. With -seeds 1, the test
 // also logs the trace.
-func TestInterruptedMigrationsKeepTheGuarantees(t *testing.T) {
+func TestGuaranteesHoldInInterruptedMigrations(t *testing.T) {
 	for i := range uint64(cmp.Or(*seedCount, 30)) {
 		seed := *firstSeed + i
 		v, faults := interruptedMigration(seed)
@@ -85,7 +85,7 @@ func TestInterruptedMigrationsKeepTheGuarantees(t *testing.T) {
 // resolved. Node1 is both the DC and the target of a migration. Node1 fences the source node, probes the resource,
 // and then shuts down immediately. The next DC still remembers that the migrate_to action was sent, but must not
 // fence node1.
-func TestFormerDCIsNotFencedForMigrationThatItHasSettled(t *testing.T) {
+func TestFormerDCIsNotFencedAfterResolvedMigration(t *testing.T) {
 	const shutdown = "\nshutdown for=3m node=node1 after=2s"
 	v := variant{text: `cluster nodes=3 compute-time=300ms
 resource name=vm prefer=node2 migrate_to=5s kind=vm

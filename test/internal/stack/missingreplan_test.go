@@ -85,7 +85,7 @@ func addSetting(w *world, tag, set, name, value string) {
 // This test checks that a group with an unmanaged member is recovered after fencing. An administrator makes the
 // group's last member unmanaged, and the group's node then loses power. Once the node has been fenced, the managed
 // members must start on another node.
-func TestReplanAfterFencingRecoversGroupWithUnmanagedMember(t *testing.T) {
+func TestPartlyUnmanagedGroupIsRecoveredAfterFencing(t *testing.T) {
 	const text = `cluster
 resource name=disk group=g prefer=node2
 resource name=db group=g
@@ -105,7 +105,7 @@ power-off node=node2 for=1h after=10s`
 // This test checks that multiple-active=block and multiple-active=stop_only do not prevent the recovery of a VM
 // after an interrupted migration. The target node loses power during migrate_from. Only one copy of the VM was
 // ever running, and the power loss has ended that copy, so the cluster must start the VM again.
-func TestReplanAfterFencingRecoversMigrationWithMultipleActivePolicy(t *testing.T) {
+func TestMigratingVMIsRecoveredDespiteMultipleActivePolicy(t *testing.T) {
 	const text = `cluster
 resource name=vm kind=vm prefer=node2 migrate_from=5s
 move resource=vm to=node3
@@ -122,7 +122,7 @@ power-off node=node3 for=1h on=migrate_from after=2s`
 // have their default values. A monitor on node2 reports "not configured", which forbids the service on all nodes.
 // Node2 then loses power, and the fencing erases the failure. If the DC did not run the scheduler again, the
 // service would stay stopped, and the status would show no reason.
-func TestReplanAfterFencingRecoversServiceWhoseFatalErrorIsErased(t *testing.T) {
+func TestServiceIsRecoveredAfterFencingErasesFatalError(t *testing.T) {
 	seen := map[*agentRun]bool{}
 	outage{service: "web", text: `cluster
 resource name=web prefer=node2 stop=5s

@@ -11,7 +11,7 @@ import (
 // This test checks that the DC tries the second fencing level if the first level fails or falsely reports success.
 // The target has lost its controller but stays in the ring. The DC can therefore see that the first level has not
 // switched the target off.
-func TestNextLevelIsTriedAfterRefutedSuccess(t *testing.T) {
+func TestNextFencingLevelRunsAfterFalseSuccess(t *testing.T) {
 	for _, how := range []string{"fails", "lies"} {
 		t.Run("the first device "+how, func(t *testing.T) {
 			trace, failure := variant{text: `cluster nodes=3
@@ -33,7 +33,7 @@ kill node=node3 daemon=crmd for=15m`}.play(t, 0)
 // This test checks that the delay of a failing fence device applies only to the first attempt, and not to the
 // retries on other nodes. The delay exists to decide a fencing race between two halves of the cluster, so waiting
 // once is enough.
-func TestDelayOfFailingDeviceIsNotRepeatedOnEachNode(t *testing.T) {
+func TestFailingFenceDeviceIsDelayedOnlyOnce(t *testing.T) {
 	trace, failure := variant{text: `cluster nodes=5
 device kind=switch delay=30s
 device kind=strips

@@ -37,7 +37,7 @@ kill node=node2 daemon=cibd for=150s after=20001ms`}.play(t, 0)
 // This test checks that a DC recovers resources after a long wait for a current CIB. Node3 is the DC, and waits
 // for node2's cibd for longer than a recovery is normally allowed to take. The status must show the wait, and
 // node3 must start the resource "db" once node2's cibd is back.
-func TestDCReportsLongWaitForCurrentCIBAndThenRecovers(t *testing.T) {
+func TestDCRecoversResourceAfterLongWaitForCIB(t *testing.T) {
 	trace, failure := variant{text: `cluster nodes=3 boot-time=2s start-spread=3s
 resource name=db prefer=node1
 shutdown node=node3 for=3m

@@ -15,7 +15,7 @@ import "testing"
 
 // In this test, the idle half loses the tie-break, and node2 of the active half is later replaced by a machine
 // with an empty disk. The idle half must not start "db" a second time. In the control case, node2 keeps its disk.
-func TestLosersOfATieBreakDoNotStartAServiceTwiceAfterADiskIsReplaced(t *testing.T) {
+func TestOutdatedPartitionStartsNoDuplicateAfterDiskReplacement(t *testing.T) {
 	faulty := variant{text: `cluster nodes=4 fencing=watchdog auto-tie-breaker=yes
 resource name=db prefer=node1
 partition node=node3,node4 for=5m
@@ -28,7 +28,7 @@ power-off node=node2 for=4m disk=empty after=1m`}
 // In this test, the idle half loses the tie-break, and the network split is the only fault. Node2 of the active
 // half is shut down, and is removed from the cluster after the split has ended. The idle half must not start "db"
 // a second time. In the control case, node2 starts again instead of being removed.
-func TestLosersOfATieBreakDoNotStartAServiceTwiceAfterANodeIsRemoved(t *testing.T) {
+func TestOutdatedPartitionStartsNoDuplicateAfterNodeRemoval(t *testing.T) {
 	const steps = `cluster nodes=4 fencing=watchdog auto-tie-breaker=yes
 resource name=db prefer=node1
 partition node=node3,node4 for=5m
@@ -43,7 +43,7 @@ shutdown node=node1 for=30m after=30s
 // In this test, the cluster has no tie breaker. An administrator adds a fifth node, which gives quorum to the
 // active half, and later removes that node again. Node4 of the active half is then replaced by a machine with an
 // empty disk. The idle half must not start "db" a second time.
-func TestIdleHalfDoesNotStartAServiceTwiceAfterTheOtherHalfRanWithAnAddedNode(t *testing.T) {
+func TestOutdatedPartitionStartsNoDuplicateAfterNodeAddition(t *testing.T) {
 	faulty := variant{text: `cluster nodes=4 fencing=watchdog
 resource name=db prefer=node3
 partition node=node1,node2 for=12m

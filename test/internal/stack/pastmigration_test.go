@@ -12,7 +12,7 @@ import (
 // node. A VM migrates successfully from node2 to node3, and later moves on to node4. Node3 then shuts down, and
 // node2 loses power. Only node2 may be fenced. The test cases try different events that make node2 rewrite its
 // operation history during the migration.
-func TestLosingSourceAfterMigrationDoesNotFenceTarget(t *testing.T) {
+func TestFormerMigrationTargetIsNotFencedWhenSourceFails(t *testing.T) {
 	for name, step := range map[string]string{
 		"no event":            "write",
 		"a node joins":        "add-node",
@@ -44,7 +44,7 @@ func TestLosingSourceAfterMigrationDoesNotFenceTarget(t *testing.T) {
 // recovered. A live migration from node2 to node3 fails, and the resource is recovered on node2. When node2 later
 // loses power, the DC must not probe node3, because the recovery has already shown that the resource is not on
 // node3.
-func TestTargetIsNotReprobedAfterRecoveryFromFailedMigration(t *testing.T) {
+func TestFailedMigrationTargetIsNotReprobedAfterRecovery(t *testing.T) {
 	v := variant{text: `cluster nodes=5
 		resource name=vm kind=vm prefer=node2
 		fail-action resource=vm action=migrate_to how=error

@@ -71,6 +71,6 @@ func generatePowerFencing(seed uint64) Scenario {
 }
 
 // This test checks the guarantees in random scenarios from generatePowerFencing.
-func TestCommandsAndOneFaultDuringPowerFencingKeepTheGuarantees(t *testing.T) {
+func TestCommandsAndFaultDuringPowerFencing(t *testing.T) {
 	family{generate: generatePowerFencing, quick: 50, short: 4}.test(t)
 }

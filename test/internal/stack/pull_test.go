@@ -12,7 +12,7 @@ import (
 // pulled migration. In a pulled migration, the resource still runs on the source node after migrate_to has
 // succeeded. If the source node has a fault at that point, the node must stop the resource or reset itself, like
 // any other node with an active resource.
-func TestResourceCountsAsActiveOnSourceUntilMigrateFromEnds(t *testing.T) {
+func TestResourceCountsAsActiveOnSourceDuringMigration(t *testing.T) {
 	faults := map[string]string{
 		"cut off":          "partition node=node2 for=5m",
 		"target cut off":   "partition node=node3 for=5m",
@@ -42,7 +42,7 @@ func TestResourceCountsAsActiveOnSourceUntilMigrateFromEnds(t *testing.T) {
 // This test checks that the source node of a pulled migration stops the resource after losing its cibd. The stop
 // must happen before the resource starts on another node. The test examines the trace, because the checkers
 // tolerate a second copy of a resource when fencing is disabled.
-func TestMigrationSourceStopsResourceWhenItLosesCIBDaemon(t *testing.T) {
+func TestMigrationSourceStopsResourceWhenCIBDaemonDies(t *testing.T) {
 	pulled := variant{text: `cluster nodes=3 fencing=none
 resource name=vm kind=vm pull=yes prefer=node2 migrate_to=2s
 move resource=vm to=node3
@@ -58,7 +58,7 @@ kill node=node2 daemon=cibd for=5m on=migrate_to after=1s`}
 // This test checks that the source node of a pulled migration does not count as cleanly stopped while it still
 // runs the resource. The source node shuts down in maintenance mode before migrate_from has run, so the resource
 // keeps running on that node.
-func TestSourceThatLeavesMidMigrationDoesNotCountAsStopped(t *testing.T) {
+func TestMigrationSourceShutsDownInMaintenance(t *testing.T) {
 	trace, failure := variant{text: `cluster nodes=3 fencing=watchdog
 resource name=vm kind=vm pull=yes prefer=node2 migrate_to=2s
 move resource=vm to=node3

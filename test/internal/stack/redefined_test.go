@@ -5,7 +5,7 @@ package stack
 
 import "testing"
 
-func TestParameterThatChangesDuringMigrationTakesEffect(t *testing.T) {
+func TestParameterChangeDuringMigrationTakesEffect(t *testing.T) {
 	for _, stage := range []string{"migrate_to", "migrate_from", "stop"} {
 		for _, kind := range []string{"vm", "vm pull=true"} {
 			t.Run(stage+"/"+kind, func(t *testing.T) {

@@ -12,7 +12,7 @@ import (
 // while its migrate_to action is running. No action fails, so vm must keep running on the target node. The
 // dependent resource app must not start unless vm is running. Each control case runs the same scenario without the
 // refresh.
-func TestRefreshDuringMigrationKeepsInstanceAndOrder(t *testing.T) {
+func TestRefreshDoesNotDisturbLiveMigration(t *testing.T) {
 	const refresh = "\nrefresh resource=vm node=node3 after=10ms"
 	for _, kind := range []string{"vm", "clone max=1"} {
 		t.Run(kind, func(t *testing.T) {

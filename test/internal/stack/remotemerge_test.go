@@ -26,7 +26,7 @@ func expectNoFencing(t *testing.T, text string, timing int) {
 // While the cluster nodes cannot reach each other, the node that holds the connection stops the remote node's
 // resources and closes the connection. When the partitions merge, the remote node's earlier state must not
 // reappear in the CIB.
-func TestRemoteNodeEmptiedDuringAnOutageIsNotFenced(t *testing.T) {
+func TestRemoteNodeDisconnectsCleanlyDuringNetworkSplit(t *testing.T) {
 	const (
 		cluster = "cluster nodes=3\nremote\nresource name=web prefer=far stop=3s\nwrite\n"
 		outage  = "partition node=node1 for=15s after=1s\npartition node=node2 for=15s after=0s\n"
@@ -47,7 +47,7 @@ func TestRemoteNodeEmptiedDuringAnOutageIsNotFenced(t *testing.T) {
 
 // This test checks that no node is fenced if the executor dies while it is reloading a remote connection. The
 // reload has no effect on the remote node, so an interrupted reload is not a sign that the remote node has failed.
-func TestInterruptedReloadOfAConnectionFencesNoNode(t *testing.T) {
+func TestInterruptedConnectionReloadCausesNoFencing(t *testing.T) {
 	for _, after := range []string{"10ms", "15ms", "20ms"} {
 		expectNoFencing(t, `cluster nodes=3
 remote reconnect=60s
@@ -60,7 +60,7 @@ kill daemon=lrmd node=host:far after=`+after, 1)
 // This test checks that a remote node is not fenced if its daemon is stopped during a network split between the
 // cluster nodes. The cluster node that holds the connection is in maintenance throughout. The remote daemon is
 // running again long before that maintenance ends.
-func TestRemoteNodeThatLeavesInMaintenanceDuringAnOutageIsNotFenced(t *testing.T) {
+func TestRemoteShutdownDuringMaintenanceAndNetworkSplit(t *testing.T) {
 	for timing := range 8 {
 		expectNoFencing(t, `cluster nodes=3
 remote
@@ -77,7 +77,7 @@ shutdown node=far for=100s after=5s`, timing)
 // This test checks that an isolated cluster node does not cause the fencing of a remote node. Node1 is cut off
 // from the other cluster nodes while it is trying to connect to the remote node. Another cluster node then
 // connects instead, and node1 must not take the connection away from that node.
-func TestIsolatedNodeDoesNotGetARemoteNodeFenced(t *testing.T) {
+func TestIsolatedNodeDoesNotCauseRemoteNodeFencing(t *testing.T) {
 	for _, split := range []string{"3s", "5s", "60s"} {
 		for timing := range 8 {
 			trace, failure := variant{text: `cluster nodes=3 fence-time=8s

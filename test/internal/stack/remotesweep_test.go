@@ -69,6 +69,6 @@ func generateRemoteEvents(seed uint64) Scenario {
 	return s
 }
 
-func TestCommandsAndTwoFaultsAroundRemoteNodesKeepTheGuarantees(t *testing.T) {
+func TestGuaranteesHoldWithRemoteNodeFaults(t *testing.T) {
 	family{generate: generateRemoteEvents, quick: 50, short: 4}.test(t)
 }

@@ -12,7 +12,7 @@ import (
 // network outage, storage fencing cuts the remote node off from its disks. The remote node runs no resources, so
 // it needs no reboot. It therefore returns with its operation history and is not probed. A resource that then
 // moves to the remote node must still wait for the unfencing.
-func TestMoveToACutOffRemoteNodeWaitsForTheUnfencing(t *testing.T) {
+func TestMoveToRemoteNodeWaitsForUnfencing(t *testing.T) {
 	const scenario = `
 		cluster nodes=3 fence-time=5s
 		device kind=fabric

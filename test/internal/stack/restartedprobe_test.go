@@ -10,7 +10,7 @@ import "testing"
 // refreshes the resource. The migrate_to action times out, and the cluster probes the target. The resource arrives
 // on the target after that probe, so the resource must not start on another node. The control cases omit either
 // the controller restart or the refresh.
-func TestEarlyProbeOnRestartedTargetDoesNotHideArrival(t *testing.T) {
+func TestMigratingVMArrivesAfterRestartedTargetIsProbed(t *testing.T) {
 	const (
 		restart = "\nkill daemon=crmd node=node3 after=2s"
 		refresh = "\nrefresh resource=vm after=2s"

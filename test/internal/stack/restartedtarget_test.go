@@ -8,7 +8,7 @@ import "testing"
 // This test checks that the watchdog resets an isolated node to which a VM might have migrated. Node3 is the
 // target of a migration, but has missed that migration and is then cut off from the other nodes. The watchdog must
 // reset node3, even if node3's controller restarts and its cluster stack is then stopped.
-func TestRestartedMigrationTargetIsResetAfterItsStackStops(t *testing.T) {
+func TestWatchdogResetsIsolatedMigrationTargetAfterShutdown(t *testing.T) {
 	restarted := variant{text: `cluster fencing=watchdog
 resource name=vm kind=vm prefer=node2 migrate_to=200ms
 kill node=node3 daemon=cibd for=3s

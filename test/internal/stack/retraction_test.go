@@ -12,7 +12,7 @@ import (
 // down in maintenance mode has to tell the cluster that its watchdog will be disarmed. Node2 cannot do so at
 // first, because node2 has no DC, and because the loss of node5 has stalled the ring. Node2 must wait for the new
 // ring, and its watchdog must not reset it.
-func TestWatchdogDoesNotResetNodeThatShutsDownWhileRingIsStalled(t *testing.T) {
+func TestShutdownDuringRingStallCausesNoWatchdogReset(t *testing.T) {
 	for _, token := range []string{"1s", "20s"} {
 		trace, failure := variant{text: "cluster nodes=5 fencing=watchdog token=" + token + `
 resource name=db prefer=node2

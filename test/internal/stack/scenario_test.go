@@ -14,7 +14,7 @@ import (
 )
 
 // Each file in testdata is a scenario that once exposed a violation of a guarantee.
-func TestStoredScenariosKeepTheGuarantees(t *testing.T) {
+func TestGuaranteesHoldInStoredScenarios(t *testing.T) {
 	files, err := filepath.Glob("testdata/*.txt")
 	if err != nil || len(files) == 0 {
 		t.Fatalf("no scenarios in testdata: %v", err)
@@ -78,7 +78,7 @@ func TestScenarioTextRoundTrip(t *testing.T) {
 	}
 }
 
-func TestParseReportsTheInvalidLine(t *testing.T) {
+func TestParseReportsInvalidLine(t *testing.T) {
 	for _, text := range []string{"cluster\nexplode", "cluster\nkill crmd"} {
 		if _, err := Parse(text); err == nil || !strings.HasPrefix(err.Error(), "line 2: ") {
 			t.Errorf("Parse(%q) = %v, want an error about line 2", text, err)

@@ -25,7 +25,7 @@ shutdown node=node2
 // This test checks that node2, whose clock is behind, is not fenced because of its old migration from node1. After
 // the steps of migrationAcrossDCs, a later DC stops the VM on node1. That stop must not make the old migration
 // look unfinished.
-func TestFormerMigrationTargetWithSlowClockIsNotFencedAfterStopOnSource(t *testing.T) {
+func TestSlowClockCausesNoFencingAfterStopOnMigrationSource(t *testing.T) {
 	v := variant{text: migrationAcrossDCs + "shutdown node=node3 for=10s"}
 	keepsGuarantees(t, v.without(slowClock), v, nil)
 }
@@ -33,7 +33,7 @@ func TestFormerMigrationTargetWithSlowClockIsNotFencedAfterStopOnSource(t *testi
 // This test checks that node2, whose clock is behind, is not fenced because of its old migration from node1. After
 // the steps of migrationAcrossDCs, a refresh erases node1's record of that migration. The cluster must not
 // conclude that the migration was interrupted.
-func TestFormerMigrationTargetWithSlowClockIsNotFencedAfterRefresh(t *testing.T) {
+func TestSlowClockCausesNoFencingAfterMigrationAndRefresh(t *testing.T) {
 	v := variant{text: migrationAcrossDCs + "refresh"}
 	keepsGuarantees(t, v.without(slowClock), v, nil)
 }
@@ -41,7 +41,7 @@ func TestFormerMigrationTargetWithSlowClockIsNotFencedAfterRefresh(t *testing.T)
 // This test checks that node2, whose clock is behind, is not fenced because of its old migration from node1. A
 // second migration to node2, this time from node3, replaces node2's record of the old migration. The cluster must
 // still treat the old migration as finished.
-func TestFormerMigrationTargetWithSlowClockIsNotFencedAfterSecondMigration(t *testing.T) {
+func TestSlowClockCausesNoFencingAfterSecondMigration(t *testing.T) {
 	const slowerClock = "step-clock node=node2 by=-300s\n"
 	again := strings.NewReplacer(slowClock, slowerClock, "shutdown", "move resource=vm to=node2\nmove resource=vm to=node3\nshutdown")
 	v := variant{text: again.Replace(migrationAcrossDCs) + "refresh"}

@@ -74,7 +74,7 @@ standby node=node1 at=30s for=30s
 // This test checks that the failed start of a formerly promoted instance does not satisfy an ordering constraint.
 // The resource app is ordered after the promotion of db. The instance of db on node1 was promoted earlier, and now
 // fails to start while node1 is in maintenance. No instance is promoted, so app must not start.
-func TestFailedStartOfFormerPrimarySatisfiesNoPromotionOrder(t *testing.T) {
+func TestDependentWaitsAfterFormerPrimaryFailsToStart(t *testing.T) {
 	const head = `cluster nodes=3
 unit name=db kind=promotable start=4s stop=4s promote=2s demote=2s
 unit name=app prefer=node2
@@ -97,7 +97,7 @@ ban resource=db node=node3 at=60s for=30s
 // This test checks that a blocked instance does not affect the promoted instance on another node. The instance on
 // node1 was promoted earlier. Its start or stop then fails with on-fail=block. The cluster must not demote the
 // healthy instance that is now promoted on another node.
-func TestBlockedFormerPrimaryLeavesHealthyPrimaryAlone(t *testing.T) {
+func TestPrimaryStaysPromotedWhenFormerPrimaryIsBlocked(t *testing.T) {
 	const head = `cluster nodes=3
 unit name=db kind=promotable start=4s stop=4s start-fail=block stop-fail=block
 move resource=db to=PRIMARY for=15s

@@ -12,7 +12,7 @@ import (
 // restart their cluster stacks in maintenance mode, and maintenance mode ends before node3 has started. While the
 // DC is still waiting for node3, an administrator shuts down node1 and node2. Node1 must stop its resources and
 // leave the cluster, and must not be fenced for lack of quorum.
-func TestStopOfAllNodesDuringStartupWaitFencesNoNode(t *testing.T) {
+func TestClusterShutdownDuringStartupCausesNoFencing(t *testing.T) {
 	const both = "\nshutdown node=node2 after=1ms"
 	for _, c := range []struct{ name, gap, steps string }{
 		{"control in which node2 stays", "12s", "shutdown node=node1 after=16s"},

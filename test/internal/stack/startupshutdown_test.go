@@ -9,7 +9,7 @@ import "testing"
 // nodes restart their cluster stacks in maintenance mode, so "db" keeps running on node1, and the dependent
 // resource "web" keeps running on node2. Maintenance mode ends once node1 and node2 have joined and have quorum.
 // When node1 then shuts down, "web" must stop before "db", even if the DC is still waiting for node3.
-func TestShutdownRespectsOrderingWhileDCWaitsForStartingNode(t *testing.T) {
+func TestShutdownRespectsOrderingDuringClusterStartup(t *testing.T) {
 	for _, c := range []struct{ name, gap, shutdown string }{
 		{"control in which node3 has started earlier", "2s", "14s"},
 		{"control with a shutdown after the wait", "8s", "25s"},

@@ -33,7 +33,7 @@ func checkPowerOff(t *testing.T, text, node string) {
 // Meanwhile, a client requests a reboot, which switches the first outlet on again. When the power-off finally
 // succeeds, the machine must be down. One control case uses a cluster node instead of a remote node, and the other
 // omits the reboot.
-func TestPowerOffOfRemoteNodeRepeatsAnOutletAfterReboot(t *testing.T) {
+func TestRemoteNodePowerOffInterruptedByReboot(t *testing.T) {
 	const (
 		powerOff = `cluster nodes=4 boot-time=10s
 remote
@@ -59,7 +59,7 @@ fence node=%[1]s action=off via=node1 after=1s
 // two power outlets. A client requests a power-off, which switches off the first outlet and is then postponed.
 // Meanwhile, a client requests a reboot, which switches the first outlet on again. The DC then shuts down cleanly.
 // When the power-off finally succeeds, the machine must be down. In the control cases, the DC does not change.
-func TestNewDCRepeatsAnOutletThatWasSwitchedOnAgain(t *testing.T) {
+func TestNewDCSwitchesOutletOffAgainAfterReboot(t *testing.T) {
 	const (
 		sameDC = `cluster nodes=4 boot-time=10s
 remote
@@ -88,7 +88,7 @@ fence node=%[1]s via=node2 after=70s
 // Meanwhile, a client requests a reboot, which switches that outlet on again. The power-off therefore tries to
 // switch the outlet off a second time, and this attempt hangs. The DC then shuts down cleanly. In the control
 // cases, either the DC does not change or the second attempt succeeds.
-func TestNewDCDoesNotTrustAnOutletWhoseRepetitionFailed(t *testing.T) {
+func TestNewDCDoesNotAssumeHungOutletIsOff(t *testing.T) {
 	const (
 		begin = `cluster nodes=4 boot-time=10s
 remote

@@ -12,7 +12,7 @@ import (
 // of the arrival. The cluster node that holds the remote connection loses power before it has added the incoming
 // VM to was_active, the list in the CIB of resources that might be active on a node. The VM still arrives on the
 // remote node. The VM must not start elsewhere until the remote node has been fenced or has stopped the VM.
-func TestRemoteTargetIsNotTakenForIdleIfItsLostHolderNeverListedTheMigration(t *testing.T) {
+func TestConnectionHostFailsBeforeRecordingMigration(t *testing.T) {
 	const (
 		resources = "remote\nresource name=web prefer=node2 kind=vm migrate_to=5s\nwrite\n"
 		slow      = "cluster nodes=3\ndevice kind=switch time=2s delay=30s\n" + resources
@@ -39,7 +39,7 @@ func TestRemoteTargetIsNotTakenForIdleIfItsLostHolderNeverListedTheMigration(t *
 // This test checks that a remote node does not count as idle when a VM is just beginning to migrate there. The
 // only fault is that the cluster node that holds the connection loses power just as the DC sends the migrate_to
 // action. In the control case, that node loses power one second later.
-func TestRemoteTargetIsNotTakenForIdleIfItsHolderDiesAsTheMigrationIsOrdered(t *testing.T) {
+func TestConnectionHostFailsAsMigrationBegins(t *testing.T) {
 	text := func(delay string) variant {
 		return variant{text: `cluster nodes=4
 remote reconnect=10s
@@ -65,7 +65,7 @@ connection do=disable after=100ms`}
 // remote node, and the VM starts on another node. Much later, the cluster node that holds the connection loses
 // power, and no other node starts the connection. The remote node is healthy and runs no resources, so it must not
 // be fenced. In the control cases, the migration completes before the source node is fenced.
-func TestIdleRemoteNodeIsNotFencedLongAfterProbeFoundNoArrival(t *testing.T) {
+func TestIdleRemoteNodeIsNotFencedAfterInterruptedMigration(t *testing.T) {
 	const (
 		start = `cluster nodes=4
 remote

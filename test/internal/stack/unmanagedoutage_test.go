@@ -55,7 +55,7 @@ func (c outageCase) run(t *testing.T) {
 // This test checks that an unrecorded stop does not block a recovery under a new DC. Node3 stops the resource web,
 // but cannot record the stop because its CIB daemon is down. The DC then changes. The new DC must still start web
 // on another node within 40 s.
-func TestUnrecordedStopDoesNotBlockANewDC(t *testing.T) {
+func TestUnrecordedStopDoesNotBlockNewDC(t *testing.T) {
 	outageCase{
 		scenario: `cluster nodes=3
 			resource name=web prefer=node3
@@ -72,7 +72,7 @@ func TestUnrecordedStopDoesNotBlockANewDC(t *testing.T) {
 // This test checks that a node withdraws from the cluster if the DC is waiting for a result that the node cannot
 // record. Node2 stops the resource web, but its CIB daemon is down. Node2 must withdraw so that web can start
 // elsewhere, even if node2 also runs an unmanaged resource.
-func TestNodeWithAnUnmanagedResourceWithdrawsIfTheDCAwaitsItsStop(t *testing.T) {
+func TestNodeLeavesClusterAfterUnrecordedStop(t *testing.T) {
 	outageCase{
 		scenario: `cluster nodes=3
 			resource name=web prefer=node2 stop=5s
@@ -87,7 +87,7 @@ func TestNodeWithAnUnmanagedResourceWithdrawsIfTheDCAwaitsItsStop(t *testing.T) 
 
 // This test checks that the cluster stack of a node without resources can be stopped after the node's CIB daemon
 // has failed. limits.md tells the administrator to stop the stack in this situation.
-func TestStackOfAnIdleNodeStopsWithoutCIBDaemon(t *testing.T) {
+func TestIdleNodeShutsDownWithoutCIBDaemon(t *testing.T) {
 	outageCase{
 		scenario: `cluster nodes=3
 			resource name=web prefer=node3
@@ -136,7 +136,7 @@ func TestIsolatedIdleNodeWithoutCIBDaemonIsReset(t *testing.T) {
 // This test checks that a node leaves the cluster after it has stopped its resources on its own. Fencing is
 // disabled, so node3 stops the resource web by itself when its CIB daemon stays down. Node3 must then leave,
 // because otherwise the other nodes would never start web.
-func TestNodeLeavesAfterStoppingItsResourcesOnItsOwn(t *testing.T) {
+func TestNodeStopsResourcesAndLeavesWhenFencingIsDisabled(t *testing.T) {
 	outageCase{
 		scenario: `cluster nodes=3 fencing=none
 			resource name=web prefer=node3

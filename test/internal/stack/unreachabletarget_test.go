@@ -20,7 +20,7 @@ partition node=far for=400s on=migrate_to after=1s
 // node becomes unreachable while the VM is migrating there, and the cluster node that holds the connection loses
 // power too. The VM arrives on the remote node, so the VM must not start elsewhere until the remote node has been
 // fenced. In the control cases, the node that holds the connection stays up.
-func TestUnreachableMigrationTargetIsFencedAfterItsHolderIsLost(t *testing.T) {
+func TestUnreachableMigrationTargetIsFencedAfterConnectionHostFails(t *testing.T) {
 	const slowDevice = "device kind=switch time=2s delay=30s\n"
 	for name, text := range map[string]string{
 		"holder returns":    "cluster nodes=3\nremote\n" + slowDevice + cutOffTarget + holderDies,
@@ -36,7 +36,7 @@ func TestUnreachableMigrationTargetIsFencedAfterItsHolderIsLost(t *testing.T) {
 // This test checks that the cluster fences an unreachable migration target instead of retrying a refused start
 // forever. The target is a remote node. It becomes unreachable during the migration, and the cluster node that
 // holds its connection loses power.
-func TestStartIsNotRefusedForeverAfterMigrationTargetAndHolderAreLost(t *testing.T) {
+func TestUnreachableMigrationTargetDoesNotBlockStartForever(t *testing.T) {
 	v := variant{text: "cluster nodes=3\nremote reconnect=10s\n" + cutOffTarget + holderDies}
 	keepsGuarantees(t, v.without(holderDies), v, func(trace string) string {
 		if strings.Count(trace, "certificate refused") > 20 && !strings.Contains(trace, "the fence agent starts: reboot far") {
@@ -51,7 +51,7 @@ func TestStartIsNotRefusedForeverAfterMigrationTargetAndHolderAreLost(t *testing
 // node that holds the connection loses power, and no other node starts the connection. The remote node is healthy
 // and runs no resources, so it must not be fenced. In the control cases, the migration completes before the VM is
 // moved again.
-func TestIdleRemoteNodeIsNotFencedLongAfterAbandonedMigration(t *testing.T) {
+func TestIdleRemoteNodeIsNotFencedAfterAbandonedMigration(t *testing.T) {
 	const (
 		start = `cluster nodes=3
 remote

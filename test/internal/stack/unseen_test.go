@@ -83,7 +83,7 @@ func (u *unseenStart) endMaintenanceOnNode1() {
 // gives the two nodes quorum. After maintenance mode has ended, the fencing of node4 waits only for a current CIB.
 // The cluster must first retract node4's watchdog record (the CIB entry that allows relying on node4's watchdog),
 // and the fencing must not succeed before that retraction.
-func TestWatchdogDoesNotFenceAnUnseenNodeWhenTheCIBBecomesCurrent(t *testing.T) {
+func TestUnseenNodeDoesNotCountAsFencedAfterCIBSync(t *testing.T) {
 	for name, cibDelay := range map[string]time.Duration{"control": 40 * time.Second, "after the maintenance": 2 * time.Minute} {
 		for timing := range 2 {
 			t.Run(fmt.Sprintf("%s/timing %d", name, timing), func(t *testing.T) {
@@ -104,7 +104,7 @@ func TestWatchdogDoesNotFenceAnUnseenNodeWhenTheCIBBecomesCurrent(t *testing.T) 
 // ended. An administrator ends maintenance mode on node1 while node1 is alone, and then restarts node1. Node2
 // starts during that restart, with a CIB that is still in maintenance mode. Node1's CIB later replaces node2's
 // CIB, but node2 must remember that it has not seen node3 since the cold start.
-func TestUnseenNodeIsRememberedIfTheWinningCIBHasEndedTheMaintenance(t *testing.T) {
+func TestUnseenNodeIsRememberedAfterCIBIsReplaced(t *testing.T) {
 	for name, restarts := range map[string]bool{"control": false, "node1 is restarted": true} {
 		for state, withStack := range map[string]bool{"has no stack": false, "is cut off": true} {
 			t.Run(name+"/node3 "+state, func(t *testing.T) {

@@ -25,7 +25,7 @@ func (v variant) replacing(part, with string) variant {
 	return v
 }
 
-func TestWatchdogSparesRepairedNodeThatRejoins(t *testing.T) {
+func TestWatchdogDoesNotResetRepairedNode(t *testing.T) {
 	v := variant{text: `cluster fencing=watchdog
 resource name=web prefer=node2
 kill node=node3 daemon=cibd for=60s
@@ -36,7 +36,7 @@ move resource=web to=node3 after=25s`}
 // This test checks that the DC can shut down in maintenance mode while a daemon on node2 is down. Without that
 // daemon, node2 cannot record that its recurring monitor was canceled. The DC must not wait forever for that
 // record.
-func TestDCShutsDownWhilePeerLacksADaemon(t *testing.T) {
+func TestDCShutsDownWhilePeerDaemonIsDown(t *testing.T) {
 	const (
 		setup       = "cluster fencing=watchdog\nresource name=web prefer=node2\nresource name=db prefer=node1\n"
 		outage      = "kill node=node2 daemon=cibd for=30m\n"
@@ -87,7 +87,7 @@ kill node=node3 daemon=cibd for=5m`}
 // its resources first. Node2 withdraws because its CIB daemon has been down for 18 s. The executor on node2 is
 // also down at that time, but has failed later, and returns before its own outage reaches the limit of 18 s. The
 // test examines the trace, because the general checkers allow a second copy of a resource if fencing is disabled.
-func TestWithdrawalWaitsForExecutorThatFailedLater(t *testing.T) {
+func TestNodeWaitsForExecutorBeforeLeavingCluster(t *testing.T) {
 	v := variant{text: `cluster fencing=none
 resource name=web prefer=node2
 kill node=node2 daemon=cibd for=4m

@@ -161,7 +161,7 @@ func TestOnlyPartitionWithLeaderGetsDiskVote(t *testing.T) {
 	b.Await(other, true, other)
 }
 
-func TestSurvivingNodeGetsTheDiskVote(t *testing.T) {
+func TestSurvivingNodeGetsDiskVote(t *testing.T) {
 	b := newTestCluster(t, 2, 1)
 	b.awaitVotes(t, 1, 3)
 	b.awaitVotes(t, 2, 3)
