@@ -102,10 +102,10 @@ type Executor interface {
 	// operations. The executor remembers the last few thousand finished operations.
 	// Operations without UserData are never treated as retries.
 	Execute(ctx context.Context, op Op) (callID int, err error)
-	// Cancel cancels a recurring operation, or a one-shot operation that has not started.
-	// If the recurring operation is running, Cancel kills the agent and waits for it to
-	// exit. The operation is reported as canceled even if it has no result yet. Cancel
-	// returns false if the operation does not exist or was already canceled.
+	// Cancel cancels a recurring operation, or a one-shot operation that has not started. If the recurring operation is
+	// running, Cancel kills the agent and waits for it to exit. The operation is reported as canceled even if it has no
+	// result yet. Cancel returns false if the operation does not exist, for example because an earlier cancellation has
+	// completed.
 	Cancel(ctx context.Context, resource, action string, interval time.Duration) (known bool, err error)
 	// Forget cancels all recurring operations of a resource, reports them as canceled and deletes the resource's
 	// history. It also cancels queued one-shot operations, except stops and demotions. An empty name selects all

@@ -134,7 +134,7 @@ func TestFailedMigrationCanBeContinuedOrReversed(t *testing.T) {
 func TestMigrationKeepsMaintenanceModeWhenNeeded(t *testing.T) {
 	m := &machine{stack: stackPacemaker, cib: sample, dies: true}
 	if _, err := m.adopt(t, stackPacemaker, stackQuorate); !errors.Is(err, errMaintenanceKept) || !strings.Contains(m.cib, frozen) {
-		t.Errorf("when the probes miss a service: got error %v, want errHeld with maintenance mode on\n%s", err, m.cib)
+		t.Errorf("when the probes miss a service: got error %v, want errMaintenanceKept with maintenance mode on\n%s", err, m.cib)
 	}
 	m = &machine{stack: stackPacemaker, cib: strings.Replace(sample, managed, frozen, 1)}
 	if _, err := m.adopt(t, stackPacemaker, stackQuorate); err != nil || !strings.Contains(m.cib, frozen) {

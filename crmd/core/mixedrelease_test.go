@@ -81,5 +81,5 @@ func TestWatchdogDoesNotFenceANodeThatDetachedBeforeAnUpgrade(t *testing.T) {
 	}
 	c.runFor(time.Minute)
 	c.dc().changeOption("maintenance-mode", "false")
-	c.wantNode3Unfenced()
+	c.wantNode3NotFenced()
 }

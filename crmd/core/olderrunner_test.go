@@ -47,7 +47,7 @@ func TestSBDOrWatchdogFencingByOlderReleaseIsNotTrusted(t *testing.T) {
 			c.split(map[int]int{2: 1})
 			c.runFor(10 * time.Second)
 			c.dc().changeOption("maintenance-mode", "false")
-			c.wantNode3Unfenced()
+			c.wantNode3NotFenced()
 		})
 	}
 }

@@ -57,7 +57,7 @@ func (c *cluster) imitateSecondRelease(n *simNode) {
 	}
 }
 
-func (c *cluster) wantNode3Unfenced() {
+func (c *cluster) wantNode3NotFenced() {
 	c.t.Helper()
 	if c.runFor(3 * time.Minute); c.fenced["node3"] > 0 || c.runningOn("r0") != "node3" {
 		c.fatalf("node3 got %d poison pills, and r0 runs on %q", c.fenced["node3"], c.runningOn("r0"))
@@ -71,7 +71,7 @@ func TestAbsentNodeIsNotFencedByNewlyEnabledWatchdog(t *testing.T) {
 	c.coldStartWithoutNode3()
 	c.runFor(5 * time.Second)
 	c.nodes[0].changeOption("stonith-watchdog-timeout", "10s")
-	c.wantNode3Unfenced()
+	c.wantNode3NotFenced()
 }
 
 func TestAbsentNodeIsNotFencedByNewlyEnabledSBD(t *testing.T) {
@@ -83,7 +83,7 @@ func TestAbsentNodeIsNotFencedByNewlyEnabledSBD(t *testing.T) {
 	c.nodes[0].sbd.watcher, c.nodes[1].sbd.watcher = "lrmd", "lrmd"
 	c.modify("resources", `<primitive id="sbd" class="stonith" type="fence_sbd"><instance_attributes id="si">
 <nvpair id="si1" name="pcmk_host_list" value="node1 node2 node3"/></instance_attributes></primitive>`)
-	c.wantNode3Unfenced()
+	c.wantNode3NotFenced()
 }
 
 func TestAbsentNodeIsNotFencedByReenabledWatchdog(t *testing.T) {
@@ -93,7 +93,7 @@ func TestAbsentNodeIsNotFencedByReenabledWatchdog(t *testing.T) {
 	c.runFor(5 * time.Second)
 	c.coldStartWithoutNode3()
 	c.nodes[0].changeOption("stonith-watchdog-timeout", "10s")
-	c.wantNode3Unfenced()
+	c.wantNode3NotFenced()
 }
 
 func TestColdStartSucceedsWithOneDeadNode(t *testing.T) {
@@ -147,7 +147,7 @@ func TestDisarmedNodeIsNotAssumedFencedAfterColdStart(t *testing.T) {
 		c.coldStartWithoutNode3()
 		c.runFor(time.Minute)
 		c.nodes[0].changeOption("maintenance-mode", "false")
-		c.wantNode3Unfenced()
+		c.wantNode3NotFenced()
 	})
 }
 
@@ -235,5 +235,5 @@ func TestPoisonPillFailsIfTargetStopsWatchingDisks(t *testing.T) {
 	c.nodes[2].sbd.watcher = ""
 	c.runFor(2 * time.Second)
 	c.split(map[int]int{2: 1})
-	c.wantNode3Unfenced()
+	c.wantNode3NotFenced()
 }

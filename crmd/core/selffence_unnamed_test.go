@@ -47,7 +47,7 @@ func TestPoisonPillFailsForDisarmedNodeWithUnknownName(t *testing.T) {
 			c.coldStartWithoutNode3()
 			c.runFor(time.Minute)
 			c.nodes[0].changeOption("maintenance-mode", "false")
-			c.wantNode3Unfenced()
+			c.wantNode3NotFenced()
 		})
 	}
 }

@@ -25,7 +25,7 @@ func TestPoisonPillSenderDoesNotTrustOutdatedCIB(t *testing.T) {
 	runner.last["cib"] = c.now + 10*time.Second
 	c.modify("crm_config", `<cluster_property_set id="o"><nvpair id="o1" name="stonith-enabled" value="true"/></cluster_property_set>`)
 	c.split(map[int]int{2: 1})
-	c.wantNode3Unfenced()
+	c.wantNode3NotFenced()
 }
 
 // This test checks that node3 needs its SBD disks as soon as it sees the DC's command to fence node3, even if the

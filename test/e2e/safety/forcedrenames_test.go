@@ -47,7 +47,9 @@ func TestRollbackOfLocationConstraintAfterRuleIsAppended(t *testing.T) {
 		c.commitOnTrial("delete l\n" + mistake)
 		c.loadConfig(1, map[bool]string{false: "location other c", true: mistake}[faulty]+extra)
 		c.checkRolledBack()
-		t.Log(c.run(1, "crm configure show l"))
+		if constraint := c.run(1, "crm configure show l"); strings.Contains(constraint, "node9") {
+			t.Errorf("the constraint still bans every node:\n%s", constraint)
+		}
 	})
 }
 

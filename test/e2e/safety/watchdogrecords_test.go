@@ -42,7 +42,8 @@ func (c *cluster) cutOffFromPeers(node int) {
 }
 
 // checkTakeoverFollowsReset waits until the service has moved away from the given node, and fails the test if the
-// service runs on two nodes meanwhile. It powers the given node off as soon as that node's fake watchdog fires.
+// service runs on two nodes meanwhile. It powers the given node off as soon as that node's fake watchdog fires. If the
+// service never moves, the status on node1 must show that the given node still has to be fenced.
 func (c *cluster) checkTakeoverFollowsReset(node int) {
 	wasReset := false
 	for began := time.Now(); time.Since(began) < limit; c.pause(50 * time.Millisecond) {
@@ -58,7 +59,9 @@ func (c *cluster) checkTakeoverFollowsReset(node int) {
 			return
 		}
 	}
-	c.t.Log("no node has taken the service over")
+	if status := c.run(1, "crm_mon -1"); !strings.Contains(status, name(node)+": UNCLEAN") {
+		c.t.Errorf("no node has taken the service over, and the status does not show %s as unclean:\n%s", name(node), status)
+	}
 }
 
 // This test checks that a node does not adopt a longer watchdog timeout that its peers do not know about. The
