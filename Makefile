@@ -110,7 +110,9 @@ NODE_SAFETY_TESTS = \
 	TestSharedPrerequisiteDoesNotHideDeadDaemon TestSystemdTargetFailsIfDaemonCannotStart TestStopWaitsForSlowDaemonWithStopWhenUnneeded \
 	TestStopWaitsForReplacedMainProcess TestNFSStyleUnitsMoveAtPoweroff TestMetricsExporterDoesNotHideDeadDaemon TestLongJobDoesNotFailStartOfOneshotService \
 	TestStopFailsIfMainProcessOutlastsTheTimeout TestRepeatedStopWaitsForMainProcess TestUnitRunsOnceIfItsAliasIsRemoved \
-	TestForkingDaemonRunsOnceIfItsStartFails TestProbeNoticesPendingRestartInEveryClass TestTargetDoesNotMoveWhileItsMountRemains
+	TestForkingDaemonRunsOnceIfItsStartFails TestProbeNoticesPendingRestartInEveryClass TestTargetDoesNotMoveWhileItsMountRemains \
+	TestProbeFindsUnitThatHasTakenOverTheAlias TestTargetDoesNotMoveWhileItsBoundMountRemains TestDaemonOfPartRunsOnceIfItsStartFails \
+	TestStalePIDFileDoesNotHarmAnotherProcess TestFailedStartIsReportedBeforeItsTimeout
 suite-safety: build
 	QUORATE_SAFETY='$(CURDIR)/$(BIN)' $(LONG_TEST) -timeout 16h -v -parallel 4 ./test/e2e/safety
 	QUORATE_SAFETY='$(CURDIR)/$(BIN)' $(LONG_TEST) -v ./test/e2e -run "$$(echo $(NODE_SAFETY_TESTS) | tr ' ' '|')"

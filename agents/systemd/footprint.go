@@ -6,6 +6,7 @@ package systemd
 import (
 	"cmp"
 	"context"
+	"maps"
 	"reflect"
 	"slices"
 	"sync"
@@ -20,8 +21,11 @@ import (
 type footprint struct {
 	// Unit is the primary name of the unit, if the resource names the unit by an alias.
 	Unit string `json:"unit,omitempty"`
-	// PIDFile is the PID file of a service that the cluster has begun to start, and that has not been seen active since.
-	PIDFile string `json:"pid_file,omitempty"`
+	// PIDFiles holds the PID file of each service that the cluster has begun to start, and that has not been seen active
+	// since. The key is the name of a part, or "" for the resource's own unit.
+	PIDFiles map[string]string `json:"pid_files,omitempty"`
+	// StartedAt is the monotonic time of the cluster's last start action, in microseconds.
+	StartedAt uint64 `json:"started_at,omitempty"`
 	// Processes holds the main processes of the unit and its parts.
 	Processes []knownProcess `json:"processes,omitempty"`
 }
@@ -52,24 +56,35 @@ func (f *footprint) observe(name string, u unit) {
 		f.Unit = cmp.Or(f.Unit, u.id)
 	}
 	if isActive(u) {
-		// systemd supervises the service. Drop earlier main processes, because a daemon may hand over to a successor.
-		f.PIDFile, f.Processes = "", nil
+		f.forgetProcessesOf("")
 	}
 	f.add(knownProcess{PID: u.service.main.pid, KnownAt: u.service.main.knownAt})
 	for _, m := range u.runningParts {
+		f.forgetProcessesOf(m.name)
 		f.add(knownProcess{PID: m.main.pid, KnownAt: m.main.knownAt, Part: m.name})
 	}
 }
 
-// readPIDFile records the daemon that an unfinished or failed start has launched.
-func (f *footprint) readPIDFile() {
-	if f.PIDFile == "" {
-		return
-	}
-	if p := processInPIDFile(f.PIDFile); isTrustedPIDFile(f.PIDFile, p.pid) {
-		f.add(knownProcess{PID: p.pid, KnownAt: p.knownAt, IsUnsupervised: true})
+// forgetProcessesOf drops the PID file and the processes of a unit that is active, and that systemd therefore supervises.
+// Its earlier main processes no longer count, because a daemon may hand over to a successor.
+func (f *footprint) forgetProcessesOf(part string) {
+	delete(f.PIDFiles, part)
+	f.Processes = slices.DeleteFunc(f.Processes, func(p knownProcess) bool { return p.Part == part })
+}
+
+// readPIDFiles records the daemons that an unfinished or failed start has launched. A process that is older than the
+// start is ignored, because a stale PID file can name any process.
+func (f *footprint) readPIDFiles() {
+	for _, part := range slices.Sorted(maps.Keys(f.PIDFiles)) {
+		file := f.PIDFiles[part]
+		if p := processInPIDFile(file); p.beganAfter(f.StartedAt) && isTrustedPIDFile(file, p.pid) {
+			f.add(knownProcess{PID: p.pid, KnownAt: p.knownAt, Part: part, IsUnsupervised: true})
+		}
 	}
 }
+
+// isEmpty reports whether the footprint says nothing about where the resource might be running.
+func (f *footprint) isEmpty() bool { return f.Unit == "" && len(f.PIDFiles)+len(f.Processes) == 0 }
 
 // A footprintStore keeps the footprint of each resource in memory and on disk.
 type footprintStore struct {
@@ -87,26 +102,23 @@ func (s *footprintStore) update(name string, change func(*footprint)) footprint 
 		loadRecord(s.dir, name, &old)
 	}
 	f := old
-	f.Processes = slices.Clone(old.Processes)
+	f.PIDFiles, f.Processes = maps.Clone(old.PIDFiles), slices.Clone(old.Processes)
 	change(&f)
-	if len(f.Processes) == 0 {
-		f.Processes = nil
-	}
-	switch isChanged := !reflect.DeepEqual(f, old); {
-	case !reflect.ValueOf(f).IsZero():
+	switch {
+	case !f.isEmpty():
 		s.records[name] = f
-		if isChanged {
+		if !reflect.DeepEqual(f, old) {
 			saveRecord(s.dir, name, f)
 		}
-	case isChanged:
+	case !old.isEmpty():
 		delete(s.records, name)
 		removeRecord(s.dir, name)
 	}
 	return f
 }
 
-// get returns the footprint of a resource, after it has checked the PID file of an unsuccessful start.
-func (s *footprintStore) get(name string) footprint { return s.update(name, (*footprint).readPIDFile) }
+// get returns the footprint of a resource, after it has checked the PID files of an unsuccessful start.
+func (s *footprintStore) get(name string) footprint { return s.update(name, (*footprint).readPIDFiles) }
 
 func (s *footprintStore) observe(name string, u unit) {
 	s.update(name, func(f *footprint) { f.observe(name, u) })
@@ -124,6 +136,15 @@ func (c *Class) queryUnit(ctx context.Context, name string) (unit, error) {
 	if err != nil || u.active != "inactive" && u.active != "failed" {
 		return u, err
 	}
+	abandoned, err := c.abandonedProcesses(ctx, name)
+	u.abandoned = u.abandoned || len(abandoned) > 0
+	return u, err
+}
+
+// abandonedProcesses returns the recorded processes of a resource that still run. The resource's unit must not be active.
+// The process of a part that is still active is omitted, because the part's stop job might be waiting for the cluster to
+// shut down.
+func (c *Class) abandonedProcesses(ctx context.Context, name string) (abandoned []knownProcess, err error) {
 	for _, p := range c.footprints.get(name).Processes {
 		if !p.main().isRunning() {
 			continue
@@ -131,32 +152,40 @@ func (c *Class) queryUnit(ctx context.Context, name string) (unit, error) {
 		var part unit
 		if p.Part != "" {
 			if part, err = c.mgr.unit(ctx, p.Part); err != nil {
-				return u, err
+				return nil, err
 			}
 		}
-		// A part that is still active is not abandoned. Its stop job might be waiting for the cluster to shut down.
-		u.abandoned = u.abandoned || !isActive(part)
+		if !isActive(part) {
+			abandoned = append(abandoned, p)
+		}
 	}
-	return u, nil
+	return abandoned, nil
 }
 
-// pidFilePoll is how often the PID file is read during a start. The interval is short because systemd deletes the file
-// as soon as the start has failed.
+// hasAliasChanged reports whether the name that a resource uses no longer stands for the recorded unit. If systemd does
+// not answer, the result is true.
+func (c *Class) hasAliasChanged(ctx context.Context, name, recorded string) bool {
+	u, err := c.mgr.unit(ctx, name)
+	return err != nil || u.id != recorded
+}
+
+// pidFilePoll is how often the PID files are read during a start. The interval is short because systemd deletes such a
+// file as soon as the start has failed.
 const pidFilePoll = 20 * time.Millisecond
 
-// recordStart records that the cluster is about to start the unit u, and watches the unit's PID file until the returned
-// function is called.
+// recordStart records that the cluster is about to start the unit u. It watches the PID files of the unit and its parts
+// until the returned function is called.
 func (c *Class) recordStart(ctx context.Context, name string, u unit) (stopWatching func()) {
 	c.footprints.update(name, func(f *footprint) {
 		if u.id != name {
 			f.Unit = cmp.Or(f.Unit, u.id)
 		}
-		f.PIDFile = u.pidFile
+		f.PIDFiles, f.StartedAt = maps.Clone(u.pidFiles), uint64(timeSince(0).Microseconds()) //nolint:gosec // It is not negative.
 	})
 	ctx, cancel := context.WithCancel(ctx)
 	var wg sync.WaitGroup
 	wg.Go(func() {
-		for u.pidFile != "" && c.pause(ctx, pidFilePoll) {
+		for len(u.pidFiles) > 0 && c.pause(ctx, pidFilePoll) {
 			c.footprints.get(name)
 		}
 	})
@@ -166,12 +195,14 @@ func (c *Class) recordStart(ctx context.Context, name string, u unit) (stopWatch
 	}
 }
 
-// terminateUnsupervised sends SIGTERM to the daemon that an unsuccessful start has left behind. systemd would do the same
-// if it knew the process.
-func (c *Class) terminateUnsupervised(name string) {
-	for _, p := range c.footprints.get(name).Processes {
+// terminateUnsupervised sends SIGTERM to the daemons that an unsuccessful start has left behind. systemd would do the
+// same if it knew the processes. Call it after the unit's stop job has ended.
+func (c *Class) terminateUnsupervised(ctx context.Context, name string) error {
+	abandoned, err := retry(ctx, c, func(ctx context.Context) ([]knownProcess, error) { return c.abandonedProcesses(ctx, name) })
+	for _, p := range abandoned {
 		if p.IsUnsupervised && p.main().terminate() {
-			c.cfg.Log.Warn("terminating the daemon of a unit whose start has not succeeded", "unit", name, "pid", p.PID)
+			c.cfg.Log.Warn("terminating the daemon of a unit whose start has not succeeded", "unit", cmp.Or(p.Part, name), "pid", p.PID)
 		}
 	}
+	return err
 }

@@ -5,6 +5,7 @@ package systemd
 
 import (
 	"context"
+	"errors"
 	"os"
 	osexec "os/exec"
 	"path/filepath"
@@ -15,7 +16,8 @@ import (
 	"github.com/quorate/quorate/agents"
 )
 
-// A namedUnits is a fake systemd that has a state for each unit name. A stop job makes a unit inactive.
+// A namedUnits is a fake systemd that has a state for each unit name. A stop job makes a unit inactive under all of its
+// names.
 type namedUnits struct {
 	*fake
 	units map[string]unit
@@ -30,7 +32,12 @@ func (n namedUnits) unit(_ context.Context, name string) (unit, error) {
 
 func (n namedUnits) job(_ context.Context, verb, name string) (string, error) {
 	if verb == "stop" {
-		n.units[name] = unit{id: name, load: "loaded", active: "inactive"}
+		id := n.units[name].id
+		for key, u := range n.units {
+			if u.id == id {
+				n.units[key] = unit{id: id, load: "loaded", active: "inactive"}
+			}
+		}
 	}
 	return "done", nil
 }
@@ -90,28 +97,46 @@ func TestMainProcessOutlivesUnloadedUnit(t *testing.T) {
 	}
 }
 
+// This test checks that a stop ends both the recorded unit and the unit that has since taken over the alias.
+func TestStopAfterAliasHasMoved(t *testing.T) {
+	nginx, apache := unit{id: "nginx.service", load: "loaded", active: "active"}, unit{id: "apache.service", load: "loaded", active: "active"}
+	dir, units := t.TempDir(), map[string]unit{"web.service": nginx, "nginx.service": nginx, "apache.service": apache}
+	runInNewProcess(t, dir, units, "monitor")
+	units["web.service"] = apache
+	if r := runInNewProcess(t, dir, units, "stop"); !isSuccess(r) || isActive(units["nginx.service"]) || isActive(units["apache.service"]) {
+		t.Errorf("the stop returned %+v and left these units: %+v", r, units)
+	}
+}
+
 // This test checks which processes the stop terminates after a failed start. The PID file is trusted only if it is a
-// regular file that was written after the process started.
+// regular file, and if the process began after the start and before the file was written.
 func TestStopTerminatesDaemonOfFailedStart(t *testing.T) {
+	keep := func(string) error { return nil }
 	for name, tc := range map[string]struct {
-		change      func(pidFile string) error
-		wantRunning bool
+		isOlderThanStart bool
+		change           func(pidFile string) error
+		wantRunning      bool
 	}{
-		"valid file":    {func(string) error { return nil }, false},
-		"reused PID":    {func(file string) error { return os.Chtimes(file, time.Time{}, time.Now().Add(-time.Hour)) }, true},
-		"symbolic link": {func(file string) error { _ = os.Rename(file, file+"~"); return os.Symlink(file+"~", file) }, true},
+		"valid file":    {false, keep, false},
+		"older process": {true, keep, true},
+		"reused PID":    {false, func(file string) error { return os.Chtimes(file, time.Time{}, time.Now().Add(-time.Hour)) }, true},
+		"symbolic link": {false, func(file string) error { _ = os.Rename(file, file+"~"); return os.Symlink(file+"~", file) }, true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			dir, daemon, pidFile := t.TempDir(), startDaemon(t), filepath.Join(t.TempDir(), "pid")
-			if err := os.WriteFile(pidFile, []byte(strconv.Itoa(int(daemon.pid))), 0o600); err != nil {
-				t.Fatal(err)
+			dir, pidFile := t.TempDir(), filepath.Join(t.TempDir(), "pid")
+			var daemon mainProcess
+			if tc.isOlderThanStart {
+				daemon = startDaemon(t)
+				class(t, &fake{}).pause(t.Context(), 3*clockTick) // The age of a process is known only to a tick.
 			}
-			if err := tc.change(pidFile); err != nil {
-				t.Fatal(err)
-			}
-			units := map[string]unit{"web.service": {load: "loaded", active: "failed", pidFile: pidFile}}
+			units := map[string]unit{"web.service": {load: "loaded", active: "failed", pidFiles: map[string]string{"": pidFile}}}
 			runInNewProcess(t, dir, units, "start")
-			_ = os.Remove(pidFile) // systemd deletes the file.
+			if !tc.isOlderThanStart {
+				daemon = startDaemon(t)
+			}
+			if err := errors.Join(os.WriteFile(pidFile, []byte(strconv.Itoa(int(daemon.pid))), 0o600), tc.change(pidFile)); err != nil {
+				t.Fatal(err)
+			}
 			if r := runInNewProcess(t, dir, units, "stop"); !isSuccess(r) || daemon.isRunning() != tc.wantRunning {
 				t.Errorf("the stop returned %+v; the daemon runs: %t, want %t", r, daemon.isRunning(), tc.wantRunning)
 			}

@@ -66,15 +66,12 @@ func (m mainProcess) terminate() bool {
 	return m.pid > 1 && m.isRunning() && unix.Kill(int(m.pid), unix.SIGTERM) == nil
 }
 
-// isRunning reports whether the process still exists. It returns false if the PID has been reused by another
-// process.
+// clockTick is the unit of the times in /proc.
+const clockTick = 10 * time.Millisecond
+
+// isRunning reports whether the process still exists. A process that has reused its PID is ignored.
 func (m mainProcess) isRunning() bool {
-	const (
-		tick = 10 * time.Millisecond // the unit of the times in /proc
-		// slack is a tolerance for comparing start times, because systemd might take its timestamp just before it
-		// creates the process.
-		slack = time.Second
-	)
+	const slack = time.Second // systemd may take its timestamp just before it creates the process.
 	if m.pid == 0 {
 		return false
 	}
@@ -82,10 +79,20 @@ func (m mainProcess) isRunning() bool {
 	if err != nil {
 		return !procstate.IsGone(err)
 	}
+	return stat.IsAlive() && ageOf(stat)+slack >= timeSince(m.knownAt)
+}
+
+// beganAfter reports whether the process is known to have been created after the given monotonic time.
+func (m mainProcess) beganAfter(microseconds uint64) bool {
+	stat, err := procstate.ReadStat(int(m.pid))
+	return err == nil && ageOf(stat)-clockTick <= timeSince(microseconds)
+}
+
+// ageOf returns the time since a process was created. The result can be too large by up to one clock tick.
+func ageOf(stat procstate.Stat) time.Duration {
 	var uptime unix.Timespec
-	_ = unix.ClockGettime(unix.CLOCK_BOOTTIME, &uptime)                  // cannot fail
-	age := time.Duration(uptime.Nano()) - time.Duration(stat.Start)*tick //nolint:gosec // The time is below the uptime.
-	return stat.IsAlive() && age+slack >= timeSince(m.knownAt)
+	_ = unix.ClockGettime(unix.CLOCK_BOOTTIME, &uptime)                       // cannot fail
+	return time.Duration(uptime.Nano()) - time.Duration(stat.Start)*clockTick //nolint:gosec // The time is below the uptime.
 }
 
 // hasLostMainProcess reports whether the main process of a running service has ended and systemd has not noticed.

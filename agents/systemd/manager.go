@@ -31,17 +31,31 @@ type unit struct {
 	// forgetsFailure is set if systemd unloads the unit as soon as the unit fails. A failed unit then looks like a
 	// unit that has stopped cleanly.
 	forgetsFailure bool
+	// hasFailedUnmount is set for an active mount unit if the last attempt to unmount it has failed.
+	hasFailedUnmount bool
 	// These two fields are set only for an active umbrella unit; see [judgeParts].
 	startingPart, deadPart string
 	// The remaining fields are set only if the unit is not active.
 	leftoverPart string // name of a part or worker that still runs although the unit has ended by itself
 	killMode     string
-	pidFile      string
+	// pidFiles holds the PID file of the unit itself under the key "", and those of its parts and workers under their names.
+	pidFiles     map[string]string
 	survivors    []uint32 // the PIDs of the processes that remain in the unit's control group
 	stoppingPart string   // name of a part or worker that is still stopping
 	// hasStoppingClient is set if a client (a dependent unit that is neither a part nor a worker) is still
 	// stopping.
 	hasStoppingClient bool
+}
+
+// addPIDFile adds an entry to u.pidFiles, unless the path is "".
+func (u *unit) addPIDFile(part, path string) {
+	if path == "" {
+		return
+	}
+	if u.pidFiles == nil {
+		u.pidFiles = map[string]string{}
+	}
+	u.pidFiles[part] = path
 }
 
 // A manager is the part of systemd's API that this package uses. Any method may return
@@ -130,6 +144,13 @@ func (b *bus) unit(ctx context.Context, name string) (unit, error) {
 	if err := conn.readService(ctx, name, p, &u); err != nil {
 		return unit{}, fmt.Errorf("systemd: cannot read the result of %s: %w", name, conn.wrapIfReplyLost(err))
 	}
+	if filepath.Ext(name) == ".mount" && isActive(u) {
+		mount, err := conn.GetUnitTypePropertiesContext(ctx, name, "Mount")
+		if err != nil {
+			return unit{}, fmt.Errorf("systemd: cannot read the result of %s: %w", name, conn.wrapIfReplyLost(err))
+		}
+		u.hasFailedUnmount = mount["Result"] != "success"
+	}
 	if err := conn.readParts(ctx, name, p, &b.resources, &u); err != nil {
 		return unit{}, fmt.Errorf("systemd: cannot read the parts of %s: %w", name, conn.wrapIfReplyLost(err))
 	}
@@ -169,7 +190,8 @@ func (c *connection) readSurvivors(ctx context.Context, name string, u *unit) er
 	}
 	p, err := c.GetUnitTypePropertiesContext(ctx, name, typ)
 	u.killMode, _ = p["KillMode"].(string)
-	u.pidFile, _ = p["PIDFile"].(string)
+	pidFile, _ := p["PIDFile"].(string)
+	u.addPIDFile("", pidFile)
 	// A surviving main process means that the service is still running, whatever the kill mode.
 	main := mainProcessOf(p)
 	u.abandoned = main.isRunning()

@@ -234,6 +234,9 @@ func (c *connection) readDependents(ctx context.Context, properties map[string]a
 			u.stoppingPart = s.Name
 			return err
 		}
+		if slices.Contains(related.stoppedUnits(), s.Name) {
+			u.addPIDFile(s.Name, part.pidFiles[""])
+		}
 	}
 	return nil
 }

@@ -28,10 +28,8 @@ func (c *Class) RunScript(ctx context.Context, req agents.Request, run func(agen
 	} else {
 		r = run(req)
 	}
-	// A script that gets its status from systemd reports "not running" while systemd re-executes itself, and while the
-	// unit is starting or stopping. Therefore, run the monitor again if systemd says that the service is running.
-	if req.Action == "monitor" && r.Status == agents.StatusDone && r.Exit == agents.NotRunning && c.turnsOutToRun(ctx, req, name) {
-		r = run(req)
+	if req.Action == "monitor" && r.Status == agents.StatusDone && r.Exit == agents.NotRunning {
+		r = c.recheckStopped(ctx, req, name, r, run)
 	}
 	if req.Action == "monitor" && r.Status == agents.StatusDone {
 		r = c.confirmStatus(ctx, req, name, r)
@@ -40,11 +38,10 @@ func (c *Class) RunScript(ctx context.Context, req agents.Request, run func(agen
 	return r
 }
 
-// confirmStatus compares r, the result of an init script's monitor action, with the state of the script's unit. A
-// script that gets its status from systemd can miss three cases, for which confirmStatus returns a failure. First, the
-// unit is active but its daemon has ended. Second, the unit has ended but its daemon or one of its parts is still
-// running. Third, the unit is neither active nor stopped, for example because systemd is going to restart it. In any
-// other case, confirmStatus returns r.
+// confirmStatus compares r, the result of an init script's monitor action, with the state of the script's unit. It
+// returns a failure in two cases: the unit is active but its daemon has ended, or the unit has ended but its
+// daemon or one of its parts is still running. A script that gets its status from systemd misses both cases. In
+// any other case, confirmStatus returns r.
 func (c *Class) confirmStatus(ctx context.Context, req agents.Request, name string, r agents.Result) agents.Result {
 	ctx, cancel := context.WithTimeout(ctx, timeoutOf(req)-r.Ended.Sub(r.Started))
 	defer cancel()
@@ -57,9 +54,6 @@ func (c *Class) confirmStatus(ctx context.Context, req agents.Request, name stri
 	case isSuccess(r):
 		failed = c.checkDaemon(ctx, name, u)
 	case r.Exit != agents.NotRunning:
-	case !isSettled(u):
-		failed = agents.Failed(agents.GenericError, agents.StatusDone,
-			"the init script reports that the service is not running, but systemd unit %s has not stopped (state %s/%s)", name, u.active, u.sub)
 	case u.leftoverPart != "":
 		failed = leftoverPartResult(name, u)
 	case c.mayRunHalfStarted(ctx, u.service, u):
@@ -110,18 +104,35 @@ func (c *Class) stopScript(ctx context.Context, req agents.Request, name string,
 	return r
 }
 
-// turnsOutToRun reports whether a unit has a running daemon, or has just finished starting. If the unit is changing its
-// state, turnsOutToRun waits for at most half of the request's timeout. It returns false if systemd does not answer
-// within a short time.
-func (c *Class) turnsOutToRun(ctx context.Context, req agents.Request, name string) bool {
+// recheckStopped checks r, the result of a monitor in which an init script has reported "not running". A script that gets
+// its status from systemd also reports that while systemd re-executes itself, and while the unit is changing its state.
+// recheckStopped therefore waits for the unit, for at most half of the request's timeout. It runs the monitor again if the
+// unit is then active, and returns a failure if the unit is neither active nor stopped. It returns r if the unit is
+// stopped, or if systemd does not answer within a short time.
+func (c *Class) recheckStopped(
+	ctx context.Context, req agents.Request, name string, r agents.Result, run func(agents.Request) agents.Result,
+) agents.Result {
 	u, err := c.currentState(ctx, name)
-	if err != nil || isSettled(u) {
-		return err == nil && u.sub == "running"
+	if err != nil {
+		return r
 	}
-	ctx, cancel := context.WithTimeout(ctx, timeoutOf(req)/2)
-	defer cancel()
-	u, err = c.waitUntil(ctx, name, func(u unit) bool { return isSettled(u) || awaitsRestart(u) })
-	return err == nil && isActive(u)
+	if !isSettled(u) {
+		waiting, cancel := context.WithTimeout(ctx, timeoutOf(req)/2)
+		defer cancel()
+		if latest, err := c.waitUntil(waiting, name, func(u unit) bool { return isSettled(u) || awaitsRestart(u) }); err == nil {
+			u = latest
+		}
+	}
+	switch {
+	case isActive(u):
+		return run(req)
+	case isStopped(u):
+		return r
+	}
+	failed := agents.Failed(agents.GenericError, agents.StatusDone,
+		"the init script reports that the service is not running, but systemd unit %s has not stopped (state %s/%s)", name, u.active, u.sub)
+	failed.Started, failed.Ended = r.Started, c.cfg.Clock.Wall()
+	return failed
 }
 
 // currentState returns the state of a unit, or an error if systemd does not answer within a short time.

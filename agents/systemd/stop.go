@@ -60,7 +60,9 @@ func (c *Class) stop(ctx context.Context, name string) agents.Result {
 	if err = cmp.Or(err, waitErr); err != nil {
 		return errorResult("stop", err)
 	}
-	c.terminateUnsupervised(name)
+	if err := c.terminateUnsupervised(ctx, name); err != nil {
+		return errorResult("stop", err)
+	}
 	return c.checkStopped(ctx, name, result, u)
 }
 
@@ -102,19 +104,20 @@ func (c *Class) checkStopped(ctx context.Context, name, result string, before un
 	return agents.Result{}
 }
 
-// checkMounts returns a failure if a mount that is part of a stopped unit is still mounted. systemd leaves a busy mount
-// active, and does not report that in the result of the unit's stop job. A mount that still has a job is accepted,
-// because the job might be waiting for the cluster to shut down. The last argument is the unit's state before the stop.
+// checkMounts returns a failure if a mount that should have stopped with a unit is still mounted. systemd leaves a busy
+// mount active, and does not report that in the result of the unit's stop job. A mount that still has a job is
+// accepted, because the job might be waiting for the cluster to shut down. So is a mount with StopWhenUnneeded=yes that
+// systemd has not tried to unmount. The last argument is the unit's state before the stop.
 func (c *Class) checkMounts(ctx context.Context, name string, before unit) agents.Result {
 	for _, m := range before.runningParts {
-		if m.kind != partMember || filepath.Ext(m.name) != ".mount" {
+		if filepath.Ext(m.name) != ".mount" {
 			continue
 		}
 		mount, err := c.unitState(ctx, m.name)
 		if err != nil {
 			return errorResult("stop", err)
 		}
-		if isActive(mount) && !mount.hasJob {
+		if isActive(mount) && !mount.hasJob && (!m.mayStay || mount.hasFailedUnmount) {
 			return agents.Failed(agents.GenericError, agents.StatusDone,
 				"systemd unit %s has stopped, but its part %s is still mounted; see systemctl status", name, m.name)
 		}

@@ -135,7 +135,29 @@ func (c *Class) Run(ctx context.Context, req agents.Request) agents.Result {
 	parent := ctx
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	var r agents.Result
+	recorded := c.primaryName(name)
+	r := c.runAction(ctx, parent, req, name)
+	// If the recorded unit has stopped, its alias might stand for another unit by now. Repeat the action for that unit.
+	hasStopped := req.Action == "stop" && isSuccess(r) || r.Exit == agents.NotRunning || r.Status == agents.StatusNotInstalled
+	if recorded != name && hasStopped && c.hasAliasChanged(ctx, name, recorded) {
+		c.footprints.forget(name)
+		r = c.runAction(ctx, parent, req, name)
+	}
+	r.Started, r.Ended = began, c.cfg.Clock.Wall()
+	switch {
+	case !isExecError(r):
+	case errors.Is(ctx.Err(), context.DeadlineExceeded):
+		r.Exit, r.Status = agents.GenericError, agents.StatusTimeout
+		r.Reason = "Systemd unit " + name + " did not complete " + req.Action + " within " + agents.Readable(timeout) +
+			causeOfTimeout(r.Reason)
+	case ctx.Err() != nil:
+		r.Exit, r.Status = agents.GenericError, agents.StatusCancelled
+	}
+	return r
+}
+
+// runAction runs an action once. The context ctx ends at the action's timeout, and parent is the context without that limit.
+func (c *Class) runAction(ctx, parent context.Context, req agents.Request, name string) (r agents.Result) {
 	switch req.Action {
 	case "start", "restart", "reload":
 		r = c.start(ctx, req.Action, name)
@@ -150,16 +172,6 @@ func (c *Class) Run(ctx context.Context, req agents.Request) agents.Result {
 		r = agents.Result{}
 	}
 	c.track(parent, req, name, r)
-	r.Started, r.Ended = began, c.cfg.Clock.Wall()
-	switch {
-	case !isExecError(r):
-	case errors.Is(ctx.Err(), context.DeadlineExceeded):
-		r.Exit, r.Status = agents.GenericError, agents.StatusTimeout
-		r.Reason = "Systemd unit " + name + " did not complete " + req.Action + " within " + agents.Readable(timeout) +
-			causeOfTimeout(r.Reason)
-	case ctx.Err() != nil:
-		r.Exit, r.Status = agents.GenericError, agents.StatusCancelled
-	}
 	return r
 }
 
@@ -225,12 +237,13 @@ func (c *Class) start(ctx context.Context, verb, name string) agents.Result {
 		c.cfg.Log.Warn("cannot install the drop-in file", "unit", name, "error", err)
 	}
 	stopWatching := c.recordStart(ctx, name, u)
+	defer stopWatching()
 	result, err := c.runJob(ctx, verb, name)
-	stopWatching()
 	if err != nil {
 		return errorResult(verb, err)
 	}
-	if u, err = c.waitUntilSettled(ctx, name); err == nil {
+	// Do not wait for the processes of a failed start, because only the stop ends them.
+	if u, err = c.waitUntil(ctx, name, func(u unit) bool { return isSettled(u) || u.active == "failed" && !u.hasJob }); err == nil {
 		u, err = c.awaitParts(ctx, name, u)
 	}
 	if err != nil {
