@@ -100,15 +100,16 @@ func recordLimits() document.Limits {
 }
 
 // isReadable reports whether a log record is certain to be within the XML parser's limits. A record can exceed the
-// limits even if the old and new documents do not, for two reasons: the record needs several XML elements to
-// describe each change, and the path of a changed element contains the IDs of all the element's ancestors.
+// limits even if the old and new documents do not, for three reasons. The record needs several XML elements to describe
+// each change. The path of a changed element contains the IDs of all the element's ancestors. The [Mark] can be of any
+// length.
 func isReadable(record []byte) bool {
 	lim := recordLimits()
 	if len(record) <= lim.Value {
 		return true
 	}
-	for rest := range bytes.SplitSeq(record, []byte(` path="`)) {
-		if bytes.IndexByte(rest, '"') > lim.Value {
+	for text := range bytes.SplitSeq(record, []byte(`"`)) { // Every attribute value is one of these pieces.
+		if len(text) > lim.Value {
 			return false
 		}
 	}

@@ -1,0 +1,88 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package engine
+
+import (
+	"fmt"
+	"os"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/cib/cibtest"
+	"github.com/quorate/quorate/cib/disk"
+	"github.com/quorate/quorate/messaging"
+)
+
+// A blackoutCluster is a cluster of three nodes whose power can fail.
+type blackoutCluster struct {
+	t       *testing.T
+	net     *cibtest.Net
+	dirs    [3]string
+	engines [3]*Engine
+}
+
+func newBlackoutCluster(t *testing.T) *blackoutCluster {
+	c := &blackoutCluster{t: t, net: cibtest.NewNet(), dirs: [3]string{t.TempDir(), t.TempDir(), t.TempDir()}}
+	c.start(0, 1, 2)
+	c.must(create(t.Context(), c.engines[0], "first"))
+	time.Sleep(2 * settleLatest)
+	return c
+}
+
+func (c *blackoutCluster) must(err error) {
+	c.t.Helper()
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	synctest.Wait()
+}
+
+func (c *blackoutCluster) start(nodes ...int) {
+	for _, i := range nodes {
+		c.engines[i] = start(c.t, c.net.Bus(messaging.NodeID(i+1), fmt.Sprint("node", i+1)), c.dirs[i], nil)
+		synctest.Wait()
+	}
+}
+
+// losePower stops all nodes, and keeps their directories as they were before the stop.
+func (c *blackoutCluster) losePower() {
+	for i, dir := range c.dirs {
+		c.dirs[i] = c.t.TempDir()
+		c.must(os.CopyFS(c.dirs[i], os.DirFS(dir)))
+	}
+	for _, e := range c.engines {
+		c.must(e.Close())
+	}
+	c.net.Heal()
+}
+
+// The replication record lists the granted tickets, and is stored in an attribute of a log record. A change must
+// survive a power failure even if that list is longer than the parser's limit for an attribute.
+func TestChangeSurvivesPowerFailureDespiteLongTicketNames(t *testing.T) {
+	for name, length := range map[string]int{"control": 90_000, "longer names": 100_000} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				c := newBlackoutCluster(t)
+				for i := range 11 {
+					data := fmt.Appendf(nil, `<tickets><ticket_state id="%s%d" granted="true"/></tickets>`, strings.Repeat("t", length), i)
+					_, err := c.engines[0].Do(t.Context(), cib.Request{Op: cib.OpModify, Section: "status", CanCreate: true, Data: data})
+					c.must(err)
+				}
+				time.Sleep(2 * settleLatest)
+				c.must(create(t.Context(), c.engines[0], "acknowledged"))
+				c.losePower()
+				store, err := disk.Open(c.dirs[0], 0)
+				c.must(err)
+				_, notes := store.Load()
+				c.start(0, 1, 2)
+				if !strings.Contains(text(t, c.engines[0]), `id="acknowledged"`) {
+					t.Errorf("a write that was acknowledged with quorum is lost: %v", notes)
+				}
+			})
+		})
+	}
+}
