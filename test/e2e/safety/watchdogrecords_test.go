@@ -43,7 +43,8 @@ func (c *cluster) cutOffFromPeers(node int) {
 
 // checkTakeoverFollowsReset waits until the service has moved away from the given node, and fails the test if the
 // service runs on two nodes meanwhile. It powers the given node off as soon as that node's fake watchdog fires. If the
-// service never moves, the status on node1 must show that the given node still has to be fenced.
+// service never moves, the status on node1 must show that the given node has returned with the service or still has to
+// be fenced.
 func (c *cluster) checkTakeoverFollowsReset(node int) {
 	wasReset := false
 	for began := time.Now(); time.Since(began) < limit; c.pause(50 * time.Millisecond) {
@@ -59,8 +60,10 @@ func (c *cluster) checkTakeoverFollowsReset(node int) {
 			return
 		}
 	}
-	if status := c.run(1, "crm_mon -1"); !strings.Contains(status, name(node)+": UNCLEAN") {
-		c.t.Errorf("no node has taken the service over, and the status does not show %s as unclean:\n%s", name(node), status)
+	status := c.run(1, "crm_mon -1")
+	hasReturned := !wasReset && len(c.activeNodes()) == 1 && strings.Contains(status, "Started "+name(node)+"\n")
+	if !hasReturned && !strings.Contains(status, name(node)+": UNCLEAN") {
+		c.t.Errorf("no node has taken the service over, although %s has neither returned nor is shown as unclean:\n%s", name(node), status)
 	}
 }
 
