@@ -43,7 +43,7 @@ const (
 // cancelTimeout is how long a subreaper may take to report a canceled run.
 const cancelTimeout = 2 * UnkillableAfter
 
-var errSubreaperLost = errors.New("the process that supervised the program has died or hangs")
+var errSubreaperLost = errors.New("the process that supervised the program has died or is not responding")
 
 // A report is a message from a subreaper to its caller. The first report is empty and asks for the [Command]. The
 // second report identifies the program's process, and is omitted if the program could not be started. The last

@@ -87,7 +87,7 @@ func (t Timeouts) Check() error {
 	switch {
 	case t.Watchdog < 2*time.Second || t.Loop < time.Second || max(t.Watchdog, t.Allocate, t.Loop, t.MsgWait) > maxTimeout:
 		return errors.New("the watchdog timeout must be at least 2s, the loop timeout must be at least 1s, " +
-			"and no timeout may exceed an hour")
+			"and all timeouts must be at most an hour")
 	case t.MsgWait < t.Watchdog+2*time.Second:
 		return fmt.Errorf("msgwait (%v) must exceed the watchdog timeout (%v) by at least 2s: make it twice as long", t.MsgWait, t.Watchdog)
 	}

@@ -167,8 +167,8 @@ func Beside(its, ours Variables) (runs bool, remarks []string) {
 			"sbd cannot see this cluster, and resets even a healthy node that loses its disks; "+
 			"to avoid that, set SBD_DEVICE in /etc/default/quorate so that lrmd watches the disks instead")
 		say(unlessNo("SBD_SYNC_RESOURCE_STARTUP"),
-			"SBD_SYNC_RESOURCE_STARTUP=yes has no effect: systemd delays resources until sbd is running; "+
-				"set both this variable and SBD_PACEMAKER to no")
+			"SBD_SYNC_RESOURCE_STARTUP=yes has no effect, because systemd already delays resources until sbd is running; "+
+				"set SBD_SYNC_RESOURCE_STARTUP=no and SBD_PACEMAKER=no")
 		say(dog == "/dev/null", "SBD_WATCHDOG_DEV=/dev/null: without a watchdog, a hung node counts as fenced although it may keep running")
 		return true, remarks
 	}

@@ -115,7 +115,7 @@ func (d *disk) tryExclusiveOpen() error {
 func (d *disk) unmountIn(v mountView) error {
 	copies := slices.DeleteFunc(slices.Clone(v.mounts), func(m mount) bool { return !d.isSourceOf(m) })
 	if slices.ContainsFunc(copies, func(m mount) bool { return m.dir == "/" }) {
-		return errors.New("it holds the root directory")
+		return errors.New("the disk is the root file system of that namespace")
 	}
 	left := v.mounts
 	for _, m := range slices.Backward(copies) {

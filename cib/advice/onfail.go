@@ -37,8 +37,8 @@ func (c *checker) checkIgnoredFailures() {
 		}
 		if appliesToAll {
 			c.addChosenHint(set, "on-fail=ignore in op_defaults also makes a failed stop or demotion count as a success, "+
-				"so a resource can become active on two nodes, and it has no effect on probes and migrate_to: "+
-				"set it only on the operations that need it")
+				"so a resource can become active on two nodes (probes and migrate_to are not affected): "+
+				"set on-fail=ignore only on the operations that need it")
 		}
 	}
 }

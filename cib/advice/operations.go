@@ -32,8 +32,9 @@ func (c *checker) checkOperations() {
 					once = op
 				}
 			case first[key] != nil:
-				c.addHint(op, "%s already runs every %s (%s), and operations are identified by name and interval: give this one "+
-					"another interval, such as %s", key.name, document.Get(op, "interval"), document.ID(first[key]), every+time.Second)
+				c.addHint(op, "%s already runs every %s (%s), and operations are identified by name and interval: "+
+					"give this operation another interval, such as %s",
+					key.name, document.Get(op, "interval"), document.ID(first[key]), every+time.Second)
 			default:
 				first[key] = op
 				watched = watched || key.name == "monitor"

@@ -42,8 +42,9 @@ func (c *checker) checkNodeExpression(e *etree.Element) {
 	name := document.Get(e, "attribute")
 	switch op := strings.ToLower(document.Get(e, "operation")); op {
 	case "ne", "not_defined":
-		c.addHint(e, "node attribute %s is always undefined here, because options and meta-attributes are evaluated "+
-			"without a node; %s is therefore always true (it was always false before Pacemaker 2.1.8): "+
+		c.addHint(e, "node attribute %s is always undefined here, "+
+			"because options and meta-attributes are evaluated without a node; "+
+			"the operation %s is therefore always true (it was always false before Pacemaker 2.1.8): "+
 			"remove the expression or the whole set", name, op)
 	default:
 		c.addHint(e, "this expression is never true, because options and meta-attributes are evaluated without a node and "+

@@ -66,7 +66,8 @@ func (v *validator) checkTagMembers(root *etree.Element) {
 		case e.Tag == "obj_ref" && kinds[document.ID(e)] == "":
 			v.fault(e, fmt.Sprintf("id=%q: no element has this id", document.ID(e)))
 		case ok && kind != "" && kind != e.Tag:
-			v.fault(e, fmt.Sprintf("id-ref %s refers to a %s", ref, kind))
+			v.fault(e, fmt.Sprintf("id-ref %s refers to a %s, but must refer to an element of the same type as this element",
+				ref, kind))
 		}
 	}
 }

@@ -152,7 +152,7 @@ func TestMigrationSavesMaintenanceModeBeforeStoppingDaemons(t *testing.T) {
 func TestBlockedMigrationLeavesClusterUnchanged(t *testing.T) {
 	for _, c := range []struct{ from, to, want string }{
 		{"Dummy", "controld", "lock manager"},
-		{`granted="true"`, `granted="true" expires="1"`, "ticket site may expire"},
+		{`granted="true"`, `granted="true" expires="1"`, "ticket site might expire"},
 		{managed, `name="no-quorum-policy" value="suicide"`, "could reset"},
 		{running, `rc-code="7"`, "has pending actions"},
 		{`in_ccm="true"`, `in_ccm="false"`, "n1 is not online"},

@@ -150,7 +150,7 @@ func (j *job) restoreStatus(ctx context.Context, node string) error {
 	}
 	err = retryUntilSuccess(ctx, func() (err error) { // attributes reach the CIB asynchronously
 		if now, err = j.readLiveCIB(ctx); err == nil && len(now.Restore(j.before)) > 0 {
-			return fmt.Errorf("the CIB does not show the change that this command should have made: %s",
+			return fmt.Errorf("the CIB does not show the effect of the following command: %s",
 				strings.Join(now.Restore(j.before)[0], " "))
 		}
 		return err

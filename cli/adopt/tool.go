@@ -59,7 +59,7 @@ func (o options) newJob(io *cli.IO, chosen []string) (*job, error) {
 	}
 	text, err := os.ReadFile(io.Paths.CorosyncConf())
 	if err != nil {
-		return nil, fmt.Errorf("%w: run it on a node of the cluster", err)
+		return nil, fmt.Errorf("%w: run this command on a node of the cluster", err)
 	}
 	conf, self := ringconf.Edit(string(text)), setup.MachineName(io.Paths, text)
 	j := &job{fleet: remote.Fleet{Self: self}, from: stackPacemaker, to: stackQuorate, nodes: conf.Names()}

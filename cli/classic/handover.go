@@ -72,7 +72,7 @@ func (v view) handOverUpdates(which string, give bool) ([]cib.AttrUpdate, error)
 	}
 	takes := func(node string) bool { return (node == v.self) != give }
 	if !slices.ContainsFunc(v.availableNodes(), takes) {
-		return nil, errors.New("no node can take over the services, because the target is offline, " +
+		return nil, errors.New("no node can take over the services, because all nodes that could receive them are offline, " +
 			"in standby or in maintenance: see crm_mon -1")
 	}
 	var updates []cib.AttrUpdate

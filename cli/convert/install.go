@@ -52,7 +52,7 @@ func (c *conversion) isConfigured() (bool, error) {
 	now := c.checksumFile()
 	if applied, _ := os.ReadFile(now.path); !bytes.Equal(applied, now.data) {
 		c.io.Errorf("warning: the files in %s are ignored, because their current content has not been converted; "+
-			"the cluster uses the existing %s and CIB. To use the files, run `quorate convert %s --apply` on each node\n",
+			"the cluster uses the existing %s and CIB. To use the ignored files, run `quorate convert %s --apply` on each node\n",
 			c.from, c.io.Paths.CorosyncConf(), c.stack)
 	}
 	return true, c.checkOldStackStopped()

@@ -157,7 +157,8 @@ func runQnetdCertutil(_ context.Context, io *cli.IO, args []string) int {
 		}
 		cluster, err := cert.Refuse(dir, certificate, time.Now())
 		if err == nil {
-			io.Printf("The certificate of cluster %s is refused: create a new one with -r on a node and -s here\n", cluster)
+			io.Printf("The certificate of cluster %s is refused from now on. To replace it, "+
+				"run corosync-qdevice-net-certutil -r on a node, and sign the request here with -s\n", cluster)
 		}
 		return c.reportResult(err)
 	}

@@ -96,14 +96,15 @@ func tokenAdvice(k cmapKeys) string {
 	p("Token timeout: %d ms", token.Milliseconds())
 	since := k.timeText("stats.token_gap.since")
 	if gap == 0 {
-		p("  No token came from another node since %s: run this command again after the cluster has run for a few days.", since)
+		p("  No token has arrived from another node since %s: "+
+			"run this command again after the cluster has run for a few days.", since)
 		return b.String()
 	}
-	p("  Longest time without the token since %s: %d ms, until %s.", since, gap.Milliseconds(), k.timeText(worst+"timestamp"))
+	p("  Longest time without the token since %s: %d ms (ended at %s).", since, gap.Milliseconds(), k.timeText(worst+"timestamp"))
 	_, day := k.longestDelay("stats.token_gap.")
 	p("  Longest delay in the last %d hours: %d ms.", tokengap.Hours, day.Milliseconds())
 	if key, missed := k.longestDelay("stats.schedmiss."); missed > 0 {
-		p("  messagingd on this node did not run for %d ms, until %s: the machine was paused or overloaded.",
+		p("  messagingd on this node did not run for %d ms (ended at %s): the machine was paused or overloaded.",
 			missed.Milliseconds(), k.timeText(key+"timestamp"))
 		gap = max(gap, missed)
 	}

@@ -20,11 +20,11 @@ func TestDoctorRecommendsTokenTimeout(t *testing.T) {
 		want  []string
 		never string
 	}{
-		{"nothing seen", cmapKeys{}, []string{"timeout: 900 ms", "No token came from another node"}, "sufficient"},
+		{"nothing seen", cmapKeys{}, []string{"timeout: 900 ms", "No token has arrived from another node"}, "sufficient"},
 		{
 			"a quiet cluster",
 			cmapKeys{"stats.token_gap.worst.delay": "200.000000", "stats.token_gap.0.delay": "190.000000", "stats.token_gap.1.delay": "195.000000"},
-			[]string{"1970-01-01", ": 200 ms, until ", "last 24 hours: 195 ms", "sufficient: at least 400 ms"},
+			[]string{"1970-01-01", ": 200 ms (ended at ", "last 24 hours: 195 ms", "sufficient: at least 400 ms"},
 			"totem.token",
 		},
 		// To get a timeout of 2000 ms, the tool must recommend totem.token=1900, because the cluster's third node

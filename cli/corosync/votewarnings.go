@@ -19,7 +19,7 @@ func (q *quorumtool) warnOfLowExpectedVotes(before messaging.QuorumView) {
 	forced := !before.Quorate && (lowered || q.expected <= before.TotalVotes)
 	if forced || lowered && slices.ContainsFunc(before.Nodes, isAbsent) {
 		q.io.Errorf("Warning: absent nodes do not know the new expected_votes and can form a second quorate partition. " +
-			"Make sure that they are down, and let them join this partition when they start.\n")
+			"Make sure that those nodes are down, and that they can reach this partition when they start.\n")
 	}
 }
 
@@ -29,8 +29,8 @@ func (q *quorumtool) warnOfLowExpectedVotes(before messaging.QuorumView) {
 func (q *quorumtool) warnOfChangedVotes(before messaging.QuorumView) {
 	for _, n := range before.Nodes {
 		if uint32(n.ID) == q.node && (n.Votes != q.votes || !before.Quorate) {
-			q.io.Errorf("Warning: nodes that are absent or restart do not know the changed quorum_votes " +
-				"and can form a second quorate partition. " +
+			q.io.Errorf("Warning: absent nodes do not know the changed quorum_votes, " +
+				"and nodes that restart forget the change. Such nodes can form a second quorate partition. " +
 				"To change the votes safely, edit corosync.conf and reload it while all nodes are present.\n")
 		}
 	}

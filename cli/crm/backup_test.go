@@ -74,7 +74,7 @@ func TestLoadReordersOptionSetsToMatchInput(t *testing.T) {
 		{"replace", z + y + x, z + y + x, " z x"},
 		{"push", z + x, z + x, "changed:"},
 		{"update", y + x, y + x + z, "changed: y x"},
-		{"update", z + x, x + y + z, "keep their order"},
+		{"update", z + x, x + y + z, "were not reordered"},
 		{"update", z + x + y + z, x + y + z, "nothing to change"},
 	} {
 		d := running(t, x+y+z)

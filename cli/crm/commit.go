@@ -174,15 +174,16 @@ func (sh *shell) mergeChanges(conf *config.Config, now *etree.Element, mode comm
 	if mode.replace && !sameConfiguration(conf.Seen(), now) {
 		if !force {
 			return nil, errors.New("the configuration was changed by somebody else in the meantime; " +
-				"run commit without 'replace' to keep both changes")
+				"run commit without 'replace' to keep both their changes and yours")
 		}
 		conf = config.Between(now, conf.Root())
 	}
 	merged, conflicts := conf.Rebase(now)
 	if len(conflicts) > 0 {
 		if ids := conf.RenamedTwice(now); len(ids) > 0 {
-			return nil, fmt.Errorf("%s was renamed or replaced in the meantime, so this change could run it twice; "+
-				"nothing was changed: edit the current configuration instead", ids[0])
+			return nil, fmt.Errorf("%s was renamed or replaced in the meantime, "+
+				"so this change could make the resource run twice; nothing was changed: "+
+				"edit the current configuration instead", ids[0])
 		}
 	}
 	var lines []string

@@ -140,7 +140,7 @@ func checkUnique(conf *config.Config, o grammar.Object, m *metadata.Agent) []str
 	agent, _ := agentOf(conf, o.Element)
 	for other := range document.All(document.Section(conf.Root(), "resources"), "primitive") {
 		if a, _ := agentOf(conf, other); other != o.Element && a == agent && maps.Equal(own, identity(other)) {
-			return []string{fmt.Sprintf("%s has the same %s as %s; the agent cannot tell the two apart",
+			return []string{fmt.Sprintf("%s has the same %s as %s; the agent cannot tell the two resources apart",
 				o.ID, strings.Join(slices.Sorted(maps.Keys(own)), ", "), document.ID(other))}
 		}
 	}

@@ -174,7 +174,7 @@ func (b *agentRunner) ensureStopped(ctx context.Context, ids, nodes []string) er
 		if slices.ContainsFunc(c.Named(id), func(r *status.Resource) bool {
 			return len(r.ActiveOn) > 0 || !r.Disabled() && !r.Is(status.Removed)
 		}) {
-			return fmt.Errorf("the cluster is running %s or may start it; run 'resource stop %[1]s' first", id)
+			return fmt.Errorf("the cluster is running %s or might start it; run 'resource stop %[1]s' first", id)
 		}
 		for _, node := range nodes {
 			if err := b.expect(ctx, node, id, "monitor", agents.NotRunning); err != nil {

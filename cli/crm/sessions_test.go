@@ -163,7 +163,7 @@ func TestRsctestStopsResourcesInReverseOrder(t *testing.T) {
 	if string(calls) != "monitor a\nmonitor b\nstart a\nmonitor a\nstart b\nstop b\nstop a\n" || !strings.Contains(d.out.String(), "ERROR: start of b on") {
 		t.Errorf("%s%s", calls, &d.out)
 	}
-	if d.typeIn("commit", "rsctest g "+here); !strings.Contains(d.out.String(), "the cluster is running a or may start it") {
+	if d.typeIn("commit", "rsctest g "+here); !strings.Contains(d.out.String(), "the cluster is running a or might start it") {
 		t.Errorf("rsctest did not refuse a resource that the cluster manages:\n%s", &d.out)
 	}
 }

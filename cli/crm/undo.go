@@ -47,8 +47,8 @@ func (sh *shell) withRollbackRecord(now *etree.Element, merged *config.Config, s
 			"undo that commit first")
 	case span > 0:
 		if options.Read(now, time.Now()).Bool("enable-acl") {
-			sh.warn("until the commit is confirmed, the values that it changes are visible to every user who may read the " +
-				"cluster properties")
+			sh.warn("until the commit is confirmed, the values that it changes are visible to every user who is allowed to " +
+				"read the cluster properties")
 		}
 		return trial.Begin(now, merged.Root(), time.Now(), span)
 	case pending:
@@ -73,8 +73,8 @@ func (sh *shell) warnUnconfirmed(root *etree.Element) {
 			"run `crm configure confirm` and correct the configuration by hand", t.Epoch, err)
 		return
 	}
-	sh.warn("The commit of epoch %d was not confirmed in time; the cluster will roll it back once it has quorum, "+
-		"or run `crm configure undo` to do so now", t.Epoch)
+	sh.warn("The commit of epoch %d was not confirmed in time, and the cluster will roll it back once it has quorum. "+
+		"To roll the commit back now, run `crm configure undo`", t.Epoch)
 }
 
 // withLatestCIB loads the latest CIB and passes it to the callback, which must compute a patchset and send the

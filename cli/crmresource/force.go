@@ -157,12 +157,13 @@ func (k *invocation) probeIfUnmanaged(id string) {
 		}
 		if len(k.o.overrides) > 0 {
 			k.io.Errorf("crm_resource: warning: the cluster does not know the parameters from the command line; " +
-				"stop this copy, or configure them, before the cluster manages the resource again\n")
+				"before the cluster manages the resource again, " +
+				"stop the instance that you started or add the parameters to the configuration\n")
 		}
 		return c.Cleanup(ctx, crmd.CleanupRequest{Resource: status.StripInstance(id), Node: self.Node})
 	})
 	if err != nil {
-		k.io.Errorf("crm_resource: warning: the cluster does not know of this action; "+
+		k.io.Errorf("crm_resource: warning: the cluster was not told about this action; "+
 			"run crm_resource --refresh -r %s before the cluster manages the resource again (%v)\n", status.StripInstance(id), err)
 	}
 }

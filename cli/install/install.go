@@ -69,8 +69,8 @@ func (in installer) run(ctx context.Context, io *cli.IO) (err error) {
 			return err
 		}
 	} else if !in.list && (os.Geteuid() != 0 || io.Paths.Root != "") {
-		return errors.New("this command makes system-wide changes: run it as root without QUORATE_ROOT, or name an image " +
-			"with --destdir")
+		return errors.New("this command makes system-wide changes: run it as root without QUORATE_ROOT, " +
+			"or install into another directory with --destdir")
 	}
 	tree, err := os.MkdirTemp("", "quorate-install-")
 	if err != nil {

@@ -85,7 +85,8 @@ func findTarget(top, change *etree.Element, commentAt int) (etree.Token, error) 
 	}
 	switch {
 	case len(found) > 1 && !named:
-		return nil, fmt.Errorf("%w: %s matches several references; create the patchset again with this release's crm_diff",
+		return nil, fmt.Errorf("%w: %s matches several elements that have an id-ref; "+
+			"create the patchset again with this release's crm_diff",
 			ErrMismatch, path)
 	case len(found) > 0:
 		return found[0], nil

@@ -31,7 +31,7 @@ const (
 // would be reset after every boot.
 func awaitFencing(ctx context.Context, s sbd.Settings) string {
 	if s.CleanStart || s.Delay < 0 {
-		return "sbd is configured not to clear a poison pill early"
+		return "not waiting, because SBD_STARTMODE or SBD_DELAY_START already keeps sbd from clearing a poison pill too early"
 	}
 	var wait time.Duration
 	for _, t := range awaitDisks(ctx, s.Devices) {
@@ -40,7 +40,7 @@ func awaitFencing(ctx context.Context, s sbd.Settings) string {
 		}
 	}
 	if wait == 0 {
-		return "found no fencing of this node to wait for"
+		return "not waiting, because no fencing of this node was found to be in progress"
 	}
 	pause(ctx, wait)
 	return "found a poison pill, and waited " + wait.String() + " for the fencing of this node to complete"

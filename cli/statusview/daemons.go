@@ -23,8 +23,9 @@ func (v *View) writeUnusableDaemons(s sink) {
 func (v *View) writeBlockedRecovery(s sink) {
 	var items []string
 	if dc := v.Cluster.DC; dc != nil && dc.Attrs[crmd.AttrOutdatedCIB] != "" {
-		items = append(items, v.nodeName(dc)+": nothing is started, promoted or fenced, because nodes whose cibd is not running "+
-			"may have a newer configuration: start the whole cluster stack on those nodes, or remove them if they are gone for good")
+		items = append(items, v.nodeName(dc)+": nothing is started, promoted or fenced, "+
+			"because nodes whose cibd is not running might have a newer configuration: "+
+			"start the whole cluster stack on those nodes, or remove them if they are gone for good")
 	}
 	for _, n := range v.Cluster.Nodes {
 		if why := n.Attrs[crmd.AttrStartsRefused]; why != "" && n.Online {

@@ -212,8 +212,9 @@ func (o *options) askController(ctx context.Context, io *cli.IO, c crmd.Controll
 // administrator might need to fence without quorum.
 func (o *options) warnIfNoQuorum(ctx context.Context, io *cli.IO, c crmd.Controller) {
 	if st, err := c.Status(ctx); err == nil && !st.Quorate && !o.quiet && o.as != "xml" {
-		_, _ = fmt.Fprintf(io.Stderr, "stonith_admin: warning: this partition has no quorum, so its fence devices "+
-			"may be outdated. Check that %s is really down afterward\n", quote.Line(o.arg))
+		_, _ = fmt.Fprintf(io.Stderr, "stonith_admin: warning: this partition has no quorum, "+
+			"so its configuration of the fence devices might be outdated. Check afterward that %s is really down\n",
+			quote.Line(o.arg))
 	}
 }
 

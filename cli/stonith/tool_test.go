@@ -134,7 +134,7 @@ func TestStonithAdmin(t *testing.T) {
 		{"-B node1", exit.Error, "fencing failed"},
 		{"-U node7", exit.OK, ""},
 		{"--last node7", exit.OK, "has never been fenced"},
-		{"-F node7 --tag drbd", exit.OK, "may be outdated. Check that node7 is really down afterward"},
+		{"-F node7 --tag drbd", exit.OK, "might be outdated. Check afterward that node7 is really down"},
 		{"-F node7 --tolerance 10min --tag needless", exit.OK, ""},
 		{"-H node7 --output-as=xml", exit.OK, `client="drbd"`},
 		{"--last 7 --as-node-id --output-as=xml", exit.OK, `target="7" when=`},

@@ -95,7 +95,8 @@ func (s *Scene) partitionNotices() []Notice {
 	}
 	n := Notice{Mark: Mark{
 		Warn,
-		fmt.Sprintf("%s can reach only %s. The cluster may look different from %s.", s.Self, List(here), List(away)),
+		fmt.Sprintf("%s can reach only %s. The cluster's state might look different "+
+			"when viewed from %s.", s.Self, List(here), List(away)),
 		s.Seen[away[0]],
 	}, Elsewhere: true}
 	if !s.HasQuorum() {

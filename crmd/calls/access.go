@@ -67,7 +67,7 @@ func (r Rights) ToFail() error {
 	if !r.restricted {
 		return nil
 	}
-	return fmt.Errorf("%w to report a resource failure: only root and user %s may do that", crmd.ErrDenied, acl.Daemons)
+	return fmt.Errorf("%w to report a resource failure: only root and user %s are allowed to do that", crmd.ErrDenied, acl.Daemons)
 }
 
 // ToCleanup returns an error unless the user may clear a resource's history and failures.

@@ -75,7 +75,7 @@ func (b *Book) DCChanged() {
 		case req.Action == "on":
 			why = "the DC changed before it answered; check the state of " + req.Target + ", and repeat the command if necessary"
 		case n != nil && req.Action == "reboot" && b.Record(n).Outlived(call.boot):
-			why = req.Target + " has restarted since the request, and no device confirmed the fencing"
+			why = req.Target + " has restarted since the request, but no device confirmed the fencing"
 		default:
 			b.Send(&wire.Message{FenceRequest: &req})
 			continue

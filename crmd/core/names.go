@@ -54,7 +54,8 @@ func (c *Core) learnName(n *peer.Node, vote *wire.Vote) {
 	case n.Name == "":
 		n.Name = vote.Name
 	case vote.Max >= wire.CurrentNameSince && vote.Name != "" && n.ID != v.Cfg.Self && v.Peers.ByName(vote.Name) == nil:
-		v.Log(step.Warn, "a node has another name than this node expected; make corosync.conf the same on all nodes and reload it",
+		v.Log(step.Warn, "a node reports a different name than this node expected; "+
+			"make corosync.conf the same on all nodes and reload it",
 			"node", vote.Name, "was", n.Name, "id", n.ID)
 		n.Name = vote.Name
 		if c.dc != nil {

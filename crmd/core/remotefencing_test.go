@@ -113,7 +113,7 @@ func TestRemoteNodeWithActiveResourcesIsNotUnfenced(t *testing.T) {
 			if other := c.runningOn("r0"); other == "" || other == "far" {
 				c.fatalf("r0 was not recovered; it runs on %q", other)
 			}
-			if c.countLogged("far was fenced but may still run r0; reboot it") == 0 {
+			if c.countLogged("far was fenced but might still be running r0; reboot the node") == 0 {
 				c.fatalf("the log does not say what the administrator has to do")
 			}
 

@@ -93,8 +93,8 @@ func (c *Core) confirmLateFencing(n *peer.Node) bool {
 	r := v.Record(n)
 	confirmed := r.HasLate() && r.ConfirmLate(c.showsProbedAndEmpty(n.UUID()), v.Now.Mono)
 	if confirmed {
-		v.Log(step.Warn, "treating a rebooted node as fenced because it ran no resources and left the cluster when its "+
-			"fence device reported success",
+		v.Log(step.Warn, "treating a rebooted node as fenced: the node ran no resources, "+
+			"and it left the cluster again at the time when the fence device reported success",
 			"node", n.Name)
 	}
 	return confirmed
@@ -154,7 +154,8 @@ func (c *Core) announceVerdict(report fencing.Event, verdict nodes.Verdict) {
 	e.ID = c.view.Cfg.NewID()
 	switch verdict {
 	case nodes.LeftTooLate:
-		e.Why = "the node kept running after device " + e.Device + " reported success, and has been lost since"
+		e.Why = "the node kept running after device " + e.Device + " reported success, " +
+			"and left the cluster too late to count as fenced"
 	case nodes.Rejoined:
 		e.Why = "the node is a member of the cluster again"
 	case nodes.StillInRing:

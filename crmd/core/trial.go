@@ -91,7 +91,8 @@ func (c *Core) rollbackPatch() (*etree.Element, error) {
 		return trial.Confirm(c.view.Root)
 	}
 	if trial.IsOvertaken(c.view.Root) {
-		c.view.Log(step.Warn, "keeping the temporary change of a move or restart, because its rollback conflicts with a later change")
+		c.view.Log(step.Warn, "not rolling back the temporary configuration change of a resource move or restart, "+
+			"because the rollback conflicts with a later change")
 		return trial.Confirm(c.view.Root)
 	}
 	diff, lost, err := trial.TakeBack(c.view.Root)

@@ -29,7 +29,7 @@ func (c *cluster) startUnmanagedService(rsc string, n *simNode) {
 	c.check.start(rsc, n.name)
 }
 
-const unguardedWarning = "the other nodes may count it as fenced and start them too"
+const unguardedWarning = "the other nodes might count this node as fenced and start the same resources"
 
 // This test checks that a node warns if it runs a service while its watchdog is not armed. In maintenance mode,
 // node3 is isolated and reboots. An administrator then starts r0 on node3 by hand and refreshes r0.

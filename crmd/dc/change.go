@@ -259,7 +259,7 @@ func (t *transitions) onActionResult(r *run, id int, e event) {
 	switch {
 	case !a.OfConnection() || a.Operation != "start" || e.failed():
 	case a.Attr("CRM_meta_container") != "":
-		t.abort("guest node " + e.rsc + " is up, and is probed before anything starts there")
+		t.abort("guest node " + e.rsc + " is up, and must be probed before any resource starts there")
 	default:
 		t.schedule("remote node " + e.rsc + " is up")
 	}

@@ -96,7 +96,7 @@ func (t *transitions) blockedBy() string {
 	case t.Root == nil || t.Stale:
 		return "the controller is not receiving CIB updates"
 	case !t.joins.electionSettled() || !t.joins.allOffered():
-		return "an election is in progress, or a member has not been invited to join"
+		return "an election is in progress, or a member has not received a join offer yet"
 	case t.computing != 0:
 		return "a scheduler run is in progress"
 	case t.run != nil && t.Now.Mono < t.since+replanAfter:

@@ -107,7 +107,7 @@ func (f *fencer) fireFencing(a *graph.Action) {
 		action = f.Options.Text("stonith-action")
 	}
 	if n := f.Peers.ByName(target); action != "on" && f.isFenced(n) {
-		f.Log(step.Info, "skipping a fencing because the node was already fenced and has not been seen since", "target", target)
+		f.Log(step.Info, "not fencing a node again, because it was already fenced and has not been seen since", "target", target)
 		f.states.markDown(n, f.transitions.confirmLater(a))
 		return
 	}
@@ -141,7 +141,8 @@ func (f *fencer) fireFencing(a *graph.Action) {
 		return
 	}
 	if wait := f.overtaken.pause(target, f.Now.Mono); wait > 0 && action != "on" && n != nil && !n.Online() {
-		f.Log(step.Warn, "delaying fencing because the node boots faster than its fence device acts", "target", target, "wait", wait)
+		f.Log(step.Warn, "delaying fencing because the node has repeatedly rejoined before the fence agent finished",
+			"target", target, "wait", wait)
 		f.retryAfter(max(wait, minRecheckDelay))
 		f.transitions.skipAction(a)
 		return
@@ -328,7 +329,8 @@ func (f *fencer) onFenced(e fencing.Event) {
 			f.Log(step.Error, "fencing failed; the node's resources cannot be recovered until it is fenced",
 				"target", e.Target, "retry_in", wait)
 		} else {
-			f.Log(step.Error, "giving up on fencing until the cluster changes; fence the node by hand, or confirm that it is off",
+			f.Log(step.Error, "giving up on fencing until the cluster changes; fence the node by hand, "+
+				"or make sure that it is off and run stonith_admin --confirm",
 				"target", e.Target, "stonith_max_attempts", f.Options.Int("stonith-max-attempts"))
 		}
 		return
@@ -347,7 +349,8 @@ func (f *fencer) onFenced(e fencing.Event) {
 		return
 	}
 	if f.Record(n).Is(nodes.Unconfirmed) {
-		f.Log(step.Warn, "a fenced node is still in the ring; its resources will be recovered once it has left or stopped them", "target", e.Target)
+		f.Log(step.Warn, "a fenced node is still in the ring; "+
+			"its resources will be recovered once the node has left the ring or has stopped the resources", "target", e.Target)
 		f.states.syncNodeStates()
 		if !f.transitions.firedFencing(e.Target) {
 			f.transitions.invalidate("external fencing of " + e.Target)

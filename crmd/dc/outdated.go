@@ -22,7 +22,7 @@ import (
 func (t *transitions) followCIBCheck() {
 	if distrusts := t.DistrustsCIB(); distrusts != t.distrusted {
 		t.distrusted = distrusts
-		t.invalidate("the DC's CIB may be outdated, or is known to be current again")
+		t.invalidate("the DC has begun or ceased to suspect that its CIB is outdated")
 	}
 }
 

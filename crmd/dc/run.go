@@ -32,7 +32,7 @@ func (t *transitions) startTransition(g *graph.Graph, reply pengine.Reply, previ
 	if err != nil || id <= t.last {
 		id = t.last + 1
 	}
-	source := cmp.Or(reply.InputFile, "an input that is not kept")
+	source := cmp.Or(reply.InputFile, "an input that was not saved")
 	r := &run{id: id, source: source, began: t.Now.Mono, flights: map[int]*runningAction{}, results: map[int]event{}}
 	opts := transition.Options{
 		BatchLimit: batchLimit(g), NodeLimit: t.nodeLimit(), MigrationLimit: t.Options.Int("migration-limit"),
@@ -66,7 +66,7 @@ func (t *transitions) continueRun(r, previous *run, g *graph.Graph) (*graph.Grap
 		// Request another scheduler run to plan the DC's own shutdown again. The DC's shutdown action completed
 		// during the last run, so the new graph omits that action. However, the DC exits only at the end of a
 		// transition that contains its shutdown action, and that transition has just been replaced.
-		t.schedule("the shutdown of the DC is not in the new plan")
+		t.schedule("the new transition lacks the shutdown of the DC")
 	}
 	if len(plan.Held) > 0 {
 		t.Log(step.Info, "postponing new actions for some resources until their running actions have finished",

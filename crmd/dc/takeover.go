@@ -54,7 +54,9 @@ func (t *transitions) forgetDoubtedRemotes() (found bool) {
 			}
 		case t.AbsentNodesCanGetQuorum(): // Without a quorum device, the CIB merge removes outdated entries.
 			found = true
-			t.Log(step.Warn, "deleting the state of an idle remote node because a node with the quorum device's vote may have started resources on it", "node", name)
+			t.Log(step.Warn, "deleting the state of an idle remote node, "+
+				"because an absent node might have had the quorum device's vote and started resources on the remote node",
+				"node", name)
 			t.Nodes.Distrust() // Let the CIB override the in-memory record, or the DC would restore the entry.
 			t.writer.deleteStatus(name, "/cib/status/node_state[@id='"+name+"']", nil)
 		}
@@ -72,7 +74,8 @@ func (t *transitions) markDoubtedNodesLost() (found bool) {
 			continue
 		}
 		found = true
-		t.Log(step.Warn, "treating a stopped node as lost because it may have been running with the quorum device's vote", "node", n.Name)
+		t.Log(step.Warn, "treating a node as lost although the CIB shows it as down, "+
+			"because the node might have been running with the quorum device's vote", "node", n.Name)
 		t.Nodes.Distrust() // Let the CIB override the in-memory record, or the DC would mark the node as down again.
 		t.writer.writeStatus("loss of "+n.Name, document.New("node_state", "id", id, "expected", "member"))
 		if t.HasHistory(id) && !t.Runs(id) {

@@ -27,7 +27,8 @@ func (f *fencer) whyNotUnfence(a *graph.Action) (why string, lasting bool) {
 	n, rival := f.Peers.ByName(a.OnNode), f.Rival()
 	switch {
 	case rival != "":
-		return rival + " is absent and may have fenced " + a.OnNode + "; if it is off, run stonith_admin --confirm " + rival, true
+		return rival + " is absent and may have fenced " + a.OnNode + "; if the absent node is off, " +
+			"run stonith_admin --confirm " + rival, true
 	case !f.MayUnfence():
 		return "this partition has no quorum", false
 	case n != nil && f.joins.phase(n.Member) != join.Confirmed, f.DefinesRemote(a.OnNode) && !f.isConnected(a.OnNode):
@@ -56,9 +57,10 @@ func (f *fencer) whyOldCopyIsUnsafe(name, uuid string) string {
 	case id == "":
 		return ""
 	case wasCutOff || unseen == "":
-		return id + " is still active on " + name + " and must not regain the disks; stop it there, or reboot the node"
+		return id + " is still active on " + name + " and must not regain the disks; stop the resource there, or reboot the node"
 	default:
-		return unseen + " has not joined and may have taken over " + id + "; if it is off, run stonith_admin --confirm " + unseen
+		return unseen + " has not joined and might have taken over " + id + "; if that node is off, " +
+			"run stonith_admin --confirm " + unseen
 	}
 }
 

@@ -25,7 +25,7 @@ func (e *Engine) feed(x step.Feed) {
 	}
 	left := x.DecidedAt + feedLimit - e.cfg.Clock.Now()
 	if left <= 0 {
-		e.cfg.Log.Warn("not feeding the watchdog because the controller's decision to feed it was delayed for too long",
+		e.cfg.Log.Warn("not feeding the watchdog because the controller's decision to feed it is too old",
 			"late_by", -left)
 		return
 	}

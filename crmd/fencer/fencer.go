@@ -136,7 +136,7 @@ func (f *Fencer) prepare(ctx context.Context, d fencing.Device, action, target s
 		// the device as a power switch. This "on" might be the last step of a reboot instead of an intended
 		// unfencing.
 		return nil, fmt.Errorf("device %s: refusing to unfence %s before the controller has read the metadata of %s; "+
-			"add meta provides=unfencing", d.ID, target, d.Agent)
+			"set the meta-attribute provides=unfencing on the device", d.ID, target, d.Agent)
 	}
 	if f.Clock.Now() >= deadline {
 		return nil, &fencing.Failure{
@@ -262,7 +262,7 @@ func (f *Fencer) listHosts(ctx context.Context, j *job) (hosts []string, err err
 	case wasListed:
 		return last.hosts, nil
 	}
-	return nil, resultError(res, "device %s did not list its nodes, and has no pcmk_host_list to rely on: %s",
+	return nil, resultError(res, "device %s has no pcmk_host_list, and failed to list the nodes that it can fence: %s",
 		j.device.ID, describeResult(res))
 }
 

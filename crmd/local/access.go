@@ -119,7 +119,7 @@ func (l *Node) AccessChecked(ev step.AccessChecked) {
 	}
 	switch {
 	case ev.IsCutOff && !a.isLost:
-		l.Log(step.Warn, "a fence device reports that this node is cut off; it has to be unfenced again", "device", ev.Device)
+		l.Log(step.Warn, "a fence device reports that this node is cut off; the node has to be unfenced again", "device", ev.Device)
 		a.isLost, a.isNews = true, a.isNews || !l.Nodes.Get(l.uuid).AwaitsUnfencing
 		a.awaited++
 		l.recordCutOff(l.uuid, l.name, func(cib.Version, error) { l.endAccessStep(ev.Token) })

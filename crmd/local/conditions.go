@@ -73,7 +73,7 @@ func (l *Node) whyOutOfReach(run *wire.FenceRun) string {
 	}
 	switch n := l.Peers.ByName(run.Target); {
 	case n != nil && run.Ring != 0 && run.Ring < l.RejoinedRing && !n.Online():
-		return "another partition may have fenced " + run.Target + " since the order was sent"
+		return "another partition might have fenced " + run.Target + " since the fencing was requested"
 	case l.Fences.ClientAsks(run.Target, isHere):
 		return ""
 	case n != nil:
@@ -82,5 +82,5 @@ func (l *Node) whyOutOfReach(run *wire.FenceRun) string {
 	if run.IfNoQuorum || l.Quorum.Quorate || l.Options.Text("no-quorum-policy") == "ignore" {
 		return ""
 	}
-	return "this partition has lost quorum, and " + run.Target + " may belong to one that has it"
+	return "this partition has lost quorum, and " + run.Target + " might belong to a partition that has quorum"
 }

@@ -21,7 +21,8 @@ import (
 
 // whyOutdated is the error text for a fencing that fails because this node's CIB may be out of date. See
 // [Node.mayLackWrites].
-const whyOutdated = "its CIB may be outdated: start the whole cluster stack on all nodes, or remove those that are gone for good"
+const whyOutdated = "the local CIB may be outdated: start the whole cluster stack on all nodes, " +
+	"or remove the nodes that are gone for good"
 
 const (
 	timerCIBCheck = "cib check"

@@ -60,7 +60,7 @@ func (l *Node) checkKeyOfRun(a step.RunFence) error {
 	}
 	hasKey := diskkeys.UseOf(a.Device, a.Run.Target, l.keys.positions).Key != ""
 	if hasKey && document.At(l.Root, "status", "node_state") == nil {
-		return fmt.Errorf("%s cannot check the key of %s until its cibd has synchronized", l.name, a.Run.Target)
+		return fmt.Errorf("%s cannot check the reservation key of %s until the local cibd has synchronized", l.name, a.Run.Target)
 	}
 	if err := l.checkKey(a.Device, a.Run.Target); err != nil {
 		return fmt.Errorf("%w; switch the node off, and run stonith_admin --confirm %s", err, a.Run.Target)
@@ -141,7 +141,8 @@ func (l *Node) requestUnfencing() {
 	if n == nil || slices.ContainsFunc(c.UnfencingDevices(), hasChanged) {
 		return
 	}
-	l.Log(step.Warn, "this node has to be unfenced again, because no fence device would revoke its key", "keys", l.keys.registered.String())
+	l.Log(step.Warn, "this node has to be unfenced again, because no fence device would revoke the reservation key that "+
+		"the node has registered", "keys", l.keys.registered.String())
 	for _, name := range []string{"#digests-secure", "#digests-all"} {
 		l.Emit(step.Attr{Token: l.NextToken(), Up: cib.AttrUpdate{Node: l.name, Name: name, Value: noDigest}})
 	}

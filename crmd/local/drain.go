@@ -66,7 +66,7 @@ func (l *Node) drainTick() {
 	}
 	limit := l.Options.Duration("shutdown-escalation")
 	if limit > 0 && l.Now.Mono-l.drainSince >= limit {
-		l.abandonShutdown("the shutdown takes too long")
+		l.abandonShutdown("the shutdown did not finish within shutdown-escalation")
 		return
 	}
 	if l.mayLeaveBeforeFirstPlan() {

@@ -135,17 +135,20 @@ func (l *Node) checkSelfFencing(m method, n *peer.Node) error {
 		n.ID != l.Cfg.Self && (l.hasLeftResourcesBehind(n) || l.unmanaged.unseen[n.UUID()])
 	switch {
 	case denied && m == byWatchdog:
-		return fmt.Errorf("%s has no watchdog that is armed, as far as the cluster knows: "+
-			"start its stack, or confirm that it is down", n.Name)
+		return fmt.Errorf("%s has no watchdog that is armed, as far as the cluster knows: start the cluster on that node, "+
+			"or confirm that it is down with stonith_admin --confirm", n.Name)
 	case denied:
-		return fmt.Errorf("%s does not watch the SBD disks: check SBD_DEVICE and the slot name on that node, and restart quorate.target; "+
-			"if it is absent, start its stack or confirm that it is down", n.Name)
+		return fmt.Errorf("%s does not watch the SBD disks. If the node is online, check SBD_DEVICE and the slot name there, "+
+			"and restart quorate.target. Otherwise, start the cluster on that node, "+
+			"or confirm that it is down with stonith_admin --confirm", n.Name)
 	case isSet(evidence):
 		return l.checkClientTarget(n)
 	case m == byWatchdog:
-		return fmt.Errorf("there is no record that %s arms a watchdog: start its stack, or confirm that it is down", n.Name)
+		return fmt.Errorf("there is no record that %s arms a watchdog: start the cluster on that node, "+
+			"or confirm that it is down with stonith_admin --confirm", n.Name)
 	}
-	return fmt.Errorf("there is no record that %s watches the SBD disks: start its stack, or confirm that it is down", n.Name)
+	return fmt.Errorf("there is no record that %s watches the SBD disks: start the cluster on that node, "+
+		"or confirm that it is down with stonith_admin --confirm", n.Name)
 }
 
 // checkClientTarget returns an error if a client has asked to fence a node that has stopped its cluster stack.
@@ -220,5 +223,5 @@ func resetTime(timeout, lease time.Duration) time.Duration {
 // notInNodelist returns the reason why a watchdog cannot fence a node that the nodelist lacks.
 func notInNodelist(name string) error {
 	return fmt.Errorf("a watchdog only resets cluster nodes, and %s is not in the nodelist of corosync.conf: "+
-		"if it is down, run stonith_admin --confirm %[1]s", name)
+		"if that node is down, run stonith_admin --confirm %[1]s", name)
 }

@@ -83,13 +83,13 @@ func (l *Node) shutdownBlocker() string {
 	}
 	switch {
 	case !l.Settled && l.hasDC() && !l.alone:
-		return "the cluster's first plan, which waits for the other nodes for up to dc-deadtime"
+		return "the first scheduler run, which waits up to dc-deadtime for the other nodes"
 	case len(list) > 0:
 		return strings.Join(list, "; ")
 	case l.DC == (messaging.MemberID{}):
 		return "a dc"
 	}
-	return "the dc to release this node"
+	return "the DC to approve the shutdown of this node"
 }
 
 func whyActive(r *history.Resource) string {

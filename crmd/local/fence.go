@@ -145,7 +145,7 @@ func (l *Node) runDelayed() {
 		run := &d.action.Run
 		why := cmp.Or(l.whyObsolete(run, d.action.Device), l.whyTargetEscaped(d))
 		if why == "" && d.hasExpired {
-			why = "the controller of " + l.name + " was paused until the order had timed out"
+			why = "the controller of " + l.name + " was paused until the fencing request had timed out"
 		}
 		if why == "" && d.unfences() {
 			why = l.whyNotUnfence(d)
@@ -223,9 +223,10 @@ func (l *Node) whyObsolete(run *wire.FenceRun, device fencing.Device) string {
 		// This node and the DC have different parameters for the device. With outdated parameters, the device
 		// could switch off the wrong machine and report success. The CIB versions cannot show which side is
 		// outdated, because writes in a partition without quorum also raise the version.
-		return l.name + " or the DC has an outdated configuration of device " + device.ID + "; check their CIB daemons"
+		return l.name + " or the DC has an outdated configuration of device " + device.ID + "; check cibd on both nodes"
 	case run.Action == "on" && !l.MayUnfence() && l.unfencingNeedsQuorum(run, device):
-		return "another partition may have fenced " + run.Target + "; try again when quorum is back and the absent nodes have joined or are confirmed down"
+		return "another partition might have fenced " + run.Target + "; restore quorum, " +
+			"start the absent nodes or confirm that they are down, and then try again"
 	}
 	return cmp.Or(l.whyUnneeded(run), l.Fences.WhyRecalled(run.ID))
 }
@@ -260,7 +261,8 @@ func (l *Node) whyMissedChange(run *wire.FenceRun) string {
 	if !isFencing || !l.FenceConfig.ChangedAfter(cib.Version{AdminEpoch: run.AdminEpoch, Epoch: run.Epoch}) {
 		return ""
 	}
-	return "the fence devices have changed, and " + l.name + " has not received the change; check its cibd"
+	return "the configuration of the fence devices has changed, and " + l.name + " has not received the change; " +
+		"check cibd on that node"
 }
 
 // A deferredRun is an unfencing order that waits until this node's configuration is as new as the DC's. With the old
@@ -358,7 +360,7 @@ func (l *Node) OnFenced(e fencing.Event) {
 	}
 }
 
-const straysWhy = "the cluster stack was restarted while resources kept running, and they are not probed yet"
+const straysWhy = "the cluster stack was restarted while resources kept running, and those resources have not been probed yet"
 
 // OnListedAsCutOff handles a peer's report that this node was cut off from its disks. It normally calls
 // [Node.OnCutOff], which may reset the machine.

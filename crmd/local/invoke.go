@@ -139,7 +139,8 @@ func (l *machine) erase(forget step.ForgetRsc, then func(cib.Version, error)) {
 	rsc, t := forget.Resource, l.NextToken()
 	l.answers[t] = func(err error, _ int) {
 		if err == nil && l.leaving {
-			err = errors.New(l.name + " is leaving the cluster, so no probe could restore the history")
+			err = errors.New(l.name + " is leaving the cluster, " +
+				"so it could not probe the resource again after erasing the resource's history")
 		}
 		if err != nil {
 			then(cib.Version{}, err)
@@ -295,7 +296,7 @@ func (l *machine) prepareExecute(op lrmd.Op) step.Execute {
 	l.unacknowledged[op.UserData] = false
 	if op.Interval == 0 && op.Action != "notify" {
 		l.unfinishedOps[op.UserData] = op
-		l.dropReload(op.Resource, "another operation has overtaken the reload")
+		l.dropReload(op.Resource, "another operation of the resource started before the reload could run")
 		delete(l.newFailures, op.Resource)
 	}
 	t := l.NextToken()

@@ -77,7 +77,7 @@ func (l *Node) recordUnprobed() {
 		i, _ := l.history.Instance(id)
 		l.calls++
 		res := history.MadeUpFailure(id, agents[id], i.Params, l.calls, l.Now.Wall, l.Cfg.NewID())
-		res.ExitReason = "the node left before a probe, and the resource may still be active"
+		res.ExitReason = "the node left the cluster before it could probe the resource, which might still be active"
 		l.record(res)
 	}
 }
@@ -110,18 +110,19 @@ func (l *Node) continueDeparture() {
 		return
 	}
 	if l.awaitsPeerRetraction() && l.mayHaveUnmanaged() {
-		l.Log(step.Error, "leaving although the watchdog records of the remaining nodes could not be retracted; "+
-			"this node may later count them as fenced while they run unmanaged resources",
+		l.Log(step.Error, "leaving although the CIB records that the remaining nodes have armed watchdogs, "+
+			"and those records could not be retracted; this node might later count those nodes as fenced while "+
+			"they run unmanaged resources",
 			"remedy", "start the cluster stack on all nodes before the resources are managed again")
 	}
 	needsSBD = (needsSBD || l.mayMissArrivalWithSBD()) && !l.hasOutlastedPeers()
 	switch w := &l.watchdog; {
 	case needsSBD || needsWatchdog && (w.countsDown() || w.triedFeed):
-		l.Log(step.Error, "the watchdog stays armed and will reset this machine because resources may still be active and "+
-			"a partition that could fence this node may not know that it is leaving")
+		l.Log(step.Error, "the watchdog stays armed and will reset this machine: resources might still be active here, "+
+			"and a partition that could fence this node might not know that the node is leaving")
 	case needsWatchdog:
-		l.Log(step.Error, "resources may still be active, and this node has not armed its watchdog; "+
-			"the other nodes may count it as fenced and start them too")
+		l.Log(step.Error, "resources might still be active, and this node has not armed its watchdog; "+
+			"the other nodes might count this node as fenced and start the same resources")
 	}
 	disarm := !needsWatchdog && l.releaseWatchdog()
 	l.departure = nil

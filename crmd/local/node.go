@@ -200,7 +200,7 @@ func (l *Node) Timer(name string) {
 			l.shutDownAlone()
 		}
 	case timerFenced:
-		l.resetAfterFencing("stopping the resources takes too long")
+		l.resetAfterFencing("the resources did not stop in time")
 	case timerFenceDelay:
 		l.runDelayed()
 	case timerProve:

@@ -31,7 +31,7 @@ func (l *Node) OnInvoke(from messaging.MemberID, m *wire.Invoke) {
 		l.Log(step.Warn, "refused an action because this node does not currently accept the sender as its DC",
 			"key", m.Action.OperationKey, "from", from.Node)
 		// Answer at once, so that the sender does not have to wait for the action to time out.
-		l.ack(m.Key, "refused: this node has not joined the sender as its DC, or is leaving", cib.Version{})
+		l.ack(m.Key, "refused: this node does not accept the sender as its DC, or is leaving the cluster", cib.Version{})
 		return
 	}
 	a := &m.Action
@@ -148,7 +148,8 @@ func (l *Node) OnFail(f *wire.Fail) {
 	if action := r.FailedAction(); action != "" {
 		// Refuse, because the simulated failure would replace the real failure in the history. The scheduler would
 		// then drop the fencing, or unblock the resource, although the real failure is unresolved.
-		why := "the " + action + " of " + f.Resource + " has already failed on " + m.name + "; see crm_mon for its recovery"
+		why := "the " + action + " of " + f.Resource + " has already failed on " + m.name +
+			"; see crm_mon for the state of the recovery"
 		l.Send(&wire.Message{Forgotten: &wire.Forgotten{ID: f.ID, Why: why}})
 		return
 	}

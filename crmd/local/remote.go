@@ -134,7 +134,7 @@ func (l *Node) deferConnectionResult(res lrmd.Result) bool {
 		l.ack(op.UserData, "the guest has stopped", cib.Version{})
 		return true
 	case !runs:
-		l.releaseRemote(op.Resource, "its connection does not run here")
+		l.releaseRemote(op.Resource, "the remote node's connection resource does not run on this node")
 		return false
 	case r == nil || r.leaving:
 		r = l.attach(op.Resource, op.Params)
@@ -179,13 +179,14 @@ func (l *Node) onRemoteSnapshot(r *remote, snap lrmd.Snapshot) {
 	first := !r.ready
 	if first {
 		if names := l.resourcesAfterCutOff(r, snap); len(names) > 0 {
-			why := fmt.Sprintf("%s was fenced but may still run %s; reboot it, and then clean up the resource %s",
+			why := fmt.Sprintf("%s was fenced but might still be running %s; reboot the node, and then clean up the resource %s",
 				r.name, strings.Join(names, ", "), r.name)
 			l.onConnectionLost(r, why, false)
 			return
 		}
 		if l.isAnotherMachine(r, snap) {
-			l.onConnectionLost(r, "the new address of "+r.name+" leads to another machine, and the former one may still run resources", false)
+			l.onConnectionLost(r, "the new address of "+r.name+" leads to another machine, "+
+				"and the previous machine might still be running resources", false)
 			return
 		}
 	}

@@ -22,7 +22,7 @@ func (l *Node) resumeReloads(m *machine, name lrmd.Agent) {
 		switch held := m.reloads[rsc]; {
 		case held.agent != name:
 		case !l.obeys(held.from) || l.conflictsWithSelfStop(&held.order.Action):
-			m.dropReload(rsc, "the order has lapsed while the agent's metadata was read")
+			m.dropReload(rsc, "the DC's reload request became obsolete while the agent's metadata was being read")
 		default:
 			delete(m.reloads, rsc)
 			m.invokeNow(held.order)

@@ -158,12 +158,12 @@ func (l *Node) whyNotProtected() string {
 		return l.name + " uses watchdog fencing and has no quorum"
 	case !l.Quorum.Quorate && ignoresQuorum && l.Options.Bool("stonith-enabled") && l.isReliedOn(byWatchdog):
 		return "the absent nodes rely on the watchdog of " + l.name + ", which cannot work without quorum: " +
-			"if they are off and will stay off, set stonith-enabled=false"
+			"if the absent nodes are off and will stay off, set stonith-enabled=false"
 	case !l.Quorum.Quorate && !sbdIgnoresQuorum:
 	case l.Quorum.Quorate && !l.isArmed() && l.isReliedOn(byWatchdog):
 		return "the other nodes rely on the watchdog of " + l.name + ", which is not armed"
 	case !l.isWatchingSBD() && l.isReliedOn(bySBD):
-		return "the other nodes rely on " + l.name + " to watch the SBD disks, which it does not"
+		return "the other nodes rely on " + l.name + " to watch the SBD disks, but that node is not watching them"
 	}
 	return ""
 }

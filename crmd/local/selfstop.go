@@ -273,7 +273,7 @@ func (l *Node) runUnordered(m *machine, id int, op lrmd.Op) {
 	s := &l.selfStop
 	if op.Action == "stop" && m == l.machine {
 		s.tried[op.Resource] = true
-		l.releaseRemote(op.Resource, "this node stops its resources")
+		l.releaseRemote(op.Resource, "this node is stopping its resources")
 		if r := l.history.Resource(op.Resource); r != nil && l.primitive(r.ID) == nil {
 			// The resource is no longer configured.
 			op = lrmd.Instance{Agent: op.Agent, Params: history.InstanceParams(r.Given)}.Apply(op)

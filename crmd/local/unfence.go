@@ -57,6 +57,7 @@ func (l *Node) whyNotUnfence(d delayedRun) string {
 // has discarded the original record. Any controller may write the record, not only the DC, because the DC might
 // come from the partition that missed the fencing.
 func (l *Node) RestoreCutOff(uuid, name string) {
-	l.Log(step.Warn, "the merged CIB shows a node as unfenced although it was cut off; it has to be unfenced again", "node", name)
+	l.Log(step.Warn, "the merged CIB shows a node as unfenced although the node was cut off; the node has to be unfenced again",
+		"node", name)
 	l.recordCutOff(uuid, name, nil)
 }

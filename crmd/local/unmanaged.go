@@ -87,8 +87,8 @@ func (l *Node) warnOfUnguardedResources() {
 		len(l.possiblyActive()) > 0
 	if unguarded && !l.unmanaged.unguarded {
 		l.Log(step.Error, "resources are active on this node, which has no quorum and has not armed its watchdog; "+
-			"the other nodes may count it as fenced and start them too",
-			"remedy", "stop the resources, or let this node join the others before the resources are managed again")
+			"the other nodes might count this node as fenced and start the same resources",
+			"remedy", "stop the resources, or let this node join the other nodes before the resources are managed again")
 	}
 	l.unmanaged.unguarded = unguarded
 }

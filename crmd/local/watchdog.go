@@ -104,7 +104,7 @@ type watchdogWait struct {
 func (l *Node) whyWatchdogUnsafe() string {
 	switch {
 	case slices.Contains(l.Quorum.Flags, "2Node"):
-		return "a watchdog cannot fence with two_node, where both halves have quorum: use a quorum device"
+		return "a watchdog cannot fence with two_node, because both nodes keep quorum after a network split: use a quorum device"
 	case l.Options.Text("no-quorum-policy") == "ignore":
 		return "a watchdog cannot fence with no-quorum-policy=ignore"
 	}
@@ -337,7 +337,7 @@ func (l *Node) whyNoWatchdogFencing(f *wire.FenceRun) string {
 	n := l.Peers.ByName(f.Target)
 	switch {
 	case f.Action == "on" || fencing.WatchdogWait(l.Options) == 0:
-		return "a watchdog only resets cluster nodes, and needs stonith-watchdog-timeout"
+		return "watchdog fencing requires stonith-watchdog-timeout, and cannot unfence a node"
 	case n == nil:
 		return notInNodelist(f.Target).Error()
 	case !l.usesWatchdogFencing(f.Target):
@@ -441,13 +441,14 @@ func (l *Node) AwaitWatchdogs() {
 				l.watchdog.timedOutWaits = map[string]time.Duration{}
 			}
 			l.watchdog.timedOutWaits[w.run.Target] = w.away
-			ran.Why = "the watchdog of " + w.run.Target + " may need " + w.lasts.String() + "; the next attempt continues the wait"
+			ran.Why = "the watchdog of " + w.run.Target + " might need " + w.lasts.String() + " to reset that node, " +
+				"which is longer than this attempt could wait; the next attempt continues the wait"
 			if l.mayLackWrites() {
 				ran.Why = l.name + " cannot rely on the watchdog of " + w.run.Target + ", because " + whyOutdated
 			}
 			ran.Cause = string(fencing.TimedOut)
 		case !away && w.away > 0 && l.hasQuorum():
-			ran.Why = w.run.Target + " may have been reset, but it returned before that was certain"
+			ran.Why = w.run.Target + " may have been reset, but it rejoined before the wait for its watchdog had ended"
 			ran.Cause = string(fencing.NotItsTarget)
 		case !away && w.away > 0, n != nil && n.Ring && n.Online() && n.Member != w.told, l.Now.Mono >= w.until:
 			ran.Why, ran.Cause = w.run.Target+" is still in the ring, or the other nodes have no quorum without it", string(fencing.NotItsTarget)

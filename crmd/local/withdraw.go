@@ -46,7 +46,7 @@ func (l *Node) Withdraw(daemons string, canStop bool) (needsFencing bool) {
 	case l.mayHoldResources() || needsReset:
 	case !settings.AnyUnmanaged, l.withdrawing, l.isShuttingDown():
 		l.Log(step.Error, "leaving the cluster until the failed local daemons work again", "daemons", daemons)
-		l.leaveWith("nothing runs here, and these daemons are unusable: "+daemons, err)
+		l.leaveWith("no resources run on this node, and these daemons are unusable: "+daemons, err)
 		return false
 	case !settings.Awaited && len(settings.Managed) == 0:
 		return false
@@ -59,7 +59,8 @@ func (l *Node) Withdraw(daemons string, canStop bool) (needsFencing bool) {
 	case settings.Fencing:
 		return true
 	case !canStop:
-		l.Log(step.Error, "cannot stop resources, and fencing is disabled; other nodes will start them although they may still run here",
+		l.Log(step.Error, "cannot stop resources, and fencing is disabled; other nodes will start the resources, "+
+			"which might still be running on this node",
 			"daemons", daemons)
 		l.DropOut(daemons)
 	case !l.alone:

@@ -176,9 +176,9 @@ func (b *baseline) lostOutcome(id string, s *state) Outcome {
 	case !b.services[id].managed:
 		o.Detail = "it is not managed"
 	case len(s.services[id].nodes) > 0:
-		o.Detail, o.Explanation = "no other instance may be promoted", b.explain(id, s)
+		o.Detail, o.Explanation = "no other instance can be promoted", b.explain(id, s)
 	default:
-		o.Detail, o.Explanation = "no other node may run it", b.explain(id, s)
+		o.Detail, o.Explanation = "no other node can run it", b.explain(id, s)
 	}
 	return o
 }

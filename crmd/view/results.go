@@ -41,7 +41,7 @@ func (c *Cluster) VetFencing(e fencing.Event) fencing.Event {
 		c.Record(n).AwaitsUnfencing = true
 	}
 	e.State, e.Cause = fencing.StateFailed, string(fencing.Withdrawn)
-	e.Why = "the device succeeded, but " + e.Target + " may have rejoined another partition since then"
+	e.Why = "the fence device reported success, but " + e.Target + " may have rejoined another partition since then"
 	return e
 }
 

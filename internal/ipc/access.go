@@ -90,7 +90,7 @@ func (g *guard) check(ctx context.Context, method string) error {
 		return nil
 	}
 	g.log.Warn("call refused", "method", method, "uid", cred.UID, "gid", cred.GID, "pid", cred.PID)
-	return status.Errorf(codes.PermissionDenied, "ipc: uid %d may not call %s", cred.UID, method)
+	return status.Errorf(codes.PermissionDenied, "ipc: uid %d is not allowed to call %s", cred.UID, method)
 }
 
 // The Administers function reports whether the caller in ctx has [AccessAdmin]. Use it in methods

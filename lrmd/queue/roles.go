@@ -45,8 +45,8 @@ func (c *Core) chooseRole(probe, check lrmd.Result) lrmd.Result {
 	case findsUnpromoted(probe.Op, check), c.unpromoted[probe.Op.Resource]:
 		return probe
 	default:
-		check.ExitReason = "the resource is running, but its role cannot be checked with its other parameters: " +
-			cmp.Or(check.ExitReason, check.ExitCode.Word())
+		check.ExitReason = "the resource is running, but a second probe with its previous parameters could not " +
+			"determine its role: " + cmp.Or(check.ExitReason, check.ExitCode.Word())
 		check.ExitCode, check.Status = outcome.GenericError, lrmd.StatusDone
 	}
 	return check

@@ -62,8 +62,9 @@ func (g *Guard) vacateFormerSlots(ctx context.Context) {
 	}
 	g.Log.Info("freeing the SBD slots that this node no longer watches", "slot", former.Name, "devices", abandoned)
 	if err := disks.Vacate(ctx, g.Clock, abandoned, former.Name); err != nil {
-		g.Log.Error("cannot free a former SBD slot, so a poison pill there would count as delivered; "+
-			"make sure that no other node still uses that disk", "slot", former.Name, "error", err.Error())
+		g.Log.Error("cannot free an SBD slot that this node no longer watches, "+
+			"so a poison pill in that slot would wrongly count as delivered; make sure that no other node still uses that disk",
+			"slot", former.Name, "error", err.Error())
 	}
 	if ctx.Err() == nil {
 		g.saveSlotsLocked(watchedSlots{former.Name, former.devicesNotIn(watchedSlots{former.Name, abandoned})})

@@ -113,7 +113,8 @@ func (g *Guard) Feed(timeout time.Duration) (string, error) {
 		g.claims[controllerUser] = claim{}
 	}
 	if errors.Is(err, syscall.EBUSY) && g.isSBDRunning() {
-		err = errors.New("the sbd daemon is using the watchdog: unset stonith-watchdog-timeout, or move SBD_DEVICE to /etc/default/quorate")
+		err = errors.New("the sbd daemon is using the watchdog: unset stonith-watchdog-timeout, " +
+			"or move SBD_DEVICE from sbd's configuration file to /etc/default/quorate")
 	}
 	if g.watcher != nil && g.claims[controllerUser].timeout != was.timeout {
 		err = errors.Join(err, g.saveLocked())

@@ -133,7 +133,8 @@ func (c *Config) addressProblem(addr string) string {
 	case a.IsUnspecified() || a.IsMulticast():
 		return "is not a unicast address"
 	case !slices.Contains(c.Families(), version):
-		return fmt.Sprintf("does not match ip_version, or its default for transport %s", c.Transport)
+		return fmt.Sprintf("has an IP version that ip_version does not allow (if ip_version is not set, "+
+			"the default for transport %s applies)", c.Transport)
 	}
 	return ""
 }

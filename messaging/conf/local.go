@@ -85,8 +85,8 @@ func (c *Config) FindLocal(m Machine) (*NodeConf, error) {
 		}
 	}
 	if len(found) > 1 {
-		return nil, fmt.Errorf("%w: cannot tell which node it is, because the addresses of %d nodes belong to this "+
-			"machine; set totem.nodeid", ErrNotListed, len(found))
+		return nil, fmt.Errorf("%w: cannot tell which node this machine is, because it has the addresses of %d nodes; "+
+			"set totem.nodeid", ErrNotListed, len(found))
 	}
 	return nil, fmt.Errorf("%w: no node's ring0_addr belongs to this machine, and no node is named %q", ErrNotListed, m.Hostname)
 }

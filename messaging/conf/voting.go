@@ -113,7 +113,7 @@ func (b *builder) warnOfSecondQuorum() {
 		},
 		{
 			!c.isTwoNode() && tooLow, "expected_votes",
-			fmt.Sprintf("it is %d, but %d votes are configured", c.ExpectedVotes(), all),
+			fmt.Sprintf("the value is %d, but %d votes are configured", c.ExpectedVotes(), all),
 		},
 	} {
 		if x.on {

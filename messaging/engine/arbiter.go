@@ -73,8 +73,8 @@ func (e *Engine) withdrawIfStalled() {
 	case !waitsForDisk || e.core.State() == totem.Operational:
 		a.inRing = now
 	case !a.stalled && now-a.inRing >= e.stallLimit():
-		e.cfg.Log.Error("this node cannot form a ring because its disk has not stored the ring number; "+
-			"it gives up quorum and any device's vote",
+		e.cfg.Log.Error("this node cannot form a ring because writing the ring number to disk has stalled; "+
+			"the node gives up quorum and the vote of any quorum device",
 			"for", e.stallLimit())
 		a.stalled, a.denied = true, true
 		if len(e.countedSet) > 0 {
@@ -97,7 +97,7 @@ func (e *Engine) reconfigureVotes(q quorum.Config, d DeviceConfig) {
 	withdrawn := e.votes.DeviceLost()
 	e.handleQuorumActions(append(withdrawn, e.votes.Reconfigure(q)...))
 	if wasQuorate && !e.votes.Result().Quorate && d.Arbiter != nil {
-		e.cfg.Log.Warn("this partition has lost quorum until the quorum device, which the reload restarted, votes again")
+		e.cfg.Log.Warn("the reload restarted the quorum device; this partition has lost quorum until the device votes again")
 	}
 	if a.stop != nil {
 		a.stop()
@@ -123,7 +123,8 @@ func (e *Engine) saveAgreedDevice(terms quorum.DeviceTerms) {
 		a.saving.Lock()
 		defer a.saving.Unlock()
 		if err := save(*a.agreed.Load()); err != nil {
-			log.Warn("cannot save which quorum device the cluster uses; after a restart, this node may wait for the others", "error", err)
+			log.Warn("cannot save which quorum device the cluster uses; after a restart, "+
+				"this node might have no quorum until the other nodes are present", "error", err)
 		}
 	})
 }

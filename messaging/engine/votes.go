@@ -144,9 +144,10 @@ func (e *Engine) handleQuorumActions(as []quorum.Action) {
 		case *quorum.Agreed:
 			e.saveAgreedDevice(a.Terms)
 		case *quorum.Unconfirmed:
-			e.cfg.Log.Warn("the quorum device has changed, and some nodes may still use the former one; while any of those nodes is absent, "+
-				"this partition may have no quorum; start them with the same corosync.conf or reload the configuration, "+
-				"or run 'corosync-cmapctl -s quorum.cancel_wait_for_all u8 1' if they are down", "nodes", plainIDs(a.Nodes))
+			e.cfg.Log.Warn("the quorum device has changed, and some nodes may still use the former one. "+
+				"While any of those nodes is absent, this partition might have no quorum. "+
+				"Start those nodes with the same corosync.conf, or reload the configuration. If they are down, "+
+				"run 'corosync-cmapctl -s quorum.cancel_wait_for_all u8 1'", "nodes", plainIDs(a.Nodes))
 		case *quorum.Waiting:
 			e.announce("notice", "VOTEQ", "Waiting for all cluster members. Current votes: %d expected_votes: %d", a.Total, a.Expected)
 		}

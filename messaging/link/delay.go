@@ -119,7 +119,8 @@ func (c *Core) tickDelayCheck(out []Action) []Action {
 		if ps, took := c.peers[id], c.fastestLink(id).last; ps.up && took >= c.cfg.slowDelay() {
 			ps.up, ps.isLate, ps.check = false, true, lossCheck{}
 			out = append(out, &PeerDown{id, fmt.Sprintf(
-				"answering after %d ms, which is too slow for the token timeout; relieve its network or raise totem.token",
+				"answering after %d ms, which is too slow for the token timeout; "+
+					"reduce the load on that node's network or raise totem.token",
 				took.Milliseconds())})
 		}
 	}

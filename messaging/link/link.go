@@ -411,7 +411,7 @@ func (c *Core) checkTimeouts(id messaging.NodeID, out []Action) []Action {
 		case heard && p.silence >= c.cfg.limit(l), !refused && p.silence >= c.cfg.NodeLimit && !c.shouldDelayPeerDown(id, p.silence):
 			why = fmt.Sprintf("silent for %d ms", p.silence.Milliseconds())
 		case refused && p.silence >= c.cfg.RefusedSilence:
-			why = "its kernel refuses packets: the daemon is gone"
+			why = "its kernel refuses packets, so the node's daemon is not running"
 		default:
 			any = true
 			continue

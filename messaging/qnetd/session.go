@@ -93,7 +93,8 @@ func (c *Core) checkTLS(cl *client, m *qnet.Message) bool {
 		return false
 	}
 	if cl.secured && c.cfg.CertRequired && !slices.Contains(cl.names, cl.name) {
-		c.notice(cl, true, "certificate refused", "it is not for cluster "+cl.name+", its names are: "+joinNames(cl.names))
+		c.notice(cl, true, "certificate refused", "the certificate is not for cluster "+cl.name+"; its names are: "+
+			joinNames(cl.names))
 		c.close(cl, "certificate is not for this cluster")
 		return false
 	}
@@ -151,8 +152,9 @@ func (c *Core) replaceUnauthenticated(cl *client, m *qnet.Message) {
 	for _, other := range slices.Clone(k.clients) {
 		if other.node == m.NodeID && !other.isAuthenticated() {
 			c.notice(other, true, "client replaced",
-				other.addr+" lacks the cluster's certificate, but "+cl.addr+" presented it")
-			c.close(other, "another client has the certificate of this cluster")
+				other.addr+" lacks the cluster's certificate, "+
+					"but "+cl.addr+" has the same node ID and presented the certificate")
+			c.close(other, "another client with the same node ID has presented the certificate of this cluster")
 		}
 	}
 }

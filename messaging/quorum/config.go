@@ -100,7 +100,7 @@ func (c Config) Normalize() (Config, []string) {
 	}
 	if c.LastManStanding && c.Votes > 1 {
 		c.LastManStanding = false
-		notes = append(notes, "last_man_standing needs one vote per node: it is off")
+		notes = append(notes, "last_man_standing needs one vote per node: last_man_standing is off")
 	}
 	c.Tracking = c.Tracking || c.AllowDownscale
 	if c.Window == 0 {

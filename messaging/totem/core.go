@@ -249,7 +249,7 @@ func (c *Core) waitsForDisk(seq uint64) bool {
 	}
 	c.diskWait++
 	if c.diskWait == diskWaitsBeforeNotice {
-		c.notice("waiting_for_disk", "", "", "the number of the next ring is not durable yet")
+		c.notice("waiting_for_disk", "", "", "the number of the next ring has not been written to disk yet")
 	}
 	return true
 }

@@ -252,7 +252,7 @@ func (c *Core) trackLossyMember(n messaging.NodeID, resent int) {
 	c.resent += resent
 	if before < lossReportThreshold && c.resent >= lossReportThreshold {
 		c.notice("member_lacks_messages", nodeName(n), "",
-			itoa(uint64(c.resent))+" packets sent again within "+(c.now-c.resentSince).Round(time.Millisecond).String())
+			itoa(uint64(c.resent))+" packets retransmitted within "+(c.now-c.resentSince).Round(time.Millisecond).String())
 	}
 }
 

@@ -93,7 +93,7 @@ func (a *Answer) Text() string {
 		return b.String()
 	}
 	if !a.Changes[0].Single() {
-		b.WriteString("No single change was found, but these changes together would alter the outcome:\n")
+		b.WriteString("These changes would alter the outcome, but only if they are made together:\n")
 	} else {
 		b.WriteString("What would change that:\n")
 	}

@@ -81,7 +81,8 @@ func (s *scheduler) withholdDependentsOfUnattended() {
 }
 
 func endingGuestWarning(n *node) string {
-	return "resources that depend on an unmanaged resource on " + n.Name + " are not started or promoted, because it ends with that guest"
+	return "resources that depend on an unmanaged resource on " + n.Name + " are not started or promoted, " +
+		"because the unmanaged resource will stop together with that guest node"
 }
 
 // avoidEndingGuests bans certain resources from a guest node whose container stops. A resource is banned if an

@@ -105,8 +105,9 @@ func (s *scheduler) warnOfOrdersAroundGuests() {
 			if i := slices.IndexFunc(prerequisites, isBetween); i >= 0 {
 				between := prerequisites[i].PrintableID()
 				s.c.Warnings = appendNew(s.c.Warnings, between+" is ordered after "+container.ID+" and before "+
-					inside.PrintableID()+", which runs in its guest "+n.Name+"; if the guest has to be fenced, "+between+
-					" stops first; add symmetrical=false to the order after "+container.ID+" to avoid that")
+					inside.PrintableID()+", which runs on guest node "+n.Name+". If the guest node has to be fenced, "+
+					between+" stops first, against the order. To avoid that, "+
+					"add symmetrical=false to the constraint that orders it after "+container.ID)
 			}
 		}
 	}

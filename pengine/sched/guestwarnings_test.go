@@ -38,7 +38,7 @@ func TestWarningAboutResourceOrderedBetweenContainerAndGuest(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := strings.Join(res.Warnings, "\n"); strings.Contains(got, "if the guest has to be fenced") != want {
+		if got := strings.Join(res.Warnings, "\n"); strings.Contains(got, "If the guest node has to be fenced") != want {
 			t.Errorf("with %q, the warnings are %q", order, got)
 		}
 	}

@@ -229,7 +229,7 @@ func (s *scheduler) orderSets(id string, set1, set2 *etree.Element, kind orderKi
 		for _, r := range list1 {
 			if r.needsMinimumFor(task1, rel) {
 				s.c.Warnings = appendNew(s.c.Warnings, "constraint "+id+" ignores the clone-min of "+r.ID+
-					", because its set has require-all=false; use a separate order for that clone")
+					", because the resource set has require-all=false; use a separate order constraint for that clone")
 			}
 			s.addOrdering(ordering{
 				first:      r,

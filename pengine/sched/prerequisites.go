@@ -30,9 +30,9 @@ func (s *scheduler) banPrerequisites() {
 			switch a := r.allowed.get(n); {
 			case a == nil:
 			case n.Online && !n.Unclean && slices.Contains(r.Top(false).Nodes(false), n):
-				s.c.Warnings = appendNew(s.c.Warnings, r.top().ID+" runs on "+n.Name+
-					" but is ordered before that node's connection or container; remove the order, "+
-					"or a restart of the whole cluster can start a second copy")
+				s.c.Warnings = appendNew(s.c.Warnings, r.top().ID+" runs on "+n.Name+" but is ordered before that "+
+					"node's connection or container; remove the order constraint, "+
+					"because otherwise a restart of the whole cluster can start a second copy of the resource")
 			default:
 				a.set(-infinity, why)
 			}
@@ -159,8 +159,9 @@ func (s *scheduler) connectBeforeProbing() {
 		s.skipProbes(start, n, func(r *rsc) bool { return isIdle(n) || avoids(r, n) && slices.Contains(banned, r) })
 	})
 	forEachStuck(func(_ *action, n *node) {
-		s.warnOfBlock("the connection to " + n.Name +
-			" may be blocked, because it waits for an action on that node; ban the resources that it waits for from the node")
+		s.warnOfBlock("the connection to " + n.Name + " might be blocked, " +
+			"because its start waits for an action on that same node; " +
+			"ban the resources that are ordered before the connection from that node")
 	})
 }
 

@@ -72,8 +72,9 @@ func (s *scheduler) warnAboutAbandonedResources() {
 			continue
 		}
 		if n.Unclean && s.c.IsAbandoned(n) && s.fencingOf(n) == nil {
-			s.warnOfBlock("node " + n.Name + " has no configured connection, but may still run resources; " +
-				"to avoid its fencing, restore the connection, or turn the node off and run stonith_admin --confirm " + n.Name)
+			s.warnOfBlock("node " + n.Name + " has no configured connection, but might still be running resources; " +
+				"to avoid fencing the node, either restore the connection, " +
+				"or turn the node off and run stonith_admin --confirm " + n.Name)
 		}
 		consequence := "forget them and start them a second time"
 		if n.IsRemote() && s.c.Options.StartupFencing {
@@ -86,9 +87,10 @@ func (s *scheduler) warnAboutAbandonedResources() {
 			}
 		}
 		if len(ids) > 0 {
-			s.warnOfBlock("node " + n.Name + " has no configured connection, but still runs unmanaged resources (" +
-				strings.Join(ids, ", ") + "); a restart of the whole cluster would " + consequence +
-				", so restore the connection before you restart the cluster or manage them again")
+			s.warnOfBlock("node " + n.Name + " has no configured connection, " +
+				"but still runs unmanaged resources (" + strings.Join(ids, ", ") + "); " +
+				"a restart of the whole cluster would " + consequence +
+				", so restore the connection before you restart the cluster or manage the resources again")
 		}
 	}
 }

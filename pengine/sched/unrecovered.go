@@ -60,8 +60,9 @@ func (r *rsc) hasStandIns(role status.Role) bool {
 // withholdDependentsOf blocks the starts and promotions that are ordered after a failed resource. If other instances
 // can stand in for that resource, only the actions on the node of the failure are blocked.
 func (s *scheduler) withholdDependentsOf(r *rsc, failure *status.FailedOp, hasStandIns bool) {
-	warning := "resources that depend on " + r.PrintableID() + " are not started or promoted, because its " + failure.Task +
-		" has failed and it is unmanaged; repair it and clean it up, or manage it again"
+	warning := "resources that depend on " + r.PrintableID() + " are not started or promoted, " +
+		"because that resource is unmanaged and its " + failure.Task + " has failed; repair and clean up the resource, " +
+		"or let the cluster manage it again"
 	needs := s.startRequirements()
 	for _, a := range s.actions {
 		if a.task != taskStart && a.task != taskPromote || !a.is(inGraph) || !a.rsc.isVariant(status.Primitive) {

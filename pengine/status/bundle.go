@@ -199,7 +199,7 @@ func (c *Cluster) unpackBundle(r *Resource) error {
 		r.Clear(Unique)
 	}
 	if former := s.formerRuntime(); former != "" {
-		c.warnf("bundle %s has to stop its %s containers before it can use %s", r.ID, former, r.Bundle.Agent)
+		c.warnf("bundle %s has to stop its %s containers before it can switch to %s", r.ID, former, r.Bundle.Agent)
 		r.Bundle.Agent, c.Postponed = former, append(c.Postponed, r.ID)
 		defer r.disable() // deferred because the bundle's parts are created below
 	}

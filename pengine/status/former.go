@@ -95,7 +95,8 @@ func (c *Cluster) keepFormerContainer(r *Resource) {
 	if !isInUse || former == configured || slices.ContainsFunc(c.historiesOf(r.ID), isAdopted) {
 		return
 	}
-	c.warnf("%s becomes the guest node of %s once it has been emptied and disconnected; stop and start resource %s to do so",
+	c.warnf("%s becomes the guest node of %s only after the node's resources have stopped and the node has been "+
+		"disconnected; to do that, stop and start resource %s",
 		r.ID, configured, r.ID)
 	c.Postponed = append(c.Postponed, configured)
 	r.Meta["container"] = former

@@ -133,13 +133,15 @@ func (c *Cluster) createGuestNode(e *etree.Element, nodeOnly bool, connected fun
 		return
 	}
 	if !nodeOnly && c.isFormerMachineInUse(name, document.ID(e)) {
-		c.warnf("%s becomes the guest node of %s once its former machine has been emptied or fenced", name, document.ID(e))
+		c.warnf("%s becomes the guest node of %s only after the node's previous machine has stopped its resources "+
+			"or has been fenced", name, document.ID(e))
 		c.Postponed = append(c.Postponed, document.ID(e))
 		return
 	}
 	if !nodeOnly {
 		if names := connected()[document.ID(e)]; len(names) > 0 && !slices.Contains(names, name) {
-			c.warnf("%s becomes the guest node of %s once %s has been emptied and disconnected", name, document.ID(e), names[0])
+			c.warnf("%s becomes the guest node of %s only after %s has stopped its resources and has been disconnected",
+				name, document.ID(e), names[0])
 			c.Postponed = append(c.Postponed, document.ID(e))
 			return
 		}

@@ -281,8 +281,8 @@ func (c *Cluster) OnFailOf(r *Resource, task string, intervalMS uint, meta map[s
 	if !reset || r.Is(Managed) {
 		switch f, ok := c.parseOnFail(r, v, has); {
 		case ok && f == OnFailIgnore && r.Is(IsConnection) && task != "lrm_delete" && task != "stop" && c.IsRunByQuorate():
-			c.warnf("on-fail=ignore has no effect on the connection %s, because nothing on its node "+
-				"can be monitored or stopped until a failed connection is recovered", r.ID)
+			c.warnf("on-fail=ignore has no effect on the connection %s, "+
+				"because no resource on the remote node can be monitored or stopped until a failed connection is recovered", r.ID)
 		case ok && f == OnFailIgnore && task == "migrate_to" && c.IsRunByQuorate():
 			c.warnf("on-fail=ignore has no effect on migrate_to of %s, because the migration cannot continue after it has failed", r.ID)
 		case ok:

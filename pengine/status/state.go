@@ -368,7 +368,7 @@ func (c *Cluster) determineRemoteOnline(n *Node) {
 		if c.WasInUse(n) && !slices.Contains(l.ActiveOn, host) {
 			// The connection's host is lost, but the bundle's container runs on another node. Fencing
 			// the host will not stop the container, so fence the guest too.
-			c.FenceNode(n, "the holder of its connection is lost", false)
+			c.FenceNode(n, "the cluster node that runs its connection is lost", false)
 		}
 	}
 }

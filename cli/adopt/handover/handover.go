@@ -102,22 +102,23 @@ func (s *State) Obstacles() []string {
 	}
 	for _, n := range s.result.Cluster.Nodes {
 		if n.Remote && n.Online {
-			out = append(out, n.Name+" is a remote or guest node, whose daemon works with only one cluster stack: "+
-				"stop the node, and replace its daemon after the migration")
+			out = append(out, n.Name+" is a remote or guest node, "+
+				"and its daemon cannot work with both Pacemaker and Quorate: stop the node, "+
+				"and replace its daemon after the migration")
 		}
 	}
 	for t := range document.All(s.root, "ticket_state") {
 		if document.Get(t, "granted") == "true" && document.Get(t, "expires") != "" {
-			out = append(out, "ticket "+document.ID(t)+" may expire while no stack is running to stop its "+
-				"resources: move it to another site first")
+			out = append(out, "ticket "+document.ID(t)+" might expire during the migration, "+
+				"when no cluster stack is running to stop the resources that depend on it: move the ticket to another site first")
 		}
 	}
 	if policy := options.Read(s.root, s.result.Cluster.Now).Text("no-quorum-policy"); policy == "suicide" || policy == "fence" {
 		out = append(out, "no-quorum-policy="+policy+" could reset the nodes that stop last: set it to stop during the migration")
 	}
 	if options.Read(s.root, s.result.Cluster.Now).Duration("stonith-watchdog-timeout") != 0 {
-		out = append(out, "stonith-watchdog-timeout could reset a node that runs services "+
-			"while it waits for the others: set it to 0 during the migration")
+		out = append(out, "stonith-watchdog-timeout could reset a node that runs services while that node waits for the "+
+			"other nodes: set the option to 0 during the migration")
 	}
 	return slices.Compact(out)
 }

@@ -67,7 +67,7 @@ func (c *converter) convertTotem() {
 		c.markRead(m, "addr", "ttl")
 		c.Port = c.number(m, "port", c.Port)
 	}
-	c.Notef(c.locationOf(nil), "this file contains no secret, so a random authkey is generated: copy it to the other nodes")
+	c.Notef(c.locationOf(nil), "this file contains no secret, so a random authkey is generated: copy the authkey to the other nodes")
 }
 
 func (c *converter) convertQuorum() {

@@ -40,7 +40,7 @@ func (c *converter) convertLinks() {
 		case !slices.Contains(addrs, ""):
 			c.addLink(m, addrs)
 		case c.self >= 0:
-			c.Warnf(m.at, "the link on %s is left out, because the addresses of some nodes on it are unknown: "+
+			c.Warnf(m.at, "the link on %s is left out, because the addresses of some nodes on that interface are unknown: "+
 				"add a line `ucast %[1]s ADDRESS` for each node", m.device)
 		case !named:
 			named = true

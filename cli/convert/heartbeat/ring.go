@@ -30,7 +30,7 @@ func (c *converter) convertNodes() {
 		if c.parseChoice(c.config.last("crm", "pacemaker", "release2"), "respawn", "manual") == off {
 			tell = c.Errorf
 		}
-		tell(d.at, "autojoin conflicts with haresources and is not supported: list each machine in a node line")
+		tell(d.at, "autojoin is not supported: list each machine in a node line")
 	}
 	switch len(c.Nodes) {
 	case 0:

@@ -90,7 +90,7 @@ func (c *Config) Set(path, value string) error {
 	}
 	if nv := c.findPair(o.Element, rest); nv != nil {
 		if owners := pairOwners(o.Element, rest); nv.Parent().Parent() != o.Element && len(owners) > 1 {
-			return fmt.Errorf("%s is ambiguous, because each of these has %s: %s", path, rest, strings.Join(owners, " "))
+			return fmt.Errorf("%s is ambiguous, because %s is set in all of these objects: %s", path, rest, strings.Join(owners, " "))
 		}
 		c.statePair(nv, value)
 		return nil
@@ -125,7 +125,8 @@ func (c *Config) statePair(nv *etree.Element, value string) {
 	c.stateAttr(nv, "value", value)
 	c.noteOverridden(nv.Parent(), document.Get(nv, "name"), value)
 	if other := options.Overriding(nv.Parent(), document.Get(nv, "name")); other != nil {
-		c.note("%s sets the same option and takes precedence; delete it", document.Get(other, "name"))
+		c.note("%s sets the same option and takes precedence; delete that setting so that the new value takes effect",
+			document.Get(other, "name"))
 	}
 }
 

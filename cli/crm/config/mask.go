@@ -60,7 +60,7 @@ func (c *Config) unmask(o grammar.Object) error {
 }
 
 func maskError(o grammar.Object, nv *etree.Element) error {
-	return fmt.Errorf("%s: %s=%s means \"keep the current value\", but no single current value matches; "+
+	return fmt.Errorf("%s: %s=%s means \"keep the current value\", but the current value is missing or ambiguous; "+
 		"enter the real value ('show' hides secrets, and 'save' does not)", identity(o)[1], document.Get(nv, "name"), grammar.Mask)
 }
 

@@ -66,7 +66,7 @@ func (c *Config) adoptOperations(rsc, op *etree.Element) *etree.Element {
 	}
 	var adopted []*etree.Element
 	if ref := document.Get(ops, "id-ref"); ref != "" {
-		c.note("%s now has its own copy of the operations %s", document.ID(rsc), ref)
+		c.note("%s now has its own copy of the operations that it used to share through id-ref=%s", document.ID(rsc), ref)
 		document.Unset(ops, "id-ref")
 		ops.Child, adopted = nil, listed
 	}

@@ -40,7 +40,7 @@ func (c *Config) reorder(section *etree.Element, wanted []*etree.Element) {
 		return
 	}
 	if first := slices.Index(all, present[0]); !slices.Equal(all[first:first+len(present)], present) {
-		c.note("the sets in %s keep their order, because the input omits a set that lies between them", section.Tag)
+		c.note("the sets in %s were not reordered, because the input omits a set that lies between the listed sets", section.Tag)
 		return
 	}
 	for i, e := range present {

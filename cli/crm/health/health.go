@@ -133,6 +133,7 @@ func (f *Findings) AddCluster(c *status.Cluster) {
 		f.fail("%d resource action(s) have failed; see crm status, then run crm resource cleanup", len(c.Failed))
 	}
 	if !c.Options.FencingEnabled || !c.HaveFencing {
-		f.warn("there is no fencing, so a node that hangs may run a resource twice; add a device and set stonith-enabled=true")
+		f.warn("there is no fencing, so if a node hangs, a resource can become active on two nodes; " +
+			"add a fence device and set stonith-enabled=true")
 	}
 }

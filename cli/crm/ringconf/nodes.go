@@ -101,7 +101,7 @@ func (f *File) AddNode(n Node) {
 func (f *File) RemoveNode(name string) {
 	i := f.Index(name)
 	if i < 0 {
-		f.fail("%s is not in the node list, which has %s", name, strings.Join(f.Names(), ", "))
+		f.fail("%s is not in the node list; the listed nodes are %s", name, strings.Join(f.Names(), ", "))
 		return
 	}
 	f.Delete(nodePath(i))

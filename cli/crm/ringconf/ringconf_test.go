@@ -81,13 +81,13 @@ func TestTwoNodeOptionIsAdjustedAutomatically(t *testing.T) {
 
 func TestInvalidEditsAreRejected(t *testing.T) {
 	for want, edit := range map[string]func(*File){
-		"choose one":     func(f *File) { f.Set("nodelist.node.name", "x") },
-		"no section":     func(f *File) { f.Set("nodelist.node.2.name", "x") },
-		"is not a path":  func(f *File) { f.Set("token", "1") },
-		"one line":       func(f *File) { f.Set("totem.token", "1\njoin: 2") },
-		"soon":           func(f *File) { f.Set("totem.token", "soon") },
-		"already":        func(f *File) { f.AddNode(Node{"c", []string{"192.0.2.2"}}) },
-		"which has a, b": func(f *File) { f.RemoveNode("c") },
+		"choose one":                func(f *File) { f.Set("nodelist.node.name", "x") },
+		"no section":                func(f *File) { f.Set("nodelist.node.2.name", "x") },
+		"is not a path":             func(f *File) { f.Set("token", "1") },
+		"one line":                  func(f *File) { f.Set("totem.token", "1\njoin: 2") },
+		"soon":                      func(f *File) { f.Set("totem.token", "soon") },
+		"already":                   func(f *File) { f.AddNode(Node{"c", []string{"192.0.2.2"}}) },
+		"the listed nodes are a, b": func(f *File) { f.RemoveNode("c") },
 	} {
 		f := Edit(pair)
 		edit(f)

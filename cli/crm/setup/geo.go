@@ -49,7 +49,7 @@ func (c Cluster) FetchBooth(ctx context.Context, host string) (b Booth, err erro
 	// arbitrary files.
 	b.keyPath = path.Clean(keys[0])
 	if path.Dir(b.keyPath) != path.Dir(boothconf.Path) {
-		return b, fmt.Errorf("the booth key on %s is %s, which is outside booth's directory: move the key to %s",
+		return b, fmt.Errorf("the booth key file on %s is %s, which is outside booth's directory: move the file to %s",
 			host, b.keyPath, path.Dir(boothconf.Path))
 	}
 	b.key, err = c.Fleet.ReadFile(ctx, host, b.keyPath)

@@ -41,8 +41,10 @@ func checkStableKeys(root *etree.Element, now time.Time) error {
 	}
 	for _, r := range derivedKeyDevices(root, cluster) {
 		if cluster.Params(r, nil)["key_value"] != "hash" {
-			return fmt.Errorf("%s derives its keys from positions in the node list, and could not fence the later nodes afterward: "+
-				"stop the resources that use its disks, and run 'crm -w resource param %[1]s set key_value hash' while it is started",
+			return fmt.Errorf("%s derives its keys from positions in the node list, "+
+				"so it could no longer fence the nodes that follow the removed node: "+
+				"stop the resources that use the device's disks, "+
+				"and run 'crm -w resource param %[1]s set key_value hash' while the device is started",
 				r.XMLID())
 		}
 	}
@@ -65,8 +67,9 @@ func checkKeysCanChange(root *etree.Element, now time.Time) error {
 	for _, n := range cluster.Nodes {
 		for _, r := range n.Running {
 			if !r.Is(status.FenceDevice) && (n.Maintenance || !r.Is(status.Managed)) {
-				return fmt.Errorf("%s would keep running on %s, which %s could no longer fence because its keys depend on the name: "+
-					"let the cluster manage %[1]s again, or stop it", r.XMLID(), n.Name, devices[0].XMLID())
+				return fmt.Errorf("%s would keep running on %s, but %s could no longer fence that node, "+
+					"because the device's keys depend on the cluster name: let the cluster manage %[1]s again, "+
+					"or stop that resource", r.XMLID(), n.Name, devices[0].XMLID())
 			}
 		}
 	}

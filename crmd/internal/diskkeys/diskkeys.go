@@ -166,9 +166,11 @@ func (r Record) Check(u Use) error {
 		switch {
 		case len(registered) == 0 || slices.Contains(registered, u.Key):
 		case r.hasMoved(u.Key):
-			return errors.New("its key has changed with its position in the nodelist (set key_value=hash)")
+			return errors.New("the node's reservation key has changed with its position in the nodelist (set " +
+				"key_value=hash on the device)")
 		default:
-			return fmt.Errorf("its key has changed from %s to %s since its unfencing", registered[0], u.Key)
+			return fmt.Errorf("the node's reservation key has changed from %s to %s since the node was unfenced",
+				registered[0], u.Key)
 		}
 	}
 	return nil

@@ -71,7 +71,9 @@ func partition(b *tab) {
 		defer other.Unblock(b.t.Context())
 	}
 	defer b.Node(1).Kill()
-	b.awaitText("body", "No quorum: 1 of 3 votes", "node1 can reach only node1. The cluster may look different from node2 and node3", "!looking for", "!Confirm that")
+	b.awaitText("body", "No quorum: 1 of 3 votes",
+		"node1 can reach only node1. The cluster's state might look different when viewed from node2 and node3",
+		"!looking for", "!Confirm that")
 	for _, path := range []string{"/", "/nodes"} {
 		b.visit(1, path)
 		b.awaitText("[data-plan]:enabled", "^$")

@@ -231,7 +231,7 @@ func TestUnsynchronizedNodeDoesNotRevokeWrongKey(t *testing.T) {
 			c.signalProcesses(3, "", syscall.SIGSTOP)
 			c.awaitText("node1.log", "delay=4s")
 			c.run(1, "crm resource param disk set key_value hash")
-			c.awaitText("node1.log", "its key has changed")
+			c.awaitText("node1.log", "reservation key has changed")
 			c.pause(5 * time.Second) // The DC repeats the fencing after 1, 3 and 7 s.
 			c.signalProcesses(2, "cibd", syscall.SIGSTOP)
 			for daemon := range strings.FieldsSeq(daemons) {

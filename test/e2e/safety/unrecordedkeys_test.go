@@ -225,7 +225,7 @@ func TestRecordedSCSIKeySurvivesRestartRefreshAndFencing(t *testing.T) {
 			c.awaitOnline(1, 2)
 			c.run(1, "crm resource param disk set key_value hash")
 			c.run(1, "crm_attribute -n maintenance-mode -v false")
-			c.awaitOutput(1, "crm_mon -1", "its key has changed")
+			c.awaitOutput(1, "crm_mon -1", "reservation key has changed")
 		})
 	}
 }
