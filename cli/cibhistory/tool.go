@@ -183,7 +183,7 @@ func (c *invocation) undo(ctx context.Context, store cib.Store, version cib.Vers
 		if err != nil {
 			return cibsource.Failed("quorate cib: undo", err)
 		}
-		c.io.Printf("The change that produced version %d.%d is undone; the configuration now has version %d.%d\n",
+		c.io.Printf("The change to %d.%d is undone; the configuration is %d.%d now\n",
 			version.AdminEpoch, version.Epoch, res.Version.AdminEpoch, res.Version.Epoch)
 		return nil
 	}
