@@ -9,8 +9,8 @@ import (
 	"time"
 )
 
-// A service holds the properties of a service unit that show whether the service can be stopped only by running
-// its stop commands. The stop commands are those in ExecStop= and ExecStopPost=.
+// A service holds selected properties of a systemd service unit. The properties show whether the stop commands
+// (ExecStop= and ExecStopPost=) are the only way to stop the service.
 type service struct {
 	activated      uint64 // ActiveEnterTimestampMonotonic, which identifies an activation
 	script         string // the init script from which the unit was generated, or ""
@@ -22,15 +22,18 @@ type service struct {
 	// hasYoungProcess is set if the service has processes but no main process, and became active less than
 	// maxSetupTime ago. Those processes might be short-lived helpers.
 	hasYoungProcess bool
-	// hasExited is set if the service is active, but its daemon is known to have ended. hidesExit is set if the
-	// service still has a process, but the exit of a daemon would go unnoticed, because it would look like the
-	// normal end of a setup command.
+	// hasExited is set if systemd reports the service as active although the service's daemon is known to have
+	// ended.
+	//
+	// hidesExit is set if the service still has a process, and a later exit of the daemon would go unnoticed. The
+	// exit would look the same as the normal end of a setup command.
 	hasExited, hidesExit bool
 	hasLostMain          bool // the main process has ended, but systemd has not noticed
 	isHalfStarted        bool // the start is still in progress, or has failed
 	ranOutOfMemory       bool // the service has failed because the out-of-memory killer chose one of its processes
-	// stopUnproven is set if the service started successfully and is now in the failed state, and there is no
-	// evidence that its stop commands succeeded.
+	// stopUnproven is set if it is uncertain whether the service has really stopped. In that case the service
+	// started successfully and later entered the state "failed", and nothing shows that its stop commands
+	// succeeded.
 	stopUnproven bool
 }
 
@@ -68,8 +71,8 @@ func (c *connection) readService(ctx context.Context, name string, properties ma
 		proven := (len(commands) == 0 || c.stops.hasSucceeded(id, s.activated)) && haveSucceeded(postCommands)
 		s.stopUnproven = !proven && !s.isHalfStarted
 		s.ranOutOfMemory = p["Result"] == "oom-kill"
-		// systemd does not know which process is the daemon of an init script, and does not kill that daemon. Any
-		// remaining process might therefore be the daemon.
+		// If the service is run by an init script, systemd does not know which process is the daemon and does not
+		// kill the daemon. Any remaining process might therefore be the daemon.
 		if s.stopUnproven && s.remains && p["Type"] == "forking" && p["ExecMainPID"] == uint32(0) && len(u.survivors) > 0 {
 			u.abandoned = true
 		}
@@ -78,9 +81,9 @@ func (c *connection) readService(ctx context.Context, name string, properties ma
 		isYoung := len(processes) > 0 && p["MainPID"] == uint32(0) && timeSince(s.activated) < maxSetupTime
 		s.hasYoungProcess, s.hasDaemon = isYoung, showsDaemon(p, len(processes) > 0 && !isYoung)
 		if pidFile, _ := p["PIDFile"].(string); pidFile != "" {
-			// A forking service fails to start if its PID file is wrong, so its PID file can be trusted. Other
-			// types of service can start with a wrong PID file, so they count as exited only if no process
-			// remains.
+			// The PID file of a service with Type=forking is reliable, because a wrong PID file makes the start
+			// fail. A service of another type can start despite a wrong PID file. For those types, also require
+			// that no process remains before treating the daemon as exited.
 			s.hasExited = u.sub == "exited" && (len(processes) == 0 || p["Type"] == "forking") && !namesLiveProcess(pidFile)
 		} else {
 			s.hasExited = u.sub == "exited" && len(processes) == 0 && p["ExecMainCode"] == killed
@@ -91,9 +94,10 @@ func (c *connection) readService(ctx context.Context, name string, properties ma
 	return nil
 }
 
-// haveSucceeded reports whether all commands in a property such as ExecStopPost have succeeded. A command has
-// succeeded if it has exited with status 0 or is allowed to fail. A daemon reload erases the exit statuses, and a
-// command that has no exit status does not count as having exited with status 0.
+// haveSucceeded reports whether all the given commands have succeeded. The commands come from a property such as
+// ExecStopPost. A command that is allowed to fail always counts as successful. Any other command must have a
+// recorded exit status of 0. "systemctl daemon-reload" erases the recorded exit statuses, so the result can be
+// false after a reload.
 func haveSucceeded(commands [][]any) bool {
 	const mayFail, code, status = 2, 8, 9 // positions in systemd's description of a command
 	for _, c := range commands {
@@ -104,9 +108,10 @@ func haveSucceeded(commands [][]any) bool {
 	return true
 }
 
-// hasStarted reports whether the last attempt to start a unit succeeded. The time of the last attempt is taken in
-// part from the check of the unit's conditions, with which every attempt begins. That is necessary because an
-// attempt can fail before the unit becomes "activating", for example if an EnvironmentFile= is missing.
+// hasStarted reports whether the last attempt to start a unit succeeded. An attempt can fail before the unit
+// enters the state "activating", for example if an EnvironmentFile= is missing. To notice such an attempt,
+// hasStarted also looks at the time when systemd last checked the unit's conditions. Every attempt begins with
+// that check.
 func hasStarted(properties map[string]any) bool {
 	attempted, _ := properties["ConditionTimestampMonotonic"].(uint64)
 	began, _ := properties["InactiveExitTimestampMonotonic"].(uint64)

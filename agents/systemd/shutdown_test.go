@@ -12,10 +12,14 @@ import (
 	"github.com/godbus/dbus/v5"
 )
 
-// This test checks which waiting stop jobs are expedited, before and after half of the stop timeout has passed. A
-// resource's job is expedited at once if it only waits for jobs that are blocked by the cluster's shutdown. After
-// half of the timeout, a job also stops waiting for another resource, and a worker's job stops waiting for a slow
-// unit. The jobs of other resources and of unrelated units are never expedited.
+// This test checks which queued stop jobs are expedited, that is, run without waiting for other jobs. The rules
+// depend on whether half of the stop timeout has passed.
+//
+// The job of the resource that is being stopped is expedited at once if all the jobs ahead of it are waiting for
+// the cluster to shut down. If a job ahead of it belongs to another resource, the job is expedited only in the
+// second half of the timeout. In the second half, the job of a worker (a unit that does some of the resource's
+// work) is expedited even if it is waiting for a slow unit. The jobs of other resources and of unrelated units are
+// never expedited.
 func TestSelectionOfStopJobsToExpedite(t *testing.T) {
 	for name, tc := range map[string]struct {
 		role        jobRole

@@ -26,8 +26,8 @@ func (c *Class) stop(ctx context.Context, name string) agents.Result {
 	c.footprints.observe(name, u)
 	a := c.activations.observe(name, u, true)
 	if isActive(u) && a.needsStopCommand() && !u.service.hasStopCommand {
-		// Leave the unit active. Probes will then find the unit, and a later stop can run the stop command once
-		// the unit file has been restored.
+		// Do not stop the unit. While the unit stays active, probes still detect it. After the unit file has been
+		// restored, a later stop action can run the stop command.
 		return agents.Failed(agents.GenericError, agents.StatusDone,
 			"systemd unit %s has lost its stop command (%s); unmask or restore the unit, and then run a cleanup", name, u.load)
 	}
@@ -42,13 +42,13 @@ func (c *Class) stop(ctx context.Context, name string) agents.Result {
 	}
 	defer func() { c.removeDropIn(ctx, name, stopDropInName) }()
 	if clusterStopping {
-		// Remove the drop-in before the stop to avoid a deadlock. systemd is stopping the cluster's service, and
-		// that service is waiting for this unit to stop. If an older Quorate release wrote the drop-in, the
-		// drop-in tells systemd to stop this unit only after the cluster's service has stopped.
+		// Remove the unit's drop-in file before stopping the unit, to avoid a deadlock. systemd is stopping the
+		// cluster's service, and the cluster's service is waiting for this unit to stop. A drop-in file from an
+		// older Quorate release would make systemd wait for the cluster's service before stopping this unit.
 		c.removeDropIn(ctx, name, dropInName)()
 	} else {
-		// Remove the drop-in after the stop. The stop's result does not depend on the daemon
-		// reload that follows, so do not wait for it.
+		// Remove the drop-in file after the unit has stopped. The removal makes systemd reload its configuration.
+		// Do not wait for the reload, because it does not affect the result of the stop action.
 		defer func() { c.removeDropIn(ctx, name, dropInName) }()
 	}
 	var result string
@@ -71,8 +71,9 @@ func (c *Class) stop(ctx context.Context, name string) agents.Result {
 func (c *Class) checkStopped(ctx context.Context, name, result string, before unit) agents.Result {
 	limit := halfway(ctx)
 	u, err := c.waitUntilSettled(ctx, name)
-	// Wait for stopping clients too, but for at most half of the remaining time. A unit that looks like a client
-	// might really be a worker that was started by a command instead of by a dependency.
+	// If a client (a dependent unit that only uses the resource) is still stopping, wait for it too, but for at
+	// most half of the remaining time. The apparent client might really do some of the resource's work, having
+	// been started by a command instead of by a dependency.
 	for err == nil && u.hasStoppingClient && time.Now().Before(limit) && c.pause(ctx, deadlockPoll) {
 		u, err = c.waitUntilSettled(ctx, name)
 	}
@@ -104,10 +105,13 @@ func (c *Class) checkStopped(ctx context.Context, name, result string, before un
 	return agents.Result{}
 }
 
-// checkMounts returns a failure if a mount that should have stopped with a unit is still mounted. systemd leaves a busy
-// mount active, and does not report that in the result of the unit's stop job. A mount that still has a job is
-// accepted, because the job might be waiting for the cluster to shut down. So is a mount with StopWhenUnneeded=yes that
-// systemd has not tried to unmount. The last argument is the unit's state before the stop.
+// checkMounts checks that the mounts that should have stopped together with a unit are unmounted, and returns a
+// failure otherwise. The check is needed because systemd leaves a busy mount active without reporting an error for
+// the unit's stop job. The last argument is the unit's state before the stop.
+//
+// Two kinds of active mount do not cause a failure. The first is a mount that still has a job, because the job
+// might be waiting for the cluster to shut down. The second is a mount with StopWhenUnneeded=yes, if systemd has
+// not tried to unmount it.
 func (c *Class) checkMounts(ctx context.Context, name string, before unit) agents.Result {
 	for _, m := range before.runningParts {
 		if filepath.Ext(m.name) != ".mount" {
@@ -125,9 +129,9 @@ func (c *Class) checkMounts(ctx context.Context, name string, before unit) agent
 	return agents.Result{}
 }
 
-// warnOfTriggers logs a warning for each active trigger, that is, each active unit that can start the stopped unit
-// again. The triggers are left running, because they might be resources themselves, and other services might
-// require them.
+// warnOfTriggers logs a warning for each active trigger of a stopped unit. A trigger is a unit, such as a socket
+// or timer, that can start the stopped unit again. warnOfTriggers does not stop the triggers, because they might
+// be cluster resources or be required by other services.
 func (c *Class) warnOfTriggers(ctx context.Context, name string, triggers []string) {
 	for _, trigger := range triggers {
 		if u, err := c.mgr.unit(ctx, trigger); err == nil && isActive(u) {
@@ -137,9 +141,9 @@ func (c *Class) warnOfTriggers(ctx context.Context, name string, triggers []stri
 	}
 }
 
-// awaitReload waits until a service has finished reloading, because systemd skips ExecStop= if a stop interrupts a
-// reload. If the service can also be stopped by a signal, without its stop commands, awaitReload waits for at most
-// half of the timeout.
+// awaitReload waits until a service has finished reloading. The wait is needed because systemd skips ExecStop= if
+// it stops a service during a reload. If a signal is enough to stop the service, ExecStop= is not essential, and
+// awaitReload stops waiting after half of the timeout.
 func (c *Class) awaitReload(ctx context.Context, name string) (unit, error) {
 	limit := halfway(ctx)
 	for wait := minPoll; ; wait = min(2*wait, maxPoll) {
@@ -162,8 +166,8 @@ func halfway(ctx context.Context) time.Time {
 	return deadline.Add(-time.Until(deadline) / 2)
 }
 
-// hasFailedStop reports whether a service might still be active after a stop. That is the case if only the
-// service's stop commands can stop it, and there is no evidence that those commands succeeded.
+// hasFailedStop reports whether a service might still be running after an attempt to stop it. The result is true
+// if the stop commands are the only way to stop the service and nothing shows that they succeeded.
 func (c *Class) hasFailedStop(name string, u unit) bool {
 	return u.service.stopUnproven && c.activations.observe(name, u, true).needsStopCommand()
 }

@@ -29,9 +29,10 @@ func remainingService(active, sub string, s service) unit {
 	return unit{load: "loaded", active: active, sub: sub, service: s}
 }
 
-// This test checks that the result of a stop depends on everything that was observed since the service became
-// active, and not only on the unit's current state. Each case runs a probe, a stop and another probe. Each action
-// runs in a new Class, as it would after a restart of the executor.
+// This test checks that a stop action takes the earlier states of a unit into account, and not only the current
+// state. All states that were observed after the service became active are relevant. Each test case runs a probe,
+// a stop and another probe. Each of these actions uses a new Class value, which simulates a restart of the
+// executor.
 func TestStopResultDependsOnEarlierUnitStates(t *testing.T) {
 	var (
 		exited    = remainingService("active", "exited", service{})

@@ -36,8 +36,8 @@ func unitPath(id string) dbus.ObjectPath {
 	return dbus.ObjectPath("/org/freedesktop/systemd1/unit/" + sd.PathBusEscape(id))
 }
 
-// watch starts to track the service with the given name. The tracker ignores the signals of all units that were
-// not passed to watch, because a machine can create any number of units.
+// watch starts to track the service with the given name. The tracker records signals only for the units that were
+// passed to watch, because the total number of units on a machine is unbounded.
 func (t *stopTracker) watch(id string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -49,8 +49,8 @@ func (t *stopTracker) watch(id string) {
 	}
 }
 
-// hasSucceeded reports whether the signals showed that a service's ExecStop= commands succeeded at the end of the
-// given activation.
+// hasSucceeded reports whether systemd's signals have shown that a service's ExecStop= commands succeeded. It
+// considers only the stop that ended the given activation (one period in which the service was active).
 func (t *stopTracker) hasSucceeded(id string, activation uint64) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -43,8 +43,9 @@ type Config struct {
 	Log   *slog.Logger
 	// DropInDir is the directory for drop-in files. The default is /run/systemd/system.
 	DropInDir string
-	// StateDir is the directory in which the activation records and footprints of units are saved, so that they
-	// survive a restart of this process. If StateDir is empty, they are kept only in memory.
+	// StateDir is the directory for the records that the Class keeps about units: what was observed while a
+	// service was active, and where a resource might still be running. The saved records survive a restart of this
+	// process. If StateDir is empty, the records are kept only in memory.
 	StateDir string
 	// Env is the environment for the init scripts that the Class runs directly, for example to check their status
 	// during a monitor action.
@@ -137,7 +138,9 @@ func (c *Class) Run(ctx context.Context, req agents.Request) agents.Result {
 	defer cancel()
 	recorded := c.primaryName(name)
 	r := c.runAction(ctx, parent, req, name)
-	// If the recorded unit has stopped, its alias might stand for another unit by now. Repeat the action for that unit.
+	// A resource can name its unit by an alias. The action above ran on the unit that the alias was last known to
+	// refer to. If that unit has stopped and the alias points to a different unit by now, repeat the action on the
+	// new unit.
 	hasStopped := req.Action == "stop" && isSuccess(r) || r.Exit == agents.NotRunning || r.Status == agents.StatusNotInstalled
 	if recorded != name && hasStopped && c.hasAliasChanged(ctx, name, recorded) {
 		c.footprints.forget(name)
@@ -242,7 +245,8 @@ func (c *Class) start(ctx context.Context, verb, name string) agents.Result {
 	if err != nil {
 		return errorResult(verb, err)
 	}
-	// Do not wait for the processes of a failed start, because only the stop ends them.
+	// If the start has failed, do not wait for the unit's remaining processes to exit. Only a stop action will end
+	// those processes.
 	if u, err = c.waitUntil(ctx, name, func(u unit) bool { return isSettled(u) || u.active == "failed" && !u.hasJob }); err == nil {
 		u, err = c.awaitParts(ctx, name, u)
 	}
@@ -283,8 +287,8 @@ func (c *Class) monitor(ctx context.Context, name string) agents.Result {
 	a := c.activations.observe(name, u, false)
 	switch {
 	case a.StopRequested && c.hasFailedStop(name, u):
-		// Report a failed stop only if the cluster has requested a stop. The state "failed" alone is not enough,
-		// because a unit can be in that state after a successful stop too.
+		// The state "failed" does not prove that a stop has failed, because a unit can also be in that state after
+		// a successful stop. Therefore, report a failed stop only if the cluster has requested a stop.
 		return failedStopResult(name)
 	// In the next three cases the unit needs a stop, so it must not be reported as stopped.
 	case awaitsRestart(u):
@@ -303,8 +307,8 @@ func (c *Class) monitor(ctx context.Context, name string) agents.Result {
 	return c.checkDaemon(ctx, name, u)
 }
 
-// checkDaemon returns a failure if a unit is active although its daemon has ended. The result is not "not running"
-// in that case, because the unit must be stopped before it can be started again.
+// checkDaemon returns a failure if a unit is active although its daemon has ended. It reports a generic error
+// rather than "not running", because the cluster must stop the unit before starting it again.
 func (c *Class) checkDaemon(ctx context.Context, name string, u unit) agents.Result {
 	switch {
 	case u.deadPart != "":
@@ -335,9 +339,9 @@ func isStopped(u unit) bool {
 
 func isSettled(u unit) bool { return isActive(u) || isStopped(u) }
 
-// awaitsRestart reports whether a service has ended and is waiting for systemd to restart it because of Restart=.
-// That can happen although the cluster's drop-in file sets Restart=no. A unit that a probe found already running
-// does not have that file, and other drop-in files can override the setting.
+// awaitsRestart reports whether a service has ended and systemd is going to restart it because of Restart=. The
+// cluster's drop-in file sets Restart=no, but a restart is still possible in two cases. First, the drop-in file is
+// missing if the unit was started outside the cluster. Second, another drop-in file can override the setting.
 func awaitsRestart(u unit) bool {
 	return u.active == "activating" && strings.HasPrefix(u.sub, "auto-restart")
 }

@@ -263,10 +263,12 @@ func TestDropInFileMatchesUnitType(t *testing.T) {
 	}
 }
 
-// This test checks that a stop action removes the unit's drop-in file and reloads systemd before it stops the
-// unit, if the cluster is shutting down. "systemctl stop pacemaker" waits for the cluster to stop its resources. A
-// drop-in file from an older Quorate release orders the resource's unit before pacemaker.service. With that file
-// in place, systemd would not stop the unit until pacemaker.service has stopped, which would be a deadlock.
+// This test checks that stopping a unit does not deadlock while the cluster is shutting down. The stop action must
+// remove the unit's drop-in file and reload systemd before it stops the unit.
+//
+// The reason is that a drop-in file from an older Quorate release contains an ordering dependency on
+// pacemaker.service. With that file in place, systemd would wait for pacemaker.service to stop before stopping the
+// unit. Meanwhile, pacemaker.service would wait for the unit to stop.
 func TestStopDoesNotDeadlockWithPacemakerShutdown(t *testing.T) {
 	f := &fake{u: unit{load: "loaded", active: "active"}, jobResult: "done", leaving: true}
 	c := class(t, f)

@@ -17,28 +17,29 @@ import (
 
 var errPartStarting = errors.New("a part of the unit is still starting")
 
-// isUmbrella reports whether an active unit is an umbrella unit, that is, a target or a oneshot service without
-// stop commands.
+// isUmbrella reports whether an active unit is an umbrella unit, which only starts and stops other units. All
+// targets are umbrella units. A oneshot service is an umbrella unit if it has no stop commands.
 func isUmbrella(name string, u unit) bool {
 	return filepath.Ext(name) == ".target" || u.service.oneshot && !u.service.hasStopCommand
 }
 
-// A memberKind says how closely a [member] (a unit that does some of a resource's work) is tied to the resource's
-// unit.
+// A memberKind says how closely a [member] is tied to the unit of a resource. A member is a unit that does some of
+// the resource's work.
 type memberKind int
 
 const (
-	// A partMember is a member that names the resource's unit in PartOf=, directly or through other parts.
+	// A partMember is a member whose PartOf= setting names either the resource's unit or another partMember.
 	partMember memberKind = iota
-	// A directMember is a member that is not a part, but is linked to the resource's unit by a direct dependency,
-	// such as BindsTo=. The dependency can point in either direction.
+	// A directMember is a member that has a direct dependency, such as BindsTo=, on the resource's unit, or the
+	// other way around. A member that qualifies as a partMember is not a directMember.
 	directMember
-	// An indirectMember is any other member. A mount unit that is not a part is always of this kind. An indirect
-	// member might be merely a prerequisite or a metrics exporter.
+	// An indirectMember is a member that is neither a partMember nor a directMember. It might be merely a
+	// prerequisite or a metrics exporter. A mount unit is always an indirectMember unless it is a partMember.
 	indirectMember
 )
 
-// kindOf returns the kind of the named member, given the properties and the relatives of the resource's unit.
+// kindOf returns the kind of the named member. The last two arguments describe the resource's unit: its
+// properties, and the units that are related to it.
 func kindOf(name string, properties map[string]any, related relatives) memberKind {
 	switch {
 	case slices.Contains(related.parts, name):
@@ -56,9 +57,9 @@ type member struct {
 	isOwnPart bool // it is not a cluster resource itself
 	isWanted  bool // the resource's unit starts it, directly or through other parts
 	isRunning bool // it is an active service, or a part that is an active mount
-	// hasEnded is set if the member has failed, could not be started or has lost its main process. For a part,
-	// hasEnded is also set after a successful exit. hasEnded is not set if a socket or similar unit starts the
-	// member on demand.
+	// hasEnded is set if the member has failed, could not be started or has lost its main process. If the member
+	// is a [partMember], a successful exit also sets the field. The field stays false for a member that is started
+	// on demand, for example by a socket unit.
 	hasEnded   bool
 	isStarting bool
 	isTask     bool // it is a starting oneshot service that will not remain active
@@ -93,9 +94,12 @@ func hasNeverRun(p map[string]any) bool {
 	return p["ActiveState"] == "inactive" && p["InactiveExitTimestampMonotonic"] == uint64(0) && !isJob(p["Job"]) && !isSkipped
 }
 
-// membersOf returns the members of the unit with the given properties. These are the unit's direct and indirect
-// parts and workers, and the units with StopWhenUnneeded=yes that the unit starts. The result also includes units
-// that would be workers if they were not cluster resources themselves.
+// membersOf returns the members of a resource, that is, the units that do some of its work. The argument
+// properties describes the resource's unit.
+//
+// The members include the parts (PartOf=) and the workers, both direct and indirect. A worker is a unit that
+// depends on the resource's unit and is also started by it. Such a unit is returned even if it is a cluster
+// resource itself. A unit with StopWhenUnneeded=yes is also a member if the resource's unit starts it.
 func (c *connection) membersOf(ctx context.Context, properties map[string]any, resources *resourceSet) ([]member, error) {
 	related, err := c.relativesOf(ctx, properties, resources)
 	if err != nil {
@@ -144,8 +148,8 @@ func (c *connection) readMemberService(ctx context.Context, properties map[strin
 	return err
 }
 
-// readParts examines the parts of the named unit, and records in u which parts are starting, are running or have
-// ended. The argument properties holds the properties of the named unit.
+// readParts examines the parts of the named unit, and records in u which of them are starting, running or ended.
+// The map holds the systemd properties of the named unit.
 func (c *connection) readParts(ctx context.Context, name string, properties map[string]any, resources *resourceSet, u *unit) error {
 	// Parts can still be running after the unit has ended. systemd stops the parts when the unit gets a stop job,
 	// but not when the unit's daemon exits by itself.
@@ -169,17 +173,19 @@ func (c *connection) readParts(ctx context.Context, name string, properties map[
 	return err
 }
 
-// judgeParts derives the state of an umbrella unit from its members, and returns two unit names. The first is a
-// part that is still starting, and for which a start action must wait. The second is a member that has ended
-// although the umbrella unit wants or requires it, provided that no other member is running or starting. Each name
-// is "" if there is no such unit.
+// judgeParts derives the state of an umbrella unit from its members. It returns two unit names, each of which is
+// "" if no unit qualifies.
+//
+// The first result names a part that is still starting. A start action must wait for that part. The second result
+// names a member that has ended although the umbrella unit wants or requires it. The second result is set only if
+// no other member is running or starting.
 //
 // The failure of one member is ignored while another member runs, because the failed member might be only a helper
 // or an unused instance. Likewise, once a service is running, a start action does not wait for a oneshot task such
 // as warming a cache.
 //
-// As an exception, the failure of a [partMember] is reported even if an [indirectMember] is running. A start
-// action waits only for members of kind [partMember].
+// There is one exception: a running [indirectMember] does not hide the failure of a [partMember]. Also, a start
+// action never waits for a member that is not a [partMember].
 func judgeParts(members []member) (starting, dead string) {
 	anyRuns := slices.ContainsFunc(members, func(m member) bool { return m.isRunning && m.kind != indirectMember })
 	for _, m := range members {

@@ -38,8 +38,9 @@ func TestUmbrellaUnitFailsOnlyIfNoMemberRuns(t *testing.T) {
 	}
 }
 
-// This test checks that a unit is reported as failed if it does not provide its service but still has to be
-// stopped. For such a unit, the result must be neither success nor "not running".
+// This test checks the result of an action on a unit that is only partly active. Such a unit does not provide its
+// service, but the cluster still has to stop it. The action must therefore report a failure, and not success or
+// "not running".
 func TestPartlyActiveUnitIsReportedAsFailed(t *testing.T) {
 	for _, c := range []struct {
 		action, reason string
