@@ -45,11 +45,13 @@ const (
 // clients.
 const OpDeleteAttrs Op = "cib_delete_attrs"
 
-// OpModifyIfCurrent is a conditional [OpModify]. It lets a client read the CIB and write a change without first
-// sending [OpSync]. The change takes effect only if the configuration still has the version [Request.Base] and is
-// known to contain every acknowledged write. Otherwise the request fails with CodeOld. An older release refuses
-// the operation with CodeUsage. After either error, the client must send OpSync, read the CIB again and use
-// OpModify. The operation does not exist in Pacemaker.
+// OpModifyIfCurrent is a conditional [OpModify], which does not exist in Pacemaker. It lets a client read the CIB
+// and write a change without first sending [OpSync].
+//
+// The change takes effect only if two conditions hold. The configuration must still have the version
+// [Request.Base], and the cluster must be certain that this version contains every acknowledged write. Otherwise
+// the request fails with CodeOld. A daemon from an older release refuses the operation with CodeUsage. After
+// either error, the client must send OpSync, read the CIB again and use OpModify.
 const OpModifyIfCurrent Op = "cib_modify_if_current"
 
 // A Request asks for one operation on the CIB. It is applied by every replica
@@ -67,7 +69,8 @@ type Request struct {
 	NodePath bool
 	// Score evaluates "value++" and "value+=n" in attribute values as increments.
 	Score bool
-	// Force skips the validation of an upgrade and the check that rejects an older version.
+	// Force lets [OpReplace] replace the document with one that has an older version. Other operations ignore
+	// Force.
 	Force bool
 	// DryRun computes the result without changing the document.
 	DryRun bool
@@ -88,13 +91,14 @@ type Request struct {
 	// HeldOnly makes a write return without waiting for any disk. The write is acknowledged as soon as a
 	// majority of the replicas have applied it in memory.
 	//
-	// HeldOnly also affects [OpSync]. That request normally waits for replicas that have not joined yet, because
-	// those replicas might have writes that this node lacks. With HeldOnly, the request fails with CodeOld instead
-	// of waiting. If the request's Data is <ring seq="N"/>, the request also fails if the daemon has not yet seen
-	// the ring with sequence number N.
+	// HeldOnly also affects [OpSync]. An OpSync request normally waits for replicas that have not joined yet,
+	// because those replicas might have writes that this node lacks. With HeldOnly, the request fails with CodeOld
+	// instead of waiting. In addition, the caller can set Data to <ring seq="N"/>. The request then fails unless
+	// the daemon has already seen the ring (the cluster membership) with sequence number N.
 	HeldOnly bool
-	// Base is the version from which an [OpModifyIfCurrent] request was computed. Its NumUpdates is
-	// ignored, so the request must not depend on the status section. Other operations ignore Base.
+	// Base is the version of the CIB that the client read before it built an [OpModifyIfCurrent] request.
+	// Base.NumUpdates is ignored, so the request must not depend on the status section. Other operations ignore
+	// Base.
 	Base *Version
 }
 
@@ -118,10 +122,10 @@ type Change struct {
 	// the first change that a watch delivers, and when the document was replaced because
 	// this node joined the cluster or partitions merged.
 	Snapshot []byte
-	// Line is an opaque token that [WatchAfter] needs in order to resume a watch from this change. Line is "" if
-	// the watch cannot be resumed. The version alone does not identify a change, because version numbers can be
-	// reused. All changes with the same token belong to one uninterrupted sequence, in which each version number
-	// is unique.
+	// The field Line is an opaque token that identifies an uninterrupted sequence of changes. [WatchAfter] needs
+	// the token to resume a watch after this change. The token is "" if the watch cannot be resumed. The version
+	// alone would not identify the change, because a version number is unique only among the changes that have the
+	// same token.
 	Line string
 }
 
@@ -229,10 +233,10 @@ const AttrStorage = "cib-not-stored"
 // value identifies the boot during which the node's other transient attributes were set.
 const AttrBootID = "#boot-id"
 
-// AttrDiscarded is the name of the transient attribute that reports that a merge of partitions has discarded
-// configuration changes. A node sets the attribute after saving a copy of the discarded configuration. The value
-// consists of the serial number and the version of the latest copy, such as "3 0.42". The attribute is removed
-// once an administrator has restored or dismissed all copies.
+// AttrDiscarded is the name of a transient attribute that warns of lost configuration changes. When partitions
+// merge, a node's configuration can be discarded. The node then saves a copy of that configuration and sets this
+// attribute. The value consists of the serial number and the version of the latest copy, such as "3 0.42". The
+// attribute is removed once an administrator has restored or dismissed all copies.
 const AttrDiscarded = "cib-discarded"
 
 // An Attr is one transient node attribute.

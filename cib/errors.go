@@ -47,9 +47,10 @@ const (
 	OutcomeMade
 )
 
-// OutcomeOf returns the outcome of a write that returned err. It returns OutcomeMade if err is nil. For an
-// error that did not come from the daemon, such as ErrClosed, a broken connection or a canceled context, it
-// returns OutcomeOpen unless the error was marked with [NotSent].
+// OutcomeOf reports whether a write took effect, given the error that the write returned. If err is nil, the
+// result is OutcomeMade. Some errors do not come from the daemon, for example ErrClosed, a broken connection or a
+// canceled context. For such an error the result is OutcomeOpen (unknown), unless the error was marked with
+// [NotSent].
 func OutcomeOf(err error) Outcome {
 	if err == nil {
 		return OutcomeMade
@@ -80,12 +81,12 @@ type Error struct {
 	Msg  string // uses Pacemaker's wording if there is one, such as "File exists"
 	// Output is the <failed> element as XML text, or nil.
 	Output []byte
-	// The field What holds the outcome of the request, which [Error.Outcome] returns.
+	// The field named "What" records whether the request took effect. [Error.Outcome] returns its value.
 	What Outcome
 }
 
-// Outcome reports whether the write took effect. The write may be retried after OutcomeLater, and also
-// after OutcomeOpen if it has an ID.
+// Outcome reports whether the write took effect. If the result is OutcomeLater, the caller may retry the write. If
+// the result is OutcomeOpen, a retry is safe only if the request has an ID.
 func (e *Error) Outcome() Outcome { return e.What }
 
 // Error implements error.

@@ -21,8 +21,9 @@ const (
 	Write
 )
 
-// forChild returns a user's right to a child element, given the user's right r to the parent. The argument k holds
-// the permissions (read, write, deny) that the ACLs set directly on the child.
+// forChild returns a user's access level for a child element. The receiver r is the user's access level for the
+// parent element. The argument k holds the permissions (read, write, deny) that the ACLs set directly on the
+// child.
 func (r Right) forChild(k kind) Right {
 	switch {
 	case k&deny != 0:
@@ -67,16 +68,16 @@ func (r Rules) On(root *etree.Element) Access {
 	return a
 }
 
-// hideTrial hides the rollback record of an unconfirmed commit (see the trial package) if
-// the user cannot read the whole configuration. The record would reveal changed values
-// from every section.
+// hideTrial hides the rollback record from a user who cannot read the whole configuration. The rollback record is
+// the data that is needed to undo an unconfirmed commit (see the package trial). It contains changed values from
+// every section, so it could reveal values that the user may not read.
 func (a Access) hideTrial() {
 	record := document.ChildWith(document.Section(a.root, "crm_config"), "cluster_property_set", "id", trial.SetID)
 	if record == nil {
 		return
 	}
-	// Also hide the rollback record from any user who has a deny rule. The record may contain a
-	// denied element that the commit has removed from the document.
+	// If a deny rule applies to the user, hide the rollback record even if the rule matches no element. The commit
+	// might have deleted an element that the rule protects, and the record would still contain that element.
 	restricted := a.denies
 	for e := range document.All(document.Child(a.root, "configuration"), "") {
 		restricted = restricted || a.rights[e] == None

@@ -21,9 +21,9 @@ func (a Access) isSecretDigest(e *etree.Element, attr *etree.Attr) bool {
 	return a.secret[e] && slices.Contains(digestAttrs, attr.Key)
 }
 
-// findSecretOps returns the operation history entries of all resources that have
-// hidden parameters. A hidden parameter outside a primitive, such as in a template or
-// group, is assumed to apply to all resources.
+// findSecretOps returns the operation history entries of each resource that has a hidden parameter, that is, a
+// parameter that the user may not read. If a hidden parameter is defined outside a primitive, for example in a
+// template or group, findSecretOps assumes that all resources have that parameter.
 func (a Access) findSecretOps(root *etree.Element) map[*etree.Element]bool {
 	resources := document.Section(root, "resources")
 	hidden := a.countHiddenParams(resources)

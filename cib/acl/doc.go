@@ -10,9 +10,9 @@
 //
 // A permission applies to the selected elements and their descendants, unless a permission on a deeper element
 // overrides it. If several permissions select the same element, deny takes precedence over write, and write over
-// read. Write access includes read access. A read permission on a descendant does not reduce the write access that
-// the descendant inherits. Anything that no permission covers is denied, so a user whom the ACLs do not mention
-// has no access.
+// read. Write access includes read access. If an element inherits write access from an ancestor, a read permission
+// on the element does not take the write access away. Access is denied by default, so a user who is not listed in
+// the ACLs has no access.
 //
 //	rules, bound := acl.Of(root, acl.User{Name: "alice"})
 //	if bound {
@@ -27,10 +27,11 @@
 // values are replaced by placeholders. Therefore, neither the result of the write nor its error can depend on
 // those values.
 //
-// The user then needs write access to every element that the write has affected. A modified element is checked in
-// both the old and the new document. A deleted element and its descendants are checked in the old document, and a
-// created element is checked in the new document. The rules are always taken from the old document. An element
-// that has only an id may be created without write access if it is the ancestor of a writable element.
+// After the write has been applied to the copy, the guard checks that the user has write access to every affected
+// element. A modified element is checked in both the old and the new document. A deleted element and its
+// descendants are checked in the old document, and a created element is checked in the new document. The rules are
+// always taken from the old document. As an exception, a user needs no write access to create an element that has
+// only an id and contains a writable element.
 //
 // Every decision depends only on the document, the user and the change, so all replicas decide alike.
 package acl

@@ -83,8 +83,8 @@ func List(root *etree.Element, u User) Rules {
 }
 
 // Enabled reports whether ACLs are enabled. It does not evaluate date rules, because the replicas' clocks differ
-// and all replicas must get the same result. Instead, if a cluster_property_set has a rule, enable-acl=true in
-// that set always takes effect, and enable-acl=false in that set is always ignored.
+// and all replicas must get the same result. If enable-acl is in a cluster_property_set that has a rule, Enabled
+// errs on the side of enabling ACLs: it accepts the value true and ignores the value false.
 func Enabled(root *etree.Element) bool {
 	const option = "enable-acl"
 	config := document.Section(root, "crm_config")
@@ -135,9 +135,8 @@ func (p *parser) addPermissions(e *etree.Element, within []string) {
 	}
 }
 
-// RemotePrefix marks the user names that stand for remote nodes. Tools on a remote node
-// act as a user whose name is this prefix followed by the node name. No real account can
-// have such a name.
+// RemotePrefix is the prefix of the user names that represent remote nodes. For ACL checks, a tool on a remote
+// node has the user name RemotePrefix plus the node name. No real account can have such a name.
 const RemotePrefix = "node:"
 
 // addRemoteNodePermissions adds the permissions that resource agents need on a remote node.

@@ -14,8 +14,9 @@ import (
 	"github.com/quorate/quorate/cib/schema"
 )
 
-// TestCheckReturnsHintsForLikelyMistakes prints the hints for each test case. A case that defines no
-// nodes is given db1.example.com and db2.example.com, unless it has the argument "alone".
+// This test compares the hints that Check returns with the expected hints in testdata. If a test case defines no
+// nodes, the test adds the nodes db1.example.com and db2.example.com. A test case can prevent that with the
+// argument "alone".
 func TestCheckReturnsHintsForLikelyMistakes(t *testing.T) {
 	datadriven.Walk(t, "testdata", func(t *testing.T, path string) {
 		datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {

@@ -9,9 +9,10 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// checkMountPoints finds Filesystem resources that have the same directory. The agent identifies a file system
-// only by its mount point, so one such resource would mistake the mount of another for its own. That happens even
-// if one of the resources is disabled.
+// checkMountPoints looks for Filesystem resources that have the same mount point (the parameter "directory"). The
+// Filesystem agent identifies a file system only by its mount point. Each of the resources would therefore appear
+// to be running whenever any of the file systems is mounted. The problem exists even if one of the resources is
+// disabled.
 func (c *checker) checkMountPoints() {
 	owners, resources := map[string]string{}, document.Section(c.root, "resources")
 	for primitive := range document.All(resources, "primitive") {

@@ -12,8 +12,9 @@ import (
 	"github.com/quorate/quorate/internal/value"
 )
 
-// checkIgnoredFailures checks for on-fail=ignore on operations for which it is unsafe or has no effect. The hints
-// are marked as chosen, so that crmsh and pcs do not reject a configuration that Pacemaker accepts.
+// checkIgnoredFailures looks for operations on which on-fail=ignore is unsafe or has no effect. It sets
+// [Hint.Chosen] in its hints to mark the setting as possibly deliberate. Otherwise crmsh and pcs would reject a
+// configuration that Pacemaker accepts.
 func (c *checker) checkIgnoredFailures() {
 	for op := range document.All(document.Section(c.root, "resources"), "op") {
 		onFail, isSet := document.Lookup(op, "on-fail")

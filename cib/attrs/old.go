@@ -82,7 +82,8 @@ func (t *Table) updateOneOld(root *etree.Element, up Update, name string, eff *E
 }
 
 // hasRoomOld reports whether the table has space for another attribute. If the table is full, the method first
-// drops the entries of deleted attributes. From then on, queries do not list those attributes.
+// makes room by dropping the entries that represent deleted attributes. As a side effect, those attributes
+// disappear from query results.
 func (t *Table) hasRoomOld(key Key, deletion bool) bool {
 	if _, had := t.entries[key]; had || len(t.entries) < MaxEntries {
 		return true
@@ -91,8 +92,8 @@ func (t *Table) hasRoomOld(key Key, deletion bool) bool {
 	return deletion || len(t.entries) < MaxEntries
 }
 
-// storeIfNeeded stores an entry in the table if it is private, pending or deleted. It drops any
-// other entry, because the document already has the value.
+// storeIfNeeded stores an entry in the table if the entry is marked Private, Pending or Deleted. Otherwise it
+// removes the entry from the table, because the document already has the value.
 func (t *Table) storeIfNeeded(e Entry) {
 	if e.Private || e.Pending || e.Deleted {
 		t.put(e)
@@ -135,9 +136,9 @@ func (t *Table) value(root *etree.Element, k Key) string {
 	return ""
 }
 
-// AsOlderRelease converts a deletion request from [Table.Writes] to the form that older releases use.
-// That form names no node, so it deletes the first nvpair with a matching ID and name on any node.
-// Other requests are returned unchanged.
+// AsOlderRelease converts a deletion request from [Table.Writes] to the format that older releases use. The
+// converted request does not name a node. It searches all nodes and deletes the first nvpair that has the right ID
+// and name. AsOlderRelease returns other kinds of request unchanged.
 func AsOlderRelease(req cib.Request) cib.Request {
 	if req.Op != cib.OpDeleteAttrs {
 		return req

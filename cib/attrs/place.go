@@ -65,9 +65,10 @@ func NodeName(root *etree.Element, id string) string {
 	return ""
 }
 
-// Spelling returns a node's name as the CIB spells it, or the given name if the node is not in the CIB. A client's
-// update of a transient attribute must use this spelling. The update writes the node name to the node_state
-// element, and the scheduler finds that element by the exact name.
+// Spelling returns a node's name in the letter case that the CIB uses. If the node is not in the CIB, Spelling
+// returns the given name. An update of a transient attribute must use the returned name rather than the name that
+// the client sent. The reason is that the update writes the name to the node_state element, and the scheduler
+// looks up that element by the exact name.
 func Spelling(root *etree.Element, id, name string) string {
 	state := document.ChildWith(document.Section(root, "status"), "node_state", "id", id)
 	for _, known := range []string{document.Get(state, "uname"), NodeName(root, id)} {
@@ -191,19 +192,19 @@ func IsShared(root, set *etree.Element) bool {
 }
 
 // HomeSet returns the ID of the attribute set that should receive a new nvpair. The set might not exist yet. If
-// anySet is true and the owner element has sets, the first set is chosen. Otherwise HomeSet prefers the set whose
-// ID is given by the argument named usual.
+// the argument anySet is true, HomeSet chooses the first suitable set of the owner element. If anySet is false or
+// no set is suitable, HomeSet prefers the default ID, which the caller passes in the argument "usual".
 //
-// HomeSet never chooses three kinds of set. The first is a set that is only a reference to another set. The second
-// is a set that has a rule, because the nvpair might not take effect there. The third is a set that other elements
-// refer to, because the nvpair would affect those elements too.
+// Three kinds of set are unsuitable, and HomeSet never chooses them. The first is a set that is only a reference
+// to another set. The second is a set that has a rule, because the nvpair might not take effect there. The third
+// is a set that other elements refer to, because the nvpair would affect those elements too.
 func HomeSet(root, owner *etree.Element, tag, usual string, anySet bool) string {
 	return homeSet(root, owner, tag, usual, anySet, func(*etree.Element) bool { return true })
 }
 
-// SetForNewPair chooses the attribute set for a new nvpair, as [HomeSet] does. In addition, it skips a set if the new
-// value would be overridden by another set that has no rule. The result is an element for the chosen set, without
-// children, for use in a modify request.
+// SetForNewPair chooses the attribute set for a new nvpair. It is like [HomeSet], but also avoids any set in which
+// the new value would have no effect, because another set without a rule takes precedence. It returns a new, empty
+// element that represents the chosen set in a modify request.
 func SetForNewPair(root, owner *etree.Element, tag, usual, name string, anySet bool) *etree.Element {
 	order := rule.PrecedenceOf(root, owner, tag).Unconditional()
 	id := homeSet(root, owner, tag, usual, anySet, func(set *etree.Element) bool { return order.Prevails(set, name) })
@@ -236,9 +237,10 @@ func homeSet(root, owner *etree.Element, tag, usual string, anySet bool, fits fu
 	return UnusedID(root, usual)
 }
 
-// UnusedID returns an ID for a new nvpair that is not in use within the given element. It prefers the default ID. If
-// a new nvpair reused an ID, the modify request would overwrite the existing nvpair. The default ID can be in use
-// because an nvpair was renamed, or because [SanitizeID] maps two names to the same ID.
+// UnusedID chooses an ID for a new nvpair. The ID does not occur anywhere within the given element, because a
+// modify request with a duplicate ID would overwrite the existing nvpair. UnusedID returns the given default ID if
+// that ID is free. The default ID can be taken because an nvpair was renamed, or because [SanitizeID] maps two
+// names to the same ID.
 func UnusedID(within *etree.Element, usual string) string {
 	return firstFreeID(usual, func(id string) bool { return document.ByID(within, "", id) != nil })
 }
@@ -272,8 +274,9 @@ func (p Place) Update(root *etree.Element, value string) (section string, data *
 		set = SetForNewPair(root, p.owner(root), set.Tag, document.ID(set), p.Name, p.Scope == ScopeNodes || p.Scope == ScopeUtilization)
 	}
 	if id == "" && p.Scope == ScopeCrmConfig {
-		// If the set already has an nvpair for this option under a synonym, reuse and rename that nvpair. If the
-		// set had nvpairs for both names, one nvpair would override the other.
+		// An option can have two names. If the set already contains the option under its other name, reuse that
+		// nvpair and rename it. Adding a second nvpair would be wrong, because one of the two nvpairs would
+		// override the other.
 		id = document.ID(options.Synonym(document.ChildWith(p.owner(root), set.Tag, "id", document.ID(set)), p.Name))
 	}
 	if id == "" {
@@ -306,9 +309,10 @@ func (p Place) Update(root *etree.Element, value string) (section string, data *
 	return string(p.Scope), set
 }
 
-// NeedsCreate reports whether a request from [Place.Update] must set CanCreate. The result is false if the request
-// updates a node entry that already exists in root. With CanCreate, such a request would recreate the entry if the
-// node were removed concurrently, and the cluster would then fence the removed node.
+// NeedsCreate reports whether a request from [Place.Update] must have the flag CanCreate. The result is false if
+// the request updates an existing entry in the nodes section. The flag would be harmful for such a request if
+// another client removed the node at the same time. The request would recreate the node's entry, and the cluster
+// would then fence the removed node.
 func (p Place) NeedsCreate(root *etree.Element) bool {
 	return p.Scope != ScopeNodes && p.Scope != ScopeUtilization ||
 		document.ChildWith(document.Section(root, "nodes"), "node", "id", p.NodeID) == nil

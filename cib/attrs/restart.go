@@ -3,8 +3,9 @@
 
 package attrs
 
-// StoppedForRestart is the target-role value that the restart command sets to stop a resource. The unusual
-// capitalization lets the command recognize its own setting later: roles are case-insensitive, and no other
-// command spells the value this way. If an administrator stops the resource during the restart, the spelling
-// changes, and the restart command then does not start the resource again.
+// StoppedForRestart is the value of target-role with which the restart command stops a resource. Roles are
+// case-insensitive, and no other command writes this value in capitals, so the restart command can recognize its
+// own setting later. If an administrator stops the resource during the restart, the administrator's command
+// overwrites the value with a different spelling. The restart command notices the change and leaves the resource
+// stopped.
 const StoppedForRestart = "STOPPED"

@@ -76,9 +76,9 @@ type nameSummary struct {
 type Update struct {
 	cib.AttrUpdate
 	NodeID string
-	// Old makes the table apply the update as the first Quorate release does. It is set while any node runs
-	// that release. Each update is then a separate write, and properties such as Private may differ between
-	// the nodes that have the attribute.
+	// The flag Old selects the behavior of the first Quorate release. It is set while any node runs that release.
+	// With this flag, each update causes a separate write, and an attribute's properties, such as Private, can
+	// differ from node to node.
 	Old bool `codec:"-"`
 }
 
@@ -221,8 +221,8 @@ func (t *Table) ForgetPrivate(nodeID string) {
 	}
 }
 
-// Restore copies the given entries, which come from another table, into t. An entry that t does not have yet is
-// skipped if t is full.
+// Restore copies entries from another table into t. If t is full, Restore only overwrites existing entries and
+// adds no new ones.
 func (t *Table) Restore(entries []Entry) {
 	t.init()
 	for _, e := range entries {
@@ -275,8 +275,8 @@ func (t *Table) List(root *etree.Element, name, node string) []cib.Attr {
 		}
 	}
 	over := func(k Key, e Entry) {
-		// If the table lists the attribute as deleted but the document has it again, use the
-		// document's value.
+		// The table's entry overrides the document, with one exception. If a deletion has already been written and
+		// the attribute has reappeared in the document, use the document's value.
 		if _, there := found[k]; !there || !e.Deleted || e.Pending {
 			found[k] = cib.Attr{Node: e.NodeName, Name: e.Name, Value: e.Value}
 		}

@@ -91,8 +91,8 @@ func (t *Table) updateOne(root *etree.Element, up Update, name string) (Timer, e
 			ErrFull, name, MaxEntries)
 	}
 	if up.SetDampen {
-		// Failing to store the dampening delay is an error only for a new attribute. An existing attribute is
-		// still updated, but the delay is not remembered for later updates.
+		// If the dampening delay cannot be stored, refuse the update only if it would create a new attribute. If
+		// the attribute exists, update it anyway. The delay then does not apply to later updates.
 		if err := t.setDampening(name, up); err != nil && !known {
 			return Timer{}, err
 		}
@@ -121,9 +121,9 @@ func (t *Table) updateOne(root *etree.Element, up Update, name string) (Timer, e
 	case !had && nv != nil && !next.Deleted && next.Value == old:
 		return Timer{}, nil // the document already has this value
 	case wait > 0 && nv == nil && next.Deleted && !e.Pending && (had || t.hasRoom()):
-		// The document does not have the attribute, so there is nothing to delete. Start no timer, because a
-		// running timer would shorten the dampening delay of the next update. Store the entry anyway, because
-		// older releases store it and all replicas must have the same table.
+		// The update deletes an attribute that is not in the document, so no write is needed. Do not start a
+		// dampening timer, because the next update would share that timer and be written too early. Store the
+		// entry in the table anyway, because older releases store it and all replicas must have the same table.
 		next.Pending = true
 		t.put(next)
 		return Timer{}, nil
@@ -156,8 +156,9 @@ func (t *Table) existsOnAnyNode(root *etree.Element, name string) bool {
 	return false
 }
 
-// setDampening changes an attribute's dampening delay. Values that are still waiting for the old delay to expire
-// become due at once. Otherwise, repeated changes of the delay could postpone writing those values forever.
+// setDampening changes an attribute's dampening delay. It also ends the wait for any pending values of the
+// attribute, so that they are written at once. Without that step, repeated changes of the delay could postpone the
+// write forever.
 func (t *Table) setDampening(name string, up Update) error {
 	before, kept := t.dampen[name]
 	switch {
@@ -197,8 +198,8 @@ func (t *Table) Expire(name string) {
 }
 
 // Timers returns one timer for each attribute that has a pending value. Each timer runs for the attribute's full
-// dampening delay. The table does not store a delay that applied to a single update only, so an attribute without
-// a stored delay gets 5 seconds, which is typical of a ping resource.
+// dampening delay. The delay is unknown if it was specified for a single update only, because the table does not
+// store such delays. In that case the timer runs for 5 seconds, which is a typical delay for a ping resource.
 func (t *Table) Timers(root *etree.Element) (timers []Timer) {
 	const typicalDelay = 5 * time.Second
 	seen := map[string]bool{}
@@ -268,8 +269,9 @@ func (t *Table) Writes(root *etree.Element, list []Entry) []cib.Request {
 	return t.writes(root, list, false)
 }
 
-// WritesAsOlderRelease is like [Table.Writes], but gives a new nvpair its default ID even if that ID is already in
-// use, as older releases do. While any replica runs an older release, all replicas must use this method.
+// WritesAsOlderRelease is like [Table.Writes], but chooses IDs as older releases do: a new nvpair gets its default
+// ID even if that ID is already in use. While any replica runs an older release, all replicas must use this
+// method.
 func (t *Table) WritesAsOlderRelease(root *etree.Element, list []Entry) []cib.Request {
 	return t.writes(root, list, true)
 }

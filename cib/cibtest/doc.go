@@ -9,6 +9,6 @@
 //	net.Split([]messaging.NodeID{1}, []messaging.NodeID{2, 3})
 //	net.Kill(3)
 //
-// A Net orders each message and membership change at the moment it happens, and all members of a partition
+// A [Net] delivers messages and membership changes in the order in which they occur, so all members of a partition
 // see the same order.
 package cibtest

@@ -294,8 +294,8 @@ func testRetryIsAppliedOnce(ctx context.Context, t *testing.T, s cib.Store) {
 		if code(err) != cib.CodeExists || cib.OutcomeOf(err) != cib.OutcomeRefused {
 			t.Errorf("refused with %v", err)
 		}
-		// Delete "a", so that the retried request would succeed if the store executed it
-		// again.
+		// Delete the resource "a", which made the first attempt fail. If the store wrongly executed the retry
+		// instead of returning the saved error, the retry would succeed.
 		_, _ = s.Do(ctx, cib.Request{Op: cib.OpDelete, Section: "resources", Data: []byte(`<primitive id="a"/>`)})
 	}
 	refused.ID = strings.Repeat("x", cib.MaxID+1)

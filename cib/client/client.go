@@ -48,9 +48,10 @@ func Dial(path string, options ...ipc.DialOption) (*Client, error) {
 		errs:    wire.Errors(),
 		batcher: &updateBatcher{},
 		reads:   newCallStream(api.Queries),
-		// Pass a call option, so that the write stream uses the regular gRPC connection. Any option has this
-		// effect. Without an option, the ipc package would use its faster "direct" transport, on which the daemon
-		// would not notice if the client closed the stream while a write was waiting.
+		// The call option serves only to make the write stream use the regular gRPC connection; any option would
+		// do. For a stream without options, the ipc package uses its faster "direct" transport. That transport is
+		// unsuitable for writes: while a write is waiting, the daemon would not notice that the client has closed
+		// the stream.
 		writes: newCallStream(api.Writes, grpc.WaitForReady(false)),
 	}, nil
 }

@@ -102,7 +102,8 @@ func BenchmarkQueryOverTheSocket(b *testing.B) {
 	}
 }
 
-// Tools may be given files in any encoding, but replicas accept only UTF-8.
+// This test checks that the client converts the data of a request to UTF-8. Users can pass files in any encoding
+// to the tools, but replicas accept only UTF-8.
 func TestClientConvertsRequestDataToUTF8(t *testing.T) {
 	c, _ := serve(t)
 	req := cib.Request{Op: cib.OpCreate, Section: "resources", CanCreate: true, Data: []byte(

@@ -96,8 +96,9 @@ func (c *Client) streamQuery(ctx context.Context, query *cibv1.DoRequest) (*cibv
 	})
 }
 
-// streamWrite sends a write over the write stream. It returns errNotStreamed only if the daemon has certainly not
-// executed the write, because the caller responds to that error by sending the write again.
+// streamWrite sends a write request over the write stream. If it returns errNotStreamed, the caller sends the
+// request again as an ordinary call. streamWrite therefore returns that error only if it is certain that the
+// daemon has not executed the request.
 func (c *Client) streamWrite(ctx context.Context, write *cibv1.DoRequest) (*cibv1.DoResponse, error) {
 	return c.writes.use(ctx, func(stream cibv1.Store_WritesClient) (*cibv1.DoResponse, error) {
 		req := &cibv1.WritesRequest{Write: write}

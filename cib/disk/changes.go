@@ -25,9 +25,9 @@ import (
 const (
 	maxPartSize = 4 << 20 // size in bytes at which a new log file is started
 	maxParts    = 16
-	// preallocSize is the number of bytes by which a log file is extended in advance, with zeros. Appending
-	// a record then rarely changes the file's length, so a sync needs one disk write instead of two or
-	// three.
+	// preallocSize is the number of zero bytes that are added to a log file to reserve space for future records.
+	// Writing a record into the reserved space does not change the file's length, so a sync needs one disk write
+	// instead of two or three.
 	preallocSize = 32 << 10
 )
 
@@ -178,12 +178,13 @@ func Changes(dir string) iter.Seq2[Change, error] {
 	}
 }
 
-// changesSince returns the changes that were logged after a particular cib.xml was written, oldest
-// first. The digest identifies that file.
+// changesSince returns the logged changes that follow a particular CIB file, oldest first. The CIB file is
+// identified by its digest.
 //
-// The argument isCurrentFile is true if the digest belongs to cib.xml, and false if it belongs to a backup. If the
-// log shows that cib.xml has been replaced with an older file, changesSince returns no changes for cib.xml. An
-// administrator might have restored the older file on purpose, and replaying the log would undo the restore.
+// The argument isCurrentFile is true if the CIB file is cib.xml, and false if it is a backup. If the log shows
+// that a newer cib.xml once existed, someone has replaced cib.xml with an older file. In that case changesSince
+// returns no changes for cib.xml. An administrator might have restored the older file on purpose, and replaying
+// the log would undo the restore.
 func changesSince(dir, digest string, isCurrentFile bool) ([]Change, error) {
 	var list []Change
 	if digest == "" {

@@ -125,7 +125,8 @@ func TestLoadIgnoresIncompleteLogRecord(t *testing.T) {
 			}
 		}
 	}
-	// The next process ignores the torn record and continues from the last complete one.
+	// Open the store again, as a restarted daemon would. The store must ignore the partly written record and
+	// continue from the last complete record.
 	next := open(t, s.dir)
 	if _, notes := next.Load(); len(notes) > 0 {
 		t.Fatal(notes)

@@ -51,8 +51,8 @@ type Store struct {
 
 	log  changeLog
 	file fs.FileInfo // cib.xml as last read or written, or nil
-	// The stored field is the document that is on disk, without its status section. If the consistent flag
-	// is set, the next version can be logged as a difference from this document. Otherwise cib.xml must be
+	// The field "stored" holds the document that is on disk, without its status section. If the field "consistent"
+	// is true, the next version can be logged as a difference from this document. Otherwise cib.xml must be
 	// rewritten.
 	stored       *etree.Element
 	mark         Mark // the Mark of the stored document
@@ -178,8 +178,11 @@ func ReadLatest(dir string) (*etree.Element, error) {
 	return root, nil
 }
 
-// Ahead returns how many bytes of changes are in the log but not yet in cib.xml. The size of the whole document is
-// added to the result if cib.xml has no digest, or if the document was not loaded from cib.xml.
+// Ahead returns roughly how many bytes of the stored document are not yet in cib.xml. It returns 0 if cib.xml is
+// up to date. Normally the result is the size of the changes that were logged after cib.xml was written.
+//
+// After [Store.Load], the whole loaded file counts as missing from cib.xml in three cases: the file was a backup,
+// the file had no digest, or Load had to apply logged changes to it.
 func (s *Store) Ahead() int { return s.pendingBytes }
 
 // Size returns the approximate size of the document in bytes.
@@ -262,9 +265,9 @@ func (s *Store) setAside() string {
 	return to
 }
 
-// Add stores successive versions of the document, by logging their differences if possible. If it returns
-// nil, the last version survives a power loss. Add normally leaves cib.xml unchanged; [Store.Settle] brings
-// it up to date.
+// Add stores successive versions of the document. If possible, it only appends the differences between the
+// versions to the change log, and leaves cib.xml unchanged until [Store.Settle] is called. Once Add has returned
+// nil, the last of the versions will survive a power loss.
 func (s *Store) Add(versions ...*etree.Element) error {
 	marked := make([]Marked, len(versions))
 	for i, root := range versions {
@@ -273,8 +276,8 @@ func (s *Store) Add(versions ...*etree.Element) error {
 	return s.AddMarked(marked...)
 }
 
-// SetMark replaces the [Mark] of the loaded document. It is for use after [Store.Load] has recovered
-// the document from a damaged directory. The new mark is stored with the next write of cib.xml.
+// SetMark replaces the metadata (the [Mark]) of the loaded document. Call it after [Store.Load] has recovered the
+// document from a damaged directory. The new metadata reaches the disk when cib.xml is next written.
 func (s *Store) SetMark(m Mark) {
 	s.mark, s.consistent = m, false
 }
@@ -346,8 +349,8 @@ func (s *Store) Save(root *etree.Element) error { return s.save(Marked{Root: roo
 func (s *Store) save(v Marked) error {
 	root := v.Root
 	data := encode(v)
-	// Make no backup if only the metadata (the [Mark]) changed. The number of backups is limited, so a new one would
-	// overwrite the backup of an older configuration.
+	// Skip the backup if the configuration is unchanged and only the metadata (the [Mark]) differs. The number of
+	// backups is limited, so a redundant backup would displace the backup of an older configuration.
 	sameConfig := s.consistent && s.pendingBytes == 0 && v.Mark != s.mark &&
 		document.Equal(document.Child(s.stored, "configuration"), document.Child(root, "configuration"))
 	if err := s.Room(len(data)); err != nil {

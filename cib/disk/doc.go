@@ -8,13 +8,13 @@
 // writing and syncing a new file, renaming it and syncing the directory. After a power loss, either the old
 // or the new file is therefore intact. The previous file is kept as cib-N.raw, up to a limit.
 //
-// Between two such writes, [Store.Add] appends each change to a log (changes-N.log), at a cost proportional
-// to the size of the change. The first record after a new cib.xml contains that file's digest, which tells
-// [Store.Load] which records to replay.
+// cib.xml is not rewritten for every change. Instead, [Store.Add] appends each change to a log (changes-N.log), at
+// a cost proportional to the size of the change. After cib.xml has been rewritten, the next log record contains
+// the digest of the new file. [Store.Load] uses that digest to find the records that it must replay.
 //
-// [Store.Load] never fails. It moves a damaged file aside and falls back to the newest undamaged cib-N.raw,
-// or else to no document, and reports what it did. It accepts a CIB without a digest, such as one that an
-// administrator or Pacemaker wrote.
+// [Store.Load] never fails. If cib.xml is damaged, Load moves the file aside and uses the newest undamaged backup
+// (cib-N.raw). If there is no usable backup, Load returns no document. In both cases it reports what it did. Load
+// accepts a CIB file without a digest, such as a file that an administrator or Pacemaker wrote.
 //
 // The package knows nothing about replication. A Store is not safe for concurrent use.
 package disk

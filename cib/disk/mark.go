@@ -57,8 +57,8 @@ func parseMark(data []byte) Mark {
 	return Mark{Base: base, Head: head}
 }
 
-// withoutTrailer removes the two XML comments at the end of a file that hold the mark and the digest, so that
-// these comments do not count toward the size limit of the document.
+// withoutTrailer returns the content of a CIB file without the two final XML comments, which hold the [Mark] and
+// the digest. These comments must not count toward the size limit of the document.
 func withoutTrailer(data []byte) []byte {
 	data = data[:bytes.LastIndex(data, []byte(digestBegin))]
 	line := bytes.LastIndexByte(bytes.TrimSuffix(data, []byte("\n")), '\n') + 1

@@ -59,9 +59,9 @@ func TestDiscardLimitsFileCountAndPermissions(t *testing.T) {
 	}
 }
 
-// This test checks that Load recovers the latest replication metadata (the Mark) from the change log if cib.xml is
-// damaged. The backups might lack the latest metadata, because the store makes no backup when it rewrites cib.xml
-// for a change of the metadata alone.
+// This test checks that Load recovers the latest replication metadata (the Mark) if cib.xml is damaged. Load must
+// take the metadata from the change log, because the backups might be outdated: the store makes no backup if only
+// the metadata has changed.
 func TestReplicationMetadataSurvivesFileDamage(t *testing.T) {
 	dir := t.TempDir()
 	s, err := Open(dir, 0)

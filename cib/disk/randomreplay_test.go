@@ -35,7 +35,8 @@ func randomChildren(rng *rand.Rand, depth int) []string {
 	return list
 }
 
-// The change log must reproduce every document, even if its elements cannot be told apart by their IDs.
+// This test checks that replaying the change log reproduces each stored document exactly, even if sibling elements
+// have duplicate IDs or no IDs.
 func TestChangeLogReproducesAmbiguousElements(t *testing.T) {
 	for seed := range uint64(40) {
 		rng, dir := rand.New(rand.NewPCG(seed, 1)), t.TempDir()

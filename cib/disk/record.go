@@ -82,8 +82,8 @@ func cutRecord(data []byte) (body, rest []byte, ok bool) {
 type Change struct {
 	// Forward is the patchset that applies the change, and Back the one that reverts it. Both include versions.
 	Forward, Back *etree.Element
-	// Combined is set if the change might be the result of several writes. The change then names only the author
-	// of the last write.
+	// The flag Combined is set if the change might be the result of several writes. In that case, only the author
+	// of the last write is recorded.
 	Combined bool
 	base     string
 	mark     Mark // mark.Base is empty if the change did not alter it
@@ -100,9 +100,9 @@ func recordLimits() document.Limits {
 }
 
 // isReadable reports whether a log record is certain to be within the XML parser's limits. A record can exceed the
-// limits even if the old and new documents do not, for three reasons. The record needs several XML elements to describe
-// each change. The path of a changed element contains the IDs of all the element's ancestors. The [Mark] can be of any
-// length.
+// limits even if the old and the new document are both within them. There are three reasons. First, the record
+// needs several XML elements to describe each change. Second, the path of a changed element contains the IDs of
+// all the element's ancestors. Third, the metadata (the [Mark]) can be of any length.
 func isReadable(record []byte) bool {
 	lim := recordLimits()
 	if len(record) <= lim.Value {

@@ -9,9 +9,9 @@ import (
 	"testing"
 )
 
-// This test checks that a store resumes logging changes after its directory has been removed. Without a change
-// log, the latest change could not be recovered if cib.xml were damaged, and the history of changes would stay
-// empty. In the control case, the directory is not removed.
+// This test checks that a store creates a new change log after its directory has been removed. Without a change
+// log, the history of changes would stay empty, and damage to cib.xml would lose the latest change. The subtest
+// "control" runs the same steps without removing the directory.
 func TestLoggingResumesAfterDirectoryWasRemoved(t *testing.T) {
 	for title, removed := range map[string]bool{"control": false, "removed": true} {
 		t.Run(title, func(t *testing.T) {

@@ -102,9 +102,9 @@ func isWide(name string) bool {
 	return false
 }
 
-// encodingOf returns the encoding with the given name, or nil. It interprets the name as
-// web browsers do where possible. For example, a file that claims to be Latin-1 but has
-// bytes from 0x80 to 0x9F is really Windows-1252.
+// encodingOf returns the encoding with the given name, or nil. Where possible, it interprets the name as web
+// browsers do. For example, it treats Latin-1 as Windows-1252, because a "Latin-1" file with bytes from 0x80 to
+// 0x9F is really in Windows-1252.
 func encodingOf(name string) encoding.Encoding {
 	if isWide(name) {
 		return unicode.UTF8

@@ -52,8 +52,8 @@ func Check(root *etree.Element, lim Limits) error {
 	return err
 }
 
-// A Weight measures a tree in the two ways that [Limits] restricts for a whole document: the number of
-// elements, and the length of the text that [Format] produces.
+// A Weight holds two measures of the size of a tree: the number of elements, and the length of the text that
+// [Format] produces. [Limits] sets a maximum for both.
 type Weight struct{ elements, size int }
 
 // Weigh returns the weight of a tree, and an error if the tree exceeds the limits.
@@ -67,8 +67,9 @@ func Weigh(root *etree.Element, lim Limits) (w Weight, err error) {
 	return w, err
 }
 
-// After returns the weight of a tree after a change, given its previous weight w. It examines only the
-// changed elements. It returns an error if the new tree exceeds the limits or fails [CheckChanges].
+// After computes the [Weight] of a changed tree from w, which is the Weight before the change. It examines only
+// the changed elements. It returns an error if the new tree exceeds the limits, or if [CheckChanges] would reject
+// the change.
 func (w Weight) After(old, next *etree.Element, lim Limits) (Weight, error) {
 	var err error
 	var before *etree.Element

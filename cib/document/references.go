@@ -8,8 +8,8 @@ import "github.com/beevik/etree"
 // maxRefs limits the number of id-ref references that are resolved in one document.
 const maxRefs = 10000
 
-// ResolveReferences replaces each descendant of e that has an id-ref attribute with a copy of the element in config that
-// it refers to.
+// ResolveReferences resolves the id-ref attributes below e, in place. It looks up each referenced element in
+// config, and replaces the referring element with a copy of the referenced one.
 func ResolveReferences(config, e *etree.Element) {
 	if hasRefs(e) {
 		refs, index := 0, map[refTarget]*etree.Element{}
@@ -26,9 +26,9 @@ func ResolveReferences(config, e *etree.Element) {
 // cluster node can have the same ID as another element.
 type refTarget struct{ tag, id string }
 
-// Resolved returns e with its id-ref references resolved, where e is an element of the CIB root. Unlike
-// [ResolveReferences], it modifies nothing: if e contains references, the result is a copy. Otherwise the result
-// is e itself, which may be nil.
+// Resolved returns a version of e in which all id-ref references are resolved. The references are looked up in the
+// CIB whose root element is given. Unlike [ResolveReferences], Resolved does not modify e. It returns a copy if e
+// contains references, and otherwise e itself. The argument e may be nil.
 func Resolved(root, e *etree.Element) *etree.Element {
 	if hasRefs(e) {
 		e = Clone(e)

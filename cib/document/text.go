@@ -276,9 +276,9 @@ func (r *reader) ncName(what string, at int) (string, error) {
 	return intern(r.s[from:r.i]), nil
 }
 
-// intern returns a string constant that is equal to name if name is one of the XML names that searches compare
-// most often. It returns other names unchanged. When two strings point to the same constant, Go sees that they are
-// equal without reading their bytes, which would otherwise be scattered in memory.
+// intern speeds up comparisons of the XML names that searches use most often. For such a name, it returns an equal
+// string constant. It returns other names unchanged. Go can compare two strings that point to the same constant
+// without reading their bytes. The bytes of parsed names, in contrast, are scattered in memory.
 func intern(name string) string {
 	switch name {
 	case "id":

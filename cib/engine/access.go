@@ -117,10 +117,10 @@ func (p *publishedDoc) viewFor(u acl.User) (*publishedDoc, error) {
 	return view()
 }
 
-// A userWatch is the watch of a user who may be subject to ACLs. While no ACLs apply, it
-// passes changes on unmodified. Otherwise it delivers the difference between the view that
-// the user last received and the current view. Several changes may then be combined into
-// one, and changes that the user may not see are skipped.
+// A userWatch is a watch that filters changes according to a user's ACLs. While no ACLs apply to the user, the
+// watch delivers each change unmodified. While ACLs apply, the watch computes the part of the document that the
+// user may read, and delivers the difference from the part that it delivered last. The user might then receive
+// several changes as one, and receives nothing for a change to hidden content.
 type userWatch struct {
 	all    *watcher
 	engine *Engine

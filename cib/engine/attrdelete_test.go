@@ -57,10 +57,12 @@ func TestAttributeDeletionDoesNotAffectOtherNodes(t *testing.T) {
 	}
 }
 
-// This test checks that a node with an outdated CIB does not acknowledge the deletion of an attribute unless the
-// deletion takes effect. First, node2 creates a permanent attribute while cibd is stopped on node1. Then cibd
-// stops on the other two nodes, and starts only on node1. The ring still has quorum. A client now asks node1 to
-// delete the attribute. If that request succeeds, the attribute must be gone after the other nodes have rejoined.
+// This test checks that an acknowledged deletion of an attribute takes effect, even if the acknowledging node had
+// an outdated CIB.
+//
+// While cibd is stopped on node1, node2 creates a permanent attribute. Then the test stops cibd on the other two
+// nodes and starts cibd on node1. The messaging layer still has quorum. A client asks node1 to delete the
+// attribute. If that request succeeds, the attribute must be gone after the other nodes have rejoined.
 func TestAttributeDeletionOnOutdatedNodeIsNotLost(t *testing.T) {
 	t.Run("by name", func(t *testing.T) { deleteOnOutdatedNode(t, false) })
 	t.Run("by pattern", func(t *testing.T) { deleteOnOutdatedNode(t, true) })

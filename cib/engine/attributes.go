@@ -97,7 +97,8 @@ func (e *Engine) setPermanentAttr(ctx context.Context, up cib.AttrUpdate, nodeID
 		_, err := e.Do(ctx, req)
 		return err
 	}
-	// The names and IDs of the nvpairs come from the local copy, so wait until that copy is up to date.
+	// The code below reads the names and IDs of the nvpairs from this node's copy of the CIB, so wait until that
+	// copy is up to date.
 	if _, err := e.Do(ctx, cib.Request{Op: cib.OpSync, Client: "attrd"}); err != nil {
 		return notAttempted(err)
 	}
@@ -123,12 +124,13 @@ func (e *Engine) setPermanentAttr(ctx context.Context, up cib.AttrUpdate, nodeID
 			document.Add(nodes, "nvpair", "id", document.ID(nv), "name", place.Name)
 		}
 	}
-	// Send the request even if the attributes already have the requested values, because the caller will rely on
-	// those values. Until an acknowledged write has confirmed the values, a later merge of partitions could
-	// replace them.
+	// Send the request even if the attributes already have the requested values. The existing values might come
+	// from a write that was never acknowledged, in which case a later merge of partitions could replace them. The
+	// caller must be able to rely on the values.
 	req.Data = document.Compact(nodes)
 	if entries := nodes.ChildElements(); !up.Delete && len(entries) > 0 && !place.NeedsCreate(root) {
-		// Address the node's entry instead of the section, so that the write fails if the node has been removed.
+		// Apply the request to the node's own element instead of the whole nodes section, so that the write fails
+		// if the node has been removed.
 		for _, other := range entries[1:] {
 			entries[0].AddChild(document.Child(other, ""))
 		}
@@ -138,9 +140,10 @@ func (e *Engine) setPermanentAttr(ctx context.Context, up cib.AttrUpdate, nodeID
 	return err
 }
 
-// notAttempted returns the error for an attribute update that was never sent because the preceding cib_sync
-// request failed with err. If err says that a change took effect or might have taken effect, notAttempted returns
-// a new error that says that nothing changed. Otherwise it returns err.
+// notAttempted returns the error for an attribute update that was never sent. The argument err is the error of the
+// cib_sync request that had to precede the update. The result is normally err itself. However, err might claim
+// that a change has or might have taken effect, which is not true of the update. In that case the result is a new
+// error with the outcome "nothing changed".
 func notAttempted(err error) error {
 	if failed, ok := errors.AsType[*cib.Error](err); ok && (failed.What == cib.OutcomeOpen || failed.What == cib.OutcomeMade) {
 		return &cib.Error{

@@ -48,7 +48,8 @@ func (c *blackoutCluster) start(nodes ...int) {
 	}
 }
 
-// losePower stops all nodes, and keeps their directories as they were before the stop.
+// losePower simulates a power failure of all nodes. It copies each node's CIB directory before stopping the nodes,
+// and later starts use the copies. Anything that a node writes during its shutdown is therefore lost.
 func (c *blackoutCluster) losePower() {
 	for i, dir := range c.dirs {
 		c.dirs[i] = c.t.TempDir()
@@ -60,8 +61,9 @@ func (c *blackoutCluster) losePower() {
 	c.net.Heal()
 }
 
-// The replication record lists the granted tickets, and is stored in an attribute of a log record. A change must
-// survive a power failure even if that list is longer than the parser's limit for an attribute.
+// This test checks that an acknowledged change survives a power failure even if the granted tickets have very long
+// names. The tickets are listed in the replication metadata, which the change log stores in a single XML
+// attribute. Long names can make that attribute exceed the XML parser's length limit.
 func TestChangeSurvivesPowerFailureDespiteLongTicketNames(t *testing.T) {
 	for name, length := range map[string]int{"control": 90_000, "longer names": 100_000} {
 		t.Run(name, func(t *testing.T) {

@@ -227,9 +227,9 @@ func (e *Engine) load() (replica.Config, error) {
 	return stored, nil
 }
 
-// checkWritable returns an error if a document is so invalid that a controller could not write dc-uuid to it, and
-// therefore could not become the DC. A replica must not join the cluster with such a document, because the
-// document could replace the CIB of the other nodes and block all recovery.
+// checkWritable returns an error if a document is so invalid that even a write of dc-uuid would be refused. With
+// such a document, no controller could become the DC. A replica must not bring such a document into the cluster,
+// because the document could replace the CIB of the other nodes and block all recovery.
 func checkWritable(root *etree.Element) error {
 	req := cib.Request{Op: cib.OpModify, Data: []byte(`<cib dc-uuid="check"/>`), DryRun: true}
 	_, err := operation.Apply(root, req, operation.Meta{File: true})
@@ -387,8 +387,9 @@ type dampeningTimer struct {
 	deadline time.Duration // on the monotonic clock
 }
 
-// startTimer starts the dampening timer of an attribute. If the attribute already has a running timer, only the timer
-// that expires first is kept. The new timer can expire first if the dampening delay has been shortened.
+// startTimer starts the dampening timer of an attribute. If a timer is already running for the attribute,
+// startTimer keeps whichever of the two timers expires first. Normally that is the old timer, unless the dampening
+// delay has been shortened.
 func (e *Engine) startTimer(a *replica.StartTimer) {
 	name, deadline := a.Name, e.clk.Now()+a.After
 	if old, runs := e.timers[name]; runs {

@@ -108,8 +108,8 @@ func TestThreeNodesConvergeAfterFailures(t *testing.T) {
 		}
 		same("at first")
 
-		// The network splits, and both partitions accept writes. After the merge, only the changes of the majority
-		// partition must remain.
+		// Split the network and write to both partitions. After the partitions have merged, the changes of the
+		// majority partition must remain and the change of the minority partition must be gone.
 		net.Split([]messaging.NodeID{1}, []messaging.NodeID{2, 3})
 		synctest.Wait()
 		if err := create(ctx, es[0], "lost"); err != nil {
@@ -130,7 +130,8 @@ func TestThreeNodesConvergeAfterFailures(t *testing.T) {
 			t.Errorf("the loss is not logged:\n%s", log)
 		}
 
-		// A node crashes, the others continue, and the node returns with an outdated disk.
+		// Crash node3, change the CIB on node1, and restart node3. The CIB on the disk of node3 is outdated, so
+		// node3 must catch up.
 		net.Kill(3)
 		if err := es[2].Close(); err != nil {
 			t.Fatal(err)
@@ -182,8 +183,8 @@ func TestMessagingOutageBlocksOnlyWrites(t *testing.T) {
 		if !errors.As(err, &ce) || ce.Code != cib.CodeTimeout || !strings.Contains(ce.Msg, "not connected to the cluster") {
 			t.Errorf("%v", err)
 		}
-		// An XPath expression that is so expensive that it would stall all nodes is
-		// refused before it is sent.
+		// The engine must refuse an expensive XPath expression without sending it to the other nodes, because
+		// evaluating the expression would stall them all.
 		_, err = e.Do(t.Context(), cib.Request{Op: cib.OpDelete, XPath: `//*[replace(@id,'.','aaaa')='x']`})
 		if !errors.As(err, &ce) || ce.Code != cib.CodeUsage {
 			t.Errorf("a bad XPath: %v", err)

@@ -119,9 +119,9 @@ func (e *Engine) forwardQuorumViews(ctx context.Context) error {
 	}
 }
 
-// A burster is a process group that accepts a hint that several messages are about to be sent. The group then
-// passes those messages to the messaging layer together. Without the hint, the first message of a batch would be
-// sent alone and would cost each replica an extra disk sync.
+// A burster is a process group that can send several messages at once. A call of ExpectBurst announces the
+// messages, and the group then passes them to the messaging layer together. Without that call, the first message
+// would be sent alone, and each replica would need an extra disk sync for it.
 type burster interface{ ExpectBurst() }
 
 func (e *Engine) sendAll(ctx context.Context, fail context.CancelFunc, g messaging.Group) {

@@ -22,15 +22,15 @@ const (
 // changeHistory holds the most recent changes, so that watches can be resumed. Recording
 // starts with the first watch.
 //
-// A version number alone does not identify a document, for three reasons. A restarted
-// daemon continues from the stored version with an empty status section. Each partition
-// increments the version on its own. An administrator may restore an older document. Each
-// of these events therefore starts a new sequence of documents, called a line (see
-// [cib.Change]). Within one line, versions only increase.
+// A version number alone does not identify a document, because three events can cause a number to be reused.
+// First, a restarted daemon continues from the stored version, but with an empty status section. Second, each
+// partition increments the version independently. Third, an administrator can restore an older document. Each of
+// these events therefore starts a new sequence of documents, called a line (see [cib.Change]). Within one line,
+// versions only increase.
 type changeHistory struct {
 	run   string // identifies this process
 	lines int
-	// The field before describes the document as it was before the oldest recorded change.
+	// The field named "before" describes the state of the document just before the oldest recorded change.
 	before queuedChange
 	list   []queuedChange
 	bytes  int
@@ -75,9 +75,9 @@ func (p *changeHistory) add(ch queuedChange) string {
 	return ch.Line
 }
 
-// changesAfter returns the recorded changes that follow last, which is the latest change that a client has
-// received. The result state describes the document that the client has. The result known is false if the client's
-// latest change is not in the history.
+// changesAfter returns the recorded changes that a client has missed. The argument is the latest change that the
+// client has received. The second result describes the document that the client has. The third result is false if
+// the client's latest change is not in the history.
 func (p *changeHistory) changesAfter(last cib.Change) (changes []queuedChange, state queuedChange, known bool) {
 	if last.Line == "" || last.Line != p.before.Line {
 		return nil, queuedChange{}, false
@@ -114,9 +114,9 @@ func (e *Engine) watchAll(ctx context.Context) (*watcher, error) {
 // watchFrom resumes a watch after the last change that a client received. It also returns the sequence
 // number of the document that the client already has.
 //
-// If the watch cannot be resumed, it starts with a snapshot and the sequence number is 0. That happens
-// if the client is too far behind. It also happens if the user is unprivileged and ACLs were enabled at
-// the time of the client's last change.
+// If the watch cannot be resumed, it starts with a snapshot, and the returned sequence number is 0. A watch cannot
+// be resumed if the client has missed too many changes. An unprivileged user also cannot resume a watch if ACLs
+// were enabled when the last received change was made.
 func (e *Engine) watchFrom(ctx context.Context, last cib.Change, privileged bool) (w *watcher, from uint64, err error) {
 	err = e.runInLoop(ctx, func() {
 		p := e.current.Load()

@@ -60,8 +60,8 @@ func TestReusedVersionNumberResetsChangeHistory(t *testing.T) {
 	}
 }
 
-// A user who is subject to ACLs never received the full document, so a resumed watch must
-// start with a snapshot instead of a patchset.
+// This test checks that a resumed watch starts with a snapshot if the user is subject to ACLs. Such a user has
+// received only a filtered document, so the recorded patchsets for the full document would not apply.
 func TestResumedWatchSendsSnapshotToRestrictedUser(t *testing.T) {
 	e := start(t, cibtest.NewNet().Bus(1, "node1"), "", nil)
 	ctx := t.Context()

@@ -31,8 +31,9 @@ type rateLimiter struct {
 	due time.Duration // when the iterations so far would end if they were spaced one step apart
 }
 
-// reserve records one loop iteration and returns how long the caller should wait before running it. The first
-// paceBurst iterations of a burst need not wait. Further iterations are spaced by the interval step.
+// reserve records one loop iteration and returns how long the caller should wait before running that iteration. In
+// a burst, the first paceBurst iterations run without waiting. The argument step is the minimum interval between
+// further iterations.
 func (p *rateLimiter) reserve(now, step time.Duration) time.Duration {
 	p.due = min(max(p.due, now), now+paceBurst*step) + step
 	return max(0, p.due-now-paceBurst*step)

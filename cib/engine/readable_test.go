@@ -42,8 +42,8 @@ func TestControlCharacterInUserNameDoesNotDamageStoredCIB(t *testing.T) {
 	}
 }
 
-// awkwardOperands returns operands that the parser accepts, but that may exceed a limit or lose a namespace
-// declaration when they become part of a document.
+// awkwardOperands returns XML fragments for use as the data of write requests. Each fragment is valid by itself.
+// Once inserted into a document, however, a fragment might exceed a parser limit or lose a namespace declaration.
 func awkwardOperands() []string {
 	lim := document.DefaultLimits()
 	half := strings.Repeat("h", lim.Value/2+1)

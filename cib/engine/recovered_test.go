@@ -17,10 +17,10 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// This test checks that a replica is still not a voter after it has recovered from a damaged cib.xml and then
-// restarted. A voter is a replica that counts toward a majority of up-to-date replicas. A recovered replica must
-// not count, because it might have lost writes. In this test, cibd stops again before it has connected to
-// messagingd.
+// This test checks that a replica that has recovered from a damaged cib.xml remains a non-voter after a restart. A
+// non-voter does not count toward a majority of up-to-date replicas. The recovered replica must not count, because
+// it might have lost writes. The test damages cib.xml, starts cibd, and stops cibd again before it has connected
+// to messagingd.
 func TestRecoveredReplicaRemainsNonVoterAfterRestart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir, log := filepath.Join(t.TempDir(), "cib"), &logBuffer{}

@@ -45,8 +45,9 @@ func TestCIBIsStoredAgainAfterDirectoryIsRemounted(t *testing.T) {
 	}
 }
 
-// This test checks that cibd stores its current document again if cib.xml is replaced with an older copy while
-// cibd is running. The file is replaced either as "mv" does, or as "cp" does, which keeps the inode.
+// This test checks that a running cibd rewrites cib.xml after someone has replaced the file with an older copy.
+// One subtest renames the copy to cib.xml, as "mv" does. The other subtest overwrites cib.xml in place, as "cp"
+// does, which keeps the inode.
 func TestDaemonRestoresOverwrittenCIBFile(t *testing.T) {
 	for _, how := range []string{"mv", "cp"} {
 		t.Run(how, func(t *testing.T) {

@@ -25,11 +25,12 @@ const (
 	// snapshotHead is the format of the first line of each record in the snapshot file: the kernel's boot ID,
 	// the uptime in nanoseconds, and the checksum and length of the body.
 	snapshotHead = "%s %d %08x %d\n"
-	// Changes are appended to the snapshot file until their total size exceeds both the size of the snapshot and
-	// minSnapshotRoom bytes. The whole file is then rewritten.
+	// minSnapshotRoom is the minimum number of bytes of changes that can be appended to the snapshot file. If the
+	// snapshot itself is larger, the limit is the size of the snapshot. Once the changes exceed the limit, the
+	// whole file is rewritten.
 	minSnapshotRoom = 256 << 10
-	// These are the intervals between snapshots: snapshotEvery while the replica's state keeps changing,
-	// and snapshotRefresh while it does not.
+	// snapshotEvery is the interval between snapshots while the replica's state keeps changing. snapshotRefresh is
+	// the interval while the state stays the same.
 	snapshotEvery   = 250 * time.Millisecond
 	snapshotRefresh = replica.MaxSnapshotAge / 4
 	// snapshotShare limits the time spent on saving large snapshots to about
@@ -37,9 +38,9 @@ const (
 	snapshotShare = 50
 )
 
-// A snapshotFile holds a snapshot of the replica's state, so that the daemon can resume
-// after a restart without a reboot. The first record is a whole snapshot, and any further
-// records are changes to it. The file is not synced to disk.
+// A snapshotFile holds a snapshot of the replica's state. A restarted daemon can resume from the snapshot,
+// provided that the machine has not rebooted. The first record in the file is a complete snapshot, and any further
+// records are changes to that snapshot. The file is not synced to disk.
 type snapshotFile struct {
 	path  string // if "", no snapshot is kept
 	boot  string
@@ -124,8 +125,8 @@ func (f *snapshotFile) extend(number uint64, s *replica.Snapshot) bool {
 // snapshot.
 func (f *snapshotFile) nextNumber() uint64 { return f.taken.Add(1) }
 
-// write replaces the snapshot file. If that fails, write removes the old file, so that the daemon never resumes
-// from an outdated snapshot, and then tries once more.
+// write replaces the snapshot file. If the first attempt fails, the method removes the old file and tries once
+// more. Removing the old file ensures that the daemon never resumes from an outdated snapshot.
 func (f *snapshotFile) write(body []byte) error {
 	data := f.record(body)
 	if f.replace(data) == nil {
@@ -138,7 +139,8 @@ func (f *snapshotFile) write(body []byte) error {
 // replace atomically replaces the content of the snapshot file.
 func (f *snapshotFile) replace(data []byte) error {
 	temp := f.path + ".new"
-	// Exchange the files instead of renaming over the old one, which would make ext4 flush the new file to disk.
+	// Write a new file and swap it with the old file (RENAME_EXCHANGE). A plain rename over the old file would
+	// make ext4 flush the new file to disk.
 	_ = os.Remove(temp)
 	file, err := os.OpenFile(temp, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err == nil {

@@ -23,9 +23,10 @@ const (
 	// nothing is being written.
 	storageCheckInterval = 10 * time.Second
 	firstSaveRetry       = time.Second // initial delay before a failed save is retried
-	// Changes are appended to the log and synced right away, but cib.xml is rewritten later. That
-	// file is what administrators and other programs read. It is rewritten when no change has
-	// arrived for settlePause, and at most settleLatest after the first change.
+	// These two durations control when cib.xml, the file that administrators and other programs read, is
+	// rewritten. A change is first written only to the change log, which is synced at once. cib.xml is rewritten
+	// once no further change has arrived for the duration settlePause. If changes keep arriving, settleLatest is
+	// the maximum delay after the first change.
 	settlePause   = time.Second
 	settleLatest  = 10 * time.Second
 	reportTimeout = 5 * time.Second
@@ -56,9 +57,9 @@ type storage struct {
 	pace         rateLimiter
 }
 
-// Restart returns a channel that is closed when the daemon should exit, because only a new
-// process can store the CIB. Before the channel is closed, the unsaved document is saved
-// in Config.RunDir.
+// Restart returns a channel that is closed when the daemon needs a restart. That happens if this process can no
+// longer write to the CIB directory but a new process could. Before the engine closes the channel, it saves a
+// temporary copy of the document in Config.RunDir.
 func (e *Engine) Restart() <-chan struct{} { return e.disk.restart }
 
 // saveAll stores each new version of the document, and retries until the latest version is on disk.
@@ -156,9 +157,9 @@ func (e *Engine) saveOnce() bool {
 // takeQueued collects the versions and the discarded documents that are waiting to be
 // written to disk.
 //
-// The order in which the two queues are read matters. A merge queues a discarded document before it
-// queues the replacement. takeQueued reads the queue of versions first, so it never gets the
-// replacement without the discarded document.
+// The method must read the queue of versions before the queue of discarded documents. When partitions merge, the
+// discarded document is queued first, and the version that replaces it is queued second. Reading in the opposite
+// order ensures that takeQueued never gets the new version without the discarded document.
 func (e *Engine) takeQueued() {
 	e.disk.unsaved = append(e.disk.unsaved, e.saves.drain()...)
 	if n := len(e.disk.unsaved); n > 0 {
@@ -272,9 +273,9 @@ func (e *Engine) saveAndRequestRestart() error {
 	if err := e.copyToRunDir(e.current.Load().root, e.disk.mark); err != nil {
 		return err
 	}
-	// After the restart, the CIB directory might be on another file system and be empty. Remove the marker file
-	// (see [Engine.needsStoredFile]), so that the restarted daemon loads the temporary copy of the CIB even in
-	// that case.
+	// The restarted daemon must load the temporary copy of the CIB even if it finds the CIB directory empty, which
+	// can happen if the directory is on another file system by then. Remove the marker file that would make the
+	// daemon ignore the copy (see [Engine.needsStoredFile]).
 	if err := os.RemoveAll(e.needsStoredFile()); err != nil {
 		return err
 	}
@@ -299,7 +300,9 @@ func (e *Engine) keepUnsaved() {
 	}
 }
 
-// copyToRunDir saves a document and the unsaved discarded documents for [Engine.recoverUnsaved].
+// copyToRunDir saves a temporary copy of a document in RunDir, where [Engine.recoverUnsaved] finds it after a
+// restart. It also saves any discarded documents (from a merge of partitions) that have not been written to the
+// CIB directory yet.
 func (e *Engine) copyToRunDir(root *etree.Element, mark replica.Mark) error {
 	keep, err := disk.Open(e.rescueDir(), 1)
 	if err != nil {
@@ -335,10 +338,12 @@ func (e *Engine) removeCopy() {
 	}
 }
 
-// finalizeCopy creates the marker file (see [Engine.needsStoredFile]) if RunDir holds a temporary copy of the CIB
-// and the whole cluster stack is stopping. The next daemon then ignores the copy if the CIB directory is empty,
-// because the node might be joining another cluster and must not bring the old CIB with it. finalizeCopy runs
-// after the engine's goroutines have ended.
+// finalizeCopy decides what happens to the temporary copy of the CIB in RunDir, if there is one. It runs after the
+// engine's goroutines have ended.
+//
+// If the whole cluster stack is stopping, finalizeCopy creates a marker file (see [Engine.needsStoredFile]). The
+// marker makes the next daemon ignore the copy if the CIB directory is empty. An empty directory might mean that
+// the node is joining another cluster, and the node must not bring the old CIB into that cluster.
 func (e *Engine) finalizeCopy() {
 	if e.disk.rescued && !e.isRestarting() && e.core.StackStopping() && os.WriteFile(e.needsStoredFile(), nil, 0o600) != nil {
 		e.removeCopy()
@@ -357,9 +362,10 @@ func (e *Engine) rescueDir() string { return e.cfg.RunDir + "/cib-unsaved" }
 // the CIB by emptying the CIB directory while the daemon is stopped.
 func (e *Engine) needsStoredFile() string { return e.rescueDir() + "/needs-stored" }
 
-// recoverUnsaved looks in RunDir for a document that a previous run of the daemon could not store. It returns the
-// newer of that document and root, which the caller has loaded from the CIB directory. The argument empty is true
-// if the CIB directory has no CIB file at all, not even a damaged or unreadable one.
+// recoverUnsaved looks in RunDir for a document that the daemon could not store before it was restarted. The first
+// argument is the document that the caller has loaded from the CIB directory. recoverUnsaved returns the newer of
+// the two documents. The second argument is true if the CIB directory has no CIB file at all, not even a damaged
+// or unreadable one.
 func (e *Engine) recoverUnsaved(root *etree.Element, empty bool) *etree.Element {
 	if e.cfg.RunDir == "" {
 		return root
@@ -418,12 +424,14 @@ func (e *Engine) checkRoom(req cib.Request, p *publishedDoc, meta operation.Meta
 	if err == nil {
 		return nil
 	}
-	// The disk cannot store the change. Use a dry run to find out whether the request changes the configuration,
-	// because an XPath or whole-document request might affect only the status section.
+	// The disk could not store a configuration change, but this request might not be one. A request that uses an
+	// XPath expression or addresses the whole document might affect only the status section. Use a dry run to find
+	// out.
 	if out, refused := operation.Apply(p.root, req, meta); refused != nil || !out.Config {
 		return nil
 	}
-	// Log the cause now, so that the user finds it without waiting for the next periodic check.
+	// Log the storage error now, so that the user can find the reason for the refusal in the log. Otherwise the
+	// error would be logged only by the next periodic disk check.
 	if lasting := e.disk.store.Room(int(e.size.Load())); lasting != nil {
 		e.noteStorageError(lasting)
 	}

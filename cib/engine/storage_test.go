@@ -22,8 +22,8 @@ import (
 	"github.com/quorate/quorate/internal/clock"
 )
 
-// An unwritable directory blocks only configuration changes. The node reports the problem in an attribute
-// and recovers automatically.
+// This test checks that an unwritable CIB directory blocks configuration changes but not status changes. The node
+// must report the problem in a node attribute, and must recover by itself once the directory is writable again.
 func TestUnwritableDiskBlocksOnlyConfigurationChanges(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir, log := filepath.Join(t.TempDir(), "cib"), &logBuffer{}
@@ -51,8 +51,8 @@ func TestUnwritableDiskBlocksOnlyConfigurationChanges(t *testing.T) {
 		if !strings.Contains(log.String(), "cannot write the CIB to disk") {
 			t.Errorf("a change was refused, and the log does not say why:\n%s", log)
 		}
-		// The controllers address some status updates by an XPath expression or to the root element, without
-		// naming the status section. Such writes must still succeed.
+		// Some status updates from the controllers do not name the status section. They use an XPath expression or
+		// modify the root element instead. Such updates must also succeed while the directory is unwritable.
 		must(cib.Request{Op: cib.OpDelete, XPath: "//node_state[@id='1']/lrm/lrm_resources/lrm_resource[@id='gone']"})
 		must(cib.Request{Op: cib.OpModify, Data: []byte(`<cib dc-uuid="1"/>`)})
 		reported := func() string {
@@ -112,8 +112,8 @@ func TestUnsavedDocumentSurvivesDaemonRestart(t *testing.T) {
 	}
 }
 
-// cib.xml is read by administrators and other programs, so it must catch up with the log and be current
-// after a clean stop.
+// This test checks that logged changes eventually reach cib.xml, and that cib.xml is up to date after a clean
+// shutdown. The file matters because administrators and other programs read it.
 func TestCIBFileCatchesUpWithLoggedChanges(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir := t.TempDir()

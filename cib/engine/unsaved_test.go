@@ -31,10 +31,11 @@ func openLoneNode(t *testing.T, dir, run string) *Engine {
 	return e
 }
 
-// stopWithUnsavedChange simulates a daemon that is killed while it has a change that it cannot store. It starts a
-// daemon and makes the CIB directory unusable. The daemon then fails to store two things: a new resource named
-// "unsaved", and a discarded document. To simulate the kill, the function copies the run directory while the
-// daemon is still running. It returns the CIB directory, which it has repaired, and the copy of the run directory.
+// stopWithUnsavedChange simulates a daemon that is killed while it has unsaved data. The function starts a daemon
+// and makes the CIB directory unusable. The daemon then fails to store a new resource named "unsaved" and a
+// discarded document. To capture the state that a kill would leave behind, the function copies the run directory
+// while the daemon is still running. Finally, the function repairs the CIB directory. It returns the paths of the
+// CIB directory and of the copied run directory.
 func stopWithUnsavedChange(t *testing.T) (dir, killed string) {
 	t.Helper()
 	dir, run, killed := filepath.Join(t.TempDir(), "cib"), t.TempDir(), t.TempDir()
@@ -47,8 +48,8 @@ func stopWithUnsavedChange(t *testing.T) (dir, killed string) {
 		t.Fatal(err)
 	}
 	e.discards.put(e.current.Load().root)
-	// Use HeldOnly to simulate a write from another node. Both kinds of write are applied even if the local disk
-	// has failed.
+	// The flag HeldOnly makes this local write behave like a write from another node: the replica applies it even
+	// though the local disk has failed.
 	if _, err := e.Do(t.Context(), cib.Request{
 		Op: cib.OpCreate, Section: "resources", HeldOnly: true,
 		Data: []byte(`<primitive id="unsaved" class="ocf" provider="pacemaker" type="Dummy"/>`),
@@ -93,10 +94,12 @@ func TestEmptyingCIBDirectoryDiscardsUnsavedChanges(t *testing.T) {
 	})
 }
 
-// This test checks that a daemon ignores the temporary copy of the CIB in the run directory if the whole cluster
-// stack was stopped and the CIB directory is empty. The node might be about to join another cluster. The copy is
-// ignored even if cib.xml was already missing before the stop, because the daemon cannot tell whether an
-// administrator meant to reset the CIB. If only the daemon was killed, the copy must still be loaded.
+// This test checks what a daemon loads if the CIB directory is empty and the run directory holds a temporary copy
+// of the CIB. If only the daemon was killed, the new daemon must load the copy. If the whole cluster stack was
+// stopped, the new daemon must ignore the copy, because the node might be about to join another cluster.
+//
+// In this test, cib.xml is already missing before the stack stops. That must make no difference, because the
+// daemon cannot tell whether an administrator removed the file to reset the CIB.
 func TestStartWithEmptyCIBDirectoryAfterFullShutdown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir, run := t.TempDir(), t.TempDir()

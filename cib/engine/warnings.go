@@ -17,9 +17,9 @@ import (
 	"github.com/quorate/quorate/cib/replica"
 )
 
-// joinWait is the maximum number of seconds for which this node delays reporting that a merge has discarded its
-// configuration. During this time, the node waits to join a DC. Only the DC sends alerts, so an earlier report
-// would appear in crm_mon but trigger no alert.
+// joinWait is the maximum number of seconds for which this node waits to join a DC before it reports a discarded
+// configuration. (A configuration can be discarded when partitions merge.) The node waits because only the DC
+// sends alerts. An earlier report would appear in crm_mon, but would trigger no alert.
 const joinWait = 10
 
 // reportStorage keeps this node's attributes cib.AttrStorage and cib.AttrDiscarded up to date.
@@ -52,8 +52,9 @@ func (e *Engine) reportStorage() {
 	}
 }
 
-// discardedAttrValue returns the value for the attribute cib.AttrDiscarded: the number and
-// version of the newest discarded configuration that no administrator has handled yet.
+// discardedAttrValue returns the value for the attribute cib.AttrDiscarded. The value consists of the serial
+// number and the version of the newest discarded configuration. Configurations that an administrator has already
+// restored or dismissed are skipped.
 func (e *Engine) discardedAttrValue() (string, error) {
 	list, err := disk.ListDiscarded(e.cfg.Dir)
 	for _, d := range slices.Backward(list) {

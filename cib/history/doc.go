@@ -4,6 +4,7 @@
 // Package history reconstructs past configurations from the change log that cib/disk keeps. It can return
 // the document at an earlier version, describe a change in words, and undo a change.
 //
-// [Undo] works on the current document, which may have later changes. It reverts the parts of a change that
-// are still in effect, and returns an error if any of them was modified again.
+// [Undo] reverts a change in the current document, even if other changes have been made in the meantime. It skips
+// the parts of the change that have already been reverted. It returns an error if a later change has modified one
+// of the same settings.
 package history

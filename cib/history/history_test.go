@@ -79,7 +79,7 @@ func drawConfig(t *rapid.T) *etree.Element {
 	return root
 }
 
-// Without later changes, undoing a change restores the previous document exactly.
+// This test checks that undoing the most recent change restores the previous document exactly.
 func TestUndoingLastChangeRestoresPreviousDocument(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		before, after := drawConfig(t), drawConfig(t)

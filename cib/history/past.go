@@ -30,8 +30,8 @@ var (
 // Changes iterates over configuration changes, newest first, as disk.Changes does.
 type Changes = iter.Seq2[disk.Change, error]
 
-// Edits returns the changes that edited the configuration or its epochs, and skips all other log records. A
-// replica logs a record without an edit when it stores its replication metadata, which it does after each
+// Edits filters a sequence of logged changes. It keeps only the changes that modified the configuration or its
+// epochs. The log also has records that modify neither, because a replica logs its replication metadata after each
 // membership change.
 func Edits(changes Changes) Changes {
 	return func(yield func(disk.Change, error) bool) {
@@ -111,7 +111,8 @@ func Around(now *etree.Element, changes Changes, version cib.Version) (before, a
 // revertUntil reverts changes, newest first, until it has reverted one that satisfies the predicate. It returns
 // the documents from just after and just before that change.
 //
-// If alreadyThere is true, nothing is reverted, and both results are the current configuration.
+// If the argument alreadyThere is true, revertUntil reverts nothing and returns the current configuration as both
+// results.
 func revertUntil(
 	now *etree.Element,
 	changes Changes,

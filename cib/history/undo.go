@@ -50,8 +50,8 @@ func (u *undoer) revertElement(now, before, after *etree.Element) {
 	if document.Equal(before, after) {
 		return
 	}
-	// Cluster shells such as crm derive the IDs of fencing levels, resource sets and rules from their positions.
-	// After a later edit, the same ID might therefore belong to a different element.
+	// Cluster shells such as crm generate the ID of a fencing level, resource set or rule from the element's
+	// position in its list. After a later edit, the same ID might therefore belong to a different element.
 	isPositional := now.Tag == "fencing-level" || document.Child(now, "resource_set") != nil || document.Child(now, "rule") != nil
 	if isPositional && !document.Equal(now, after) && !document.Equal(now, before) {
 		u.recordConflict(now, "was modified again")
@@ -114,8 +114,8 @@ func (u *undoer) revertAttributes(now, before, after *etree.Element, names ...st
 	}
 }
 
-// restoresInPlace reports whether an undo can determine the positions of the members that it has to restore to a
-// group. The positions are unknown if a later change has added other members to the group.
+// restoresInPlace reports whether an undo knows where to reinsert the members that a change removed from a group.
+// The positions are unknown if a later change has added other members to the group.
 func restoresInPlace(was, is, here childList) bool {
 	return !hasOwnMember(was, is, here) || !hasOwnMember(here, was, is)
 }

@@ -110,9 +110,9 @@ func (m *merger) assemble(flat *etree.Element) *etree.Element {
 // chooseParents decides where each resource belongs in the merged configuration. It maps each resource ID to the
 // member element that marks that position.
 //
-// A resource can have two positions, for example if the change being merged moved it into one group while the
-// target document has it in another. In that case, chooseParents records a conflict and uses the position that the
-// change added.
+// A resource can end up in two groups. For example, the change might have moved the resource to group A, while
+// someone else has moved it to group B in the target document. In that case, chooseParents records a conflict and
+// uses the position from the change (group A).
 func (m *merger) chooseParents(flat *etree.Element) map[string]*etree.Element {
 	out := map[string]*etree.Element{}
 	for member := range document.All(flat, tagMember) {

@@ -12,9 +12,9 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// Cluster shells such as crm derive the IDs of fencing levels from their positions. In two versions of a
-// configuration, the same ID can therefore belong to levels of different nodes. Matching the levels by ID would
-// move fence devices from one node to another.
+// Cluster shells such as crm generate the ID of a fencing level from the level's position in the list. The same ID
+// can therefore belong to a level for one node in one version of a configuration, and to a level for another node
+// in the next version. A merge that matched the levels by ID would move fence devices from one node to another.
 
 // levelName identifies a fencing level by its target and index. It returns "" for other elements.
 func levelName(level *etree.Element) string {
@@ -27,9 +27,9 @@ func levelName(level *etree.Element) string {
 	return strings.Join(parts, " ")
 }
 
-// keyLevelsByName changes the keys of the fencing levels in several versions of a fencing topology, so that levels
-// are matched by [levelName] instead of by ID. If any version has several elements with the same levelName, the
-// keys of the elements with that name include the ID as well.
+// keyLevelsByName makes the merge match fencing levels by target and index (see [levelName]) instead of by ID. To
+// that end, it replaces the keys of the levels in each given version of a fencing topology. If one version has
+// several levels with the same target and index, the keys for that target and index also include the ID.
 func keyLevelsByName(versions ...*siblings) {
 	isShared := map[string]bool{"": true}
 	for _, s := range versions {

@@ -12,9 +12,10 @@ import (
 )
 
 // The members of a group or resource set start in the order in which they are listed, so a merge must preserve
-// that order. When one side of a merge renames a resource or wraps it in a group, a new member replaces an old
-// one. The new member must take the old member's position relative to any members that the other side has added.
-// Positions alone do not prove which member replaces which, so such a merge is also reported as a conflict.
+// that order. If one side of a merge renames a resource or wraps it in a group, the list loses one member and
+// gains another. The merge puts the new member in the position of the removed one, even if the other side has
+// added members nearby. The merge can only guess from the positions which member replaces which, so it also
+// reports a conflict if both sides have changed the list.
 
 func hasOrderedMembers(e *etree.Element) bool { return e.Tag == "group" || e.Tag == "resource_set" }
 
@@ -33,8 +34,8 @@ func replacements(was, is siblings) map[childKey][]childKey {
 			rest = rest[slices.Index(rest, k)+1:]
 			continue
 		}
-		// If several adjacent members were removed, each is paired with one new member, and the last removed
-		// member is paired with all new members that are left over.
+		// If several adjacent members were removed, pair the removed members with the new members one to one, in
+		// order. If there are more new members than removed ones, assign the surplus to the last removed member.
 		isLast := i+1 == len(old) || is.at[old[i+1]] != nil
 		for isNextNew() && (isLast || len(out[k]) == 0) {
 			out[k], rest = append(out[k], rest[0]), rest[1:]
@@ -43,10 +44,12 @@ func replacements(was, is siblings) map[childKey][]childKey {
 	return out
 }
 
-// mergeReplacements handles the members of a group or resource set that were replaced on either side of the merge.
-// If the change has replaced a member, mergeReplacements renames that member in the target document and updates
-// the sibling list named here. If the target document has replaced a member, the returned map has an entry from
-// the old member to the last of the elements that replaced it.
+// mergeReplacements handles replaced members of a group or resource set, such as renamed resources. The last three
+// arguments list the members before the change, after the change, and in the target document.
+//
+// If the change replaced a member, mergeReplacements gives that member its new ID in the target document and in
+// the last argument. The returned map describes the members that had already been replaced in the target document.
+// It maps each old member to its replacement, or to the last replacement if there are several.
 func (m *merger) mergeReplacements(now *etree.Element, was, is, here siblings) map[childKey]*etree.Element {
 	if !hasOrderedMembers(now) {
 		return nil
@@ -84,10 +87,10 @@ func precedence(s siblings) func(a, b childKey) bool {
 	return func(a, b childKey) bool { return place[a] > 0 && place[a] < place[b] }
 }
 
-// sortMembers sorts the members of a merged group or resource set. If the change or the target document has
-// swapped two members, the swapped order applies. Any other two members keep the order that they have in the
-// change or in the target document. If no order satisfies all pairs, sortMembers records a conflict and moves
-// nothing.
+// sortMembers sorts the members of a merged group or resource set. It decides the order for each pair of members.
+// If either side of the merge (the change or the target document) has swapped the two members, they stay swapped.
+// Otherwise they keep the order that they have on the side that contains both. If these decisions contradict each
+// other, sortMembers records a conflict and moves nothing.
 func (m *merger) sortMembers(now *etree.Element, was, is, here siblings) {
 	if !hasOrderedMembers(now) {
 		return

@@ -33,9 +33,10 @@ func startOrder(root *etree.Element) string {
 	return out.String()
 }
 
-// inventedOrder looks for two members that the merge has put in the wrong order, and returns their IDs, or "" if
-// there are none. An order is wrong if ours or theirs has the two members the other way around, unless the other
-// of these two versions has swapped them relative to base.
+// inventedOrder returns the IDs of two members that the merge has put in the wrong order, or "" if the order is
+// correct. The arguments are the original member list, the lists of the two sides, and the merged list. If one
+// side has swapped two members of the original list, the swapped order is correct. Any other pair must be in the
+// same order as on each side that contains both members.
 func inventedOrder(base, ours, theirs, merged string) string {
 	for i, x := range merged {
 		for _, y := range merged[i+1:] {

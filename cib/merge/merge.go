@@ -15,8 +15,8 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// A Change is the difference between two configurations. Unchanged elements are represented only by
-// their names.
+// A Change is the difference between two configurations. It holds an old and a new version of each modified
+// element. For an unchanged element, it holds only a stub that identifies the element.
 type Change struct{ before, after *etree.Element }
 
 // A Conflict identifies something that the change and the target document modified in different ways.
@@ -180,8 +180,8 @@ func (m *merger) mergeAttributes(now, before, after *etree.Element) {
 	}
 }
 
-// isContainer reports whether an element merely groups its children. Both sides may create such an element,
-// and their children are then merged.
+// isContainer reports whether an element serves only to hold its children. If both sides of a merge have created
+// the same container, the merge combines the children of the two elements.
 func isContainer(e *etree.Element) bool {
 	switch e.Tag {
 	case "instance_attributes", "meta_attributes", "utilization", "cluster_property_set":

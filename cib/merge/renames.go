@@ -11,9 +11,10 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// RenamedTwice returns the former IDs of the primitives that seem to have been renamed to one ID by the change and
-// to another ID in the document. [Change.Apply] reports a conflict for each such primitive, but keeps it under
-// both new IDs, so the cluster might run the service twice.
+// RenamedTwice finds the primitives that both sides of a merge seem to have renamed, each side to a different ID.
+// The two sides are the change c and the given document. The result lists the original IDs. [Change.Apply] reports
+// a conflict for each such primitive, but keeps the primitive under both new IDs, so the cluster might run the
+// service twice.
 func (c Change) RenamedTwice(root *etree.Element) []string {
 	return c.renamedTwice(flatten(root))
 }

@@ -11,14 +11,18 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// Cluster shells such as crm derive the IDs of resource sets from their positions. In two versions of a
-// constraint, the same ID can therefore belong to different sets. Merging the sets by ID could produce an order
-// that neither side wrote, so a constraint with several sets is replaced as a whole. The IDs of rules also depend
-// on position, so a constraint is also replaced as a whole if both sides have changed its existing rules.
+// Cluster shells such as crm generate the ID of a resource set from the set's position in its constraint. In two
+// versions of a constraint, the same ID can therefore belong to different sets. Merging the sets by ID could
+// produce a start order that neither side of the merge intended. To avoid that, the merge replaces the whole
+// constraint if the constraint has several sets.
+//
+// The IDs of rules are generated in the same way. The merge therefore also replaces the whole constraint if both
+// sides have changed its existing rules.
 
-// attrWhole is the name of an attribute that marks a constraint that a [Change] contains in full. Changes that
-// were stored by older releases contain only the modified parts of a constraint. The attribute is set on both the
-// old and the new version of the constraint, so older releases see no difference and ignore it.
+// attrWhole is the name of a marker attribute for constraints. The marker means that a [Change] contains the
+// complete constraint. In contrast, a Change that an older release has stored contains only the modified parts.
+// The marker is set on both the old and the new version of the constraint. An older release therefore does not
+// treat the marker as a modification, and ignores it.
 const attrWhole = "merge-whole"
 
 func countSets(e *etree.Element) int { return len(e.SelectElements("resource_set")) }
@@ -38,9 +42,9 @@ func (m *merger) mergeConstraint(now, before, after *etree.Element) {
 	m.mergeElement(now, document.Clone(now), after)
 }
 
-// canMergeRules reports whether the rules of a constraint can be matched by ID. That is possible in three cases:
-// only one side has changed the rules; both sides have made the same changes; or the target document has only
-// appended rules and the change adds no rules.
+// canMergeRules reports whether the rules of a constraint can be matched by ID during a merge. Matching by ID is
+// safe if only one side has changed the rules, or if both sides have made the same changes. It is also safe if the
+// change adds no rules, and the only edit in the target document is that rules were appended.
 func canMergeRules(now, before, after *etree.Element) bool {
 	was, is, here := before.SelectElements("rule"), after.SelectElements("rule"), now.SelectElements("rule")
 	same := func(a, b []*etree.Element) bool { return slices.EqualFunc(a, b, document.Equal) }

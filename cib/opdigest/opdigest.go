@@ -24,8 +24,8 @@ var excludedNames = map[string]bool{
 	"id": true, "crm_feature_set": true, "op-digest": true, "on_node": true, "on_node_uuid": true, "pcmk_external_ip": true,
 }
 
-// Filter returns a copy of params with only the parameters that a digest covers. It drops all CRM_meta_*
-// parameters except the timeout of a recurring operation.
+// Filter returns a copy of params that contains only the parameters that a digest covers. It drops a fixed list of
+// names and the CRM_meta_* parameters. As an exception, it keeps CRM_meta_timeout for a recurring operation.
 func Filter(params map[string]string) map[string]string {
 	out := make(map[string]string, len(params))
 	recurring := false
@@ -44,10 +44,10 @@ func Filter(params map[string]string) map[string]string {
 // Sum returns the digest of the given parameters without filtering them.
 func Sum(params map[string]string) string { return sum(params, escape) }
 
-// Foreign returns the digests that different Pacemaker releases compute for the given
-// parameters. The releases differ in how they escape tabs, line breaks and apostrophes, so
-// a history written by Pacemaker may contain any of these digests. Foreign returns nil if
-// they all equal the result of [Sum].
+// Foreign returns the digests that different Pacemaker releases compute for the given parameters. The releases
+// differ in how they escape tabs, line breaks and apostrophes, so an operation history from Pacemaker might
+// contain any of these digests. If no value contains one of those characters, Foreign returns nil, and the caller
+// needs only the result of [Sum].
 func Foreign(params map[string]string) []string {
 	for _, v := range params {
 		if strings.ContainsAny(v, "\t\n\r'") {

@@ -54,7 +54,8 @@ func TestForeignDigestsMatchOldAndNewPacemaker(t *testing.T) {
 	if got := opdigest.Foreign(map[string]string{"a": "plain <&>"}); got != nil {
 		t.Errorf("%q for parameters that all releases write alike", got)
 	}
-	// Each key is the text that a Pacemaker release hashes between " <parameters" and "/>".
+	// Each key in the map shows how one Pacemaker release formats the parameter. That release computes the digest
+	// of " <parameters" + key + "/>\n".
 	for text, want := range map[string]int{` a="it&apos;s    \n"`: 0, ` a="it's&#x09;&#x0A;"`: 1} {
 		sum := md5.Sum([]byte(" <parameters" + text + "/>\n"))
 		if got := opdigest.Foreign(map[string]string{"a": "it's\t\n"}); len(got) != 2 || got[want] != hex.EncodeToString(sum[:]) {

@@ -20,7 +20,8 @@ import (
 	"github.com/quorate/quorate/cib/patch"
 )
 
-// Each element of a random document has an id, a class that permissions can select, and a value that may be secret.
+// These are the possible tags, classes and values of the elements in a random document. Permissions select
+// elements by class. The value is the content that the permissions might hide. Each element also has an id.
 var (
 	things  = []string{"a", "b", "nvpair"}
 	classes = []string{"x", "y"}

@@ -20,9 +20,9 @@ import (
 // CheckAgents refuses a write that introduces an invalid agent type or provider name. Invalid names
 // that are already in the document remain allowed.
 //
-// The check runs only on the node that receives the write from the client. It must not run when the replicas apply
-// the write, because older releases accept any name, as the schemas do. Some replicas would then apply a write
-// that others refuse.
+// The check runs only on the node that receives the write from the client. It must not run later, when each
+// replica applies the write. Older releases accept any agent name, because the schemas allow any name. In a
+// cluster with mixed releases, the older replicas would apply the write and the newer replicas would refuse it.
 func CheckAgents(root *etree.Element, req cib.Request) error {
 	if req.Op == cib.OpDelete || !bytes.Contains(req.Data, []byte("<primitive")) && !bytes.Contains(req.Data, []byte("<template")) {
 		return nil
@@ -35,8 +35,8 @@ func CheckAgents(root *etree.Element, req cib.Request) error {
 	if len(brought) == 0 {
 		return nil
 	}
-	// Compare the names only with the resources that the user may read, so that the result cannot reveal hidden
-	// resources.
+	// An invalid name is allowed if an existing resource already uses it. Consider only the resources that the
+	// user may read, so that the result reveals nothing about hidden resources.
 	seen, err := View(root, acl.User{Name: req.User, Groups: req.Groups})
 	if err != nil {
 		return err

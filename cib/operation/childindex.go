@@ -20,8 +20,8 @@ type childIndex struct {
 	byRef map[referenceKey]*etree.Element // the first reference with each key; nil if there are none
 }
 
-// indexChildren indexes the children of parent, in preparation for merging another element into it. The
-// index covers only the tags and ids that occur among the children of that other element.
+// indexChildren builds an index of the children of parent. The second argument is an element that is about to be
+// merged into parent. The index covers only the tags and ids that occur among the children of the second argument.
 func indexChildren(parent, wanted *etree.Element) *childIndex {
 	m := &childIndex{byID: make(map[[2]string]*etree.Element, len(wanted.Child)), byTag: map[string]*etree.Element{}}
 	for c := range document.Children(wanted, "") {

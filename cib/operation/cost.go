@@ -13,9 +13,9 @@ import (
 	"github.com/quorate/quorate/cib/xpath"
 )
 
-// maxComparisons limits the cost of applying a patchset to about 3 seconds. Each change
-// searches for its element, so the cost is estimated as the number of changes multiplied
-// by the length of the longest list of children in the document.
+// maxComparisons limits the time for applying a patchset to about 3 seconds. Each change in a patchset requires a
+// linear search for the affected element. The number of comparisons is therefore estimated as the number of
+// changes times the largest number of children that any element has.
 const maxComparisons = 200_000_000
 
 // CheckCost refuses a write whose XPath expression is invalid or too expensive, or whose

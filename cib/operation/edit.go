@@ -302,8 +302,8 @@ func (w *writer) replaceAll(in *etree.Element) error {
 	}
 	w.startDraft(next)
 	if w.req.Force && isOlder(in, w.old) {
-		// Keep the current version number. If the number went down, the next merge of
-		// partitions would prefer another node's outdated copy of the document.
+		// The new document has an older version, but keep the current version number anyway. If the number
+		// decreased, the next merge of partitions would prefer an outdated copy of the document from another node.
 		a, e, n := document.Versions(w.old)
 		document.SetVersions(w.root, a, e, n)
 	}
@@ -373,8 +373,8 @@ func (w *writer) deleteAttrs() error {
 	return nil
 }
 
-// deleteBelow searches the descendants of the last element of the trail parent. For each item, it deletes the
-// first descendant that matches.
+// deleteBelow deletes one matching element for each item. It searches the descendants of the element at the end of
+// the given trail, and deletes the first match.
 func (w *writer) deleteBelow(parent document.Trail, items []*etree.Element) {
 	for _, item := range items {
 		fits := withSameTag(item, matchesAttrs)
@@ -446,8 +446,8 @@ func (w *writer) patch() error {
 	}
 	_, _, _, hasTarget := patch.Target(w.data)
 	if !hasTarget && w.meta.KeepStatus && !w.meta.OlderRelease {
-		// A patchset that changes one attribute of the root element overwrites all of them, possibly with outdated
-		// values. Restore the attributes that the cluster maintains.
+		// If a patchset changes one attribute of the root element, applying it overwrites all attributes of the
+		// root element, possibly with outdated values. Restore the attributes that the cluster itself maintains.
 		w.keepAttrs(next, clusterAttrs...)
 		w.keepAttrs(next, "num_updates")
 	}
