@@ -32,9 +32,9 @@ type Meta struct {
 	// without checking them. It is set while any node runs an older release that does not check ACLs when
 	// it applies a write.
 	Decided bool
-	// OlderRelease is set while any replica runs a release that lacks patch.CheckEpochs. The newer replicas then
-	// apply patchsets and match id-ref references in the same way as that release, so that all replicas get the
-	// same result.
+	// OlderRelease is set while any replica runs a Quorate release that is too old to have patch.CheckEpochs. The
+	// newer replicas then imitate that release when they apply a patchset or look up an element by its id-ref
+	// attribute. As a result, all replicas compute the same document.
 	OlderRelease bool `codec:"-"`
 }
 
@@ -159,10 +159,10 @@ func (w *writer) run() error {
 	return w.refuse(cib.CodeUsage, fmt.Sprintf("Operation %q is not supported", w.req.Op))
 }
 
-// isLegacyMode reports whether any replica runs one of the earliest releases, which do not check ACLs when they
-// apply a write (see [Meta.Decided]). All replicas must then behave as those releases do: they never add
-// validate-with, they always set the update-* attributes, and they cannot upgrade the schema beyond
-// [schema.Latest].
+// isLegacyMode reports whether any replica runs one of the earliest Quorate releases. Those releases do not check
+// ACLs when they apply a write (see [Meta.Decided]). In legacy mode, every replica must imitate those releases in
+// three ways. It never adds the validate-with attribute, it always sets the update-* attributes, and it does not
+// upgrade the schema beyond [schema.Latest].
 func (w *writer) isLegacyMode() bool { return w.meta.Decided }
 
 func (w *writer) refuse(code cib.Code, msg string) error {
@@ -197,7 +197,8 @@ func (w *writer) targetsWholeCIB() bool {
 	return w.req.Section == "" || w.req.Section == "all" || w.req.Section == "cib"
 }
 
-// section returns the trail to the request's section, creating the section if it is missing.
+// section returns the path ([document.Trail]) from the root to the CIB section that the request names. It creates
+// the section if the section is missing.
 func (w *writer) section() document.Trail {
 	tags, _ := document.SectionPath(w.req.Section)
 	t := document.Trail{w.root}

@@ -54,8 +54,9 @@ func (w *writer) findChild(parent, item *etree.Element) *etree.Element {
 	return nil
 }
 
-// withSameReference adds a condition to a predicate: if the element from the request is a reference (id-ref), it
-// matches only elements with the same [referenceKey].
+// withSameReference returns a stricter version of the predicate fits, which compares an element of the document
+// with an element of the request. If the request's element is a reference (id-ref), the new predicate also
+// requires both elements to have the same [referenceKey].
 func (w *writer) withSameReference(fits func(e, in *etree.Element) bool) func(e, in *etree.Element) bool {
 	return func(e, in *etree.Element) bool {
 		return fits(e, in) && (!w.matchesByReference(in) || sameReference(e, in))

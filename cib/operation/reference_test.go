@@ -31,8 +31,8 @@ func TestModifyDistinguishesElementsByIDRef(t *testing.T) {
 		{have: own, data: a, want: own + a},
 		{have: alias + other, data: alias + other + a, want: alias + other + a},
 		{have: own + alias + a, data: own + alias + a + b + other, want: own + alias + a + b + other}, // uses the index
-		// In a cluster with an older release, both references must match the first element, as they do in that
-		// release.
+		// Older releases ignore id-ref when they look up an element. If the cluster includes such a release, both
+		// elements of the request must therefore match the first element of the document.
 		{have: a + b, data: a + b, want: b + b, older: true},
 	} {
 		root, err := document.Parse([]byte(`<cib validate-with="none"><configuration>` + set(tc.have) + `</configuration></cib>`))

@@ -10,7 +10,8 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// A write must add the validate-with attribute if the CIB lacks it, as a saved or handwritten CIB may.
+// This test checks that a write adds the validate-with attribute to a CIB that lacks it. The attribute can be
+// missing from a saved or handwritten CIB.
 func TestWriteAddsValidateWithIfMissing(t *testing.T) {
 	for node, want := range map[string]string{"member": "pacemaker-3.9", "normal": "pacemaker-2.10"} {
 		root := document.Empty("")
@@ -47,7 +48,8 @@ func TestLiveCIBAcceptsOnlyUTF8(t *testing.T) {
 	}
 }
 
-// During a rolling upgrade, all replicas must apply writes as the oldest one does.
+// This test checks that writes in legacy mode have the same results as in the earliest Quorate releases. During a
+// rolling upgrade, every replica must apply a write in the same way as the replica that runs the oldest release.
 func TestLegacyModeBehavesLikeEarliestReleases(t *testing.T) {
 	add := cib.Request{Op: cib.OpCreate, Section: "resources", Data: []byte(`<primitive id="a" class="lsb" type="x"/>`)}
 	for with, req := range map[string]cib.Request{"": add, "pacemaker-1.0": add, "pacemaker-3.10": {Op: cib.OpUpgrade}} {
@@ -65,6 +67,8 @@ func TestLegacyModeBehavesLikeEarliestReleases(t *testing.T) {
 	}
 }
 
+// This test checks that a change to a port for remote access is marked to be stored on disk, but does not
+// increment the epoch.
 func TestRemotePortChangeIsStoredWithoutNewEpoch(t *testing.T) {
 	for name, stored := range map[string]bool{"remote-tls-port": true, "remote-clear-port": true, "dc-uuid": false} {
 		data := document.Compact(document.New("cib", name, "1234"))

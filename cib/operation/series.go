@@ -11,9 +11,9 @@ import (
 	"github.com/quorate/quorate/cib/schema"
 )
 
-// A Series applies consecutive writes, each to the result of the previous one. It caches information about
-// the latest document, so that the cost of a write depends on the size of the change. Passing another
-// document is correct but slower. The zero value is ready to use.
+// A Series applies consecutive writes, each to the result of the previous write. It caches information about the
+// latest result, so that the cost of a write depends on the size of the change. A caller may also pass a document
+// other than the latest result, but that write is slower. The zero value is ready to use.
 type Series struct {
 	at        *etree.Element // the document that the other fields describe, or nil
 	weight    document.Weight
@@ -80,7 +80,7 @@ func (w *writer) checkReadable() error {
 	return nil
 }
 
-// find returns the child of a section that has item's tag and id. The id must be unique.
+// find returns the child of the section that has the same tag and id as the argument item. The id must be unique.
 func (s *Series) find(section, item *etree.Element) *etree.Element {
 	id := document.ID(item)
 	if at, seen := s.positions[id]; seen && at < len(section.Child) {

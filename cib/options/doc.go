@@ -11,5 +11,6 @@
 //	if o.Bool("stonith-enabled") { … }
 //	wait := o.Duration("stonith-timeout")
 //
-// An invalid value is treated as unset, and is reported by [Cluster.Problems]. The package is pure.
+// An option with an invalid value is treated as unset, and [Cluster.Problems] reports the value. The package
+// performs no I/O.
 package options

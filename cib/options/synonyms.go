@@ -22,8 +22,9 @@ func newerNames(name string) []string {
 	return o.allSpellings[:max(slices.Index(o.allSpellings, name), 0)]
 }
 
-// Overriding is like [Synonym], but returns the nvpair only if it uses a newer name than the given one, and
-// therefore takes precedence. Otherwise it returns nil.
+// Overriding searches a cluster_property_set for an nvpair that overrides the named option by setting the same
+// option under a newer name. It returns nil if there is no such nvpair. Unlike [Synonym], it ignores the option's
+// older names.
 func Overriding(set *etree.Element, name string) *etree.Element {
 	if pair := Synonym(set, name); slices.Contains(newerNames(name), document.Get(pair, "name")) {
 		return pair
@@ -47,7 +48,8 @@ func Synonym(set *etree.Element, name string) *etree.Element {
 	return nil
 }
 
-// overriddenSynonyms lists the settings that have no effect because the same option has another value under a newer name.
+// overriddenSynonyms reports a problem for each setting that is overridden. A setting is overridden if the CIB
+// also sets the same option under a newer name, and to a different value.
 func (c Cluster) overriddenSynonyms() []Problem {
 	var out []Problem
 	for _, name := range slices.Sorted(maps.Keys(c.values)) {

@@ -98,8 +98,9 @@ func checkVersion(root, diff *etree.Element) error {
 	return nil
 }
 
-// CheckEpochs compares the epochs that [IgnoreStatusVersion] stored in a patchset with those of root,
-// and returns [ErrOld] if they differ. A patchset without such epochs always passes.
+// CheckEpochs checks that a patchset was made for the current configuration of the document root. It compares the
+// document's admin_epoch and epoch with the values that [IgnoreStatusVersion] stored in the patchset, and returns
+// [ErrOld] if they differ. It returns nil if the patchset has no stored epochs.
 func CheckEpochs(root, diff *etree.Element) error {
 	wantAdmin, wantEpoch, _, ok := version(diff, "epochs")
 	if admin, epoch, _ := document.Versions(root); ok && (admin != wantAdmin || epoch != wantEpoch) {

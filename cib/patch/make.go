@@ -47,17 +47,18 @@ func (s *Series) makeFrom(from *pool, a, b *etree.Element) *etree.Element {
 	return diff
 }
 
-// WithoutVersions removes the versions from a patchset, so that it can be applied to any document that has
-// the elements it refers to.
+// WithoutVersions removes the source and target versions from a patchset. The patchset can then be applied to a
+// document of any version, as long as the document contains the elements that the patchset refers to.
 func WithoutVersions(diff *etree.Element) {
 	if v := document.Child(diff, "version"); v != nil {
 		diff.RemoveChildAt(v.Index())
 	}
 }
 
-// IgnoreStatusVersion changes a patchset so that it stays valid when the status section changes, but not when the
-// configuration changes. It replaces the patchset's versions with the admin_epoch and epoch of root. Only
-// [CheckEpochs] checks these two numbers; [Apply] and older releases ignore them.
+// IgnoreStatusVersion ties a patchset to the version of the configuration only. The patchset then stays valid if
+// the status section changes, and becomes invalid if the configuration changes. The function replaces the
+// patchset's versions with the admin_epoch and epoch of the document root. Only [CheckEpochs] checks these two
+// numbers; [Apply] and older releases ignore them.
 func IgnoreStatusVersion(diff, root *etree.Element) {
 	WithoutVersions(diff)
 	admin, epoch, _ := document.Versions(root)
@@ -187,8 +188,8 @@ func (m *diffBuilder) diffChildren(w, b *etree.Element) {
 	}
 }
 
-// indexAfterPredecessor returns the index at which child i of the new element belongs in the list that
-// is being edited. This is the index just after child i-1.
+// indexAfterPredecessor returns the index at which child i of the new element must be placed. The index refers to
+// the working copy of the child list (the argument now), and is the position just after child i-1.
 func (m *diffBuilder) indexAfterPredecessor(now []etree.Token, first int, partner []etree.Token, i int) int {
 	if i == 0 {
 		return first
@@ -404,8 +405,9 @@ func (m *diffBuilder) create(at int, t etree.Token) {
 	}
 }
 
-// The move method moves a child so that it directly follows the child that is at index at-1, and records the move
-// in the patchset. The recorded position is the index in the list after the moved child has been taken out.
+// The move method moves a child within the list of its siblings, and records the move in the patchset. The
+// argument at is the index at which to insert the child, counted while the child is still in its old place. The
+// position in the patchset is counted after the child has been removed from its old place.
 func (m *diffBuilder) move(now []etree.Token, at int, match etree.Token) []etree.Token {
 	from := slices.Index(now, match)
 	if from < at {

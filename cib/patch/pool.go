@@ -20,8 +20,8 @@ type pool struct {
 	lent     int
 }
 
-// add returns an element whose attributes are the alternating names and values in attrs. It appends the
-// element to parent unless that is nil.
+// add returns an element with the given tag and attributes. The argument attrs holds alternating attribute names
+// and values. If parent is not nil, the element is appended to the parent's children.
 func (s *pool) add(parent *etree.Element, tag string, attrs ...string) *etree.Element {
 	e := s.next()
 	e.Tag, e.Attr = tag, slices.Grow(e.Attr, len(attrs)/2)

@@ -57,9 +57,9 @@ func (c *Core) checkWriteAccess(req cib.Request, meta operation.Meta) error {
 	if err != nil || c.negotiated.version >= versionACLChecks {
 		return nil
 	}
-	// The group includes an older release. This release applies a user's write to a copy of the document in which
-	// the values that the user may not read are masked, whereas older releases apply the write to the real
-	// document. Deny the write if the two results would differ.
+	// The group includes an older release, which might compute a different result for this write. The current
+	// release first masks the values that the user is not allowed to read, and applies the write to the masked
+	// copy. Older releases apply the write to the real document. Deny the write if the two results differ.
 	meta.Decided = true
 	if raw, err := operation.Apply(c.root, req, meta); err != nil || !document.Equal(raw.Root, out.Root) {
 		return &cib.Error{Code: cib.CodeNoPriv, Op: req.Op, Msg: "Permission denied"}

@@ -18,8 +18,8 @@ import (
 	"github.com/quorate/quorate/messaging/protocol"
 )
 
-// enableACLs returns a request that enables ACLs. The ACLs let user "u" read everything. The
-// argument is that user's permission, such as "write", for resources and for the standby attribute.
+// enableACLs returns a request that enables ACLs and lets user "u" read the whole CIB. The argument kind, such as
+// "write", is the permission that the user gets on the resources section and on the standby attribute.
 func enableACLs(kind string) cib.Request {
 	return cib.Request{Op: cib.OpModify, Section: "configuration", CanCreate: true, Data: fmt.Appendf(nil, `<configuration>
 		<crm_config><cluster_property_set id="o"><nvpair id="o-acl" name="enable-acl" value="true"/></cluster_property_set></crm_config>

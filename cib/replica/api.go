@@ -35,9 +35,9 @@ const (
 	skipAfter        = 4
 	restartSyncAfter = 8
 	maxSyncBackoff   = 3 // how often restarts may double restartSyncAfter
-	// ticketWaitTicks is the number of ticks for which a restarted replica waits for the other members of its
-	// former group if its snapshot contains a granted ticket. This wait must end before the controller stops
-	// waiting for the CIB.
+	// ticketWaitTicks limits how long a restarted replica waits for the other members of its former group, in
+	// ticks. It applies only if the replica's snapshot contains a granted ticket. The limit must be shorter than
+	// the time for which the controller waits for the CIB.
 	ticketWaitTicks = 20
 	// compareAfter is the number of ticks without a configuration write after which the
 	// members compare the digests of their documents.

@@ -35,9 +35,10 @@ func (c *Core) deliver(ev *Deliver) {
 		}
 		c.apply(from, m)
 	case kindAck, kindAsk, kindRing, kindPromise, kindConfirm, kindCompare:
-		// Ignore these messages while the messaging layer is in a transitional configuration. The messages
-		// identify writes by their position in the message order. Earlier messages might have been lost, so the
-		// members might disagree on the positions. A new membership is about to follow anyway.
+		// Ignore these kinds of message if they are delivered during a membership change (in a transitional
+		// configuration). They refer to writes by position in the message order. During a membership change,
+		// earlier messages might have been lost, so the members might disagree about the positions. A new
+		// membership is about to follow anyway.
 		if c.mode == ModeReady && m.Tag == c.tag && !ev.Transitional {
 			c.deliverInGroup(from, m)
 		}
@@ -194,10 +195,10 @@ func (c *Core) flush(name string) {
 	}
 }
 
-// restoreTimers starts a dampening timer for each attribute that has a pending value. It is called when a new
-// group forms. The attribute's original timer might have been lost when a daemon exited, or might have fired while
-// its replica was in no group. If the original timer is still running, the new timer does no harm, because the
-// original one fires first.
+// restoreTimers starts a dampening timer for each attribute that has a value waiting to be written. It is called
+// when a new group forms, because the attribute's original timer might be gone. The daemon that ran the original
+// timer might have exited, or the timer might have fired while that daemon was in no group. If the original timer
+// is still running, it fires first, and the new timer does no harm.
 func (c *Core) restoreTimers() {
 	for _, t := range c.table.Timers(c.root) {
 		c.act(&StartTimer{Name: t.Name, After: t.After})

@@ -93,7 +93,8 @@ func (c *Core) submitUpdate(id uint64, up attrs.Update) {
 	}
 }
 
-// mustSendUnbatched reports whether the group is known not to accept batches from this replica.
+// mustSendUnbatched reports whether this replica must send its attribute updates one by one. That is the case if
+// the group has excluded this replica, or has negotiated a protocol version that does not support batches.
 func (c *Core) mustSendUnbatched() bool {
 	return c.mode == ModeRefused || c.negotiated.version != 0 && c.negotiated.version < versionBatchedAttrs
 }
@@ -202,8 +203,8 @@ func (c *Core) applyToTable(from messaging.MemberID, up attrs.Update) error {
 	if err := c.checkAttrAccess(up); err != nil {
 		return err
 	}
-	// Check IfDC only if every member supports it. Older releases ignore the field, and all members must
-	// accept the same updates.
+	// The IfDC field makes an update conditional on a given node being the DC. Check this condition only if every
+	// member supports the field. Older releases ignore the field, and all members must accept the same updates.
 	if up.IfDC != "" && c.hasTerms() && document.Get(c.root, "dc-uuid") != up.IfDC {
 		return &cib.Error{Code: cib.CodeOld, Op: cib.OpModify, Msg: "The update comes from a node that is not the DC"}
 	}

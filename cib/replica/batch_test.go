@@ -129,7 +129,8 @@ func TestFlushWritesDampenedValues(t *testing.T) {
 	}
 }
 
-// An update that was refused because the table was full succeeds on retry once there is room.
+// This test checks that a client can retry an attribute update that was refused because the attribute table was
+// full. The retry must succeed once the table has room.
 func TestRetriedUpdateIsAppliedAfterTemporaryFailure(t *testing.T) {
 	r := newGroupOfThree(t)
 	var entries []attrs.Entry

@@ -75,13 +75,13 @@ type membership struct {
 	// The minority flag is set if the group split and this replica is in the smaller part. The next
 	// synchronization clears the flag.
 	minority bool
-	// presentVoters lists the nodes in the group that are voters. A node becomes a voter when it stores the
-	// document during a [term] that was established by a majority of the replicas (see record.Voter).
+	// presentVoters lists the nodes in the group that are voters. A voter is a node that has stored the document
+	// during a major [term], which is a term that a majority of the replicas established. See record.Voter.
 	presentVoters []messaging.NodeID
 	auth          quorumState
 	reports       map[messaging.MemberID]*ringReport // each member's latest report in this group
-	// The hadQuorum flag is set if this member has quorum for the writes that it sends. While the quorum state is
-	// unknown, the flag keeps its previous value.
+	// The hadQuorum flag is set if this member had quorum when its quorum state was last known (see
+	// [Core.standingOf]). The flag keeps its value while that state is unknown.
 	hadQuorum  bool
 	fresh      freshness
 	lostQuorum bool // see [statement.LostQuorum]
@@ -393,14 +393,14 @@ func (c *Core) onViewChange(ch *messaging.ConfigChange) {
 		c.enterRing(ch.Ring)
 	}
 	if c.resume != nil && c.resume.Ring != ch.Ring {
-		// Do not resume from the snapshot, because the ring has changed or this node's cluster stack has restarted
-		// after the snapshot was taken.
+		// The snapshot was taken in a different ring, so do not restore the status section from it. Either the
+		// ring's membership has changed, or this node's cluster stack has restarted.
 		c.resume, c.former.reason = nil, ringChanged
 	}
 	if len(ch.Joined) > 0 || len(c.withoutExcluded(ch.Members)) == 0 {
-		// Readmit the members that were excluded because of their protocol version. There are two reasons to do
-		// so: a node that is joining might have been upgraded, or only excluded members remain and the group would
-		// otherwise be empty.
+		// Readmit the members that were excluded because they do not support the group's protocol version. If a
+		// node is joining, that node might have been upgraded. If only excluded members remain, the group would be
+		// empty without them.
 		c.negotiated.refused = nil
 	}
 	c.members = c.withoutExcluded(ch.Members)
@@ -455,8 +455,9 @@ func (c *Core) newGroup(tag string) {
 	c.checkpoint()
 }
 
-// tagOf returns a tag that identifies a group by its ring and its members. The tag is different for each
-// synchronization, because each synchronization has a new ring or at least one new member.
+// tagOf returns a tag that identifies a group by its ring and its members. Two synchronizations normally have
+// different tags, because the later one has a new ring or at least one new member. However, an earlier tag is
+// repeated if a member joins and leaves again during one synchronization.
 func tagOf(ch *messaging.ConfigChange) string {
 	return fmt.Sprintf("%s %v", ch.Ring, ch.Members)
 }

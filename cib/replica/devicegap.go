@@ -22,15 +22,15 @@ import (
 type continuity uint8
 
 const (
-	// The state interrupted means that the status section might have missed a ticket revocation. A replica starts
-	// in this state. It returns to this state when it drops out of its group, and also when it has neither quorum
-	// nor the quorum device's vote.
+	// The value interrupted means that the status section might have missed a ticket revocation. This is a
+	// replica's initial value. A replica also gets this value when it drops out of its group, or when its node has
+	// neither quorum nor the quorum device's vote.
 	interrupted continuity = iota
-	// The state inherited means that this node has no quorum yet, but has received the status section from a
-	// member that has kept quorum. A node that has just booted is in this state until it has connected to the
-	// quorum device.
+	// The value inherited means that this replica relies on another member's quorum to rule out a missed ticket
+	// revocation. This node has no quorum yet, but it received its status section from a member that has kept
+	// quorum. A node that has just booted has this value until it has connected to the quorum device.
 	inherited
-	// The state continuous means that the status section has not missed any ticket revocation.
+	// The value continuous means that the status section has not missed any ticket revocation.
 	continuous
 )
 
@@ -53,9 +53,9 @@ func needsDevice(view messaging.QuorumView) bool {
 // votes for quorum. It counts only the votes of nodes that run a replica, so it can return true even if the whole
 // ring does not need the device.
 //
-// The distinction matters with the quorum device's lms (last man standing) algorithm, which lets a single node
-// have quorum and revoke a ticket. The other replicas cannot learn of the revocation until a replica is running on
-// that node again, even if the node has already rejoined the ring.
+// Nodes without a running replica are left out because of the quorum device's lms (last man standing) algorithm.
+// With lms, a single node can have quorum and revoke a ticket. Even after that node has rejoined the ring, the
+// other replicas cannot learn of the revocation until the node's replica is running again.
 func (c *Core) replicasNeedDevice() bool {
 	view, present := c.ring.view, nodesOf(c.members)
 	view.Nodes = slices.DeleteFunc(slices.Clone(view.Nodes), func(n messaging.Node) bool { return !slices.Contains(present, n.ID) })
@@ -75,9 +75,9 @@ func (c *Core) setContinuity(next continuity) {
 	}
 }
 
-// trackContinuity uses a new quorum view to decide whether this replica might have missed a ticket revocation. A
-// node that loses quorum but keeps the quorum device's vote has not missed one. That is the case, for example,
-// when only the node's quorum lease has expired.
+// trackContinuity uses a new quorum view to decide whether this replica might have missed a ticket revocation. If
+// the node has lost quorum but still has the quorum device's vote, the replica cannot have missed a revocation.
+// This happens, for example, when the node lost quorum only because its quorum lease expired.
 func (c *Core) trackContinuity(view messaging.QuorumView) {
 	switch {
 	case c.continuity == inherited:
@@ -87,19 +87,19 @@ func (c *Core) trackContinuity(view messaging.QuorumView) {
 	}
 }
 
-// dropInherited changes the state from [inherited] to [interrupted], and leaves any other state unchanged. In the
-// state inherited, this replica relies on another member's quorum to rule out a missed ticket revocation. The
-// method is called when that member might have left or lost quorum.
+// dropInherited stops relying on another member's quorum as proof that this replica has missed no ticket
+// revocation. It is called when that member might have left or lost quorum. If c.continuity has the value
+// [inherited], the method changes it to [interrupted]. Otherwise the method does nothing.
 func (c *Core) dropInherited() {
 	if c.continuity == inherited {
 		c.setContinuity(interrupted)
 	}
 }
 
-// adoptContinuity decides whether the status section that a synchronization has chosen might have missed a ticket
-// revocation. The argument is the member that supplies the section. The section is trusted if at least one member
-// that was using the section has kept quorum. The section is also trusted if the group includes an older release,
-// because older releases do not report whether they have kept quorum.
+// adoptContinuity updates c.continuity after a synchronization has chosen a status section. The argument source is
+// the member that supplies the section. The section cannot have missed a ticket revocation if at least one of the
+// members that used it has kept quorum. Older releases do not report whether they have kept quorum. If the group
+// includes such a release, the method assumes that no revocation was missed.
 func (c *Core) adoptContinuity(source messaging.MemberID) {
 	states := c.sync.states
 	hadSection := func(m messaging.MemberID) bool {
@@ -118,8 +118,9 @@ func (c *Core) adoptContinuity(source messaging.MemberID) {
 // device, because another partition might have revoked the tickets in the meantime. Every member drops the grants
 // when the report is delivered. This happens before any member tells its controller that the CIB is up to date.
 //
-// No grants are dropped if the replicas have quorum without the device. Such a group shares a node with every
-// earlier partition that had quorum, so the merge has already applied all revocations.
+// No grants are dropped if the replicas have quorum even without the quorum device's vote. Such a group has at
+// least one node in common with every earlier partition that had quorum. The group has therefore learned of all
+// ticket revocations when its members synchronized.
 func (c *Core) checkContinuity(report *ringReport) {
 	switch own := c.ring; {
 	case report.Interrupted && report.NeedsDevice:

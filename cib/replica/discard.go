@@ -88,9 +88,9 @@ func describeChanges(from, to *etree.Element) string {
 }
 
 // failWaiting fails all writes that are waiting to be stored on enough disks. It is called after this replica has
-// adopted another member's configuration or ticket grants, which might not include those writes. The replica
-// cannot tell from a write's position in the message order whether the other member has applied the write. Just
-// before a split, the two partitions might each have applied a different write at the same position.
+// adopted another member's configuration or ticket grants, because the adopted state might lack those writes.
+// Comparing positions in the message order would not show whether the other member has applied a write. Just
+// before a split, two partitions can apply different writes at the same position.
 func (c *Core) failWaiting() {
 	for _, o := range c.waits {
 		if o.durable() && o.err == nil {

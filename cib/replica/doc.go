@@ -34,9 +34,10 @@
 // restarts and each member resends its own held writes. A member whose configuration is replaced
 // logs the difference. It also saves its old document if the replacement loses changes.
 //
-// An unresponsive member does not block the others. After a timeout, the members that were in an earlier group
-// with the unresponsive member tell the new group to synchronize without that member. Likewise, if a write is not
-// acknowledged in time, its origin asks all members for an echo, and not only the members that normally send one.
+// An unresponsive member does not block a synchronization. After a timeout, another member tells the group to
+// synchronize without it. Only a member that was previously in a group with the unresponsive member may give this
+// instruction. An unresponsive member does not block writes either. Normally only some members acknowledge a write
+// with an echo, but after a timeout the write's origin asks all members for an echo.
 //
 // # Terms and stamps
 //

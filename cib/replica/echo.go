@@ -97,9 +97,9 @@ func (c *Core) progress() echo {
 	return echo{applied: c.applied, durable: max(c.unstored[0].pos, 1) - 1, failed: c.diskFailed}
 }
 
-// mustEcho reports whether this member must acknowledge writes from the given
-// sender. Only the sender's successors in the member list acknowledge its writes, and only
-// as many as are needed for a majority.
+// mustEcho reports whether this member must acknowledge the writes that the member origin sends. Normally only the
+// members that directly follow the sender in the member list acknowledge a write. Just enough of them do so to
+// form a majority together with the sender.
 func (c *Core) mustEcho(origin messaging.MemberID, durable bool) bool {
 	at, own := slices.Index(c.members, origin), slices.Index(c.members, c.self)
 	if at < 0 || own < 0 {
@@ -254,8 +254,9 @@ func madeButUnsafe(code cib.Code, why string) error {
 	return &cib.Error{Code: code, What: cib.OutcomeMade, Msg: "Change is in effect, " + why}
 }
 
-// requireNewStamps is called when the group's membership or quorum changes. It marks the writes that are waiting for
-// disks as unconfirmed. They are then not acknowledged until they have been given a new write number ([stamp]).
+// requireNewStamps marks all writes that are waiting to be stored as unconfirmed. An unconfirmed write is not
+// acknowledged until the group has given it a new write number ([stamp]). The method is called when the group's
+// membership or quorum changes.
 func (c *Core) requireNewStamps() {
 	for _, o := range c.waits {
 		o.unconfirmed = o.durable() && c.hasTerms()
@@ -263,9 +264,10 @@ func (c *Core) requireNewStamps() {
 	}
 }
 
-// requestConfirmation asks the members to give this replica's unconfirmed writes a write number (a [stamp]) and to
-// store them, so that the writes can be acknowledged. A write is unconfirmed if the group applied it before the
-// group knew whether it had quorum, or while the group had quorum but had not yet established a [term].
+// requestConfirmation asks the group to confirm this replica's unconfirmed writes, so that the writes can be
+// acknowledged. To confirm a write, the members give it a write number ([stamp]) and store it. A write is
+// unconfirmed if, for example, the group applied it while the quorum state was unknown, or had quorum but no
+// established [term] at the time.
 func (c *Core) requestConfirmation() {
 	if c.confirming || len(c.waits) == 0 || !c.mayAcknowledge() {
 		return
@@ -299,9 +301,9 @@ func (c *Core) onConfirm(from messaging.MemberID, m message) {
 	c.outcomes.add(c.applied, c.root, nil)
 	switch {
 	case m.Stamp:
-		// Give the change a new write number, even though it received one when it was applied. After a split, the
-		// other partition might have given the earlier number to a different change, and a merge must be able to
-		// tell the two changes apart.
+		// Give the change a new write number, even if it already received a number when it was applied. If the
+		// group has split in the meantime, the other partition might have used the earlier number for a different
+		// change. A later merge must be able to tell the two changes apart.
 		c.stampWrite(from)
 	case m.Repeat:
 		c.stampUnchanged(from)

@@ -62,9 +62,9 @@ func (w *simCluster) cleanUpTicket(n *node) {
 }
 
 // This test checks that an old snapshot does not restore a ticket that a majority deleted after the snapshot was
-// taken. The cibd processes of nodes 2 and 3 die. Node 1's cibd saves a snapshot in which the ticket is granted,
-// and dies too. Nodes 2 and 3 restart cibd without a status section, and acknowledge the deletion of the ticket.
-// Their cibd processes die again, and then all three start together.
+// taken. First, cibd dies on nodes 2 and 3. Node 1's cibd then saves a snapshot in which the ticket is granted,
+// and dies too. On nodes 2 and 3, cibd restarts with an empty status section, acknowledges the deletion of the
+// ticket, and dies again. Finally, cibd starts on all three nodes together, and node 1 must drop the ticket.
 func TestSnapshotDoesNotRestoreTicketAfterMissedTerm(t *testing.T) {
 	w := newRunningCluster(t, 3, nil)
 	w.quiet = true

@@ -93,9 +93,10 @@ func TestTicketRevocationInMinoritySurvivesMerge(t *testing.T) {
 	}
 }
 
-// This test checks that a merge revokes a ticket, and logs the reason, if it cannot tell whether a grant or a
-// revocation came first. In a two_node cluster, node 2 stores the revocation of a ticket that was never granted,
-// and loses power before node 1 receives that write. The ticket is then granted on node 1, and node 2 returns.
+// This test checks that a merge revokes a ticket, and logs the reason, if the order of a grant and a revocation is
+// unknown. In a two_node cluster, a client on node 2 revokes a ticket that is not granted. Node 2 stores the
+// revocation, and loses power before node 1 has received it. A client on node 1 then grants the ticket, and node 2
+// returns.
 func TestMergeRevokesTicketIfWriteOrderIsUnknown(t *testing.T) {
 	withControl(t, "node 2 stores a revocation", func(t *testing.T, stores bool) {
 		w := newRunningCluster(t, 2, nil)

@@ -53,9 +53,9 @@ func TestAcknowledgedWriteSurvivesMessageLoss(t *testing.T) {
 
 // This test checks that a write is not acknowledged while it is on only two of five disks, because the other three
 // nodes could form a majority without the write. Only nodes 1 to 3 are running, and node 1 sends the write. Node 3
-// fails before it has stored the write, and the last message from node 3 is lost. Because of the lost message,
-// node 2's confirmation of the write is delivered during the membership change (in the transitional
-// configuration).
+// fails before it has stored the write, and its last message is lost. Node 2 has stored the write and confirms it
+// to node 1. Because that confirmation follows a lost message, the messaging layer delivers it as part of the
+// membership change (in the transitional configuration).
 func TestWriteOnTooFewDisksIsNotAcknowledged(t *testing.T) {
 	withControl(t, "echo follows a gap", func(t *testing.T, gap bool) {
 		w := newRunningCluster(t, 5, nil)

@@ -10,9 +10,9 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// rejoinPair reboots node 2 of a two-node cluster. The rejoined nodes propose a new major term. Each node stores
-// the proposal and tells the group that it has done so (a promise). Node 2 receives both promises and establishes
-// the term. If lost is set, the ring breaks before node 1 receives the promise of node 2, so node 1 does not
+// rejoinPair reboots node 2 of a two-node cluster, after which the two nodes propose a new major term. Each node
+// stores the proposal and then sends a confirmation, which is called a promise. Node 2 receives both promises and
+// establishes the term. If the argument lost is true, node 2's promise never reaches node 1, so node 1 does not
 // establish the term.
 func rejoinPair(w *simCluster, lost bool) {
 	first, second := w.nodes[0], w.nodes[1]
@@ -32,10 +32,10 @@ func rejoinPair(w *simCluster, lost bool) {
 	w.run(first, -1)
 }
 
-// This test checks that the status section of a running node wins a merge against that of a paused node, even if
-// only the paused node has established the major term that both proposed. Node 2 of a two_node cluster rejoins and
-// is paused at once. Node 1 continues alone and is granted a ticket. Node 1 must still hold the ticket after node
-// 2 has resumed.
+// This test checks that a running node's status section wins a merge against a paused node's status section, even
+// if the paused node has the later major term. Node 2 of a two_node cluster rejoins, and both nodes propose a
+// major term. Only node 2 establishes that term, and node 2 is then paused. Node 1 continues alone and is granted
+// a ticket. Node 1 must still hold the ticket after node 2 has resumed.
 func TestSurvivorStatusWinsMergeWithPausedPeer(t *testing.T) {
 	withControl(t, "the last promise is lost", func(t *testing.T, lost bool) {
 		w := newRunningCluster(t, 2, nil)
@@ -120,9 +120,10 @@ func TestClusterToleratesNodeLossAfterFailedNodeAddition(t *testing.T) {
 	})
 }
 
-// This test checks that the node that holds a ticket keeps it in a merge, even if only its peer has established
-// the major term that both proposed. A two_node cluster splits just after node 2 has rejoined, and both nodes keep
-// quorum. Node 1 is granted a ticket, and the split then heals.
+// This test checks that a node keeps its ticket in a merge, even if its peer has the later major term. Node 2 of a
+// two_node cluster rejoins, and both nodes propose a major term. The cluster splits when only node 2 has
+// established that term, and both nodes keep quorum. Node 1 is granted a ticket, and must still hold it after the
+// split has healed.
 func TestTicketSurvivesSplitDuringTermChange(t *testing.T) {
 	withControl(t, "the last promise is lost", func(t *testing.T, lost bool) {
 		w := newRunningCluster(t, 2, nil)

@@ -18,8 +18,9 @@ func (w *simCluster) drainRunning() {
 	}
 }
 
-// mergeWhileHung merges all partitions while the replica on the node hung does not respond. The replica on the
-// node witness times out, and tells the group to synchronize without the unresponsive replica.
+// mergeWhileHung merges all partitions while one replica does not respond. The argument hung is the node of the
+// unresponsive replica. The argument witness is a second node, whose replica times out and tells the group to
+// synchronize without the unresponsive replica.
 func (w *simCluster) mergeWhileHung(hung, witness *node) {
 	w.t.Helper()
 	hung.paused = true

@@ -8,11 +8,11 @@ import (
 	"testing"
 )
 
-// This test checks that the document of a reinstalled node loses the merge at the end of a rolling upgrade. All
-// nodes but one are upgraded, and acknowledge a write. The remaining node is upgraded by reinstalling it with an
-// empty disk, and accepts writes before it can reach the other nodes. Its document has never had quorum. That
-// document must therefore lose, even if the other nodes have not established a term since the older release left
-// their group.
+// This test checks that a reinstalled node's document loses the merge at the end of a rolling upgrade. All nodes
+// but one are upgraded, and acknowledge a write. The remaining node is reinstalled with the new release and an
+// empty disk, and accepts writes before it can reach the other nodes. The reinstalled node's document must lose
+// because it has never had quorum. This holds even if the other nodes have not yet established a term with the new
+// release.
 func TestReinstalledNodeLosesMerge(t *testing.T) {
 	for _, size := range []int{2, 3} {
 		for title, isUpgrade := range map[string]bool{"upgrade": true, "only this release": false} {
@@ -47,8 +47,9 @@ func TestReinstalledNodeLosesMerge(t *testing.T) {
 
 // This test checks that an acknowledged write survives if the first term after an upgrade is proposed but never
 // established. Node 3 is isolated and misses a write that nodes 1 and 2 acknowledge. Node 3 is then upgraded, and
-// accepts three writes without quorum. Node 2, the last to be upgraded, fails before it has stored the proposal of
-// the first term, so only node 1 stores the proposal. Node 1's document must still win the merge with node 3.
+// accepts three writes without quorum. Node 2 is upgraded last, and nodes 1 and 2 propose the first term. Node 1
+// stores the proposal, but node 2 fails before it can store the proposal. Node 1's document must still win the
+// merge with node 3.
 func TestWriteSurvivesInterruptedFirstTerm(t *testing.T) {
 	for title, isInterrupted := range map[string]bool{"interrupted term": true, "no term": false} {
 		t.Run(title, func(t *testing.T) {

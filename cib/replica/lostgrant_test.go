@@ -77,9 +77,10 @@ func TestPeerFailureDuringRestartDropsTicket(t *testing.T) {
 }
 
 // This test checks that a snapshot does not restore a ticket after the cluster has reported the ticket as not
-// granted. An administrator might have granted the ticket to another site in the meantime. The cibd processes of
-// both nodes die, node 2's last, and the ring does not change. Node 1's cibd restarts, waits ten seconds for node
-// 2, and drops the ticket. Only then does node 2's cibd restart, with the more recent snapshot.
+// granted. An administrator might have granted the ticket to another site in the meantime. In the test, cibd dies
+// first on node 1 and then on node 2, while the ring stays unchanged. Node 1's cibd restarts, waits ten seconds
+// for node 2, and drops the ticket. Only then does node 2's cibd restart. Node 2 has the more recent snapshot, but
+// must drop the ticket too.
 func TestTicketIsDroppedIfOneReplicaRestartsTooLate(t *testing.T) {
 	withControl(t, "node 2 is late", func(t *testing.T, late bool) {
 		w := newPairWithTicket(t)

@@ -60,13 +60,14 @@ func (c *Core) installMerged(ch choice) {
 	c.finishSync()
 }
 
-// onUnusableDocument is called if the document that a synchronization chose cannot be parsed. This happens on all
-// members, because they all received the same data. The method lets the synchronization stall until
-// [Core.checkSyncProgress] restarts it. The members must not continue with their own documents, because an outdated
-// document would then join the next [term] and count as up to date.
+// onUnusableDocument handles the case that the document chosen by a synchronization cannot be parsed. Parsing
+// fails on all members, because they all received the same data. The method lets the synchronization stall until
+// [Core.checkSyncProgress] restarts it. The members must not continue with their own documents instead. Otherwise
+// a member with an outdated document would take part in the next [term], and its document would count as up to
+// date.
 //
-// Older releases continue with their own documents in this situation. If the group includes such a release, all
-// members must do the same.
+// If the chosen document cannot be parsed, a replica of an older release does continue with its own document. In a
+// group that includes such a release, every member must therefore continue with its own document.
 func (c *Core) onUnusableDocument(ch choice, err error) {
 	c.notice(2, "cannot use the CIB that was received during synchronization", "from", ch.config.Node, "err", err)
 	if !c.hasTerms() {
@@ -139,9 +140,10 @@ func (c *Core) reconcileStatus(root *etree.Element, ch choice) bool {
 	return revoked || dropped || restored || source.Resumed || source.Digest != c.sync.states[ch.config].Digest
 }
 
-// setMergedVersion sets the version of a merged document, so that two different documents never have
-// the same version. The epoch is raised above that of every member if the merge discarded a document
-// with a higher version, or a different configuration with the same epoch.
+// setMergedVersion sets the version of a merged document, so that two different documents never have the same
+// version. In two cases, it raises the epoch above the epochs of all members. The first case is that the merge
+// discarded a document with a higher version. The second is that the merge discarded a different configuration
+// with the same epoch.
 func (c *Core) setMergedVersion(root *etree.Element, changed bool) {
 	version := operation.VersionOf(root)
 	if changed {

@@ -13,9 +13,9 @@ import (
 	"github.com/quorate/quorate/messaging/protocol"
 )
 
-// Both sides of a split make one change, so they reach the same epoch. The merged configuration must
-// get a higher epoch than the discarded one, because clients compare versions to detect a concurrent
-// change.
+// This test checks that a merged configuration gets a higher epoch than the configuration that the merge
+// discarded. Each side of a split makes one change, so both sides reach the same epoch. The merge must raise the
+// epoch, because clients compare versions to detect a concurrent change.
 func TestMergeRaisesEpochAboveDiscardedConfiguration(t *testing.T) {
 	w := newRunningCluster(t, 3, nil)
 	w.quiet = true

@@ -118,9 +118,9 @@ type statement struct {
 	// synchronization began.
 	InTerm bool `codec:"it,omitempty"`
 	// Survivor is set if the member's group is in a minor [term] (it has quorum but no majority), and made its
-	// latest write in that term. The flag breaks a tie after a two-node cluster has split, because both sides
-	// might have written under the same term number. The merge prefers the side that has the flag, which is the
-	// side that was not fenced.
+	// latest write in that term. After a two-node cluster has split, both nodes might have written under the same
+	// term number, and the merge uses this flag to break the tie. The node that was not fenced has the flag and
+	// wins.
 	Survivor bool `codec:"sv,omitempty"`
 	// LostQuorum is set if the member has lost quorum at any time since its latest election [term]
 	// began.
@@ -162,7 +162,8 @@ type statusPart struct {
 	// Revisions holds the revisions of the transient attributes of all nodes. In a snapshot, it holds only those
 	// of the local node.
 	Revisions revisions `codec:"v,omitempty"`
-	// Config is the [settingsDigest] of the document that produced the cached request results in the Done field.
+	// Config identifies the configuration that the cached request results in the Done field belong to. It is the
+	// [settingsDigest] of the sender's document.
 	Config string `codec:"c,omitempty"`
 }
 

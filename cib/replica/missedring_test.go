@@ -12,8 +12,8 @@ import (
 )
 
 // missMajority makes node 1 miss a write. It pauses node 1 while nodes 2 and 3 acknowledge the write, and then
-// powers off nodes 2 and 3. One of them, given by the argument voter, boots again and joins node 1's ring. That
-// node provides a quorum vote, but does not start its replica.
+// powers off nodes 2 and 3. The argument voter is node 2 or node 3. That node boots again and joins node 1's ring,
+// where it provides a quorum vote but does not start its replica.
 //
 // The function returns the membership event and the quorum event that node 1 has yet to receive. The membership event
 // is nil if node 1 was alone in its process group.
@@ -111,9 +111,10 @@ func TestPausedReplicaDoesNotClaimToBeUpToDate(t *testing.T) {
 	}
 }
 
-// This test checks that a jump in the ring's sequence number affects only the ring in which it occurs. The number
-// jumps when node 2 boots, which looks to node 1 as if it had missed a ring. Node 3 then fails, and another ring
-// forms. In that ring, node 1 must treat its document as up to date.
+// This test checks that a replica stops suspecting that it has missed a ring once the next ring has formed. When
+// node 2 boots, the ring's sequence number increases by more than the normal step. To node 1, this gap suggests
+// that other nodes formed a ring without node 1. Node 3 then fails, and another ring forms without a gap. In this
+// last ring, node 1 must treat its document as up to date.
 func TestEarlierJumpInRingNumberIsIgnored(t *testing.T) {
 	w := newRunningCluster(t, 3, nil)
 	w.quiet = true

@@ -5,10 +5,10 @@ package replica
 
 import "testing"
 
-// This test checks that a node restores its attributes from its snapshot even if a peer has written to the node's
-// node_state element in a new status section. Node 2 is down, and node 1's cibd dies. Node 2 then boots with an
-// empty status section and writes to node 1's node_state, as a DC does to record an outage. Finally, node 1's cibd
-// restarts from its snapshot.
+// This test checks that a restarted cibd restores its node's attributes from its snapshot, even if a peer's new
+// status section already has data for that node. Node 2 is down, and node 1's cibd dies. Node 2 then boots with an
+// empty status section and writes to node 1's node_state element, as a DC does to record an outage. Finally, node
+// 1's cibd restarts from its snapshot.
 func TestOwnAttributesSurviveWritesToNewStatusSection(t *testing.T) {
 	w := newPairWithTicket(t)
 	n, other := w.nodes[0], w.nodes[1]

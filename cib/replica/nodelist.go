@@ -14,15 +14,15 @@ import (
 // placeholder for each absent node, so that the length of the list is the size of the cluster.
 const unnamedNode messaging.NodeID = 0
 
-// maxUnnamed limits the number of placeholders for unidentified nodes ([unnamedNode]) in a node list. The limit can
-// make the cluster look smaller than it is. That cannot turn a minority into a majority, because no ring has this
-// many nodes.
+// maxUnnamed limits the number of placeholders for unidentified nodes ([unnamedNode]) in a node list. If more
+// nodes than this are absent, the list understates the size of the cluster. A minority still cannot be mistaken
+// for a majority, because a ring never has as many as maxUnnamed nodes.
 const maxUnnamed = 1024
 
-// configuredNodes returns the nodes of the cluster. If the quorum view does not name the absent nodes,
-// each expected vote that belongs to neither a member nor the quorum device counts as one node. The result
-// then has too many nodes if a node has several votes. Overcounting is safe, because it only makes a
-// majority harder to reach.
+// configuredNodes returns the nodes of the cluster. If the quorum view does not name the absent nodes, their
+// number is estimated from the votes. The function subtracts the votes of the members and of the quorum device
+// from the expected votes, and counts each remaining vote as one absent node. The estimate is too high if an
+// absent node has several votes. That error is safe, because it only makes a majority harder to reach.
 func configuredNodes(view messaging.QuorumView) []messaging.NodeID {
 	var nodes []messaging.NodeID
 	namesAbsent := slices.ContainsFunc(view.Nodes, func(n messaging.Node) bool { return !n.Member })

@@ -48,9 +48,10 @@ func TestRemovedNodesCannotRollBackConfiguration(t *testing.T) {
 	}
 }
 
-// Node 3 is down during some writes. Node 1 is then removed from the node list for repair,
-// and node 2 is reinstalled with an empty disk. Nobody writes until node 1 is back. The
-// writes must survive, because two of the three nodes kept their disks.
+// This test checks that acknowledged writes survive the reinstallation of one node. Nodes 1 and 2 acknowledge
+// writes while node 3 is down. Node 1 is then removed from the node list for repair, and node 2 is reinstalled
+// with an empty disk. Nodes 2 and 3 run without node 1, but receive no writes. When node 1 returns, the merge must
+// keep the acknowledged writes, because two of the three nodes have kept their disks.
 func TestAcknowledgedWritesSurviveNodeReinstallation(t *testing.T) {
 	w := newRunningCluster(t, 3, nil)
 	w.crash(w.nodes[2])
@@ -66,10 +67,10 @@ func TestAcknowledgedWritesSurviveNodeReinstallation(t *testing.T) {
 }
 
 // This test checks that an outdated node does not count as a majority when it is started with a node list that
-// contains only itself, even if its document has an old write that was made without a majority. Node 1 makes that
-// write alone, with the vote of a quorum device, and nodes 2 and 3 receive it when they return. Node 3 then misses
-// later writes, and is started alone with the shortened list. The later writes must survive when all three nodes
-// merge.
+// contains only itself. This must hold even if the node's document has an old write that was made without a
+// majority. Node 1 makes such a write alone, with the vote of a quorum device, and nodes 2 and 3 receive the write
+// when they return. Node 3 then misses further writes, and is started alone with a node list that contains only
+// node 3. The writes that node 3 missed must survive when all three nodes merge.
 func TestStaleNodeCannotClaimMajority(t *testing.T) {
 	w := newRunningCluster(t, 3, nil)
 	w.tieBreaker = func(int) bool { return true }

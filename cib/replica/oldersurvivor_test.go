@@ -67,8 +67,10 @@ func TestOutdatedNodeLosesMergeAgainstOlderRelease(t *testing.T) {
 	w.wantNothingLost()
 }
 
-// The last node that runs the older release is isolated, and the other nodes acknowledge one write. The isolated
-// node is then upgraded, and accepts three writes without quorum. The majority's write must survive the merge.
+// This test checks that an acknowledged write survives the upgrade of an isolated node. Nodes 1 and 2 are
+// upgraded, while node 3 still runs an older release. Node 3 is isolated, and nodes 1 and 2 acknowledge one write.
+// Node 3 is then upgraded, and accepts three writes without quorum. The merge must keep the write of nodes 1 and
+// 2.
 func TestWriteSurvivesUpgradeOfIsolatedNode(t *testing.T) {
 	w := newRunningCluster(t, 3, withoutTerms)
 	w.quiet = true

@@ -12,8 +12,8 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// outdatedTicks is the number of ticks for which a replica that might be outdated waits for the other replicas to
-// join. After that time, the configuration writes that are still unacknowledged fail with an error that says they
+// outdatedTicks limits how long a possibly outdated replica waits for the other replicas to join, in ticks. When
+// the limit is reached, each unacknowledged configuration write fails with an error that warns that the write
 // might be lost.
 const outdatedTicks = 20
 
@@ -34,11 +34,11 @@ type freshness struct {
 	// Watching only for a loss of quorum would not be enough. A replica that reads its quorum views slowly may skip
 	// the view that reports the loss.
 	upToDate bool
-	// The hadAllWrites flag decides whether the controller is told that the CIB is up to date. The flag is less
-	// strict than upToDate, because resource recovery has to wait for it. It is set, without waiting for any disk,
-	// when [Core.speaksForCluster] returns true or another member reports having the flag. It normally stays set
-	// when another member leaves. It is cleared when the replica loses quorum or drops out of the group, and by
-	// [Core.checkCompanions].
+	// The hadAllWrites flag decides whether the controller is told that the CIB is up to date. Resource recovery
+	// cannot begin until this flag is set, so the conditions are weaker than those for upToDate and involve no
+	// disk write. The flag is set when [Core.speaksForCluster] returns true, or when another member reports that
+	// its own flag is set. The flag is cleared when the replica loses quorum or drops out of the group, and
+	// [Core.checkCompanions] can clear it too. The departure of another member normally does not clear it.
 	hadAllWrites bool
 	// The companions field lists the nodes that are believed to have stayed in the same ring as this node since
 	// [Core.checkCompanions] last ran.
@@ -78,10 +78,10 @@ func (c *Core) checkCompanions() {
 	c.fresh.companions = slices.Clone(c.ring.Members)
 }
 
-// doubtCompanions updates the companions list after a gap in the ring sequence numbers. A gap means that other
-// nodes might have been in a separate ring for a while. The method removes the nodes that are not running a
-// replica from the list. Those nodes could have left and returned unnoticed, because the process group reports
-// only on nodes that run a replica.
+// doubtCompanions shortens the list of nodes that are believed to have stayed in this node's ring
+// (freshness.companions). It acts only after a gap in the ring sequence numbers, which means that other nodes
+// might have been in a separate ring for a while. The method then removes every node that is not running a
+// replica. The process group does not report on such a node, so the node could have left and returned unnoticed.
 func (c *Core) doubtCompanions() {
 	if c.fresh.afterGap && c.fresh.checkedIn >= c.ringID.Seq {
 		present := nodesOf(c.members)
@@ -130,9 +130,10 @@ func (c *Core) checkOutdatedTimeout() {
 	c.answerCompletedWrites()
 }
 
-// checkSync refuses a cib_sync request that has the HeldOnly flag if the document might lack acknowledged writes.
-// A cib_sync request without the flag waits for the missing replicas instead. The controller sets the flag because
-// a waiting request would block its other writes. Only the replica that sent the request calls checkSync.
+// checkSync refuses a cib_sync request if the request has the HeldOnly flag and the document might lack
+// acknowledged writes. Without the flag, the request waits until the missing replicas have joined. The controller
+// sets the flag because a waiting request would block the controller's other writes. Only the replica that sent
+// the request calls checkSync.
 func (c *Core) checkSync(m *message) error {
 	if m.Kind != kindWrite || m.Req.Op != cib.OpSync || !m.Req.HeldOnly || !c.watchesRing || !c.hasTerms() {
 		return nil
@@ -145,9 +146,10 @@ func (c *Core) checkSync(m *message) error {
 	return &cib.Error{Code: cib.CodeOld, Msg: "Other nodes may have a newer configuration, and their cibd is not running"}
 }
 
-// checkCurrent refuses a [cib.OpModifyIfCurrent] request before it is sent, if the group has no established [term]
-// or this replica's disk has failed. The client then sends a cib_sync request and waits for the result. Unlike a
-// write, that request changes nothing if it fails.
+// checkCurrent refuses a [cib.OpModifyIfCurrent] request if the group has no established [term] or this replica's
+// disk has failed. It runs before the request is sent to the group. After a refusal, the client is expected to
+// send a cib_sync request and wait for the result. A failed cib_sync request changes nothing, whereas a failed
+// write might still have taken effect.
 //
 // All members check the term again when they apply the request, because the group might have changed by then. A
 // request with an ID is never refused here, because it might be the retry of a write that has taken effect.

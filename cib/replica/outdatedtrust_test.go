@@ -117,10 +117,11 @@ func TestOutdatedCIBIsNotTrustedAfterLosingTieBreak(t *testing.T) {
 	}
 }
 
-// This test checks that a node does not report its outdated CIB as up to date when it is joined by a node that
-// could not store a write. Node 1 is cut off. Nodes 2 to 4 acknowledge a write in a major term, although node 2's
-// disk is full, and then lose power. Node 4 is removed from the node list, and node 2 reboots and joins node 1.
-// Nodes 1 and 2 have quorum, but they are only half of the previous voters, and neither has the write.
+// This test checks that a node does not report its outdated CIB as up to date when it regains quorum through a
+// peer whose disk was full. Node 1 is cut off. Nodes 2 to 4 acknowledge a write in a major term, but node 2 cannot
+// store the write because its disk is full. Nodes 2 to 4 then lose power. Node 4 is removed from the node list,
+// and node 2 reboots and joins node 1. Nodes 1 and 2 have quorum, but they are only two of the four nodes of that
+// major term, and neither has the write.
 func TestOutdatedCIBIsNotTrustedIfPeerDiskWasFull(t *testing.T) {
 	for name, full := range map[string]bool{"the disk is full": true, "control: the disk works": false} {
 		t.Run(name, func(t *testing.T) {
@@ -160,10 +161,10 @@ func (w *simCluster) drainWithFullDisks() {
 	}
 }
 
-// This test checks that a replica that has dropped out of the group does not report its outdated CIB as up to date
-// when a new node gives it quorum. Node 1's replica drops out of the group but keeps running, and node 2
+// This test checks that a replica does not report its outdated CIB as up to date after it has reconnected to the
+// group and a new node has given it quorum. Node 1's replica drops out of the group but keeps running, and node 2
 // acknowledges a write alone. Node 2 then fails, node 1's replica reconnects, and node 3 starts for the first
-// time. The scenario needs neither a network split nor a wiped disk.
+// time. Node 1 thus misses a write although the network never splits and no disk is wiped.
 func TestOutdatedCIBIsNotTrustedAfterReplicaReconnects(t *testing.T) {
 	for name, restart := range map[string]bool{"the replica reconnects": false, "control: the replica restarts": true} {
 		t.Run(name, func(t *testing.T) {
@@ -185,11 +186,11 @@ func TestOutdatedCIBIsNotTrustedAfterReplicaReconnects(t *testing.T) {
 	}
 }
 
-// This test checks that half of the previous voters do not report their CIB as up to date, because the other half
-// might have gained quorum through a new node. Node 5 is configured but has never run. Nodes 1 and 2 are cut off
-// from nodes 3 and 4. Node 5 starts and joins nodes 3 and 4, and these three acknowledge a write and lose power.
-// The administrator removes nodes 4 and 5 from the node list, which gives quorum to nodes 1 and 2. They must wait
-// for node 3, which is still configured and has the write.
+// This test checks that two of four nodes do not report their outdated CIB as up to date after an even split. The
+// other two nodes might have gained quorum through a new node. In the test, nodes 1 to 4 are running, and node 5
+// is configured but has never run. Nodes 1 and 2 are cut off. Node 5 starts and joins nodes 3 and 4, and these
+// three nodes acknowledge a write and lose power. The administrator removes nodes 4 and 5 from the node list.
+// Nodes 1 and 2 then have quorum, but must wait for node 3, which is still configured and has the write.
 func TestOutdatedCIBIsNotTrustedAfterEvenSplit(t *testing.T) {
 	for name, restart := range map[string]bool{"they keep running": false, "control: they restart": true} {
 		t.Run(name, func(t *testing.T) {
@@ -215,11 +216,11 @@ func TestOutdatedCIBIsNotTrustedAfterEvenSplit(t *testing.T) {
 	}
 }
 
-// This test checks that node 1 does not report its CIB as up to date after it has missed a write that was made
-// with the help of a re-added node. While node 3 is down, it is removed from the node list and added again. It
-// then looks like a new node to the others, but its own disk still marks it as a voter. Node 1 is cut off, and
-// nodes 2 and 3 establish a major term and acknowledge a write. Both lose power, and node 3 restarts with an empty
-// disk and joins node 1.
+// This test checks that an isolated node does not report its outdated CIB as up to date when a re-added node gives
+// it quorum. While node 3 is down, it is removed from the node list and added again. Nodes 1 and 2 then regard
+// node 3 as a new node, although node 3's disk still records that it took part in a major term. Node 1 is cut off,
+// and nodes 2 and 3 establish a major term and acknowledge a write. Nodes 2 and 3 lose power, and node 3 restarts
+// with an empty disk and joins node 1.
 func TestOutdatedCIBIsNotTrustedWhenReaddedNodeJoins(t *testing.T) {
 	for name, readded := range map[string]bool{"it was added again": true, "control: it was never removed": false} {
 		t.Run(name, func(t *testing.T) {

@@ -28,9 +28,9 @@ const (
 type ownAttrs struct {
 	// State is the node's node_state element, reduced to its transient attributes.
 	State []byte `codec:"x,omitempty"`
-	// The Had field lists the names of the attributes that the node had when it lost contact with
-	// the joining members. If a name is in this list but not in the State field, the node has since
-	// deleted the attribute.
+	// The Had field lists the names of the attributes that the node had when it was separated from the members
+	// that are now rejoining it. If a name is in this list but not in the State field, the node deleted that
+	// attribute during the separation.
 	Had     []string      `codec:"h,omitempty"`
 	Entries []attrs.Entry `codec:"e,omitempty"` // private and dampened values
 	// Revisions describes the latest updates that State includes, by attribute name.
@@ -39,10 +39,10 @@ type ownAttrs struct {
 	// members may have newer values, so State is then used only if the cluster has lost the node's
 	// attributes.
 	Saved bool `codec:"s,omitempty"`
-	// SavedFrom is the ID of the status section in the member's snapshot. If the merge chooses a status section
-	// with a different ID, the attributes in State are added to the chosen section, even if that section already
-	// has data for the node. The attributes overwrite existing values only if the chosen section is outdated (see
-	// [Core.overridesSection]).
+	// SavedFrom is the ID of the status section in the member's snapshot. It matters if the merge chooses a status
+	// section with a different ID. The attributes in the State field are then added to the chosen section, even if
+	// that section already has data for the node. They overwrite existing values only if the chosen section is
+	// outdated (see [Core.overridesSection]).
 	SavedFrom string `codec:"f,omitempty"`
 }
 
@@ -66,8 +66,9 @@ type attrHistory struct {
 	together    map[messaging.NodeID]uint64 // number of the latest separation up to which each node was in the group
 }
 
-// restore fills an empty history with the names from a snapshot. The daemon may have restarted during a split, and the
-// merge still has to remove the attributes that this node has deleted.
+// restore fills an empty history with the attribute names that were saved in a snapshot. This is needed if the
+// daemon restarts during a split. Without the names, the later merge could not tell which attributes this node has
+// deleted.
 func (h *attrHistory) restore(names []string) {
 	h.separations, h.names = 1, map[string]uint64{}
 	for _, name := range names {
@@ -94,7 +95,8 @@ func (c *Core) noteSeparation(members []messaging.MemberID) {
 	c.noteAttrNames(h.separations)
 }
 
-// noteAttrNames records that this node had its current attributes at the given separation.
+// noteAttrNames adds the names of this node's current attributes to the [attrHistory], under the given separation
+// number.
 func (c *Core) noteAttrNames(separation uint64) {
 	h := &c.had
 	if h.names == nil {
@@ -107,10 +109,10 @@ func (c *Core) noteAttrNames(separation uint64) {
 	}
 }
 
-// hadAttrs returns the sorted names of the attributes that this node has had since it lost contact with the
-// joining members. If one of these attributes is now missing on this node, a merge treats it as deleted. If the
-// joining members have any other attribute for this node, the merge keeps it, because those members must have set
-// it during the split.
+// hadAttrs returns the sorted names of the attributes that this node has had during its separation from the
+// joining members. A merge uses the list to judge an attribute that only the joining members have for this node.
+// If the name is in the list, this node has deleted the attribute, so the merge removes it. Otherwise the joining
+// members must have set the attribute during the split, so the merge keeps it.
 func (c *Core) hadAttrs() []string {
 	since := c.had.separations + 1
 	for _, m := range c.members {
@@ -209,10 +211,11 @@ func savedState(status []byte, node messaging.NodeID) *etree.Element {
 // with its history.
 func isOnRecord(state *etree.Element) bool { return document.Child(state, "") != nil }
 
-// branchOf derives a new ID for a status section. After a split, the status sections of both partitions still have
-// the same ID, although their contents diverge. If a merge chooses the section of the partition that has missed a
-// [term], the section gets a new ID. Without the new ID, a replica that restarts with a snapshot from the other
-// partition would take the two sections for the same one, and would not restore its attributes.
+// branchOf derives a new ID for a status section from its current ID. After a split, both partitions' status
+// sections still have the same ID, although their contents diverge. If a merge chooses the section of the
+// partition that has missed a [term], the section therefore gets a new ID. The new ID matters to a replica that
+// later restarts with a snapshot from the other partition. If the IDs were equal, that replica would assume that
+// the section already had its node's attributes, and would not restore them.
 func branchOf(section, seed string) string {
 	return trunkOf(section) + "+" + shortHash(section, seed)
 }
@@ -223,9 +226,9 @@ func trunkOf(section string) string {
 	return trunk
 }
 
-// restoreAttrs copies the attributes that members reported for their own nodes into the chosen status
-// section, and reports whether it changed root. This is needed because the section comes from only one
-// of the merging partitions, and may lack the current attributes of nodes in the others.
+// restoreAttrs copies the attributes that members reported for their own nodes into the chosen status section, and
+// reports whether it changed the document. The chosen section comes from only one of the merging partitions, so it
+// might lack the current attributes of the nodes in the other partitions.
 func (c *Core) restoreAttrs(root *etree.Element, source statement) bool {
 	changed := false
 	for _, m := range c.members {
@@ -271,9 +274,9 @@ func (c *Core) restoreEntries(node messaging.NodeID, own *ownAttrs, state *etree
 // overridesSection reports whether the attributes in a member's snapshot take precedence over those in the status
 // section that the merge chose. The argument saved is the ID of the snapshot's status section.
 //
-// The snapshot takes precedence in two cases. The first is that the two sections are copies that diverged in a
-// split (see [branchOf]). The second is that the cluster once used the chosen section, but later established a
-// term with a different section.
+// The attributes in the snapshot take precedence in two cases. In the first case, the snapshot's status section
+// and the chosen status section are copies of one section that diverged in a split (see [branchOf]). In the second
+// case, the cluster once used the chosen section, but later established a term with a different section.
 func (c *Core) overridesSection(saved string, source statement) bool {
 	return saved != c.section && (trunkOf(saved) == trunkOf(c.section) || source.SectionHadTerm && c.isOutdated(source))
 }
@@ -287,10 +290,11 @@ func bootIDOf(state *etree.Element) *etree.Element {
 	return nil
 }
 
-// dropAttrsOfOtherBoot deletes the transient attributes in a node's node_state element (state) if they date from a
-// different boot than the attributes that the node reports (own). It reports whether it deleted them. If so, it
-// also sets the boot ID in state to the reported one, so that the DC does not erase the attributes that the caller
-// restores next.
+// dropAttrsOfOtherBoot deletes a node's transient attributes if they belong to a different boot of the node, and
+// reports whether it deleted them. The argument state is the node's node_state element in the merged document, and
+// the argument own is the element that the node has reported. If their boot IDs differ, the function deletes the
+// attributes from state and gives state the reported boot ID. With the old boot ID, the DC would erase the
+// attributes that the caller restores next.
 func dropAttrsOfOtherBoot(state, own *etree.Element) bool {
 	recorded, boot := bootIDOf(state), document.Get(bootIDOf(own), "value")
 	if recorded == nil || boot == "" || document.Get(recorded, "value") == boot {
@@ -307,8 +311,9 @@ func dropAttrsOfOtherBoot(state, own *etree.Element) bool {
 	return true
 }
 
-// dropKnownAttrs removes from a snapshot's node_state element (saved) the attributes that the current node_state
-// element (present) also has. The current values are newer than the snapshot's.
+// dropKnownAttrs removes an attribute from the argument saved if the argument present has an attribute of the same
+// name. The arguments are a node's node_state elements in a snapshot and in the current document. The values in
+// the current document are newer.
 func dropKnownAttrs(saved, present *etree.Element) {
 	for nv := range document.All(document.Child(present, "transient_attributes"), "nvpair") {
 		for set := range document.Children(document.Child(saved, "transient_attributes"), "") {

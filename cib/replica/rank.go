@@ -60,9 +60,9 @@ func (s statements) rank(members []messaging.MemberID) choice {
 	return choice{config: config, status: status, merged: config != status}
 }
 
-// identityOf returns the identity (record.ID) under which the document of member m is ranked. A document from an
-// older release has no identity until its first term is proposed. Even then, identityOf returns "" until some
-// member has had quorum with the new identity. Up to that point, the document can still be compared with the
+// identityOf returns the identity (record.ID) under which the document of member m is ranked. A document that an
+// older release wrote gets its identity when the first term is proposed for it. However, identityOf returns ""
+// until some member has had quorum under that identity. Until then, the document is ranked together with the
 // documents that have no identity.
 func (s statements) identityOf(m messaging.MemberID) string {
 	own := s[m].Record
@@ -74,16 +74,19 @@ func (s statements) identityOf(m messaging.MemberID) string {
 	return ""
 }
 
-// yieldsTo reports whether the document s must lose a merge against the document other, regardless of their
-// versions. The document s loses if it has never had quorum, the two identities differ, and other might contain
-// acknowledged writes. That is the case if other was written with quorum, or was imported from an older release or
-// another program. If both documents were imported and neither has had a term, [statements.bestOfIdentity] decides
+// yieldsTo reports whether the receiver's document must lose a merge against a rival document (the argument
+// other), regardless of their versions. The receiver's document loses if three conditions hold: it has never had
+// quorum, the two documents have different identities, and the rival might contain acknowledged writes. The rival
+// might contain such writes if it was written with quorum, or was imported from an older release or another
+// program. If both documents were imported and neither has had a term, [statements.bestOfIdentity] decides
 // instead.
 //
-// There are two exceptions in which s does not lose. The first is that an administrator has given s a higher
-// admin_epoch. The second is that s was imported at a higher version than other, so s might contain writes that
-// were acknowledged before the import. This comparison normally uses the version at which other was imported. It
-// uses the current version of other if other has been written with quorum, or if s has been erased.
+// In two cases, yieldsTo returns false although the receiver's document has never had quorum. In the first case,
+// an administrator has given that document a higher admin_epoch than the rival document has. In the second case,
+// the receiver's document was imported at a higher version than the rival, so it might contain writes that were
+// acknowledged before the import. For this comparison, the rival's version is normally its version at the time of
+// its own import. The rival's current version is used instead if the rival has been written with quorum, or if the
+// receiver's document has been erased.
 func (s *statement) yieldsTo(other statement) bool {
 	neverHadQuorum := s.Record.Term == (term{}) && s.Record.Written == (stamp{})
 	protected := other.Record.inherited(other.Version)                           // the version up to which the other document may have acknowledged writes
@@ -97,18 +100,18 @@ func (s *statement) yieldsTo(other statement) bool {
 		!mayHaveWrites && s.Record.AdminEpoch <= other.Version.AdminEpoch
 }
 
-// succeedsOlderRelease reports whether the document of member m must win a merge against the document
-// of a node that missed a software upgrade, even if that node has a higher version. It must win if all
-// of the following are true:
+// succeedsOlderRelease reports whether the document of member m must win a merge against the document of a node
+// that missed a software upgrade. Such a win does not depend on which document has the higher version. The
+// document of m wins if it meets all of the following conditions:
 //
 //   - It was originally written by an older release.
 //   - It was later modified with quorum.
 //   - Most of its voters (see record.Voter) are present, or m's group has quorum and made its latest write
 //     without a majority.
 //
-// Quorum alone is not enough, because a quorum device might vote for m while m is outdated. For example, m's peer
-// in a two-node cluster might have received all of m's writes, and then have been downgraded and made further
-// writes.
+// A write with quorum is not enough for the document of m to win, because a quorum device might vote for m while m
+// is outdated. For example, the peer of m in a two-node cluster might have received all writes of m. The peer
+// might then have been downgraded, and have made further writes that m lacks.
 func (s statements) succeedsOlderRelease(m messaging.MemberID) bool {
 	rec := s[m].Record
 	if !strings.HasPrefix(rec.ID, inheritedPrefix) || rec.Written.Term == (term{}) || rec.precedesTerms() {
@@ -164,26 +167,29 @@ func (s statements) bestOfIdentity(members []messaging.MemberID) messaging.Membe
 			)
 		})
 	}
-	// Keep the documents from the latest major [term], because they contain every write that a majority of the
-	// replicas acknowledged earlier. Keep a document from an earlier term only if it might have additional
-	// acknowledged writes. That is possible in two cases: its last write was made without a majority, as with
-	// two_node, or it has a later write that was made under a different node list.
+	// Keep the documents from the latest major [term] as candidates, because they contain every write that a
+	// majority of the replicas has acknowledged. A document from an earlier term remains a candidate only if it
+	// might have acknowledged writes that those documents lack. One such case is that its last write was made
+	// without a majority, as two_node allows. The other case is that it has a different node list and a more
+	// recent write than those documents.
 	latest := s.withHighestKey(members, func(st statement) uint64 { return st.Record.lastMajor() })
 	members = slices.DeleteFunc(members, func(m messaging.MemberID) bool {
 		return !slices.Contains(latest, m) && !s.wroteWithoutMajority(m, latest) && !s.wroteWithOtherNodeList(m, latest)
 	})
-	// A write that changed nothing has no [stamp], and only its term is recorded (record.Repeated). It must still
-	// outrank the writes that a majority made in earlier terms, so drop each document whose last write was made by
-	// a majority in an earlier term.
+	// A write that changed nothing normally gets no write number ([stamp]); only its term is recorded, in
+	// record.Repeated. Such a write must still outrank the writes that a majority made in earlier terms. Therefore
+	// find the latest term that had such a write, and drop each candidate whose last write was made by a majority
+	// before that term.
 	repeated := s.withHighestKey(members, func(st statement) uint64 { return st.Record.Repeated.Major })
 	members = slices.DeleteFunc(members, func(m messaging.MemberID) bool {
 		own := s[m].Record
 		return !own.Written.withoutMajority() && own.lastWriteTerm().compare(s[repeated[0]].Record.Repeated) < 0
 	})
-	// In a two-node cluster, prefer a document with "weak" writes (see [stamp]), which one node made while its
-	// peer was not running a replica. This is safe even if the peer's document has more writes in the same term,
-	// because those extra writes were never acknowledged. An acknowledged write has been applied on both nodes,
-	// and a node that has lost writes after applying them does not make weak writes.
+	// In a two-node cluster, prefer a document that has "weak" writes (see [stamp]). A node makes weak writes
+	// while its peer is in the ring but runs no replica. The preference is safe even if the peer's document has
+	// more writes in the same term, because the peer's extra writes cannot have been acknowledged. If they had
+	// been acknowledged, both nodes would have applied them. The node with the weak writes would then have lost
+	// them afterwards, but a node that has lost writes does not make weak writes.
 	pair := !slices.ContainsFunc(members, func(m messaging.MemberID) bool { return len(s[m].Record.Voters) > 2 })
 	return slices.MaxFunc(members, func(a, b messaging.MemberID) int {
 		x, y := s[a], s[b]
@@ -200,7 +206,8 @@ func (s statements) bestOfIdentity(members []messaging.MemberID) messaging.Membe
 }
 
 // wroteWithoutMajority reports whether the last write of member m was made without a majority, and might therefore
-// be missing from the documents of the members in others. Those members must have had a later major term than m.
+// be missing from the other members' documents. The caller passes the other members in the argument others, and
+// must have checked that they have had a later major term than m.
 func (s statements) wroteWithoutMajority(m messaging.MemberID, others []messaging.MemberID) bool {
 	own := s[m].Record
 	return own.Written.withoutMajority() && !slices.ContainsFunc(others, func(o messaging.MemberID) bool {
@@ -209,9 +216,10 @@ func (s statements) wroteWithoutMajority(m messaging.MemberID, others []messagin
 	})
 }
 
-// wroteWithOtherNodeList reports whether member m, compared with each member in others, has a different node list
-// and a write from a later [term]. The node list matters because a majority of one list need not overlap with a
-// majority of another list.
+// wroteWithOtherNodeList reports whether member m made the most recent write, and made it under a different node
+// list. The result is true only if every member in the argument others has a node list that differs from that of
+// m, and a last write from an earlier [term]. The node list matters because the majorities of two different lists
+// need not have a node in common.
 func (s statements) wroteWithOtherNodeList(m messaging.MemberID, others []messaging.MemberID) bool {
 	own := s[m].Record
 	return !slices.ContainsFunc(others, func(o messaging.MemberID) bool {
@@ -235,9 +243,9 @@ func (s statements) bestStatus(members []messaging.MemberID, config messaging.Me
 			compareBool(x.Resumed, y.Resumed),
 			x.ResumedAt.Compare(y.ResumedAt),
 			compareBool(s.hasQuorum(a), s.hasQuorum(b)),
-			// Compare only the major numbers here. Two members might both have promised a major term that only one
-			// of them established, while the second continued in a minor term. These members have the same major
-			// number, and tie.
+			// Compare only the major numbers of the terms here. Suppose that two members have both promised a
+			// major term, but only member A has established it, while member B has continued in a minor term. A
+			// and B then have the same major number, so neither wins this comparison.
 			cmp.Compare(termOf(x).Major, termOf(y).Major),
 			// Prefer a member that holds a ticket before comparing minor terms. With two_node, both partitions may
 			// have quorum and increment the minor number independently.
@@ -257,10 +265,10 @@ func (s statements) bestStatus(members []messaging.MemberID, config messaging.Me
 	return status
 }
 
-// hasQuorum reports whether the status section of member m comes from a group with quorum. What m says about
-// itself is not enough, because a paused node does not notice that it has lost quorum. The result is therefore
-// false if another running member proves that the cluster has continued without m. To prove this, the other member
-// must have a later major [term], and a status section that was in use during a term.
+// hasQuorum reports whether the status section of member m comes from a group with quorum. The member's own claim
+// to have quorum is not enough, because a paused node does not notice that it has lost quorum. The result is
+// therefore false if the cluster is known to have continued without m. That is known if another running member has
+// a later major [term], and that member's status section was in use during a term.
 func (s statements) hasQuorum(m messaging.MemberID) bool {
 	own := s[m]
 	for _, other := range s {
@@ -377,9 +385,9 @@ func (s statements) mergedRecord(members []messaging.MemberID, ch choice) record
 	return merged
 }
 
-// nextVoters returns the value of record.NextVoters for the merged record. Among the members that have promised a
-// major term with a changed node list, it picks the one with the latest promise and returns that node list. It
-// returns nil if the merged record has already established that major term or a later one.
+// nextVoters returns the value of record.NextVoters for the merged record. It considers the members that have
+// promised a major term with a changed node list, and returns the node list of the latest such promise. It returns
+// nil if the merged record shows that the promised term, or a later major term, has already been established.
 func (s statements) nextVoters(members []messaging.MemberID, merged *record) (list []messaging.NodeID) {
 	latest := merged.lastMajor()
 	for _, m := range members {

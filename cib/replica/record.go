@@ -77,18 +77,20 @@ type record struct {
 	Promised term `codec:"p" json:"promised"`
 	// Term is the latest election [term] that a group has established with this document.
 	Term term `codec:"t" json:"term"`
-	// Before is the number of the latest major term that was established. It is used only while Term is a minor
-	// term. A minor term takes its major number from Promised, so Before can be lower than Term.Major. See
+	// The Before field is the number of the latest major term that was established. It is used only while the Term
+	// field holds a minor term. The number can be lower than Term.Major, because a minor term takes its major
+	// number from the latest proposal (the Promised field), even if that proposal was never established. See
 	// [record.lastMajor].
 	Before uint64 `codec:"b,omitempty" json:"before,omitempty"`
-	// Repeated is the latest major [term] during or after which a client made a configuration write that changed
-	// nothing. Such a write is recorded here instead of getting a write number ([stamp]). A stamp would make the
-	// unchanged document look newer. The document could then win a merge against an absent replica that has
-	// acknowledged real changes outside any term (see stamp.Weak).
+	// The Repeated field records that a client made a configuration write that changed nothing. It holds the
+	// latest major [term] that had been established at the time of that write. Such a write normally gets no write
+	// number ([stamp]), because a new number would make the unchanged document look newer. The unchanged document
+	// could then win a merge against an absent replica that has acknowledged real changes outside any term (see
+	// stamp.Weak).
 	Repeated term `codec:"rp" json:"repeated,omitzero"`
-	// Wide is the latest minor [term] whose group included a majority of the nodes in Voters. Such a term is minor
-	// only because some members had new or wiped disks. A major term that follows it contains all writes that were
-	// acknowledged in it.
+	// The Wide field holds the latest minor [term] whose group included a majority of the nodes in Voters. Such a
+	// term is minor only because some members had new or wiped disks. Every write that was acknowledged in this
+	// minor term is also in the document of a major term that follows it.
 	Wide term `codec:"wd" json:"wide,omitzero"`
 	// WideGroup is the name of the group that established the term in Wide. The term number alone is not unique,
 	// because a node whose disk was wiped does not know which numbers it has already promised.
@@ -96,14 +98,14 @@ type record struct {
 	// Voters is the list of configured nodes at the time when a majority last established an
 	// election [term]. It may contain [unnamedNode].
 	Voters []messaging.NodeID `codec:"vs,omitempty" json:"voters,omitempty"`
-	// NextVoters is the node list of the major term that this replica has promised. It is set only if that list
-	// differs from Voters and the replica does not know that the term was established. Other nodes might have
-	// established the term, so a group counts as a majority only if it has a majority of both Voters and
-	// NextVoters.
+	// NextVoters is the node list of a proposed major term that this replica has promised to join. The field is
+	// set only if that list differs from Voters, and only until the replica learns that the term was established.
+	// Other nodes might have established the term without this replica's knowledge. While the field is set, a
+	// group therefore counts as a majority only if it is a majority of both Voters and NextVoters.
 	NextVoters []messaging.NodeID `codec:"nv,omitempty" json:"next_voters,omitempty"`
-	// Voter is set if this replica has stored the document during a major [term], or has stored it as part of a
-	// promise that sets NextVoters. Voter and Granted are the only fields that can differ between the members of a
-	// group.
+	// Voter is set if this replica has stored the document during a major [term]. It is also set if the replica
+	// has stored the document when it promised a term with a new node list (see NextVoters). Voter and Granted are
+	// the only fields that can differ between the members of a group.
 	Voter bool `codec:"v,omitempty" json:"voter,omitempty"`
 	// AdminEpoch is the last admin_epoch that an administrator set explicitly, or 0. Erasing or upgrading
 	// the CIB also increments admin_epoch. Those increments are not recorded here, because they are not
@@ -114,8 +116,8 @@ type record struct {
 	Past []segment `codec:"h,omitempty" json:"past,omitempty"`
 	// Revoked lists the ticket grants that have ended, oldest first.
 	Revoked []string `codec:"r,omitempty" json:"revoked,omitempty"`
-	// Denied counts the requests to revoke a ticket that was not granted as far as this replica knew. Another
-	// partition might hold such a ticket; see [denials].
+	// The Denied field counts the requests to revoke a ticket that this replica did not consider granted. These
+	// requests matter because another partition might hold the ticket; see [denials].
 	Denied denials `codec:"dn,omitempty" json:"denied,omitempty"`
 	// Granted lists the tickets that are granted in this replica's document. It is stored only so that the
 	// log can name the tickets that were lost in a restart. It is never sent to other replicas or used to
@@ -184,9 +186,9 @@ func (r *record) precedesTerms() bool {
 }
 
 // The inherited method returns the version that the document had when it was imported from an older release or
-// another program. If the record does not have that version yet, the method returns the document's current version
-// (the argument present). The record lacks the version right after the import, and after it was cleared because
-// the group included an older release.
+// another program. That version is not yet recorded right after the import. It is also missing after the record
+// has been cleared because the group included an older release. In both cases, the method returns its argument,
+// which is the document's current version.
 func (r *record) inherited(present cib.Version) cib.Version {
 	if r.precedesTerms() && r.Inherited == (cib.Version{}) {
 		return present
@@ -202,16 +204,18 @@ func (r *record) lastMajor() uint64 {
 	return r.Term.Major
 }
 
-// supersedes reports whether r proves that the latest [term] in the record other has ended. Both records must
-// belong to the same document. A major term has ended if a later major term was established with the same node
-// list. The result is always false for a minor term, because a minor term might continue in another partition.
+// supersedes reports whether the record r shows that the latest [term] of a second record (the argument other) has
+// ended. Both records must belong to the same document. A major term has ended if a later major term was
+// established with the same node list. If the second record is in a minor term, the result is false, because a
+// minor term might continue in another partition.
 func (r *record) supersedes(other *record) bool {
 	return other.Term.Major < r.lastMajor() && other.Term.Minor == 0 && sameCluster(other.Voters, r.Voters)
 }
 
-// outlived reports whether the document of the record other was last written in a minor [term] whose acknowledged
-// writes are all contained in r's document (see record.Wide). The caller must have checked that r has had a later
-// major term than other.
+// outlived reports whether the document of r is known to contain the acknowledged writes of another document,
+// which was last written in a minor [term]. The argument is the record of that other document. The result is true
+// only if both records name that minor term in their Wide fields. The caller must have checked that r has had a
+// later major term than the other record.
 func (r *record) outlived(other *record) bool {
 	isSameTerm := r.Wide.Minor > 0 && r.Wide == other.Wide && r.WideGroup == other.WideGroup
 	return isSameTerm && other.Written.Term == r.Wide && other.Written.Weak == 0 && sameCluster(other.Voters, r.Voters)

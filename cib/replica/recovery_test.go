@@ -28,7 +28,8 @@ func newRunningCluster(t *testing.T, nodes int, releases []protocol.Range) *simC
 	return w
 }
 
-// drain runs the nodes until they are idle. It does not complete the disk writes of the nodes in hanging.
+// drain runs the nodes until they are idle. The arguments are nodes whose disks hang; drain does not complete
+// their disk writes.
 func (w *simCluster) drain(hanging ...*node) {
 	for moved := true; moved; {
 		moved = false
@@ -127,9 +128,9 @@ func TestRetryReappliesDiscardedWrite(t *testing.T) {
 	}
 }
 
-// newPartlyUpgradedCluster returns a simulated cluster of three nodes with this history: the third
-// node left and changed its configuration under an older release. The other two nodes were
-// then upgraded and acknowledged a write.
+// newPartlyUpgradedCluster returns a simulated three-node cluster in the middle of an upgrade. Node 3 was isolated
+// and changed its configuration while it ran an older release, and is now powered off. Nodes 1 and 2 have been
+// upgraded and have acknowledged a write.
 func newPartlyUpgradedCluster(t *testing.T) *simCluster {
 	w := newRunningCluster(t, 3, withoutTerms)
 	w.isolate(w.nodes[2])

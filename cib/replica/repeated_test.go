@@ -9,11 +9,11 @@ import (
 	"github.com/quorate/quorate/cib"
 )
 
-// This test checks that a change that was made without quorum survives once the client has repeated the request
-// and the repetition has been acknowledged with quorum. Node 1 makes the change during a brief expiry of its
-// quorum lease, while the other nodes stay in their term. Node 1 regains quorum and acknowledges the repetition.
-// All nodes lose power before node 3 has stored the change. Node 3 starts first, and accepts writes without quorum
-// before the other nodes return.
+// This test checks that a change becomes durable when a client repeats it with quorum, even though the repeated
+// request changes nothing. Node 1's quorum lease expires briefly, and node 1 makes the change without quorum,
+// while the other nodes stay in their term. Node 1 regains quorum, the client repeats the request, and node 1
+// acknowledges it. All nodes lose power before node 3 has stored the change. Node 3 starts first and accepts
+// writes without quorum. The change must survive when the other nodes return.
 func TestRepeatedWriteSurvivesBriefQuorumLoss(t *testing.T) {
 	for name, second := range map[string]cib.Request{"same write": putResource("again"), "sync": {Op: cib.OpSync}} {
 		t.Run(name, func(t *testing.T) {

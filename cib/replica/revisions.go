@@ -15,9 +15,10 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// In a merge, a node's own copy of its transient attributes normally wins. This rule alone would undo an update
-// that a client on another node made while the node's replica was absent from the group. The replicas therefore
-// count the updates of each attribute, so that a merge can tell whether the node has missed an update.
+// In a merge, a node's own copy of its transient attributes normally wins. However, a client elsewhere in the
+// cluster might have updated one of those attributes while the node's replica was absent, and that update must not
+// be undone. The replicas therefore count the updates of each attribute, so that a merge can tell whether the node
+// has missed an update.
 
 // maxRevisions limits the number of revisions that are kept for each node. When a node reaches the limit, all of
 // its revisions are discarded.
@@ -35,9 +36,9 @@ type revision struct {
 	Deleted bool   `codec:"d"`
 }
 
-// supersedes reports whether r is an update that the owner of the attribute has missed. The owner is the node that
-// the attribute belongs to, and the update must have come from another node. The argument is the owner's revision,
-// or the zero value if the owner has none. If the owner has updated the attribute too, the owner's value wins and
+// supersedes reports whether r describes an update from another node that the attribute's owner has missed. The
+// owner is the node that the attribute belongs to. The argument is the owner's revision of the attribute, or the
+// zero value if the owner has no revision. If the owner has updated the attribute too, the owner's value wins and
 // the result is false.
 func (r revision) supersedes(own revision) bool {
 	return r.ByPeer && r.Origin == own.Origin && r.Count > own.Count && r.Own >= own.Own
@@ -78,8 +79,8 @@ func (c *Core) countUpdate(from messaging.MemberID, up attrs.Update) {
 	if isOwn {
 		rev.Own++
 	}
-	// The DC sends conditional updates (IfDC) on the assumption that an absent node is down. Do not set ByPeer for
-	// them, so that the node's own values win when it returns.
+	// The DC sends a conditional update (IfDC) because it assumes that an absent node is down. Do not mark such an
+	// update as ByPeer. If the absent node returns, its own values then win the merge.
 	rev.ByPeer = !isOwn && up.IfDC == ""
 	rev.Deleted = up.Delete
 	c.revisions.set(up.NodeID, up.Name, rev)

@@ -47,8 +47,9 @@ func TestOwnAttributesSurviveLossOfStatusSection(t *testing.T) {
 	}
 }
 
-// While a node's cibd is down, another replica keeps running and changes that node's attributes. The
-// restarted cibd must not overwrite those changes with the values from its snapshot.
+// This test checks that a restarted cibd does not overwrite newer attribute values with the values from its
+// snapshot. While node 1's cibd is down, a client on node 2 changes one of node 1's attributes and deletes
+// another. Both updates must survive the restart.
 func TestSnapshotDoesNotOverwriteNewerAttributes(t *testing.T) {
 	w := newPairWithTicket(t)
 	n, other := w.nodes[0], w.nodes[1]

@@ -28,9 +28,9 @@ type scenario struct {
 	badDisks bool
 	// If noNodeList is set, the cluster is configured only with its expected votes.
 	noNodeList bool
-	// The conflicts flag allows faults that let two disjoint groups both accept writes with quorum, in which case
-	// a merge cannot keep all writes. One example is that node 2 of a two-node cluster writes while node 1's
-	// replica is down. Another is that nodes are added while other nodes are down.
+	// The conflicts flag allows faults after which two disjoint groups can both accept writes with quorum. A merge
+	// then cannot keep all writes. For example, node 2 of a two-node cluster might write while node 1's replica is
+	// down, or nodes might be added while other nodes are down.
 	conflicts bool
 }
 
@@ -71,8 +71,8 @@ func (w *simCluster) runRandomSteps(steps int, mayWrite func(*node) bool) {
 // injectFault injects one random fault or repair.
 func (w *simCluster) injectFault(s scenario) {
 	n := w.nodes[w.rng.IntN(len(w.nodes))]
-	// With a quorum device (arbiter), node 1 must not be in the ring while its replica is down. Otherwise node 2
-	// would have quorum because of node 1's vote, and would acknowledge writes that no other node has.
+	// In a scenario with a quorum device (the field arbiter), never leave node 1 in the ring while its replica is
+	// down. Node 1's vote would give node 2 quorum, and node 2 would acknowledge writes that no other node has.
 	needsReplica := s.arbiter && !s.conflicts && n.id == 1
 	switch r := w.rng.IntN(23); {
 	case n.absent:

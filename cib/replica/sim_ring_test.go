@@ -93,8 +93,9 @@ func (n *node) trailingMessages() int {
 	return len(n.inbox)
 }
 
-// openGap drops messages from the end of a node's inbox. Of the last count messages, it keeps only
-// those from the listed senders, and marks them as transitional.
+// openGap simulates message loss at the end of a node's inbox. The argument count is the number of affected
+// messages. An affected message is marked as transitional if its sender is in the list senders, and is dropped
+// otherwise.
 func (w *simCluster) openGap(n *node, count int, senders []*node) {
 	w.hadGap = w.hadGap || count > 0
 	tail := n.inbox[len(n.inbox)-count:]

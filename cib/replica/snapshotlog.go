@@ -21,8 +21,8 @@ var errSnapshot = errors.New("replica: malformed snapshot")
 
 // A savedChange is the difference between two successive snapshots ([savedStatus]).
 type savedChange struct {
-	// Next is the new snapshot. It omits the status section, and the unchanged entries at the start and end of the
-	// attribute list.
+	// The Next field holds the new snapshot with two parts left out. These parts are the status section, and the
+	// unchanged entries at the start and end of the attribute list.
 	Next  savedStatus `codec:"n"`
 	Patch []byte      `codec:"p,omitempty"` // the patchset for the status section
 	// KeepFirst and KeepLast are the numbers of unchanged entries at the start and end of the attribute list. Those
@@ -55,7 +55,8 @@ func (l *SnapshotLog) Next(s *Snapshot) []byte {
 	return frame(&change)
 }
 
-// trimEntries removes the leading and trailing attribute entries that the previous state has too.
+// trimEntries removes the unchanged entries from the start and end of the new snapshot's attribute list, and
+// counts them in KeepFirst and KeepLast. The argument old is the attribute list of the previous snapshot.
 func (c *savedChange) trimEntries(old []attrs.Entry) {
 	now := c.Next.Status.Entries
 	for len(old) > 0 && len(now) > 0 && old[0] == now[0] {

@@ -47,8 +47,9 @@ func TestMergeDoesNotRestoreAttributesOfEarlierBoot(t *testing.T) {
 	}
 }
 
-// Node 2 of a two_node cluster reboots during a split and sets new attributes. The merge must keep the attributes
-// that the node set for itself after the reboot, and drop those from before.
+// This test checks that a merge keeps only the attributes from a node's latest boot. Node 2 of a two_node cluster
+// reboots during a split and sets new attributes. The merge must keep the attributes that node 2 set for itself
+// after the reboot, and drop the attributes from the earlier boot.
 func TestMergeKeepsAttributesFromLatestBoot(t *testing.T) {
 	w := newPairWithTicket(t)
 	holder, n := w.nodes[0], w.nodes[1]
@@ -105,9 +106,9 @@ func wantAttrs(t *testing.T, n *node, want map[string]string) {
 	}
 }
 
-// mergeDuringRestart kills the cibd processes of the nodes n and other, and heals the network while both are down.
-// It then restarts the cibd of n from its snapshot. If late is set, it first starts the cibd of other, without a
-// snapshot.
+// mergeDuringRestart kills cibd on the two given nodes, and heals the network while both processes are down. It
+// then restarts the first node's cibd from its snapshot. If the argument late is true, the second node's cibd is
+// started before that, without a snapshot.
 func (w *simCluster) mergeDuringRestart(n, other *node, late bool) {
 	restart := w.killKeepingSnapshot(n)
 	w.kill(other)

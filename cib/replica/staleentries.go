@@ -17,9 +17,9 @@ import (
 // started resources in another partition. If the node were still shown as down, the scheduler would start those
 // resources a second time without fencing the node. Removing the entry makes the node's state unknown instead.
 //
-// Two kinds of nodes keep their entries. A node that is shown as up keeps its entry because it must either report
-// its resources or be fenced. A node from the group that supplied the status section keeps its entry because it
-// cannot have joined another partition.
+// Two kinds of nodes keep their node_state entries in an outdated status section. The first kind is a node that
+// the section shows as up, because such a node must either report its resources or be fenced. The second kind is a
+// member of the group that supplied the section, because that node cannot have joined another partition.
 func (c *Core) dropOutdatedStates(root *etree.Element, source statement) bool {
 	if !c.isOutdated(source) {
 		return false

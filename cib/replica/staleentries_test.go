@@ -11,9 +11,10 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// A merge must remove the entries of down nodes from an outdated status section, because those nodes may be running
-// resources by now. Here, node 2 reboots and joins node 1, which has the only status section. That section is
-// outdated if the cluster has continued without node 1.
+// This test checks that a merge removes the node_state entries of down nodes from an outdated status section,
+// because those nodes might be running resources by now. Node 1 is isolated. Node 2 reboots and joins node 1, so
+// the merge has to choose node 1's status section. That section is outdated if nodes 2 and 3 have formed a
+// majority in the meantime.
 func TestMergeDropsDownNodesFromOutdatedStatusSection(t *testing.T) {
 	const states = `<status>
 		<node_state id="1" expected="down"/>

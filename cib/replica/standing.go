@@ -58,9 +58,9 @@ func (c *Core) onQuorumView(view messaging.QuorumView) {
 	c.reportRing()
 }
 
-// reportRing sends this member's quorum view to the group, unless the view describes a ring that is older than the
-// group's current ring. A view of a newer ring is sent, but has no effect: the group changes before the report
-// arrives, so the members ignore the report.
+// reportRing sends this member's quorum view to the group. It sends nothing if the view describes an older ring
+// than the group's current ring. If the view describes a newer ring, the report is sent, but the members ignore
+// it, because the group changes before the report arrives.
 func (c *Core) reportRing() {
 	if c.mode == ModeReady && c.hasTerms() && c.ring != nil && c.ring.Seq >= c.ringID.Seq {
 		report := *c.ring
@@ -80,9 +80,9 @@ func (c *Core) onRingReport(from messaging.MemberID, report *ringReport) {
 	c.reports[from] = report
 	c.adoptReport(c.decisiveReport(report))
 	c.checkContinuity(report)
-	// If the sender has all acknowledged writes, so does this member, because the two have synchronized their
-	// documents. A report from an earlier ring proves nothing, because the group's membership might be about to
-	// change.
+	// If the sender's document contains every acknowledged write, this member's document does too, because the two
+	// members have synchronized. This conclusion holds only for a report about the current ring. If the report is
+	// about an earlier ring, the group's membership might be about to change.
 	if c.ring != nil && c.ring.Quorate && report.Seq == c.ring.Seq && (c.speaksForCluster() || report.Current) {
 		c.fresh.hadAllWrites = true
 	}
@@ -96,10 +96,10 @@ func (c *Core) onRingReport(from messaging.MemberID, report *ringReport) {
 // speaksForCluster reports whether the group has a kind of quorum that allows it to treat its document as up to
 // date.
 //
-// The result is false if a configured node is absent and the group is a majority only because it includes nodes
-// with new or wiped disks. The absent node might have the only copy of an acknowledged write. A group that is not
-// a majority at all does not need this check, because it has quorum only if the administrator has accepted that
-// risk, for example with two_node.
+// The result is false if a configured node is absent and the group reaches a majority only by counting nodes with
+// new or wiped disks. The absent node might have the only copy of an acknowledged write. This check is skipped for
+// a group that has at most half of the configured nodes. Such a group has quorum only through an option such as
+// two_node, with which the administrator has accepted the risk of losing a write.
 func (c *Core) speaksForCluster() bool {
 	present, configured := countIn(nodesOf(c.members), c.auth.nodes), len(c.auth.nodes)
 	lacksVoters := c.auth.standing == standingQuorum && 2*present > configured && present < configured
@@ -171,9 +171,9 @@ func (c *Core) standingOf(m messaging.MemberID) standing {
 	return c.auth.standing
 }
 
-// isDecided reports whether the group knows enough to decide if a write gets a write number ([stamp]). The argument s
-// is the kind of quorum that applies to the write. The decision must wait while s is unknown, and while a proposed
-// term is not yet established.
+// isDecided reports whether the group can decide yet whether to give a write a number ([stamp]). The argument s is
+// the kind of quorum that applies to the write. The result is false while that kind of quorum is unknown, and
+// while a proposed term is not yet established.
 func (c *Core) isDecided(s standing) bool {
 	return s == standingNone || s == standingWeak || s > standingWeak && c.auth.established
 }

@@ -99,8 +99,8 @@ func TestWriteAcknowledgedWithoutMajoritySurvivesMerge(t *testing.T) {
 			alone.asked[alone.next+1] = "again"
 			w.request(alone, tc.second)
 			w.drain()
-			// If some nodes in the ring run no replica, this replica may be outdated. It then
-			// neither stamps nor acknowledges the write.
+			// If some nodes in the ring run no replica, this replica might be outdated. In that case it must not
+			// acknowledge the write or give the write a number ([stamp]).
 			if got := w.safe["again"]; got == tc.weak {
 				t.Fatalf("the second request was acknowledged: %t", got)
 			}

@@ -65,8 +65,8 @@ func TestLaterWritesSurviveInterruptedSchemaUpgrade(t *testing.T) {
 	w.wantNothingLost()
 }
 
-// An administrator runs "cibadmin --erase" on a node that has no quorum. When the node rejoins, the cluster must keep
-// its configuration.
+// This test checks that "cibadmin --erase" on a node without quorum does not erase the cluster's configuration
+// when that node rejoins.
 func TestIsolatedNodeCannotEraseClusterConfiguration(t *testing.T) {
 	w := newRunningCluster(t, 3, nil)
 	w.isolate(w.nodes[2])
@@ -79,8 +79,9 @@ func TestIsolatedNodeCannotEraseClusterConfiguration(t *testing.T) {
 }
 
 // This test checks that a late acknowledgement (echo) from an earlier group does not count for a write in the
-// current group, even if both groups are identified by the same tag. The groups get the same tag here because node
-// 3's replica joins and leaves again during one synchronization.
+// current group, even if both groups have the same tag. A group's tag is an identifier that is built from its ring
+// and its members. Here, node 3's replica joins and leaves again during one synchronization, so the new group gets
+// the same tag as the earlier group.
 func TestReplicaIgnoresEchoFromEarlierMembership(t *testing.T) {
 	w := newRunningCluster(t, 3, nil)
 	origin, slow, third := w.nodes[0], w.nodes[1], w.nodes[2]

@@ -24,9 +24,9 @@ type syncState struct {
 	ticks  int                                   // ticks since the last progress
 	// The restarts field counts the stalled transfers since the last complete synchronization.
 	restarts int
-	// The standIns field holds a substitute [statement] for each unresponsive member. The substitute is a copy of
-	// the statement of a responsive member that has the same document, with the unresponsive member's attributes
-	// filled in. It is used only to restore those attributes.
+	// The standIns field holds a substitute [statement] for each unresponsive member. To build the substitute, the
+	// replica copies the statement of a responsive member that has the same document, and inserts the unresponsive
+	// member's node attributes. The substitute is used only to restore those attributes.
 	standIns statements
 	// The unsent field holds this member's [statement] until the statement is sent. A member that resumes from a
 	// snapshot delays its statement until the other members of its previous group have joined.
@@ -233,10 +233,10 @@ func (c *Core) checkSyncProgress() {
 	}
 }
 
-// speakFor lowers the highest protocol version that this member offers, so that the unresponsive members support
-// that version too. If the offer changes, it sends this member's [statement] again. Without the lower offer, the
-// unresponsive members could be excluded, because the negotiation considers only the versions that responsive
-// members offer.
+// speakFor makes this member negotiate the protocol version on behalf of the unresponsive members. It lowers the
+// highest version that this member offers to a version that the unresponsive members support too. If the offer
+// changes, it sends this member's [statement] again. The negotiation considers only the offers of responsive
+// members, so it could otherwise pick a version that excludes the unresponsive members.
 func (c *Core) speakFor(unresponsive []protocol.Range) {
 	st := c.sync.states[c.self]
 	offered := st.Max
