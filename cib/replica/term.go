@@ -9,12 +9,13 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// versionTerms is the protocol version that introduced document identities, terms, and
-// acknowledgements that report what is on disk.
+// versionTerms is the protocol version that introduced three features: each document has an identity, each period
+// of quorum is numbered as a [term], and a member's acknowledgement reports which writes are on the member's disk.
 const versionTerms = 5
 
-// quorumState holds the current group's [term] and its kind of quorum. It is
-// computed only from ordered messages, so all members agree on it after each message.
+// quorumState holds the [term] of the current group of replicas, and the kind of quorum that the group has. The
+// state is computed only from messages that all members receive in the same order. All members therefore have the
+// same state after each message.
 type quorumState struct {
 	standing standing
 	nodes    []messaging.NodeID // the configured nodes; see [unnamedNode]
@@ -23,16 +24,17 @@ type quorumState struct {
 	// true if the member has stored the term.
 	promises    map[messaging.MemberID]bool
 	established bool
-	// The minor field is the [term] that the group agreed on while it had quorum but no majority. That term stays
-	// valid even if a node joins the ring without a running replica. Every restarted node is briefly in that
-	// state, because it joins the ring before its replica joins the group.
+	// The minor field holds the [term] that the group established while it had quorum without a majority of the
+	// replicas. That term stays valid even if the ring gains a node whose replica is not running. This happens
+	// briefly whenever a node restarts, because the node joins the ring before its replica joins the group.
 	minor term
 	// The stamped flag is set if the document's latest change has been given a write number ([stamp]) under this
 	// quorum state.
 	stamped bool
-	// The heldChange flag is set if a controller has changed the configuration after the latest [stamp] was
-	// assigned. A controller's change gets no stamp. If an administrator's write then requests the same change,
-	// that write needs a stamp although it changes nothing.
+	// The heldChange flag is set if a controller has changed the configuration after the latest write number
+	// ([stamp]) was assigned. A change by a controller gets no stamp. An administrator might later request the
+	// same change. In that case the administrator's write needs a stamp, even though it leaves the document
+	// unchanged.
 	heldChange bool
 }
 
@@ -56,10 +58,12 @@ func (c *Core) resetQuorumState() {
 	c.reportRing()
 }
 
-// leaveTerm stops the replica from acknowledging or numbering configuration writes (see [stamp]) until the next
-// group forms. It is called when this replica might have missed writes, and a new group always follows in that
-// case. If the replica kept numbering writes, its document could look newer than the documents of the departed
-// members. A merge could then drop a write that those members acknowledged.
+// leaveTerm stops the replica from acknowledging configuration writes and from giving them write numbers (see
+// [stamp]), until the next group forms. It is called when this replica might have missed writes. In that
+// situation, a new group always forms.
+//
+// If the replica kept numbering writes, its document could look newer than the documents of the members that have
+// left. A merge could then drop a write that those members have acknowledged.
 func (c *Core) leaveTerm() {
 	c.reports = nil
 	c.setQuorumState(quorumState{})
@@ -83,18 +87,19 @@ func (c *Core) isMajority(present, nodes []messaging.NodeID) bool {
 	if hasMostOf(voters) && hasMostOf(c.record.NextVoters) {
 		return true
 	}
-	// Too many of the previous voters have lost their disks or were removed from the node list. A removed voter
-	// might still have a newer document. The group therefore counts as a majority only if all configured nodes are
-	// present. In addition, either all previous voters must be present, or the document must have been written in
-	// a minor term that followed its latest major term.
+	// Too many of the previous voters (the nodes that were configured in the latest major term) have lost their
+	// disks or were removed from the node list. A removed voter might still have a newer document. The group
+	// therefore counts as a majority only if two stricter conditions hold. First, all configured nodes must be
+	// present. Second, either all previous voters are present, or the document has been written in a minor term
+	// after the latest major term.
 	written := c.record.Written.Term
 	writtenSince := written.Minor > 0 && written.Major == c.record.Term.Major
 	return n == len(nodes) && (countAmong(present, voters) == len(voters) || writtenSince)
 }
 
-// proposeTerm stores a proposed term on disk. No write is counted in that term until enough
-// members have stored the term. Otherwise a later group could choose the same term number
-// for a different document.
+// proposeTerm stores a proposed [term] on disk. The group does not assign writes to that term until enough members
+// have stored the term. If the group used the term earlier, a later group could choose the same term number for a
+// different document.
 func (c *Core) proposeTerm(t term, seed string) {
 	if c.record.ID == "" {
 		c.record.ID = inheritedPrefix + shortHash(seed, c.tag)
@@ -108,13 +113,14 @@ func (c *Core) proposeTerm(t term, seed string) {
 	c.promiseAt = c.persisted
 }
 
-// proposeVoters records a new or changed node list as part of the promise of a major term (record.NextVoters). If
-// a node stores the promise but never learns that the term was established, it still knows that a majority of the
-// previous voters might not be enough.
+// proposeVoters saves the configured node list in record.NextVoters if the list is new or has changed. The list is
+// stored together with this node's promise (its acceptance of a proposed major [term]). The node might never learn
+// whether the term was established. The saved list then tells the node that a majority of the previous node list
+// might not be enough.
 //
-// The members count as voters from this point on. Otherwise the same group could not propose the term again,
-// because it would lack a majority of the new list. Counting them is safe, because each member stores the group's
-// document together with the promise.
+// The method also counts the current members of the group as voters immediately. Without that, the same group
+// could not propose the term a second time, because the group would lack a majority of the new list. It is safe to
+// count the members, because each member stores the group's document together with the promise.
 func (c *Core) proposeVoters() {
 	c.record.NextVoters = nil
 	if !sameCluster(c.record.Voters, c.auth.nodes) {
@@ -158,10 +164,11 @@ func (c *Core) onPromise(from messaging.MemberID, m message) {
 	c.answerCompletedWrites()
 }
 
-// informsFormerVoters reports whether enough of the previous voters have stored the promise of a term that changes
-// the node list. Every possible majority of the previous voters must include a node that has stored the new list,
-// or a node that is not in the new list. Otherwise the previous voters could later establish a major term that
-// lacks the writes of the proposed term.
+// informsFormerVoters reports whether enough of the previous voters have stored a proposed [term] that changes the
+// node list. The previous voters are the nodes that were configured in the latest major term. Call such a node
+// uninformed if it is in the new list but has not stored that list. The uninformed nodes must not be a majority of
+// the previous voters. If they were, they could later establish a major term that lacks the writes of the proposed
+// term.
 func (c *Core) informsFormerVoters(stored []messaging.NodeID) bool {
 	voters, next := c.record.Voters, c.record.NextVoters
 	if c.auth.standing != standingMajority || len(next) == 0 || len(stored) == len(c.members) {
@@ -194,9 +201,9 @@ func (c *Core) establishTerm() {
 	c.notice(0, "term established", "term", c.auth.term.String(), "members", len(c.members), "nodes", len(c.auth.nodes))
 }
 
-// disksNeeded returns how many members must have a write or a [term] on disk. The result wanted is the normal
-// requirement. The result least is a lower requirement, which applies if the disks of all other members have
-// failed. If the group has a majority, both numbers guarantee that any later majority includes a member that has
+// disksNeeded returns how many members must store a write or a [term] on disk. The first result is the number that
+// is normally required. The second result is a lower number, which is accepted if all remaining members have disk
+// failures. If the group has a majority, both numbers guarantee that any later majority includes a member that has
 // stored the write or term.
 func (c *Core) disksNeeded() (wanted, least int) {
 	if c.auth.standing < standingQuorum {
@@ -211,9 +218,9 @@ func (c *Core) writesInTerm(origin messaging.MemberID) bool {
 	return c.auth.established && c.standingOf(origin) > standingWeak
 }
 
-// stampWrite records a member's configuration write, and gives it a [stamp] if it belongs to a term. In
-// a major term, every write gets a stamp, even if its sender has reported a loss of quorum.
-// [Core.stampUnchanged] relies on this.
+// stampWrite records a configuration write from a member. If the write belongs to a [term], the method also gives
+// the write a number (a [stamp]). In a major term, every write gets a stamp, even if the sender has reported a
+// loss of quorum. [Core.stampUnchanged] relies on that rule.
 func (c *Core) stampWrite(origin messaging.MemberID) {
 	c.record.countChange(c.group)
 	c.auth.stamped = c.writesInTerm(origin) || c.auth.established && c.auth.standing == standingMajority
@@ -233,23 +240,26 @@ func (c *Core) noteHeldChange() {
 	c.auth.stamped, c.auth.heldChange = false, true
 }
 
-// stampWeak counts a write that was made with quorum but outside any term (see stamp.Weak). This can make the
-// document win a merge against the documents of absent replicas. It is therefore safe only if the member that made
-// the write has all acknowledged writes, which [Core.onConfirm] checks.
+// stampWeak counts a weak write, which is a write that was made with quorum but outside any [term] (see
+// stamp.Weak). A higher count can make the document win a merge against the documents of absent replicas. Counting
+// the write is therefore safe only if its sender has all acknowledged writes. [Core.onConfirm] checks that
+// condition.
 func (c *Core) stampWeak(isChange bool) {
 	written, latest := &c.record.Written, term{}
 	switch {
 	case len(c.auth.nodes) <= 2:
-		// Advance the document's [stamp] to the last proposed major term. Otherwise the peer could win a merge
-		// with writes from that term that this node never received. It is safe to discard such writes. They cannot
-		// have been acknowledged by a majority, because a majority needs both nodes.
+		// The cluster has at most two nodes. Advance the document's [stamp] to the last proposed major term. The
+		// peer might have writes from that term that this node never received, and those writes must not make the
+		// peer win a merge. Discarding them is safe: a majority needs both nodes, so no majority can have
+		// acknowledged them.
 		latest.Major = c.record.Promised.Major
 	case isChange:
 		// Advance the stamp to the latest major term, so that an unacknowledged write of an earlier term cannot win.
 		latest.Major = c.record.lastMajor()
 	default:
-		// Do not advance the stamp's term for a write that changed nothing. Otherwise that write would outrank the
-		// weak writes of an absent node, which might be real changes.
+		// This write changed nothing, so leave the term in the document's [stamp] as it is. With a later term,
+		// this document would win a merge against an absent node whose weak writes (see stamp.Weak) might be real
+		// changes.
 		c.record.Repeated = term{Major: c.record.lastMajor()}
 	}
 	if written.Term.compare(latest) < 0 {
@@ -264,10 +274,10 @@ func (c *Core) stampWeak(isChange bool) {
 // quorum or by a controller. The client is about to be told that the change has succeeded, so a later merge must
 // not discard the change.
 //
-// In a minor [term], the write is protected by giving it a write number ([stamp]). In a major term, a merge
-// prefers the document anyway, so the method only notes the term in record.Repeated. However, if a controller has
-// changed the configuration during the major term, the write gets a stamp, because other documents from the same
-// term might lack the controller's change.
+// In a minor [term], the method protects the change by giving the write a number (a [stamp]). In a major term, a
+// merge prefers this document anyway, so the method normally just saves the term in record.Repeated. There is one
+// exception: the write does get a stamp if a controller has changed the configuration during the major term. Other
+// documents from the same term might lack the controller's change.
 func (c *Core) stampUnchanged(origin messaging.MemberID) bool {
 	isMajor := c.auth.established && c.auth.standing == standingMajority
 	if isMajor && !c.auth.heldChange && c.record.lastWriteTerm() != c.auth.term {
@@ -281,10 +291,10 @@ func (c *Core) stampUnchanged(origin messaging.MemberID) bool {
 	return needed
 }
 
-// claimsQuorum returns the Quorate flag that this member sends during a synchronization. Older releases
-// rank documents first by this flag and then by version, and set the flag whenever have-quorum is true.
-// This release has stricter conditions, because have-quorum does not prove that the replica has the
-// acknowledged writes.
+// claimsQuorum returns the Quorate flag that this member sends during a synchronization. Older releases of Quorate
+// use the flag to choose a document: they compare the flag first and the CIB version second. Those releases set
+// the flag whenever have-quorum is true. This release sets it under stricter conditions, because a replica can
+// lack acknowledged writes even though have-quorum is true.
 func (c *Core) claimsQuorum(sameGroup bool) bool {
 	if c.lineage == "" || c.minority || c.root.SelectAttrValue("have-quorum", "0") != "1" {
 		return false
@@ -296,12 +306,13 @@ func (c *Core) claimsQuorum(sameGroup bool) bool {
 		return true // the ring has confirmed the quorum, and writes have been acknowledged with it
 	}
 	if c.fresh.hadAllWrites && c.record.Written.withoutMajority() && isConfigured(c.root) {
-		// This replica might have acknowledged a write that the joining members lack, so claim quorum even though
-		// no term is established. This case arises when a joining node has just booted. Between the time that the
-		// node enters the ring and the time that its replica joins, the group has no established term.
+		// Claim quorum even though no term is established, because this replica might have acknowledged a write
+		// that the joining members lack. This case arises when a joining node has just booted. Such a node enters
+		// the ring before its replica joins the group, and the group has no established term during that interval.
 		return true
 	}
-	// Claim quorum if the group was a majority at its last synchronization. Even if it has shrunk since,
-	// the remaining members have all its writes. An example is the survivor in a two-node cluster.
+	// Claim quorum if the group was a majority at its last synchronization. Members might have left after that,
+	// but the remaining members still have all of the group's writes. An example is the surviving node of a
+	// two-node cluster.
 	return isConfigured(c.root) && (!c.watchesRing || c.ring != nil && 2*c.syncedSize > len(c.ring.Nodes))
 }

@@ -44,9 +44,10 @@ func (g grants) updatedFrom(root *etree.Element, seed string) grants {
 	return next
 }
 
-// doubts tracks the ticket grants that were dropped only because the status section may be outdated. It
-// maps each grant's name to its ticket. Another partition may still hold such a grant. The grant is not
-// recorded as revoked unless a client revokes the ticket in this partition.
+// A doubts map tracks ticket grants that a replica has dropped as a precaution, because its status section might
+// be outdated. The key is the name of the grant, and the value is the ticket. Another partition might still hold
+// such a grant. The replica records the grant as revoked only if a client revokes the ticket in the replica's own
+// partition.
 //
 // The map is sent and saved together with the status section, and is never modified once it is in use.
 type doubts map[string]string
@@ -58,9 +59,9 @@ func (d doubts) with(grant, ticket string) doubts {
 	return all
 }
 
-// A denials map counts the requests to revoke a ticket that was not granted as far as the replicas knew. A merge
-// must still honor such a request, because the replicas might have lost their status section while another
-// partition holds the ticket. Each key combines the ticket and the revoking node, so that two partitions never
+// A denials map counts requests to revoke a ticket that the replicas did not know to be granted. A merge must
+// honor such a request anyway. The replicas might have lost their status section, and another partition might
+// still hold the ticket. Each key combines the ticket with the node that sent the request, so two partitions never
 // increment the same count. The map is never modified once it is in use.
 type denials map[string]uint64
 
@@ -88,7 +89,8 @@ func (d denials) union(other denials) denials {
 	return all
 }
 
-// The exceed method reports whether d contains a revocation of the ticket that the other map lacks.
+// The exceed method reports whether d has counted a revocation of the ticket that is missing from the map passed
+// as an argument.
 func (d denials) exceed(known denials, ticket string) bool {
 	prefix := shortHash(ticket)
 	for key, n := range d {
@@ -99,19 +101,20 @@ func (d denials) exceed(known denials, ticket string) bool {
 	return false
 }
 
-// supersedesDenials reports whether a merge must ignore the ticket revocations that the record other counts (see
-// [denials]). Both records must belong to the same document. The revocations are obsolete if r shows that a
-// majority began a new [term] after they were made. That majority knew of every revocation that an earlier
-// majority had acknowledged, so any grant in the new term is more recent than those revocations.
+// supersedesDenials reports whether a merge must ignore the ticket revocations (see [denials]) in another record,
+// which is passed as the argument. Both records must belong to the same document. The revocations are obsolete if
+// r shows that a majority began a new [term] after the revocations were made. The new majority knew of all
+// revocations that earlier majorities had acknowledged. Any grant in the new term is therefore more recent than
+// those revocations.
 //
-// The revocations still count if the other record's latest term is a minor one (quorum without a majority). A group
-// in a minor term can run at the same time as the majority, so it may have revoked a ticket after the majority
-// granted it.
+// A merge must not ignore the revocations if the latest term of the argument is a minor term (quorum without a
+// majority). A group in a minor term can run at the same time as the majority. That group might have revoked a
+// ticket after the majority granted the ticket.
 func (r *record) supersedesDenials(other *record) bool { return r.supersedes(other) }
 
-// trackTickets records the ticket grants that a write created or revoked, and reports whether the
-// write revoked a ticket. It identifies the write by sender and sequence number, because positions
-// in the message order are ambiguous after messages were lost.
+// trackTickets records which ticket grants a write has created or revoked, and reports whether the write revoked a
+// ticket. The name of a new grant is derived from the sender and the sequence number of the write. The write's
+// position in the message order would not be suitable, because positions are ambiguous after a message loss.
 func (c *Core) trackTickets(old *etree.Element, origin messaging.MemberID, seq uint64) (revoked bool) {
 	if ticketsOf(old) == ticketsOf(c.root) {
 		return false
@@ -138,11 +141,12 @@ func (c *Core) trackTickets(old *etree.Element, origin messaging.MemberID, seq u
 	return revoked
 }
 
-// mayRevoke reports whether the write that was just applied might be a ticket revocation. That is the case if the
-// write changed, deleted or named a ticket, and the ticket is not granted after the write. The client will rely on
-// the revocation, so the write must be on disk before it is acknowledged. This holds even if the ticket was
-// already shown as revoked, because this replica's status section might be outdated, or the earlier revocation
-// might not be on disk yet.
+// mayRevoke reports whether the write that was just applied might be a ticket revocation. The result is true if
+// the write changed, deleted or named a ticket, and that ticket is not granted after the write. The client will
+// rely on the revocation, so such a write must be on disk before it is acknowledged.
+//
+// The write must be on disk even if the status section already showed the ticket as revoked. This replica's status
+// section might be outdated, or the earlier revocation might not be on disk yet.
 func (c *Core) mayRevoke(old *etree.Element, data []byte) bool {
 	for before := range document.Children(ticketsOf(old), "ticket_state") {
 		id := document.ID(before)
@@ -163,7 +167,7 @@ func namesTicket(data []byte, id string) bool {
 		(bytes.Contains(data, []byte(`"`+id+`"`)) || bytes.Contains(data, []byte(`'`+id+`'`)))
 }
 
-// The exceed method reports whether g grants a ticket that the other map does not.
+// The exceed method reports whether g contains a ticket that is missing from the map passed as an argument.
 func (g grants) exceed(other grants) bool {
 	for id := range g {
 		if other[id] == "" {
@@ -173,9 +177,10 @@ func (g grants) exceed(other grants) bool {
 	return false
 }
 
-// revokeDoubtedGrants checks whether a write has revoked or deleted a ticket that this replica had already dropped as
-// a precaution (see [doubts]). If so, it records the dropped grant as revoked, so that a merge ends the grant in
-// other partitions too. It reports whether it recorded any revocation. The argument holds the grants after the write.
+// revokeDoubtedGrants handles the grants that this replica has dropped as a precaution (see [doubts]). If a write
+// has revoked or deleted the ticket of such a grant, the method records the grant as revoked. A later merge then
+// ends the grant in other partitions too. The method reports whether it recorded any revocation. The argument
+// holds the tickets that are granted after the write.
 func (c *Core) revokeDoubtedGrants(next grants) (revoked bool) {
 	var remaining doubts
 	for _, grant := range slices.Sorted(maps.Keys(c.doubts)) {
@@ -194,13 +199,14 @@ func (c *Core) revokeDoubtedGrants(next grants) (revoked bool) {
 	return revoked
 }
 
-// isOutdated reports whether the cluster continued without the member whose status section a merge has chosen. The
-// tickets in that section then cannot be trusted: the other members may have begun to revoke them, and lost power
-// before they finished.
+// isOutdated reports whether the status section that a merge has chosen is outdated. The section is outdated if it
+// comes from a member that was absent while the rest of the cluster continued to run. The tickets in such a
+// section cannot be trusted. The rest of the cluster might have begun to revoke a ticket, and lost power before
+// the revocation was complete.
 //
-// A later minor [term] alone does not prove that the cluster continued without the member, because with two_node
-// both sides might have kept quorum. Nor is it proof that the section comes from a snapshot, or from a replica
-// that had dropped out of its group.
+// Two facts are not enough to make the section outdated. The first is that other members have a later minor
+// [term], because with two_node both partitions might have kept quorum. The second is that the section comes from
+// a snapshot, or from a replica that had dropped out of its group.
 func (c *Core) isOutdated(source statement) bool {
 	own := source.Record
 	if source.InTerm || own.ID != c.record.ID {
@@ -210,12 +216,13 @@ func (c *Core) isOutdated(source statement) bool {
 }
 
 // revokeEndedGrants removes the ticket grants that a merged document must not keep, and reports whether it changed
-// the document. It revokes a ticket if any member knows that the grant has ended, or knows of a revocation that
-// the chosen status section has missed.
+// the document. It revokes a ticket in two cases. In the first, some member knows that the grant has ended. In the
+// second, some member has recorded a revocation of the ticket, and the status section that the merge has chosen
+// lacks that revocation.
 //
-// If the ticket was not revoked but the chosen section is outdated, the method only removes the ticket's "granted"
-// attribute, which makes the ticket's state unknown. Unlike a revocation, this does not end the grant in other
-// partitions (see [doubts]).
+// If nobody has revoked a ticket but the chosen status section is outdated, the method removes the ticket's
+// "granted" attribute instead. The state of the ticket is then unknown. Unlike a revocation, removing the
+// attribute does not end the grant in other partitions (see [doubts]).
 func (c *Core) revokeEndedGrants(root *etree.Element, source statement) bool {
 	changed, outdated := false, c.isOutdated(source)
 	for ticket := range document.Children(ticketsOf(root), "ticket_state") {
@@ -242,8 +249,9 @@ func (c *Core) revokeEndedGrants(root *etree.Element, source statement) bool {
 	return changed
 }
 
-// revocationOf checks whether a client has revoked a ticket that the chosen status section still shows as granted. If
-// so, it returns an explanation for the log. Otherwise it returns "".
+// revocationOf checks whether a client has revoked a ticket. The caller passes a ticket that is still granted
+// according to the status section that a merge has chosen. If the ticket was revoked, the method returns an
+// explanation for the log. Otherwise it returns "".
 func (c *Core) revocationOf(ticket string, source statement) string {
 	switch {
 	case slices.Contains(c.record.Revoked, c.grants[ticket]):
@@ -254,7 +262,8 @@ func (c *Core) revocationOf(ticket string, source statement) string {
 	return ""
 }
 
-// These are the reasons that a replica logs when it drops a ticket that no client is known to have revoked.
+// These are the reasons that a replica logs when it drops a ticket grant although it knows of no request to revoke
+// that grant.
 const (
 	noSnapshot     = "the node or its cluster stack was restarted, or cibd left no snapshot"
 	oldSnapshot    = "cibd was down for too long to use its snapshot"
@@ -267,8 +276,9 @@ const (
 	unorderedRevocation = "a client revoked it on nodes that did not know of the grant, possibly after the grant"
 )
 
-// reportDroppedGrants logs a message for each ticket in earlier that is no longer granted. If a client is known to
-// have revoked the ticket, the message says so. Otherwise the message gives the reason that the caller passes.
+// reportDroppedGrants logs a message for each ticket that is granted in the first argument but is not granted at
+// present. If a client is known to have revoked the ticket, the message reports the revocation. Otherwise the
+// message states the reason that the caller passes.
 func (c *Core) reportDroppedGrants(earlier grants, reason string) {
 	for _, id := range slices.Sorted(maps.Keys(earlier)) {
 		switch {
@@ -285,8 +295,8 @@ func (c *Core) noticeDropped(ticket, reason string) {
 	c.notice(1, "ticket dropped without a revocation", "ticket", ticket, "reason", reason)
 }
 
-// formerGrants holds the tickets that were granted before the daemon restarted, so that their loss can
-// be logged. It is kept until the first synchronization ends.
+// formerGrants holds the tickets that were granted before the daemon restarted, so that the replica can log any
+// grant that it has lost. The replica keeps this value until its first synchronization ends.
 type formerGrants struct {
 	grants grants
 	reason string // the reason to log if the grants turn out to be lost

@@ -16,8 +16,9 @@ func (w *simCluster) setTicket(n *node, granted bool) {
 	w.request(n, cib.Request{Op: cib.OpModify, Section: "status", CanCreate: true, Data: data})
 }
 
-// A two_node cluster splits, and node 1 fences node 2 and keeps quorum. Node 1 must keep its ticket when node 2
-// returns, even though node 2 joins the ring before its cibd starts.
+// This test checks that the return of a fenced node does not revoke the ticket of the surviving node. A two_node
+// cluster splits. Node 1 fences node 2 and keeps quorum. Node 2 then boots, and joins the ring before its cibd
+// starts. Node 1 must still hold the ticket after the two CIBs have merged.
 func TestFencedNodeDoesNotRevokeTicketOfSurvivor(t *testing.T) {
 	for name, fault := range map[string]func(w *simCluster, survivor, fenced *node){
 		"control": func(w *simCluster, _, _ *node) { w.drain() },
@@ -92,10 +93,10 @@ func TestTicketRevocationSurvivesSlowDisks(t *testing.T) {
 	})
 }
 
-// This test checks that a merge does not restore a ticket from a node that has lost quorum, even if the revocation
-// never reached a disk. A two-node cluster with a granted ticket splits, and only node 1 keeps quorum. Node 1
-// receives the revocation twice, and loses power before it has stored or acknowledged either request. Node 1 then
-// restarts and merges with node 2, which still has the grant.
+// This test checks that a merge does not restore a revoked ticket, even if the revocation never reached a disk. A
+// two-node cluster with a granted ticket splits, and only node 1 keeps quorum. Node 1 receives two requests to
+// revoke the ticket, and loses power before it has stored or acknowledged either request. Node 1 then restarts and
+// merges with node 2, which still has the grant. The grant must not be kept, because node 2 had lost quorum.
 func TestTicketRevocationSurvivesPowerLoss(t *testing.T) {
 	w := newRunningCluster(t, 2, nil)
 	first, second := w.nodes[0], w.nodes[1]
@@ -119,10 +120,10 @@ func TestTicketRevocationSurvivesPowerLoss(t *testing.T) {
 	}
 }
 
-// This test checks that a merge with a rebooted node keeps a ticket, unless a client has revoked the ticket on
-// that node. The cluster has two_node enabled and wait_for_all disabled, and node 1 holds the ticket. Node 2 is
-// isolated and reboots twice, and has quorum after each boot. Node 2 therefore has a later minor term than node 1,
-// but does not know of the grant.
+// This test checks that a ticket stays granted when its holder merges with a rebooted node, unless a client has
+// revoked the ticket on the rebooted node. The cluster has two_node enabled and wait_for_all disabled, and node 1
+// holds the ticket. Node 2 is cut off from node 1, reboots twice, and has quorum after each boot. Node 2 therefore
+// has a later minor term than node 1, but does not know of the grant.
 func TestMergeWithRebootedNodeKeepsTicketUnlessRevoked(t *testing.T) {
 	for _, tc := range []struct{ revoked, losesPower bool }{{false, false}, {true, false}, {true, true}} {
 		t.Run(fmt.Sprintf("%+v", tc), func(t *testing.T) {

@@ -9,10 +9,10 @@ import (
 	"github.com/quorate/quorate/cib"
 )
 
-// This test checks that an acknowledged deletion survives a merge even if it changed nothing at the time. Node 3
-// stores a new resource and loses power before the other nodes have received the write, so the administrator does
-// not know whether the resource exists. A fourth node is added, and the administrator deletes the resource. The
-// resource must not reappear when node 3 returns.
+// This test checks that an acknowledged deletion survives a merge, even if there was nothing to delete when the
+// deletion was applied. Node 3 stores a new resource, and loses power before the other nodes have received the
+// write. The administrator does not know whether the resource exists. After a fourth node has been added, the
+// administrator sends a request to delete the resource. The resource must not reappear when node 3 returns.
 func TestAcknowledgedNoOpWriteSurvivesNodeListChange(t *testing.T) {
 	withControl(t, "a node is added", func(t *testing.T, grows bool) {
 		w := newSimCluster(t, 1, 4)

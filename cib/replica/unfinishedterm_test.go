@@ -42,10 +42,10 @@ func TestAddingNodesDuringDiskFailureWithoutNodeList(t *testing.T) {
 }
 
 // This test checks that an acknowledged write survives if a node crashes before it has stored the cluster's first
-// term. Three nodes start with a configuration from Pacemaker. Node 1 stores its promise of the first term, and
-// loses power before it has stored that the term is established. Nodes 2 and 3 acknowledge a write. Node 3's disk
-// is then wiped, and nodes 1 and 3 start twice without receiving any writes. The write must survive when node 2
-// returns.
+// term. Three nodes start with a configuration from Pacemaker. Node 1 stores the proposal for the first term, but
+// loses power before it can record that the term is established. Nodes 2 and 3 acknowledge a write. Node 3's disk
+// is then wiped. Nodes 1 and 3 are started twice without node 2, and receive no writes. The acknowledged write
+// must survive when node 2 returns.
 func TestWriteSurvivesCrashBeforeFirstTermIsStored(t *testing.T) {
 	withControl(t, "the term is not stored", func(t *testing.T, early bool) {
 		source := newRunningCluster(t, 1, nil)
@@ -76,11 +76,14 @@ func TestWriteSurvivesCrashBeforeFirstTermIsStored(t *testing.T) {
 	})
 }
 
-// This test checks that an outdated node does not win a merge merely because it has promised a later term. Node 3
-// is switched off, and node 2's disk is full. Node 2 is rebooted twice, and each time only node 1 can store the
-// proposed term. The cluster is shut down and node 2's disk is repaired. Nodes 2 and 3 start and acknowledge a
-// write. Node 1 later gains quorum without that write, through a wiped node 3 or a shortened node list, but
-// receives no writes. The write must survive when all nodes merge.
+// This test checks that an outdated node does not win a merge merely because it has stored a proposal for a later
+// term. Node 3 is switched off, and node 2's disk is full. Node 2 is rebooted twice. Each reboot leads to a
+// proposal for a new term, which only node 1 can store. The cluster is shut down and node 2's disk is repaired.
+// Nodes 2 and 3 start and acknowledge a write.
+//
+// Node 1, which lacks that write, then starts and gains quorum. In one case it starts together with node 3, whose
+// disk has been wiped. In the other case it is the only node in the node list. Node 1 receives no writes. The
+// acknowledged write must survive when all nodes merge.
 func TestOutdatedNodeLosesMergeDespiteLaterTermProposal(t *testing.T) {
 	all := []int{1, 2, 3}
 	for name, startOutdated := range map[string]func(w *simCluster){
@@ -117,11 +120,12 @@ func TestOutdatedNodeLosesMergeDespiteLaterTermProposal(t *testing.T) {
 	}
 }
 
-// This test checks that a merge keeps a promised node list (record.NextVoters) even if another node has stored a
-// different promise. Only node 3 stores the promise of a new term before a power failure. The cluster restarts
-// without node 3, and with the new nodes 4 and 5. Node 2 stores a promise with the five-node list and crashes.
-// Nodes 1, 4 and 5 acknowledge a write. Node 5's disk is then wiped, and nodes 2, 3 and 5 start. Their merged
-// record must keep the five-node list, or the write could be lost.
+// This test checks that a merge keeps the node list of a proposed term (record.NextVoters), even if another node
+// has stored a different proposal. In a three-node cluster, only node 3 stores the proposal for a new term before
+// the power fails. The cluster restarts without node 3, and with the new nodes 4 and 5. Node 2 stores a proposal
+// with the five-node list, and then crashes. Nodes 1, 4 and 5 acknowledge a write. Node 5's disk is then wiped,
+// and nodes 2, 3 and 5 start. When these three nodes merge, they must keep the five-node list. Otherwise the write
+// could be lost.
 func TestMergeKeepsProposedNodeList(t *testing.T) {
 	withControl(t, "node 3 has stored a promise", func(t *testing.T, hasPromise bool) {
 		w := newSimCluster(t, 1, 5)
@@ -162,7 +166,8 @@ func TestMergeKeepsProposedNodeList(t *testing.T) {
 }
 
 // replacedWhileADiskIsFull returns a three-node cluster in which node 3 has died and has been replaced by node 4.
-// If isFull is set, node 2's disk is full from before the replacement, so only two of the three disks work.
+// If isFull is set, node 2's disk becomes full before the replacement and stays full. Only two of the three disks
+// then work.
 func replacedWhileADiskIsFull(t *testing.T, isFull bool) *simCluster {
 	w := newSimCluster(t, 1, 4)
 	w.quiet = true
@@ -212,11 +217,11 @@ func TestClusterToleratesNodeLossAfterTwoReplacements(t *testing.T) {
 	})
 }
 
-// This test checks that an acknowledged write survives after an unfinished attempt to add nodes has been reverted.
-// Node 3 is switched off, and node 2's disk is full. Nodes 4 and 5 are added, and node 2 is switched off for
-// repair. The administrator then stops the cluster and removes nodes 4 and 5 from the node list. No client has
-// written anything during these steps. Nodes 2 and 3 start first and receive a write. If they acknowledge the
-// write, it must survive when node 1 joins them.
+// This test checks that no acknowledged write is lost after the administrator has abandoned an attempt to add
+// nodes. Node 3 is switched off, and node 2's disk is full. Nodes 4 and 5 are added, and node 2 is switched off
+// for repair. The administrator then stops the cluster and removes nodes 4 and 5 from the node list. No client
+// writes anything during these steps. Nodes 2 and 3 start first and receive a write. If they acknowledge the
+// write, the write must survive when node 1 joins them.
 func TestWriteSurvivesRevertedNodeAddition(t *testing.T) {
 	withControl(t, "the disk is full", func(t *testing.T, isFull bool) {
 		w := newSimCluster(t, 1, 5)

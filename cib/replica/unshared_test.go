@@ -18,9 +18,10 @@ func (w *simCluster) rebootOnly(nodes ...*node) {
 	}
 }
 
-// This test checks that an acknowledged write survives a merge with a document that has more changes but has never
-// had quorum. Nodes 2 and 3 acknowledge a write while node 1 is off. Node 1 then runs alone and accepts five
-// writes. All nodes reboot and start in order, so node 1 first merges with node 2 only.
+// This test checks that a node that has never had quorum loses a merge, even if its document has more changes.
+// Nodes 2 and 3 acknowledge a write while node 1 is off. Node 1 then runs alone and accepts five writes. All nodes
+// reboot and start in order, so node 1 first merges with node 2 only. The write that nodes 2 and 3 acknowledged
+// must survive.
 func TestNodeThatNeverHadQuorumLosesMerge(t *testing.T) {
 	clusters := map[string]func(*testing.T) *simCluster{
 		"new cluster":      func(t *testing.T) *simCluster { return newSimCluster(t, 1, 3) },

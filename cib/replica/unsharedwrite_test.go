@@ -20,8 +20,9 @@ func (w *simCluster) crashDuringWrite(n *node) string {
 	return n.asked[n.next]
 }
 
-// newRestartedCluster returns a cluster with the given node list, plus one spare machine that is not in the list.
-// The cluster has just been restarted, so nothing has been written in its current term.
+// newRestartedCluster returns a simulated cluster with the given node list. The simulation also has one spare
+// machine that is not in the list. The cluster has just been restarted, so nothing has been written in its current
+// term.
 func newRestartedCluster(t *testing.T, list ...int) *simCluster {
 	w := newSimCluster(t, 1, len(list)+1)
 	w.quiet = true
@@ -40,11 +41,12 @@ func (w *simCluster) addSpareNode() {
 	w.drain()
 }
 
-// This test checks that a deletion that changed nothing survives even if one node has not stored it. In a
-// four-node cluster, node 3 crashes while it creates a resource that no other node receives. A fifth node is
-// added. The administrator deletes the resource in case it was created. A majority stores and acknowledges the
-// deletion, and all nodes lose power before node 1 has stored it. The resource must not reappear, regardless of
-// the order in which the nodes start.
+// This test checks that an acknowledged deletion survives a merge, even if there was nothing to delete and one
+// node has not stored the deletion. In a four-node cluster, node 3 stores a new resource, and crashes before any
+// other node receives the write. A fifth node is added. The administrator does not know whether the resource
+// exists, and sends a request to delete it. A majority stores and acknowledges the deletion. All nodes then lose
+// power before node 1 has stored the deletion. The resource must not reappear, regardless of the order in which
+// the nodes start.
 func TestNoOpDeletionSurvivesMergeDespiteSlowDisk(t *testing.T) {
 	for name, order := range map[string][]int{
 		"the crashed node starts second": {1, 3, 2, 4, 5},
@@ -80,10 +82,11 @@ func TestNoOpDeletionSurvivesMergeDespiteSlowDisk(t *testing.T) {
 	}
 }
 
-// This test checks that a weak write (see stamp.Weak) wins a merge against an unacknowledged write that was made
-// under an earlier node list. In a three-node cluster, node 3 crashes during a write that no other node receives.
-// Node 4 is added, and the administrator stops its cibd but leaves the node in the ring. Nodes 1 and 2 then
-// acknowledge a write. Both keep running, so that write must survive when node 3 returns.
+// This test checks that a weak write (see stamp.Weak) wins a merge against an unacknowledged write from before a
+// change of the node list. In a three-node cluster, node 3 stores a write, and crashes before any other node
+// receives it. Node 4 is added. The administrator stops cibd on node 4, but the node stays in the ring. Nodes 1
+// and 2 then acknowledge a second write, which is weak because node 4 runs no replica. Nodes 1 and 2 keep running,
+// so the second write must survive when node 3 returns.
 func TestWriteWithStoppedReplicaOverridesUnacknowledgedWrite(t *testing.T) {
 	withControl(t, "the node is added after the crash", func(t *testing.T, late bool) {
 		w := newRestartedCluster(t, 1, 2, 3)

@@ -8,10 +8,12 @@ import (
 	"testing"
 )
 
-// grownCluster returns a powered-off cluster that has grown by one node at a time. The arguments from and to are
-// its original and final sizes. The disk of the original node given by failing fails, either before or after the
-// cluster grows. The node that was added last then receives a write. The function checks that the write is
-// acknowledged only if enough of the original nodes have stored the longer node list.
+// grownCluster creates a cluster, adds nodes to it one at a time, and returns it powered off. The arguments "from"
+// and "to" are the original and final numbers of nodes. The argument "failing" is the number of an original node
+// whose disk fails. The failure happens before the nodes are added if failsBefore is set, and afterward otherwise.
+//
+// The newest node then receives a write. The function checks that the write is acknowledged only if enough of the
+// original nodes have stored the longer node list.
 func grownCluster(t *testing.T, from, to, failing int, failsBefore bool) *simCluster {
 	w := newSimCluster(t, 1, to)
 	w.quiet = true
@@ -51,10 +53,11 @@ func (w *simCluster) drainWithFailingDisks() {
 	}
 }
 
-// This test checks that no acknowledged write is lost if an original node cannot store the CIB while the cluster
-// grows. After a shutdown, the failed disk is repaired, and the disk of the newest node is wiped. A majority that
-// consists only of outdated and wiped nodes then starts three times, but receives no writes. Any acknowledged
-// write must survive when the remaining nodes return, because most nodes have kept their disks.
+// This test checks that no acknowledged write is lost if the disk of an original node fails while nodes are added.
+// After a shutdown, the failed disk is repaired, and the disk of the newest node is wiped. The test then starts a
+// majority of the nodes three times, and sends no writes. Each node in that majority has either an outdated CIB or
+// a wiped disk. Any acknowledged write must survive when the remaining nodes return, because most nodes have kept
+// their disks.
 func TestWriteSurvivesDiskFailureWhileNodesAreAdded(t *testing.T) {
 	for _, tc := range []struct {
 		from, to, failing int
@@ -81,10 +84,11 @@ func TestWriteSurvivesDiskFailureWhileNodesAreAdded(t *testing.T) {
 	}
 }
 
-// This test checks that an acknowledged write survives if the original node crashes while the cluster grows. Nodes
-// 2 and 3 are added to a cluster that consists of node 1. Node 1 stores its promise of the new term, and loses
-// power before it has stored the established term and the new list of voters. Nodes 2 and 3 acknowledge a write.
-// Node 3's disk is then wiped, and nodes 1 and 3 start without node 2. The write must survive when node 2 returns.
+// This test checks that an acknowledged write survives if the original node crashes while nodes are added. Node 1
+// is the only node at first, and nodes 2 and 3 are added. Node 1 stores the proposal for the new term. It then
+// loses power before it can store the established term and the new list of voters. Nodes 2 and 3 acknowledge a
+// write. Node 3's disk is then wiped, and nodes 1 and 3 start without node 2. The write must survive when node 2
+// returns.
 func TestWriteSurvivesCrashWhileNodesAreAdded(t *testing.T) {
 	withControl(t, "the term is not stored", func(t *testing.T, early bool) {
 		w := newSimCluster(t, 1, 3)

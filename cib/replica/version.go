@@ -13,7 +13,8 @@ import (
 	"github.com/quorate/quorate/messaging/protocol"
 )
 
-// The range of protocol versions that this release supports. The versions introduced:
+// These constants give the range of protocol versions that this release supports. The following list shows what
+// each version added:
 //
 //  1. the basic protocol;
 //  2. request IDs, so that a retry gets the first result;
@@ -42,9 +43,9 @@ type negotiation struct {
 	refused []messaging.MemberID
 }
 
-// negotiateVersion finds the highest protocol version that all members support. If there is no such version, it
-// picks the version that the most members support. That count includes only the running members that have quorum.
-// A tie is broken by counting all running members, and then by counting all members.
+// negotiateVersion finds the highest protocol version that all members support. If there is no such version, the
+// function compares how many members support each version. It first counts only the members that are running and
+// have quorum. If that is a tie, it counts all running members. If that is a tie too, it counts all members.
 func negotiateVersion(
 	members []messaging.MemberID,
 	supportedBy map[messaging.MemberID]protocol.Range,
@@ -87,11 +88,13 @@ func negotiateVersion(
 	return t
 }
 
-// gainTermsBefore switches the group to a protocol version with election terms, if possible, before an
-// administrator's write is sent. The switch becomes possible once all members whose release lacks terms have left,
-// and is made by starting a synchronization. Under the old protocol version, the write would get no write number
-// ([stamp]), and could be lost in a merge with a departed member. The synchronization costs nothing extra, because
-// the write would cause one anyway (see [Core.noteOutcome]).
+// gainTermsBefore tries to switch the group to a protocol version that has terms (see [term]). It is called before
+// an administrator's write is sent. If every remaining member supports terms, the method starts a synchronization,
+// which negotiates the newer version.
+//
+// Under the older version, the write would get no write number ([stamp]). The write could then be lost in a merge
+// with a member that has left. The synchronization costs nothing extra, because the write would cause a
+// synchronization anyway (see [Core.noteOutcome]).
 func (c *Core) gainTermsBefore(m *message) {
 	if c.hasTerms() || c.mode != ModeReady || len(c.members) == 1 || m.Kind != kindWrite || m.Meta.Client == controllerClient {
 		return

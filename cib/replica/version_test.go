@@ -76,7 +76,8 @@ func TestIncompatibleMemberIsExcluded(t *testing.T) {
 			t.Errorf("not logged by node %s: %v", by, r.notices)
 		}
 	}
-	// The excluded node stays excluded when another member leaves, and accepts writes once it is alone.
+	// Check that node 3 stays excluded when node 1 leaves, and that node 3 accepts writes once it is the only
+	// member.
 	r.changeMembership([]messaging.NodeID{2, 3}, nil, []messaging.NodeID{1})
 	r.deliverAll(2, 3)
 	r.write(2, 9, "c")

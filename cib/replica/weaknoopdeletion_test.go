@@ -10,10 +10,11 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// This test checks that a deletion that changed nothing survives a merge even if it was a weak write (see
-// stamp.Weak). In a three-node cluster, node 3 crashes while it creates a resource that no other node receives.
-// Node 4 is added, and the administrator stops its cibd. The administrator then deletes the resource in case it
-// was created. The resource must not reappear when node 3 returns.
+// This test checks that a deletion survives a merge, even if there was nothing to delete and the deletion was a
+// weak write (see stamp.Weak). In a three-node cluster, node 3 stores a new resource, and crashes before any other
+// node receives the write. Node 4 is added, and the administrator stops cibd on node 4, which makes later writes
+// weak. The administrator does not know whether the resource exists, and sends a request to delete it. The
+// resource must not reappear when node 3 returns.
 func TestNoOpDeletionWithStoppedReplicaSurvivesMerge(t *testing.T) {
 	withControl(t, "cibd is stopped on node 4", func(t *testing.T, weak bool) {
 		w := newRestartedCluster(t, 1, 2, 3)
@@ -38,10 +39,10 @@ func TestNoOpDeletionWithStoppedReplicaSurvivesMerge(t *testing.T) {
 	})
 }
 
-// This test checks that a change to the status section does not make an outdated configuration win a merge, even
-// if the request's XPath expression could match in any section. In a two_node cluster, node 1 acknowledges a write
-// while node 2 is isolated, and then crashes. A client on node 2 changes only the status section. Node 1's write
-// must survive the merge.
+// This test checks that a change to the status section does not make an outdated configuration win a merge. In a
+// two_node cluster, node 2 is isolated. Node 1 acknowledges a write and then crashes. A client on node 2 changes
+// only the status section, but uses an XPath expression that could match in any section. Node 1's write must
+// survive the merge.
 func TestOutdatedCIBLosesMergeDespiteXPathStatusWrite(t *testing.T) {
 	withControl(t, "the XPath begins with the attribute", func(t *testing.T, byID bool) {
 		w := newRunningCluster(t, 2, nil)

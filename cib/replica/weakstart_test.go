@@ -16,9 +16,9 @@ func putResource(id string) cib.Request {
 	return cib.Request{Op: cib.OpModify, Section: "resources", CanCreate: true, Data: []byte(`<primitive id="` + id + `" class="lsb" type="x"/>`)}
 }
 
-// failWriteDuringStart starts the replica of the node early, while the node late is in the ring without its
-// replica. It then sends a write to early, and checks that the write fails because the replica of late does not
-// join in time.
+// failWriteDuringStart sends a write to a cluster that is still starting, and checks that the write fails. It
+// boots both of the given nodes, but starts the replica only on the first node, which receives the write. The
+// write must fail because the second node's replica does not join in time.
 func (w *simCluster) failWriteDuringStart(early, late *node, req cib.Request) {
 	w.t.Helper()
 	w.boot(late)
@@ -35,10 +35,10 @@ func (w *simCluster) failWriteDuringStart(early, late *node, req cib.Request) {
 	}
 }
 
-// This test checks that an unacknowledged write that changes nothing does not make an outdated document win a
-// merge. The cluster has two nodes and needs both for quorum. Node 2's disk fails, so some acknowledged writes are
-// only on node 1's disk. Both nodes reboot. Node 2's replica starts first and receives a write that changes
-// nothing. The acknowledged writes must survive when node 1's replica starts.
+// This test checks that an outdated document does not win a merge because of an unacknowledged no-op write. The
+// cluster has two nodes and needs both for quorum. Node 2's disk fails, so some acknowledged writes are only on
+// node 1's disk. Both nodes reboot. Node 2's replica starts first, and receives a write that changes nothing. The
+// acknowledged writes must survive when node 1's replica starts.
 func TestWritesStoredOnOneDiskSurviveReboot(t *testing.T) {
 	withControl(t, "write during the start", func(t *testing.T, write bool) {
 		w := newRunningCluster(t, 2, nil)
@@ -65,10 +65,11 @@ func TestWritesStoredOnOneDiskSurviveReboot(t *testing.T) {
 	})
 }
 
-// This test checks that an acknowledged change survives a failed write on an outdated node. Node 1 makes the
-// change without quorum. Node 2 then joins, the client repeats the request, and the two nodes acknowledge it. Node
-// 3 misses both requests. After a power failure, node 3's replica starts first and receives a write that changes
-// nothing. That write fails, and must not make node 3's document win the merge.
+// This test checks that an acknowledged change survives a failed write on an outdated node. A client creates a
+// resource on node 1, which has no quorum. After node 2 has joined, the client repeats the request, and nodes 1
+// and 2 acknowledge it. Node 3 is off and misses both requests. After a power failure, node 3's replica starts
+// first, and receives a write that changes nothing. That write fails, and must not make node 3's document win the
+// merge.
 func TestOutdatedCIBLosesMergeDespiteFailedWriteAtStartup(t *testing.T) {
 	withControl(t, "write during the start", func(t *testing.T, write bool) {
 		w := newRunningCluster(t, 3, nil)
@@ -97,9 +98,10 @@ func TestOutdatedCIBLosesMergeDespiteFailedWriteAtStartup(t *testing.T) {
 	})
 }
 
-// After a messaging outage, a replica must not acknowledge a write that a later merge would discard. Node 1's
-// messagingd dies while its cibd keeps running. The other nodes acknowledge a write and reboot. When node 1's
-// outdated replica rejoins, the ring has quorum, but the other replicas do not run yet.
+// This test checks that, after a messaging outage, a replica does not acknowledge a write that a later merge would
+// discard. Node 1's messagingd dies while its cibd keeps running. Nodes 2 and 3 acknowledge a write and lose
+// power. Node 2 boots, but its replica does not start yet. Node 1 rejoins with its outdated replica, so the ring
+// has quorum. Node 1 then receives a write. If node 1 acknowledges that write, the write must survive the merge.
 func TestReplicaWaitsForPeersAfterMessagingOutage(t *testing.T) {
 	w := newRunningCluster(t, 3, nil)
 	w.quiet = true
@@ -125,9 +127,10 @@ func TestReplicaWaitsForPeersAfterMessagingOutage(t *testing.T) {
 	w.wantKeptIfAcknowledged(id)
 }
 
-// After a split, a replica must not acknowledge a write that a later merge would discard, even if it was never told
-// that it had lost quorum. Node 1 is isolated while the other nodes acknowledge a write and reboot. The next ring
-// that node 1 sees has quorum, but no other replica runs in it.
+// This test checks that, after a split, a replica does not acknowledge a write that a later merge would discard.
+// Node 1 is isolated, but its replica is never notified of the loss of quorum. Nodes 2 and 3 acknowledge a write
+// and crash. Node 2 boots and forms a quorate ring with node 1, but node 2's replica does not start yet. Node 1
+// then receives a write. If node 1 acknowledges that write, the write must survive the merge.
 func TestReplicaWaitsForPeersAfterUnnoticedSplit(t *testing.T) {
 	w := newRunningCluster(t, 3, nil)
 	w.quiet = true

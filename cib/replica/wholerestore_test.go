@@ -13,8 +13,9 @@ import (
 	"github.com/quorate/quorate/cib/operation"
 )
 
-// requestRestore sends the request of "cibadmin --replace --force" with a saved CIB. If whole is false, the request is
-// limited to the configuration section. The answer is recorded under the name of the attempt.
+// requestRestore sends the same request as "cibadmin --replace --force", with a saved CIB as the data. If the
+// argument "whole" is false, the request replaces only the configuration section. The simulation records the reply
+// under the name that is given in the argument "attempt".
 func (w *simCluster) requestRestore(n *node, attempt string, saved *etree.Element, whole bool) {
 	req := cib.Request{Op: cib.OpReplace, Force: true, Section: "configuration", Data: document.Compact(saved)}
 	if whole {
@@ -41,9 +42,10 @@ func wantConfigurationOf(t *testing.T, saved *etree.Element, n *node) {
 	}
 }
 
-// This test checks that repeating a restore on an outdated replica does not get it acknowledged and then lost. The
-// first attempt changes the replica's document, but fails because other nodes might have a newer configuration. If
-// the second attempt is acknowledged, the restored configuration must survive the merge.
+// This test checks that an acknowledged restore of a saved CIB is not lost in a merge. The same restore request is
+// sent twice to an outdated replica. The first attempt changes the replica's document, but returns an error
+// because other nodes might have a newer configuration. If the second attempt is acknowledged, the restored
+// configuration must survive the merge.
 func TestRepeatedRestoreOnOutdatedReplica(t *testing.T) {
 	withControl(t, "whole CIB", func(t *testing.T, whole bool) {
 		w, outdated := startOutdatedReplica(t)
@@ -66,10 +68,10 @@ func TestRepeatedRestoreOnOutdatedReplica(t *testing.T) {
 	})
 }
 
-// This test checks that repeating a restore does not get it acknowledged before it is on disk. The first attempt
-// fails because the disk of the only node has failed. The administrator repeats the restore, and the node loses
-// power. If the second attempt was acknowledged, the node must have the restored configuration after it has
-// rebooted.
+// This test checks that a restore of a saved CIB is not acknowledged before it is on disk, even if the request is
+// sent twice. The cluster has one node, whose disk has failed, so the first attempt fails. The administrator
+// repeats the restore, and the node loses power. If the second attempt was acknowledged, the node must have the
+// restored configuration after the reboot.
 func TestRepeatedRestoreOnFailingDisk(t *testing.T) {
 	withControl(t, "whole CIB", func(t *testing.T, whole bool) {
 		w := newRunningCluster(t, 1, nil)

@@ -18,7 +18,7 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// An effect classifies an applied write by what must happen before it is acknowledged.
+// An effect describes what must happen after a write has been applied and before the write can be acknowledged.
 type effect uint8
 
 const (
@@ -50,8 +50,8 @@ func (c *Core) executeWrite(from messaging.MemberID, m *message) (cib.Result, ef
 	out, err := c.write(req, *m.Meta)
 	switch {
 	case err != nil:
-		// Return needsStorage, so that the cached result of the request (with cachedResult.Light unset) is the
-		// same in all releases.
+		// Return needsStorage even though the write failed. The request's cached result then has
+		// cachedResult.Light unset, as it does in all other releases.
 		return cib.Result{}, needsStorage, err
 	case c.root == old:
 		return out.Result, c.effectWithoutChange(m.Req), nil
@@ -89,10 +89,10 @@ func (c *Core) executeWrite(from messaging.MemberID, m *message) (cib.Result, ef
 	return out.Result, affectsStatus, nil
 }
 
-// noteWriteWithoutTerms updates record.Inherited after a configuration write in a group that uses an older
-// protocol without terms. If this replica is alone and has no quorum, record.Inherited keeps the last version that
-// might have been written with quorum. Otherwise the field is cleared. The argument is the document's version
-// before the write.
+// noteWriteWithoutTerms updates record.Inherited after a configuration write. It is called if the group uses an
+// older protocol version that has no terms. If this replica is alone and has no quorum, the field keeps the last
+// CIB version that might have been written with quorum. In all other cases, the method clears the field. The
+// argument is the CIB version from before the write.
 func (c *Core) noteWriteWithoutTerms(before cib.Version) {
 	if len(c.members) == 1 && c.ring != nil && !c.ring.Quorate {
 		c.record.Inherited = c.record.inherited(before)
@@ -101,9 +101,9 @@ func (c *Core) noteWriteWithoutTerms(before cib.Version) {
 	}
 }
 
-// effectWithoutChange determines what a write that changed nothing must wait for. The reply may
-// still have to wait for the disks, because the write may repeat a configuration change or a ticket
-// revocation that is not stored yet.
+// effectWithoutChange determines what must happen before a no-op write is acknowledged. Even such a write might
+// have to wait for the disks. It might repeat an earlier configuration change or ticket revocation that has not
+// been stored yet.
 func (c *Core) effectWithoutChange(req *sentRequest) effect {
 	if req.Section != "status" {
 		return effectOfRepetition(req)
@@ -114,8 +114,8 @@ func (c *Core) effectWithoutChange(req *sentRequest) effect {
 	return affectsStatus
 }
 
-// effectOfRetry returns what a retried request must wait for before it is answered with the cached result of its
-// first attempt.
+// effectOfRetry determines what must happen before a retried request is answered. The answer itself is the cached
+// result of the first attempt.
 func (a *cachedResult) effectOfRetry(m *message) effect {
 	if a.Light || m.Kind != kindWrite {
 		return affectsStatus
@@ -142,8 +142,8 @@ func isStatusSection(section string) bool {
 	return len(path) > 0 && path[0] == "status"
 }
 
-// isStatusPath reports whether an XPath expression can select nodes only in the status section. Each alternative
-// of a union must begin in that section, and must not use a parent step or an explicit axis.
+// isStatusPath reports whether an XPath expression is certain to select nothing outside the status section. Each
+// alternative of a union must begin in that section, and must not use a parent step or an explicit axis.
 func isStatusPath(path string) bool {
 	for part := range strings.SplitSeq(path, "|") {
 		if !statusPath().MatchString(strings.TrimSpace(part)) || strings.Contains(part, "/..") || strings.Contains(part, "::") {
@@ -165,10 +165,13 @@ func carriesConfig(req *sentRequest) bool {
 		(bytes.Contains(req.Data, []byte("<configuration")) || bytes.Contains(req.Data, []byte("/cib/configuration")))
 }
 
-// searchesAllSections reports whether a request might find its targets in any section. Such a request must wait
-// for the disks even if it has changed only the status section. It might repeat a configuration change that is not
-// stored yet, or fail to match an element that this replica lacks. The request gets no [stamp], because a mere
-// status change would then outrank the configuration of an absent node.
+// searchesAllSections reports whether a request might match elements in any section of the CIB. Such a request
+// must wait for the disks even if it has changed only the status section. There are two reasons. The request might
+// repeat a configuration change that has not been stored yet. It might also be meant to match an element that this
+// replica lacks.
+//
+// The request gets no write number ([stamp]). With a stamp, a mere status change could make this document win a
+// merge against the configuration of an absent node.
 func searchesAllSections(req *sentRequest) bool {
 	switch {
 	case req.HeldOnly:
@@ -189,11 +192,13 @@ func effectOfRepetition(req *sentRequest) effect {
 	return repeatsConfig
 }
 
-// checkReadable refuses a write before it is sent if an older release would handle the write differently, because
-// the members' documents would then diverge. The check is needed only if the group might include an older release.
-// There are two such kinds of write. If the resulting document could not be parsed, an older release would apply
-// the write while the current release refuses it. If the write uses an XPath function that an older release lacks,
-// only the current release would apply it.
+// checkReadable returns an error if an older release of Quorate would handle a write differently from this
+// release. Such a write must not be sent, because the members' documents would diverge. The check is needed only
+// if the group might include an older release.
+//
+// Two kinds of write are refused. The first kind produces a document that cannot be parsed, and only an older
+// release would apply it. The second kind uses an XPath function that older releases lack, and only this release
+// would apply it.
 func (c *Core) checkReadable(m *message) error {
 	if c.hasTerms() || m.Kind != kindWrite {
 		return nil

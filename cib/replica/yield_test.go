@@ -9,8 +9,8 @@ import (
 	"github.com/quorate/quorate/cib"
 )
 
-// This test checks that a document that has never had quorum does not win a merge merely because it was erased,
-// although erasing a CIB increments admin_epoch.
+// This test checks that erasing the CIB on a node that has never had quorum does not make that node win a merge.
+// The risk exists because erasing a CIB increments admin_epoch.
 func TestCIBErasedWithoutQuorumLosesMerge(t *testing.T) {
 	inherited := record{ID: "cluster", Term: term{Major: 1}, Inherited: cib.Version{Epoch: 9}}
 	created := record{ID: "cluster", Term: term{Major: 1}, Written: stamp{Term: term{Major: 1}, Index: 1}}

@@ -15,14 +15,13 @@ import (
 // Values maps names to values.
 type Values = map[string]string
 
-// Blocks reads the name-value pairs in parent's attribute sets and stores them in the
-// given map. The tag selects the sets: instance_attributes, meta_attributes,
-// cluster_property_set or utilization. A set whose rule is false is skipped. If a name
-// occurs more than once, the value that is read first wins.
+// Blocks reads the name-value pairs from the attribute sets of a parent element, and stores them in the given map.
+// The tag selects the sets: instance_attributes, meta_attributes, cluster_property_set or utilization. A set is
+// skipped if its rule is false. If a name occurs more than once, the value that is read first wins.
 //
-// The argument first is the ID of a set that is read before all others. The remaining sets follow
-// by descending score. If two sets have equal scores, the later set in the document takes
-// precedence. Pacemaker does the same, although its manual says the opposite.
+// The argument "first" is the ID of a set that is read before all others. The remaining sets are read in order of
+// descending score. If two sets have equal scores, the set that comes later in the document takes precedence.
+// Pacemaker breaks ties in the same way, although its manual says that the earlier set wins.
 func Blocks(parent *etree.Element, tag, first string, in *Input, values Values) {
 	if parent == nil {
 		return

@@ -12,16 +12,16 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// A Precedence lists an element's attribute sets in the order in which [Blocks] reads them. The list includes the
-// sets that the element refers to or inherits from a template. Editing tools use the list to find the set in which
-// a new value will take effect.
+// A Precedence lists an element's attribute sets in the order in which [Blocks] reads them. The list includes sets
+// that the element refers to by id-ref, and sets that it inherits from a template. Editing tools use the list to
+// find the set in which a new value will take effect.
 type Precedence struct {
 	config *etree.Element
 	sets   []*etree.Element // each reference is replaced by its target
 }
 
-// PrecedenceOf returns the attribute sets of the element owner that have the given tag, in order of precedence. The
-// argument root is the CIB that contains the owner. The owner may be nil.
+// PrecedenceOf returns an element's attribute sets that have the given tag, in order of precedence. The element is
+// passed in the argument "owner" and may be nil. The argument "root" is the CIB that contains the element.
 func PrecedenceOf(root, owner *etree.Element, tag string) Precedence {
 	p := Precedence{config: document.Child(root, "configuration")}
 	var template *etree.Element
@@ -42,7 +42,8 @@ func PrecedenceOf(root, owner *etree.Element, tag string) Precedence {
 	return p
 }
 
-// resolve returns the element that e refers to, or e itself.
+// resolve returns the element that the id-ref attribute of e refers to. It returns e itself if e has no id-ref or
+// if the target does not exist.
 func (p Precedence) resolve(e *etree.Element) *etree.Element {
 	if ref := document.Get(e, "id-ref"); ref != "" {
 		return cmp.Or(document.ByID(p.config, e.Tag, ref), e)
@@ -80,8 +81,8 @@ func (p Precedence) Prevails(set *etree.Element, name string) bool {
 }
 
 // NewSet returns an empty attribute set whose score is high enough to override the current value of the named
-// attribute. The caller must add the set after the owner's other sets. The attrs are the alternating names and values
-// of the set's XML attributes.
+// attribute. The caller must add the new set after the element's existing sets. The variadic arguments give the
+// XML attributes of the new set, as alternating names and values.
 func (p Precedence) NewSet(tag, name string, attrs ...string) *etree.Element {
 	set := document.New(tag, attrs...)
 	if source, _ := p.Source(name); source != nil && blockScore(source) > 0 {
@@ -90,10 +91,10 @@ func (p Precedence) NewSet(tag, name string, attrs ...string) *etree.Element {
 	return set
 }
 
-// Overridden returns a warning if the given name and value would have no effect in the set with the ID setID,
-// because a set with higher precedence has a different value for that name. If the overriding set has a rule, the
-// warning says that the override applies only while the rule is true. Overridden returns "" if the value is not
-// overridden, or if the set setID has a rule of its own.
+// Overridden checks whether a name-value pair would take effect in the attribute set that setID identifies. It
+// returns a warning if a set with higher precedence has a different value for the name. If the overriding set has
+// a rule, the warning says that the override applies only while the rule is true. Overridden returns "" if the
+// value is not overridden, or if the set that setID identifies has a rule of its own.
 func (p Precedence) Overridden(setID, name, value string) string {
 	source, pair := p.Source(name)
 	at := slices.IndexFunc(p.sets, func(set *etree.Element) bool { return document.ID(set) == setID })

@@ -15,7 +15,7 @@ import (
 // maxDepth is the maximum nesting depth of rules.
 const maxDepth = 64
 
-// An Input is what rules are evaluated against.
+// An Input holds the data that rules test, such as the current time and a node's attributes.
 type Input struct {
 	Now  time.Time
 	Node map[string]string // the node's attributes, or nil if no node applies
@@ -26,9 +26,10 @@ type Input struct {
 	IntervalMS uint
 	// Params and Meta provide the values for value-source="param" and value-source="meta".
 	Params, Meta map[string]string
-	// Submatches replace %0 to %9 in attribute names.
+	// Submatches holds the strings that replace the placeholders %0 to %9 in attribute names.
 	Submatches []string
-	// Change, if set, is called with each future time at which the result of a date expression changes.
+	// The Change field is an optional callback. It receives each future time at which the result of a date
+	// expression will change.
 	Change func(time.Time)
 }
 

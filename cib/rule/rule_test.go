@@ -34,12 +34,12 @@ func TestRuleExpressionsAreEvaluatedCorrectly(t *testing.T) {
 		`<expression id="e" attribute="n" operation="lt" value="INFINITY" type="number"/>`: true,
 		`<expression id="e" attribute="n" operation="gt" value="-inf" type="number"/>`:     true,
 		`<expression id="e" attribute="n" operation="eq" value="NaN" type="number"/>`:      true,
-		// Compared as strings.
+		// The value is not a number, so the operands are compared as strings.
 		`<expression id="e" attribute="n" operation="lt" value="--1" type="number"/>`:      false,
 		`<expression id="e" attribute="n" operation="gt" value="-1.5e-2e" type="number"/>`: true,
-		// Overflows, so compared as strings.
+		// The value overflows a float64, so the operands are compared as strings.
 		`<expression id="e" attribute="n" operation="gt" value="09e999" type="number"/>`: true,
-		// Underflows, so compared as strings.
+		// The value underflows a float64, so the operands are compared as strings.
 		`<expression id="e" attribute="n" operation="lt" value="1e-999" type="number"/>`:                                                                      true,
 		`<expression id="e" attribute="%1" operation="eq" value="10"/>`:                                                                                       true,
 		`<expression attribute="n" operation="eq" value="10"/>`:                                                                                               false, // no id

@@ -50,8 +50,8 @@ func (v *validator) checkResourceRefs(e *etree.Element, known map[string]bool) {
 	}
 }
 
-// checkTagMembers checks that the members of each <tag> element exist, and that each id-ref refers
-// to an element of the same type.
+// checkTagMembers checks that the members of each <tag> element exist. It also checks that each element with an
+// id-ref attribute refers to an element of its own type.
 func (v *validator) checkTagMembers(root *etree.Element) {
 	config := document.Child(root, "configuration")
 	kinds := map[string]string{}

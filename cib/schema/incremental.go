@@ -11,8 +11,8 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// A Books value indexes the IDs that a valid CIB defines and refers to. With this index, the next
-// version of the CIB can be validated by checking only the elements that changed.
+// Books is an index of the IDs that a valid CIB defines and refers to. With this index, the next version of the
+// CIB can be validated by checking only the elements that changed.
 type Books struct {
 	with string
 	at   version
@@ -63,9 +63,9 @@ func (b *Books) Next(old, next *etree.Element) (enter func(), ok bool) {
 	return d.apply, !v.full() && d.isConsistent()
 }
 
-// changedChildren returns a copy of a resources or constraints section that has only the changed
-// children. The unchanged children need no new check, because these sections allow any number of
-// children of each kind. Any other element is returned as it is.
+// changedChildren returns a copy of a <resources> or <constraints> element, omitting the children that have not
+// changed. Those children need no new check, because the two sections allow any number of children of each kind.
+// If e is any other element, the function returns e itself.
 func changedChildren(before, e *etree.Element) *etree.Element {
 	if before.FullTag() != e.FullTag() || e.FullTag() != "resources" && e.FullTag() != "constraints" {
 		return e
@@ -74,7 +74,7 @@ func changedChildren(before, e *etree.Element) *etree.Element {
 	return &etree.Element{Tag: e.Tag, Attr: e.Attr, Child: changed}
 }
 
-// Unique reports whether the schema guarantees that at most one configuration element has the tag and ID of e.
+// Unique reports whether the schema guarantees that no other configuration element has the same tag and ID as e.
 func (b *Books) Unique(e *etree.Element) bool {
 	return b != nil && b.with != noValidation && document.ID(e) != "" && elements()[e.FullTag()].attrs["id"].kind == "id"
 }

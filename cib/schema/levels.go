@@ -14,16 +14,17 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// upgradeTo40 upgrades a CIB from schema 3.10 to 4.0. Pacemaker ignores the fencing levels whose index is above
-// maxLevel, and Pacemaker's upgrade drops them. Quorate does use such levels, so upgradeTo40 first renumbers them
-// to keep them.
+// upgradeTo40 upgrades a CIB from schema 3.10 to 4.0. Pacemaker ignores any fencing level whose index is above
+// maxLevel, and drops such a level during this upgrade. Quorate does use such levels. To preserve them,
+// upgradeTo40 lowers their indexes before it upgrades the CIB.
 func upgradeTo40(root *etree.Element, note func(string)) error {
 	renumberLevels(root, note)
 	return upgrade310(root, note)
 }
 
-// renumberLevels renumbers the fencing levels of each target that has a level with an index above maxLevel. The
-// new indexes are consecutive, start at 1, and keep the order of the levels.
+// renumberLevels lowers the indexes of fencing levels. If a fencing target has any level with an index above
+// maxLevel, all levels of that target are renumbered. The new indexes are consecutive, start at 1, and keep the
+// order of the levels.
 func renumberLevels(root *etree.Element, note func(string)) {
 	levels := slices.Collect(document.Children(document.Section(root, "fencing-topology"), "fencing-level"))
 	indexes := map[levelTarget][]int{}

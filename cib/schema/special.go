@@ -162,8 +162,9 @@ func (v *validator) checkDateExpression(e *etree.Element, counts map[string]int)
 	}
 }
 
-// checkConstraint checks that a constraint names its resources either in attributes or in
-// resource sets, and that its other attributes suit that form.
+// checkConstraint checks that a constraint names its resources either in attributes, such as rsc, or in resource
+// sets. A constraint with resource sets must not have the attributes that apply to individual resources, such as
+// rsc-role.
 func (v *validator) checkConstraint(e *etree.Element, counts map[string]int) {
 	var need, may []string
 	switch e.Tag {
@@ -228,7 +229,8 @@ func inOrder(e *etree.Element, order ...string) bool {
 	return true
 }
 
-// A ban lists the nvpair names that a range of schema versions forbids in one kind of attribute set.
+// A ban lists nvpair names that are forbidden in one kind of attribute set. The ban applies to a range of schema
+// versions.
 type ban struct {
 	in    span
 	where string // tags of the set's parent, separated by '|'

@@ -26,8 +26,8 @@ type Upgraded struct {
 	From, To string
 	// Notes describe what was dropped or should be reviewed. Each begins with "WARNING:" or "INFO:".
 	Notes []string
-	// The Faults field holds the validation errors of a failed upgrade. The Stuck field then names
-	// the newest schema that the upgrade reached, or is "" if the CIB is not valid in any schema.
+	// The Faults field holds the validation errors if the upgrade failed. In that case, the Stuck field names the
+	// newest schema that the upgrade reached. Stuck is "" if the CIB is not valid in any schema.
 	Faults []Fault
 	Stuck  string
 }
@@ -96,9 +96,9 @@ func Upgrade(root *etree.Element, to string) (Upgraded, error) {
 	return u, nil
 }
 
-// Current returns a CIB in the form that current programs expect. If the CIB's schema is
-// unknown or older than 3.0, Current tries to upgrade the CIB to the newest schema. In all
-// other cases, or if the upgrade fails, it returns root itself.
+// Current upgrades a CIB if its schema is too old for current programs. If the schema is unknown or older than
+// 3.0, Current tries to upgrade the CIB to the newest schema. In all other cases, or if the upgrade fails, it
+// returns the argument unchanged.
 func Current(root *etree.Element) *etree.Element {
 	old := root
 	if !Known(Of(root)) {

@@ -9,8 +9,8 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// upgradeACLs13 upgrades ACLs from schema 1.3 to 2.0, in which a permission is an
-// acl_permission element with a kind, and users get permissions only through roles.
+// upgradeACLs13 upgrades ACLs from schema 1.3 to 2.0. In schema 2.0, each permission is an acl_permission element
+// with a "kind" attribute, and users get permissions only through roles.
 func upgradeACLs13(root *etree.Element, note func(string)) error {
 	document.Set(root, "validate-with", schemaNames[v20])
 	walkTree(root, func(e *etree.Element) {

@@ -17,11 +17,11 @@ import (
 type renaming struct {
 	old  string
 	name string // the new name; "" drops the setting
-	// onlyValues restricts the renaming to settings with one of these values, which are separated
-	// by '|'. In a table of renamings, the entries without such a restriction must come last.
+	// If onlyValues is not empty, the renaming applies only to settings that have one of the listed values. The
+	// values are separated by '|'. In a table of renamings, the entries with an empty onlyValues must come last.
 	onlyValues string
-	// The prefix field restricts the renaming to settings whose value starts with this string and
-	// contains no comma. The upgrade removes the string from the value.
+	// If the prefix field is not empty, the renaming applies only to settings whose value starts with the prefix
+	// and contains no comma. The upgrade removes the prefix from the value.
 	prefix string
 	value  string // the new value; "" keeps the old one
 	where  string // the section that the setting moves to
@@ -106,9 +106,9 @@ var (
 	}
 )
 
-// hasObsoleteMeta210 reports whether a resource has an obsolete meta-attribute that the upgrade must translate.
-// Schema 3.0 accepts some of these attributes, but they no longer have any effect. Without the translation, the
-// cluster would move the resource under different conditions than before.
+// hasObsoleteMeta210 reports whether any resource has an obsolete meta-attribute that the upgrade must translate.
+// Schema 3.0 accepts some of these attributes, but the cluster ignores them. If the attributes were not
+// translated, the upgrade would change the conditions under which the cluster moves the resource.
 func hasObsoleteMeta210(root *etree.Element) bool {
 	for e := range document.All(document.Section(root, "resources"), "meta_attributes") {
 		for p := range document.Children(e, "nvpair") {
@@ -301,8 +301,9 @@ func addMissing(defaults *etree.Element, list []*etree.Element) {
 		}
 	}
 	if first == nil {
-		// In the old schema these settings are cluster properties, which the existing sets with rules override.
-		// Give the new set the lowest score, so that those sets still take precedence.
+		// The nvpairs to add were cluster properties in the old schema. As cluster properties, they had a lower
+		// precedence than the existing sets in this defaults section, all of which have rules. Give the new set
+		// the lowest score, so that the existing sets still take precedence.
 		hasOthers := document.Child(defaults, "meta_attributes") != nil
 		first = document.Add(defaults, "meta_attributes", "id", prefix210+"-"+strings.ReplaceAll(defaults.Tag, "_", "-"))
 		if hasOthers {
@@ -316,7 +317,8 @@ func addMissing(defaults *etree.Element, list []*etree.Element) {
 	}
 }
 
-// ID prefixes of the copies that temporarily replace references.
+// During the upgrade, each reference to an attribute set is temporarily replaced by a copy of that set. These are
+// the ID prefixes for such a copy and for the elements inside the copy.
 const (
 	copyPrefix = "_cibtr-2_"
 	partPrefix = "__cibtr-2_"

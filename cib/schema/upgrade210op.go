@@ -75,10 +75,10 @@ func unconditionalMetaNames(rsc *etree.Element) map[string]bool {
 	return out
 }
 
-// convertRequires converts the "requires" settings of operations into meta-attribute sets
-// for their resource. An XML attribute of an op element has the highest precedence; if
-// several operations have one, the last wins. Next come the operations' meta-attributes, and
-// then their instance attributes.
+// convertRequires converts the "requires" settings of a resource's operations into meta-attribute sets for the
+// resource. The setting can occur in three places. An XML attribute of an op element has the highest precedence;
+// if several operations have that attribute, the last operation wins. The operations' meta-attributes have the
+// next highest precedence, and their instance attributes have the lowest.
 //
 // The argument hasOwn is true if the resource already has its own "requires" setting. The result is
 // then nil.
@@ -126,8 +126,8 @@ func convertRequires(rsc *etree.Element, ops []*etree.Element, hasOwn bool) []*e
 	return out
 }
 
-// moveOpOptions moves an operation's options from its instance attributes to its
-// meta-attributes. It drops the options that the resource itself sets.
+// moveOpOptions moves an operation's options from its instance attributes to its meta-attributes. If the
+// operation's resource has a meta-attribute with the same name as an option, that option is dropped instead.
 func (u *upgrader210) moveOpOptions(op *etree.Element, taken map[string]bool) {
 	var plain []*etree.Element
 	var ruled []*etree.Element

@@ -21,9 +21,9 @@ const prefix310 = "pcmk__3_10_upgrade-"
 type upgrader310 struct {
 	root *etree.Element
 	note func(string)
-	// The copies field marks the elements that the upgrade added, including the copies that replace id-ref
-	// references. If a marked element has the same ID as another element at the end of the upgrade, it is replaced by
-	// an id-ref to that element.
+	// The copies field marks the elements that the upgrade has added, including the copies that stand in for
+	// id-ref references. At the end of the upgrade, a marked element might have the same ID as another element.
+	// The marked element is then replaced by an id-ref to the other element.
 	copies  map[*etree.Element]bool
 	changed bool
 }
@@ -57,7 +57,7 @@ func walkTree(e *etree.Element, f func(*etree.Element)) {
 	}
 }
 
-// replace replaces the element old with the given elements.
+// replace removes an element from its parent, and inserts the other given elements in its place.
 func replace(old *etree.Element, with ...*etree.Element) {
 	p := old.Parent()
 	i := slices.IndexFunc(p.Child, func(t etree.Token) bool { return t == etree.Token(old) })
@@ -84,9 +84,10 @@ func (u *upgrader310) newElement(tag string, attrs ...string) *etree.Element {
 	return e
 }
 
-// definedID returns the ID by which an id-ref can refer to an element. The second result is false if there is no
-// such ID. That includes nodes, ACL users and groups, and the elements of the status section. Their IDs are in
-// separate namespaces, and can equal the IDs of other elements.
+// definedID returns the ID by which an id-ref can refer to an element. The second result is false if an id-ref
+// cannot refer to the element. In particular, an id-ref cannot refer to a node, an ACL user or group, or an
+// element of the status section. The IDs of those elements are in separate namespaces, and can equal the IDs of
+// other elements.
 func definedID(e *etree.Element) (string, bool) {
 	for p := e; p != nil; p = p.Parent() {
 		if p.Tag == "status" {
@@ -264,8 +265,8 @@ func (u *upgrader310) warn(format string, args ...any) {
 	u.note("WARNING: " + fmt.Sprintf(format, args...))
 }
 
-// defaultValue is a special nvpair value. It cancels the values that earlier nvpairs in the same set have for the
-// same name.
+// defaultValue is a special value for an nvpair. An nvpair with this value cancels all earlier nvpairs that have
+// the same name and are in the same set.
 const defaultValue = "#default"
 
 // dedupeNames removes duplicate names from a set, keeping the nvpair that takes effect.
@@ -372,7 +373,7 @@ func (u *upgrader310) splitMultiRuleLocations() {
 	}
 }
 
-// rename replaces the attribute old with a new name and value, keeping its position.
+// rename changes the name and the value of an existing XML attribute of e. The attribute keeps its position.
 func rename(e *etree.Element, old, name, value string) {
 	for i := range e.Attr {
 		if e.Attr[i].Key == old {
@@ -435,7 +436,7 @@ func (u *upgrader310) restoreReferences() {
 	}
 }
 
-// ACLNote is the upgrade note about ACLs. Unlike all other notes, it is irrelevant unless
-// the upgraded CIB is stored.
+// ACLNote is the warning about ACLs that an upgrade can add to its notes. Unlike all other notes, this one matters
+// only if the upgraded CIB is stored.
 const ACLNote = `WARNING: CIB syntax changes may invalidate ACLs that use "xpath". It is strongly recommended to run ` +
 	`"cibadmin --upgrade" and then examine the updated CIB carefully to ensure ACLs still match the desired intent.`

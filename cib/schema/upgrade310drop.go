@@ -110,8 +110,8 @@ func (u *upgrader310) mergeLifetime(loc, life *etree.Element) {
 	loc.AddChild(both)
 }
 
-// dropUnsupportedResources drops the resources whose agent class is no longer supported. It also
-// drops the constraints that are then left without a resource.
+// dropUnsupportedResources drops the resources whose agent class is no longer supported. If a constraint has no
+// remaining resource as a result, the constraint is dropped too.
 func (u *upgrader310) dropUnsupportedResources() {
 	gone := u.findUnsupportedResources()
 	if len(gone) == 0 {

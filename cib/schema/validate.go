@@ -190,9 +190,9 @@ func (v *validator) misplaced(parent, child *etree.Element, def element) string 
 	return "is not allowed in " + parent.FullTag() + ", only " + strings.Join(list, ", ") + v.schemaSuffix(def.children[child.FullTag()].in)
 }
 
-// schemaSuffix returns a suffix such as " (by schema pacemaker-3.0)" for an error message. The
-// argument is the range of schemas that allow the rejected construct. The suffix is "" if the
-// choice of schema is not the cause of the error.
+// schemaSuffix returns a suffix for a validation error message, such as " (by schema pacemaker-3.0)". The argument
+// is the range of schema versions that allow the rejected construct. The result is "" if the error does not depend
+// on the schema version.
 func (v *validator) schemaSuffix(in span) string {
 	if in == (span{}) || in.has(v.v) {
 		return ""
@@ -271,7 +271,7 @@ func (a attr) isReference(at version) bool {
 	return a.kind == "ref" || a.kind == "idref" || a.kind == "member" && at < v33
 }
 
-// maxLevel is the highest index of a fencing level since schema 4.0.
+// maxLevel is the highest index that a fencing level can have in schema 4.0 and later.
 const maxLevel = 9
 
 func (v *validator) number(e *etree.Element, rule attr, val string) {

@@ -37,9 +37,9 @@ func Older(name string) bool {
 // crmsh and pcs support.
 func Latest() string { return document.DefaultSchema }
 
-// Target returns the schema to which cibadmin --upgrade upgrades a CIB that currently has
-// the given schema. The result is [Latest], or [Newest] if the CIB is already newer than
-// Latest.
+// Target returns the schema to which "cibadmin --upgrade" upgrades a CIB. The argument is the CIB's current
+// schema. The result is normally [Latest]. If the current schema is already newer than Latest, the result is
+// [Newest].
 func Target(with string) string {
 	if slices.Index(schemaNames, with) > slices.Index(schemaNames, Latest()) {
 		return Newest()

@@ -52,8 +52,8 @@ type service struct {
 	s Store
 }
 
-// storeFor returns the CIB as seen by the caller. Root and the daemons' user may name
-// another user instead.
+// storeFor returns a view of the CIB with the permissions of the calling user. If the caller is root or the daemon
+// user, it may name another user whose permissions apply instead.
 func (s *service) storeFor(ctx context.Context, named string) cib.Store {
 	return s.s.As(acl.User(ipc.CallerOf(ctx, named)))
 }
@@ -112,8 +112,8 @@ func (s *service) Writes(stream cibv1.Store_WritesServer) error {
 	}
 }
 
-// doWithTimeout executes a write from a stream. The write carries its own timeout, because
-// gRPC has only one deadline for the whole stream.
+// doWithTimeout executes one write request that has arrived on a gRPC stream. Each request carries its own
+// timeout, because gRPC has only one deadline for the whole stream.
 func (s *service) doWithTimeout(ctx context.Context, in *cibv1.WritesRequest) (*cibv1.DoResponse, error) {
 	if timeout := in.GetTimeout(); timeout != nil {
 		var cancel context.CancelFunc

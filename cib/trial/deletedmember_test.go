@@ -14,9 +14,12 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
+// This test checks that a rollback succeeds even if a resource was deleted after the unconfirmed commit. The
+// deleted resource was a member of a resource set that the commit changed.
 func TestRollbackSucceedsAfterSetMemberIsDeleted(t *testing.T) {
-	// build returns a CIB with one order constraint. Each letter in the argument resources is the ID of a
-	// resource. Each word in the argument sets lists the members of one resource set in the constraint.
+	// build returns a CIB with one order constraint. Each letter in the first argument is the ID of a resource.
+	// Each word in the second argument describes one resource set of the constraint, with one letter for each
+	// member.
 	build := func(resources, sets string) *etree.Element {
 		root := document.Empty("pacemaker-3.9")
 		for _, id := range resources {

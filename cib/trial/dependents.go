@@ -26,8 +26,9 @@ var requiredChildren = map[string][]string{
 	"rsc_location": {"resource_set"}, "rsc_ticket": {"resource_set"}, "rsc_colocation": {"resource_set"}, "rsc_order": {"resource_set"},
 }
 
-// dropDependents removes the elements that depend on something that a rollback has removed, and returns their IDs.
-// The arguments root and next are the documents before and after the rollback. The function modifies next.
+// dropDependents completes a rollback. If the rollback has removed an element, the function also removes the
+// elements that depend on it, and returns their IDs. The first argument is the document before the rollback. The
+// second is the document after the rollback, which the function modifies.
 //
 // For example, an unconfirmed commit creates a resource. An administrator then moves the resource,
 // which adds a location constraint. The rollback must remove that constraint together with the
@@ -50,16 +51,19 @@ func dropDependents(root, next *etree.Element) (dropped []string) {
 	return dropped
 }
 
-// repairConstraints fixes the constraints that a rollback has restored if they name a resource that was deleted or
-// renamed after the commit. The arguments root and next are the documents before and after the rollback. The
-// function modifies next. The result kept lists the IDs of the constraints that were not rolled back. The result
-// dropped lists the references that were removed, in the form CONSTRAINT.RESOURCE.
+// repairConstraints fixes the constraints that a rollback has restored. A restored constraint might name a
+// resource that was deleted or renamed after the commit. The first argument is the document before the rollback.
+// The second is the document after the rollback, which the function modifies. The first result lists the IDs of
+// the constraints that were not rolled back. The second result lists the references that were removed, in the form
+// CONSTRAINT.RESOURCE.
 //
-// If possible, such a constraint keeps the form that it has in root. If that form would be invalid after the
-// rollback too, the function removes the missing resources from the restored constraint. The exception is that the
-// constraint in root names a resource that the restored constraint lacks. That resource might be a missing one
-// under a new ID, and removing the reference could break the order of the resources. The function then leaves the
-// document invalid.
+// If possible, the function undoes the rollback of such a constraint, so the constraint keeps its current form. If
+// the current form also names a missing resource, the function uses the restored form and removes the missing
+// resources from it.
+//
+// There is one exception. The current form might name a resource that the restored form lacks. That resource could
+// be one of the missing resources under a new ID, so removing the reference could break the order of the
+// resources. In that case the function does not repair the constraint, and the document remains invalid.
 func repairConstraints(root, next *etree.Element) (kept, dropped []string) {
 	had, has := elementsByID(root), elementsByID(next)
 	isGone := func(id string) bool { return has[id] == nil }
@@ -115,8 +119,8 @@ func hasMembers(e *etree.Element) bool {
 		cmp.Or(document.Get(e, "rsc"), document.Get(e, "rsc-pattern"), document.Get(e, "first")) != ""
 }
 
-// elementsByID maps IDs to the configuration elements that define them. It skips elements
-// in which the id attribute refers to another element.
+// elementsByID returns the elements of the configuration, keyed by ID. It skips elements such as resource_ref,
+// whose id attribute is a reference to another element.
 func elementsByID(root *etree.Element) map[string]*etree.Element {
 	out := map[string]*etree.Element{}
 	for e := range document.All(document.Child(root, "configuration"), "") {

@@ -5,13 +5,14 @@
 // unless somebody confirms it in time. The package is pure: it takes documents and returns documents and
 // patchsets.
 //
-// [Begin] adds a rollback record to the changed configuration, so the change and its record are replicated
-// and stored as one write. The record is a cluster property set that older releases ignore. Every
-// controller watches the record and applies the patchset from [TakeBack] when the deadline passes, unless a
-// client has applied the one from [Confirm] first. Both patchsets apply only to the configuration that they
-// were computed from, so exactly one of them takes effect. Only one trial can be pending at a time.
+// [Begin] adds a rollback record to the changed configuration, so the change and its record are replicated and
+// stored as one write. The record is a cluster property set that older releases ignore. A client confirms the
+// change by applying the patchset that [Confirm] returns. If the deadline passes first, the controllers, which all
+// watch the record, apply the patchset that [TakeBack] returns. Each patchset is valid only for the configuration
+// that it was computed from, so exactly one of the two takes effect. Only one trial can be pending at a time.
 //
-// Controllers write with full privileges, so a forged record could bypass ACLs. A record is therefore valid
-// only with its seal, an empty ACL role whose ID contains the record's digest. A user who can create that
-// role could grant themselves any permission anyway.
+// Controllers write with full privileges, so a user could bypass ACLs by forging a rollback record. To prevent
+// that, a record is valid only if the configuration also has a matching seal. The seal is an empty ACL role whose
+// ID contains the record's digest. Only a user who may create ACL roles can forge a seal, and such a user can
+// already obtain any permission.
 package trial

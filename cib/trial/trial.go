@@ -41,8 +41,8 @@ const (
 	nameDeadline = "unconfirmed-until"
 	nameSpan     = "unconfirmed-for"
 	nameEpoch    = "unconfirmed-epoch"
-	// nameTemporary is the nvpair that marks a change as temporary. It is left out of the rollback record's digest,
-	// so that older releases compute the same digest and accept the record.
+	// nameTemporary is the name of the nvpair that marks a change as temporary. This nvpair is left out of the
+	// rollback record's digest, so that older releases compute the same digest and accept the record.
 	nameTemporary = "unconfirmed-temporary"
 	// The rollback data may contain old passwords. The name of its nvpair therefore starts
 	// with "passw", which makes tools mask the value.
@@ -100,9 +100,9 @@ func Begin(before, after *etree.Element, now time.Time, span time.Duration) (*et
 	return next, nil
 }
 
-// BeginTemporary is like [Begin], but for a temporary change that the client intends to revert, such as stopping a
-// resource in order to restart it. The automatic rollback is only a safety net that the administrator did not ask
-// for, so it must not overwrite a later change. See [IsOvertaken].
+// BeginTemporary is like [Begin], but is for a temporary change that the client intends to revert itself. For
+// example, a client stops a resource in order to restart it. The automatic rollback is then only a safety net. The
+// administrator did not ask for that rollback, so it must not overwrite a later change. See [IsOvertaken].
 func BeginTemporary(before, after *etree.Element, now time.Time, span time.Duration) (*etree.Element, error) {
 	next, err := Begin(before, after, now, span)
 	if err == nil {
@@ -155,9 +155,9 @@ func Confirm(root *etree.Element) (*etree.Element, error) {
 	return t.guardedPatchset(root, Without(root)), nil
 }
 
-// TakeBack returns the patchset that rolls back the unconfirmed commit. Later changes are
-// kept, unless they modified the same values or depend on something that the commit added.
-// The second result names the later changes that are dropped.
+// TakeBack returns the patchset that rolls back the unconfirmed commit. Changes that were made after the commit
+// are normally kept. A later change is dropped if it modified the same value as the commit, or if it depends on
+// something that the commit added. The second result names the dropped changes.
 func TakeBack(root *etree.Element) (diff *etree.Element, lost []string, err error) {
 	t, ok := Pending(root)
 	if !ok {
@@ -193,13 +193,14 @@ func IsOvertaken(root *etree.Element) bool {
 	return err != nil || len(lost) > 0
 }
 
-// guardedPatchset returns a patchset that turns the first document into the second. The CIB refuses the patchset if
-// the configuration has changed in the meantime, so that no concurrent change is overwritten. The caller must then
-// compute a new patchset.
+// guardedPatchset returns a patchset that turns the first document into the second. The CIB daemon refuses the
+// patchset if the configuration has changed after the first document was read. The patchset therefore cannot
+// overwrite a concurrent change. After a refusal, the caller must compute a new patchset.
 //
-// The CIB skips that check while an older release is in the cluster. As a fallback, the patchset starts with a no-op:
-// it moves the ACL role that authenticates the rollback record (the seal) to the position where it already is. That
-// step fails if the commit has already been confirmed or rolled back, because the role is then gone.
+// While any node runs an older release, the CIB daemon does not check whether the configuration has changed. As a
+// fallback, the patchset begins with a step that changes nothing but can fail. The step moves the seal (the ACL
+// role that authenticates the rollback record) to its current position. If the commit has already been confirmed
+// or rolled back, the seal is gone, and the step fails.
 func (t Trial) guardedPatchset(root, next *etree.Element) *etree.Element {
 	diff := patch.Make(root, next)
 	at := slices.Index(document.Section(root, "acls").Child, etree.Token(t.seal(root)))

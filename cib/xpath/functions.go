@@ -9,10 +9,9 @@ import (
 	"strings"
 )
 
-// functionCosts maps each allowed XPath function to its cost per byte of text. It
-// lists the functions of XPath 1.0 and four from later versions. It omits replace and
-// string-join, although the XPath library supports them, because they can produce very
-// long strings from short ones.
+// functionCosts maps each allowed XPath function to its cost per byte of text. The map has the functions of XPath
+// 1.0 and four functions from later versions. The XPath library also supports the functions replace() and
+// string-join(). Those two are not allowed, because they can produce very long strings from short ones.
 var functionCosts = map[string]int{
 	"boolean": 0, "ceiling": 0, "count": 0, "false": 0, "floor": 0, "last": 0, "local-name": 0, "name": 0,
 	"namespace-uri": 0, "not": 0, "number": 1, "position": 0, "round": 0, "sum": 1, "true": 0,
@@ -24,9 +23,9 @@ var functionCosts = map[string]int{
 // laterFunctions lists the allowed functions that are not part of XPath 1.0.
 var laterFunctions = []string{"ends-with", "lower-case", "matches", "reverse"}
 
-// LaterFunction checks whether an expression calls a function that is not part of XPath 1.0, and returns the name
-// of one such function. It returns "" if the expression calls none, or if it calls any function that this package
-// does not allow.
+// LaterFunction looks in an expression for a call to a function that is newer than XPath 1.0, and returns the
+// function's name. It returns "" if there is no such call. It also returns "" if the expression calls any function
+// that this package does not allow.
 func LaterFunction(expr string) string {
 	calls, err := checkFunctions(expr)
 	if err != nil {
@@ -52,8 +51,8 @@ const bytesPerCall = 8
 type callCost struct {
 	value int // cost per byte of a value, for the most expensive chain of nested calls
 	fixed int // cost per evaluation, for the calls and their string literals
-	// The later field is the name of one function in laterFunctions that the expression calls, or "" if there is
-	// none.
+	// If the expression calls any of the functions in laterFunctions, the field "later" holds the name of one of
+	// them. Otherwise the field is empty.
 	later string
 }
 

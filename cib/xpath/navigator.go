@@ -16,8 +16,8 @@ import (
 // positioned on an element.
 const onElement = -1
 
-// navigator walks a tree. Its position is the document node (at is nil), an element, one of that element's
-// attributes, or one of its text or comment children.
+// A navigator is a cursor that moves through an XML tree. It can be positioned on an element, an attribute, a text
+// node or a comment. If the field "at" is nil, it is positioned on the document node.
 type navigator struct {
 	root   *etree.Element
 	at     *node
@@ -26,8 +26,8 @@ type navigator struct {
 	budget *budget
 }
 
-// A node is an element with a link to its parent. The element's own parent pointer is unreliable, because several
-// versions of a document can share the element (see document.Draft).
+// A node wraps an element and adds a link to the element's parent. The parent pointer in etree.Element cannot be
+// used, because several versions of a document can share one element (see document.Draft).
 type node struct {
 	*etree.Element
 	up    *node // nil for the root

@@ -79,7 +79,8 @@ func Owners(root *etree.Element, expr string) ([]*etree.Element, error) {
 	return found, nil
 }
 
-// Trails returns the trails to the elements that [Owners] returns.
+// Trails is like [Owners], but returns a trail for each element. A trail is the list of elements from the root
+// down to that element.
 func Trails(root *etree.Element, expr string) ([]document.Trail, error) {
 	matches, err := Select(root, expr)
 	if err != nil {
