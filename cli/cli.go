@@ -183,7 +183,8 @@ func prepare(io *IO, cmd *cobra.Command) {
 	}
 }
 
-// unusedShorthand returns the first of the letters that no flag uses, or "" if all are taken.
+// unusedShorthand returns the first of the given letters that is not already the short name of a flag. It returns
+// "" if all of the letters are taken.
 func unusedShorthand(fs *pflag.FlagSet, letters ...string) string {
 	for _, l := range letters {
 		if fs.ShorthandLookup(l) == nil {

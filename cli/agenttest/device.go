@@ -36,8 +36,8 @@ func (t *testRun) testFenceAgent(ctx context.Context, class *fence.Class) error 
 		return nil
 	}
 	t.runIfAdvertised(ctx, step{action: "list"})
-	// Check that the device still works after a timeout. Some devices allow only one
-	// session at a time, and do not close it when the agent is killed.
+	// Check that the fence device still works after an action has timed out. Some devices allow only one session
+	// at a time, and keep the session open when the agent is killed.
 	if t.forceTimeout(ctx, monitor, func() {}) {
 		t.runSteps(ctx, step{action: "monitor", when: "after the timeout"})
 	}

@@ -37,8 +37,8 @@ type testRun struct {
 	took           map[step]time.Duration
 }
 
-// A step is one check of an agent: for example, monitor on a stopped resource must exit with "not
-// running". The field "when" describes the resource's state before the action.
+// A step is one check of an agent. For example, one step checks that the monitor action returns "not running" for
+// a stopped resource. The field "when" describes the resource's state before the action.
 type step struct {
 	action, when string
 	want         agents.ExitCode
@@ -61,8 +61,8 @@ func (t *testRun) runSteps(ctx context.Context, list ...step) bool {
 	return true
 }
 
-// runIfAdvertised runs step s and then the follow-up steps, and reports whether all passed. If the
-// agent's metadata does not list the action of s, it skips all of the steps and returns true.
+// runIfAdvertised runs step s and then the follow-up steps, and reports whether all of them passed. If the action
+// of step s is not listed in the agent's metadata, the method runs no step and returns true.
 func (t *testRun) runIfAdvertised(ctx context.Context, s step, then ...step) bool {
 	if !t.meta.Supports(s.action) {
 		t.printLine("skip", s.String(), "the agent does not support this action")

@@ -15,10 +15,10 @@ import (
 	"github.com/quorate/quorate/internal/paths"
 )
 
-// fakeAgent is a script that acts as both a resource agent and a fence agent. It keeps its state in a file, which
-// exists while the resource is running or the fenced node is powered off. Each test case injects a bug by
-// replacing the word FAULT with a branch of the shell's case statement. That branch comes first, so it overrides
-// the correct one.
+// fakeAgent is a script that acts as both a resource agent and a fence agent. It keeps its state in a file. The
+// file exists while the resource is running, or while the fenced node is powered off. The script has a case
+// statement with one branch for each action. To inject a bug, a test replaces the word FAULT with an additional
+// branch. The additional branch comes first, so it overrides the correct branch for the same action.
 const fakeAgent = `#!/bin/sh
 s=$QUORATE_ROOT/state
 case ${1:-$(sed -n 's/^action=//p')} in

@@ -16,9 +16,9 @@ import (
 	"github.com/quorate/quorate/cli/exit"
 )
 
-// runDiscardedCommand runs the subcommands that list, restore and dismiss discarded configurations. A
-// configuration is discarded when partitions merge and another partition's configuration replaces it.
-// The node saves a copy of the configuration that it discards.
+// runDiscardedCommand runs the subcommands that list, restore and dismiss discarded configurations. When cluster
+// partitions merge, a node might have to replace its own configuration with that of another partition. The node
+// then saves a copy of its own configuration, which is called a discarded configuration.
 func (c *invocation) runDiscardedCommand(ctx context.Context, command string, args []string) error {
 	list, err := disk.ListDiscarded(c.io.Paths.CIBDir())
 	if err != nil {

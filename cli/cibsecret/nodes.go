@@ -28,7 +28,7 @@ const (
 	maxUpdate = 64 << 20
 )
 
-// An update is a set of changes to the secrets that one node sends to another node.
+// An update is a message from one node to another that lists changes to the secrets.
 type update struct {
 	Set  []item       `json:"set,omitempty"`
 	Gone []secret.Key `json:"gone,omitempty"`

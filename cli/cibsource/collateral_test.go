@@ -15,9 +15,9 @@ import (
 	"github.com/quorate/quorate/cli/cibsource"
 )
 
-// runOvertaken runs a command that must succeed, and returns the resulting CIB. The caller may pass one request that
-// simulates a concurrent client. That request is applied after the command has read the CIB and before its first
-// write.
+// runOvertaken runs a command that must succeed, and returns the resulting CIB. The caller may pass one request
+// that simulates a write by a concurrent client. That request is applied after the command has read the CIB, and
+// before the command writes anything.
 func runOvertaken(t *testing.T, store cib.Store, line, input string, others ...cib.Request) string {
 	t.Helper()
 	overtaken := &overtakenStore{Store: store, other: make(chan cib.Request, 1)}
@@ -41,9 +41,9 @@ func wantText(t *testing.T, text, kept, gone string) {
 	}
 }
 
-// This test checks that a command changes only what the user asked for, even if the nvpair has no ID or the
-// command line has no --name. Deleting an nvpair that has an id-ref instead of an ID must not delete other
-// nvpairs. Updating an nvpair that is selected only by --id must not erase the nvpair's name.
+// This test checks that a command changes only what the user asked for. In the first case, the command deletes an
+// nvpair that has an id-ref instead of an ID. The other nvpairs in the set must remain. In the other cases, the
+// command updates an nvpair that is selected by --id without --name. The nvpair must keep its name.
 func TestCommandsLeaveOtherSettingsAlone(t *testing.T) {
 	const config = `<configuration><crm_config><cluster_property_set id="o"><nvpair id="m" name="maintenance-mode" value="on"/>` +
 		`</cluster_property_set></crm_config><nodes><node id="1" uname="node1"><instance_attributes id="n">` +

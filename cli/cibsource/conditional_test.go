@@ -38,10 +38,10 @@ func optionsWith(pairs string) string {
 	return `<configuration><crm_config><cluster_property_set id="o">` + pairs + `</cluster_property_set></crm_config></configuration>`
 }
 
-// This test checks when crm_attribute repeats an update. The tool first tries a conditional write, which the
-// cluster accepts only if the local copy of the CIB was current. If the cluster refuses that write, the tool must
-// synchronize and send the update again. If the write failed but might have been applied, the tool must report the
-// error and must not repeat the update.
+// This test checks the conditions under which crm_attribute retries an update. The tool first tries a conditional
+// write, which the cluster accepts only if the local copy of the CIB is current. If the cluster refuses that
+// write, the tool must bring the local copy up to date and send the update again. If the write returns an error
+// but might have been applied, the tool must report the error and must not retry.
 func TestAttributeUpdateRetriesOnlyIfWriteWasRefused(t *testing.T) {
 	direct := []cib.Op{cib.OpQuery, cib.OpModifyIfCurrent}
 	repeated := slices.Concat(direct, []cib.Op{cib.OpSync, cib.OpQuery, cib.OpModify})

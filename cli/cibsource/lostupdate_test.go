@@ -65,8 +65,8 @@ func (s restrictedStore) Do(ctx context.Context, req cib.Request) (cib.Result, e
 	return s.Store.Do(ctx, req)
 }
 
-// This test checks that a user can edit a resource when ACLs allow access to that resource only. Such a user
-// cannot see the CIB's version numbers either, and the edit must succeed in spite of that.
+// This test checks that a user can edit a resource even if ACLs give the user access to nothing else. The ACLs
+// also hide the CIB's version numbers from the user, which must not make the edit fail.
 func TestRestrictedUserCanEditElement(t *testing.T) {
 	store := restrictedStore{storeWith(t, `<configuration><crm_config><cluster_property_set id="o">`+
 		`<nvpair id="a" name="enable-acl" value="true"/></cluster_property_set></crm_config>`+

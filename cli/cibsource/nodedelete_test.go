@@ -22,9 +22,9 @@ func TestDeletingUnfencedNodeRequiresConfirmation(t *testing.T) {
 	}
 }
 
-// This test checks that "crm node delete" requires confirmation for a node that left the cluster with active
-// resources while the cluster was in maintenance mode. Such a node is not unclean, but the resources are still
-// running on it. No confirmation is required if the only active resource is a fence device.
+// This test checks that "crm node delete" requires confirmation if resources are still running on a node that has
+// left the cluster. The node left while the cluster was in maintenance mode, so the node is not unclean and its
+// resources were not stopped. No confirmation is required if the node's only active resource is a fence device.
 func TestDeletingNodeWithActiveResourcesRequiresConfirmation(t *testing.T) {
 	for agent, refuses := range map[string]bool{`class="lsb" type="web"`: true, `class="stonith" type="fence_pdu"`: false} {
 		store := storeWith(t, `<configuration><crm_config><cluster_property_set id="o">`+

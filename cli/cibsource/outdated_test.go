@@ -52,7 +52,7 @@ func (d *startingDaemon) Do(ctx context.Context, req cib.Request) (cib.Result, e
 	return d.Store.Do(ctx, req)
 }
 
-// storeWith returns a CIB to which the given document was added.
+// storeWith creates a CIB store, and merges the given XML into the store's empty CIB.
 func storeWith(t *testing.T, content string) cib.Store {
 	t.Helper()
 	e, err := engine.Open(engine.Config{Bus: cibtest.NewNet().Bus(1, "node1"), Clock: clock.Runtime(), Log: slog.New(slog.DiscardHandler)})

@@ -12,9 +12,9 @@ import (
 	"github.com/quorate/quorate/cli/cibsource"
 )
 
-// This test checks that applying a patchset raises the epoch if the patchset changes the configuration. The
-// patchset in this test specifies the old epoch as its target version, like a patchset that was computed from an
-// edited dump of the CIB. The epoch must rise anyway, because other clients use the epoch to detect changes.
+// This test checks that a patchset raises the epoch if it changes the configuration. The target version in the
+// test's patchset still has the old epoch. That happens if a patchset is computed from an edited dump of the CIB.
+// The epoch must rise anyway, because other clients use the epoch to detect changes.
 func TestConfigurationPatchRaisesEpoch(t *testing.T) {
 	store := storeWith(t, `<status><node_state id="1"/></status>`)
 	live, err := cibsource.Read(t.Context(), store)

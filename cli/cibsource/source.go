@@ -38,7 +38,7 @@ func Read(ctx context.Context, store cib.Store) (*etree.Element, error) {
 	return document.Parse(res.Output)
 }
 
-// Load opens the CIB, reads the whole document and closes it.
+// Load opens the CIB, reads the whole document, and closes the CIB again.
 func Load(ctx context.Context, sys *cli.IO) (*etree.Element, error) {
 	store, err := Open(sys)
 	if err != nil {
@@ -65,8 +65,8 @@ func Words(err error) string {
 	return err.Error()
 }
 
-// Failed wraps a CIB error with a description of what failed, its exit code and Pacemaker's
-// message.
+// Failed converts a CIB error into an error for a tool to return. The message consists of the caller's description
+// of what failed, followed by Pacemaker's text for the error. The result also carries the exit code for the error.
 func Failed(what string, err error) error {
 	return exit.Errorf(Code(err), "%s: %s", what, strings.TrimPrefix(Words(err), "Could not connect to the CIB: "))
 }

@@ -26,8 +26,8 @@ func Sync(ctx context.Context, store cib.Store, client string) error {
 		_, err = store.Do(ctx, req) // retry once, because a partition merge fails any request in progress
 	}
 	if e, ok := errors.AsType[*cib.Error](err); ok && (e.What == cib.OutcomeOpen || e.What == cib.OutcomeMade) {
-		// Replace the daemon's error message, which says that a change might have been applied. That would mislead
-		// the user, because Sync never changes anything.
+		// The daemon's error message says that a change might have been applied. Replace that message, because
+		// Sync never changes anything and the message would mislead the user.
 		return &cib.Error{Code: e.Code, Op: e.Op, What: cib.OutcomeLater, Msg: "Nothing was changed, because this node's CIB " +
 			"may be outdated or could not be stored: check that cibd runs on all nodes, and see crm_mon for failing disks"}
 	}

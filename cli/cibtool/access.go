@@ -119,7 +119,7 @@ func (a *accessPrinter) writeElement(e *etree.Element, depth, above int) {
 	a.line(depth, before+"</"+shown.FullTag()+">"+after)
 }
 
-// accessPrefix starts the XML namespaces that show permissions, as in pcmk-access-readable.
+// accessPrefix is the common prefix of the XML namespaces that show permissions, such as pcmk-access-readable.
 const accessPrefix = "pcmk-access-"
 
 // declareNamespaces adds XML namespace declarations to the root element, one for each

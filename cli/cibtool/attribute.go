@@ -390,8 +390,8 @@ func (f *attrFlags) change(ctx context.Context, io *cli.IO, store cib.Store, roo
 
 // updateIfCurrent tries to update an existing permanent attribute without calling [cibsource.Sync] first. Skipping
 // Sync saves one round trip through the cluster. The change is computed from the local copy of the CIB, and the
-// cluster refuses the change if that copy was outdated. If the result done is false, nothing was changed or
-// printed, and the caller must synchronize and read the CIB again.
+// cluster refuses the change if that copy was outdated. If the first result is false, the method has changed and
+// printed nothing. The caller must then call Sync and read the CIB again.
 func (f *attrFlags) updateIfCurrent(ctx context.Context, io *cli.IO, store cib.Store) (done bool, err error) {
 	if !f.isUpdate() || f.remove || f.pattern != "" || f.scope == "status" || f.scope == "tickets" {
 		return false, nil
@@ -432,8 +432,9 @@ func (f *attrFlags) reportUpdate(io *cli.IO, root *etree.Element, place attrs.Pl
 	return nil
 }
 
-// confirm sends an empty write. It is called if --pattern matches no attribute, so the command has nothing else to
-// write. [cibsource.Confirm] explains why the write is needed. For transient attributes, confirm does nothing.
+// confirm sends an empty write to the CIB. It is called if --pattern matches no attribute, in which case the
+// command has no change to write. [cibsource.Confirm] explains why a write is needed anyway. For transient
+// attributes, confirm does nothing.
 func (f *attrFlags) confirm(ctx context.Context, store cib.Store) error {
 	if f.scope == "status" {
 		return nil

@@ -272,9 +272,9 @@ func noConnection(err error) error {
 	return err
 }
 
-// checkNodeKnown checks that a name belongs to a node in the CIB or to this host, and returns an error otherwise.
-// No more is needed for a request that is addressed to that node: all nodes have the same CIB, so the local node
-// can answer the request.
+// checkNodeKnown returns an error unless the given name is a node in the CIB or the name of this host. The check
+// is used for a request that the user has addressed to a particular node. The request need not be forwarded to
+// that node. All nodes have the same CIB, so the local node can answer.
 func checkNodeKnown(ctx context.Context, store cib.Store, name string) error {
 	root, err := cibsource.Read(ctx, store)
 	if err != nil {

@@ -32,9 +32,9 @@ func (f *attrFlags) fetchCIB(ctx context.Context, io *cli.IO, store cib.Store) (
 	return root, place, err
 }
 
-// fetchPartialCIB fetches only the part of the CIB that holds the attribute. It reports false if the command needs
-// more than that part, or if an error occurs. The caller then reads the whole CIB. The returned root element
-// carries the CIB version that the daemon reported in its last reply.
+// fetchPartialCIB fetches only the part of the CIB that holds the attribute. The last result is false if the
+// command needs more than that part, or if an error occurs. In those cases the caller must read the whole CIB. The
+// returned root element has the CIB version that the daemon reported in its last reply.
 func (f *attrFlags) fetchPartialCIB(ctx context.Context, io *cli.IO, store cib.Store) (*etree.Element, attrs.Place, bool) {
 	root, section := document.New("cib"), f.scope
 	fetch := func(into *etree.Element, tag string, req cib.Request) bool {

@@ -16,8 +16,8 @@ import (
 	"github.com/quorate/quorate/cli/patchset"
 )
 
-// toNativePatchset converts a patchset written by our crm_diff or by Pacemaker's into the format
-// that the CIB accepts. It returns nil if there is nothing to change.
+// toNativePatchset converts a patchset into the format that the CIB daemon accepts. The patchset can come from
+// either Quorate's or Pacemaker's crm_diff. The function returns nil if there is nothing to change.
 func toNativePatchset(ctx context.Context, store cib.Store, data []byte) ([]byte, error) {
 	diff, err := document.Parse(data)
 	if err != nil || diff.Tag != "diff" || document.Get(diff, "format") != "2" {
@@ -68,9 +68,10 @@ func keepsEpochDespiteChange(diff *etree.Element) bool {
 	return false
 }
 
-// deletesMore reports whether a converted patchset deletes an element that the original patchset does not delete.
-// The conversion sometimes expresses a change by deleting an element and recreating it, using the content that the
-// tool read earlier. Applying such a patchset would overwrite any concurrent change to the element.
+// deletesMore reports whether the conversion of a patchset has added a deletion that is not in the original
+// patchset. The conversion sometimes expresses a change by deleting an element and creating it again. The new
+// element is built from a copy of the CIB that the tool read earlier. The converted patchset would therefore
+// overwrite any concurrent change to that element.
 func deletesMore(converted, original *etree.Element) bool {
 	asked := map[string]bool{}
 	for change := range document.Children(original, "change") {

@@ -89,9 +89,9 @@ func withTimeout(ctx context.Context, seconds int) (context.Context, context.Can
 	return context.WithTimeout(ctx, time.Duration(seconds)*time.Second)
 }
 
-// closeInBackground closes a store without waiting for the close to finish. For a short-lived tool, shutting down
-// the gRPC connection would take a few percent of the run time. The process usually exits before the connection is
-// closed. No write is lost, because every call to the store has already returned.
+// closeInBackground starts to close a store, and returns without waiting. For a short-lived tool, waiting for the
+// gRPC connection to shut down would add a few percent to the run time. The process usually exits before the
+// connection is closed. No write is lost, because every call to the store has already returned.
 func closeInBackground(store cib.Store) {
 	go func() { _ = store.Close() }()
 }

@@ -19,9 +19,9 @@ import (
 	"github.com/quorate/quorate/lrmd/classes"
 )
 
-// unknownAgents lists the resources whose agent is not installed on this machine. A machine outside
-// the cluster is not expected to have every agent. On such a machine, only the agents of installed OCF
-// providers are checked.
+// unknownAgents lists the resources whose agent is not installed on this machine. If this machine is not a cluster
+// node, it is not expected to have every agent. The function then checks only OCF agents, and only if their
+// provider is installed.
 func unknownAgents(ctx context.Context, io *cli.IO, root *etree.Element, lines document.Lines) []advice.Hint {
 	table := classes.Local(io.Paths)
 	type source struct{ class, provider string }

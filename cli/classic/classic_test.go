@@ -15,9 +15,10 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// viewFromNodeA returns the status of a two-node cluster that was converted from heartbeat, as node
-// "a" sees it. The service "web" prefers node "a", and "mail" prefers node "b". The arguments list
-// the services running on "a" and on "b". If an argument is omitted, that node is down.
+// viewFromNodeA returns the cluster status as seen from node "a". The cluster has two nodes, "a" and "b", and was
+// converted from heartbeat. The service "web" prefers node "a", and the service "mail" prefers node "b". The first
+// string argument lists the services that run on "a", and the second lists those on "b". If a node's argument is
+// omitted, that node is down.
 func viewFromNodeA(t *testing.T, runs ...string) view {
 	t.Helper()
 	dir := fstest.MapFS{"ha.cf": {Data: []byte("node a b\nbcast eth0\n")}, "haresources": {Data: []byte("a web\nb mail\n")}}

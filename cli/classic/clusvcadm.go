@@ -160,16 +160,17 @@ func (o *adminCommand) disable(ctx context.Context) error {
 	if err := o.setMeta(ctx, "target-role", "Stopped"); err != nil {
 		return err
 	}
-	// As in rgmanager, disabling a failed service retries the stop.
+	// Clear the service's failures, so that the cluster retries a failed stop. rgmanager also retried the stop
+	// when a user disabled a failed service.
 	if err := o.clearFailures(ctx, ""); err != nil {
 		return err
 	}
 	return o.await(ctx, "disabled", "")
 }
 
-// relocate moves the service to the node that the user named. If the user named none, relocate
-// tries each other available node in turn. If the service does not start on any of these nodes, it
-// is sent back to its original node.
+// relocate moves the service to the node that the user named. If the user named no node, relocate tries the
+// available nodes one after another, skipping the service's current node. If the service does not start on any
+// node that was tried, relocate moves the service back to its original node.
 func (o *adminCommand) relocate(ctx context.Context, from string) error {
 	targets := []string{o.member}
 	if o.member == "" {

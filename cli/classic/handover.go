@@ -61,9 +61,9 @@ func (v view) preferredNodes() map[string]string {
 	return homes
 }
 
-// handOverUpdates returns the node attribute updates that move services between nodes. The first
-// argument selects the services: "all", "local" or "foreign". The second argument is true for
-// hb_standby, which moves them off this node, and false for hb_takeover, which moves them here.
+// handOverUpdates returns the node attribute updates that move services between nodes. The first argument selects
+// the services: "all", "local" or "foreign". The second argument gives the direction. It is true for hb_standby,
+// which moves the services off this node. It is false for hb_takeover, which moves the services to this node.
 func (v view) handOverUpdates(which string, give bool) ([]cib.AttrUpdate, error) {
 	homes := slices.Compact(slices.Sorted(maps.Values(v.preferredNodes())))
 	if len(homes) == 0 {

@@ -29,9 +29,9 @@ import (
 // cibTimeout limits the time to load the CIB into a running cluster.
 const cibTimeout = time.Minute
 
-// checksumFile returns a file that lists the checksums of the heartbeat or cman configuration files. Only root may
-// read the checksum file, because the checksum of heartbeat's authkeys could be used to brute-force the secret in
-// authkeys.
+// checksumFile returns a file that lists the checksums of the heartbeat or cman configuration files. The returned
+// file is readable only by root. It includes the checksum of heartbeat's authkeys file, from which an attacker
+// could find the secret by brute force.
 func (c *conversion) checksumFile() file {
 	var sums []byte
 	for _, name := range []string{"ha.cf", "authkeys", "haresources", "cluster.conf"} {
@@ -93,8 +93,9 @@ func (c *conversion) checkInstallable(p *plan.Plan) error {
 	if p.Obstacle != "" {
 		return errors.New(p.Obstacle)
 	}
-	// With --at-start, every node runs the conversion on its own, so refuse to generate a random key.
-	// Nodes with different keys could not communicate, and each node would run all services.
+	// With --at-start, each node runs the conversion independently, so the conversion must not generate a random
+	// cluster key. The nodes would get different keys and could not communicate, and each node would then run all
+	// services.
 	if _, err := os.Stat(c.io.Paths.Authkey()); err != nil && c.atStart && p.Key == nil {
 		return fmt.Errorf("cannot derive an authkey, because the files to convert contain no secret: "+
 			"run corosync-keygen on one node, copy %s to the other nodes, and start the cluster again", c.io.Paths.Authkey())
@@ -183,9 +184,9 @@ func (c *conversion) installRunning(ctx context.Context, files []file, root *etr
 	return nil
 }
 
-// backUp saves the files that the converted configuration will replace. If the cluster is running, the
-// caller passes the live CIB, and that document is saved. If the argument is nil, the CIB file and its
-// change logs are saved instead.
+// backUp saves the files that the converted configuration will replace. If the cluster is running, the caller
+// passes the live CIB, and backUp saves that document. If the cluster is stopped, the caller passes nil, and
+// backUp saves the CIB file and its change logs.
 func (c *conversion) backUp(running *etree.Element) error {
 	paths, kept := []string{c.io.Paths.CorosyncConf(), c.io.Paths.Authkey()}, map[string][]byte{}
 	if running != nil {

@@ -71,7 +71,8 @@ func Devices() (map[string][]netip.Prefix, error) {
 // managers ran at once, each would start every service.
 func (c *conversion) checkOldStackStopped() error {
 	for _, name := range []string{"heartbeat", "rgmanager", "fenced", "qdiskd"} {
-		// A missing file gives empty text, which is skipped below.
+		// Ignore the error. If the PID file is missing, the text is empty and cannot be parsed, so the loop skips
+		// this daemon.
 		text, _ := os.ReadFile(c.io.Paths.Abs("/run/" + name + ".pid"))
 		pid, err := strconv.Atoi(strings.TrimSpace(string(text)))
 		if err != nil {

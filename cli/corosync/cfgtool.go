@@ -237,9 +237,9 @@ func (c *cfgtool) reload(ctx context.Context) int {
 		for r := range strings.Lines(reasons) {
 			c.io.Printf("ERROR from reload: %s - see syslog for more information\n", strings.TrimSpace(r))
 		}
-		// Repeat the first reason for the refusal on standard error, so that crmsh users see it. Like corosync's
-		// own corosync-cfgtool, this tool prints the reasons to standard output, but crmsh discards standard
-		// output.
+		// The reasons for the refusal were printed to standard output, as in corosync's own corosync-cfgtool.
+		// However, crmsh discards standard output. Repeat the first reason on standard error, so that crmsh users
+		// see it.
 		first, _, _ := strings.Cut(reasons, "\n")
 		c.io.Errorf("Nothing was changed on any node: fix corosync.conf, then reload again (%s)\n", strings.TrimSpace(first))
 		return exitError

@@ -194,8 +194,8 @@ func (c *cmapctl) print(e messaging.CmapEntry) {
 	value := e.Value
 	switch e.Type {
 	case "bin":
-		// Start the line in the same way as corosync's own corosync-cmapctl, which omits the key and the opening
-		// parenthesis if -q is given.
+		// With -q, omit the key and the opening parenthesis from the line, as corosync's own corosync-cmapctl
+		// does.
 		head := e.Key + " ("
 		if c.quiet {
 			head = ""

@@ -73,9 +73,9 @@ func (k cmapKeys) timeText(key string) string {
 	return time.UnixMilli(k.millis(key).Milliseconds()).Format(time.DateTime)
 }
 
-// longestDelay finds the longest delay among the cmap keys PREFIX0.delay, PREFIX1.delay and so on. The first
-// result is the name of the key with the longest delay, without the final word "delay", as in "PREFIX1.". The
-// second result is the delay.
+// longestDelay finds the longest delay among the cmap keys PREFIX0.delay, PREFIX1.delay and so on. It returns the
+// start of that key's name and the delay. For example, if PREFIX1.delay has the highest value, the first result is
+// "PREFIX1.".
 func (k cmapKeys) longestDelay(prefix string) (found string, delay time.Duration) {
 	for i := 0; k[fmt.Sprintf("%s%d.delay", prefix, i)] != ""; i++ {
 		key := fmt.Sprintf("%s%d.", prefix, i)
@@ -113,9 +113,9 @@ func tokenAdvice(k cmapKeys) string {
 		p("  The timeout is sufficient: at least %d ms is recommended, twice the longest delay.", least.Milliseconds())
 		return b.String()
 	}
-	// Compute the value of totem.token to recommend. The configured value equals the effective timeout only in a
-	// cluster of up to two nodes. Each further node makes the effective timeout longer, so that extra time is
-	// subtracted from the recommendation.
+	// Compute the value to recommend for totem.token. In a cluster with more than two nodes, the effective timeout
+	// is longer than totem.token, because each node after the second adds some time. Subtract that extra time from
+	// the timeout that is needed.
 	file := k.millis("totem.token")
 	if file == 0 {
 		file = conf.DefaultToken
@@ -126,7 +126,8 @@ func tokenAdvice(k cmapKeys) string {
 	return b.String()
 }
 
-// unreachedKey is the cmap key that lists the nodes that multicast does not reach.
+// unreachedKey is the name of a cmap key. The key lists the nodes that do not receive this node's multicast
+// packets.
 const unreachedKey = "runtime.totem.multicast.unreached"
 
 // multicastAdvice returns a message about the nodes that do not receive this node's

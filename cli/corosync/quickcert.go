@@ -112,8 +112,8 @@ func (q *quickStart) makeTempDir(ctx context.Context, host string) error {
 	return nil
 }
 
-// copyAndRun copies a file from one host to another and runs a command there. The file passes through
-// this machine, because the two hosts may not have ssh access to each other.
+// copyAndRun copies a file from one host to another, and then runs a command on the destination host. The file
+// passes through this machine, because the two hosts might not have ssh access to each other.
 func (q *quickStart) copyAndRun(ctx context.Context, fromHost, from, toHost, to, command string) error {
 	here := filepath.Join(q.localDir, path.Base(from))
 	if err := q.run(ctx, q.io.Stdout, q.copier, "root@"+fromHost+":"+from, here); err != nil {

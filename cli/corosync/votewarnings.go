@@ -9,10 +9,10 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// warnOfLowExpectedVotes prints a warning if setting the expected votes with -e could allow two quorate
-// partitions. This risk exists in two cases. In the first, -e lowered the value while some nodes were absent. In
-// the second, this partition was inquorate, and the new value might have made it quorate. The argument is the
-// quorum state before the change.
+// warnOfLowExpectedVotes prints a warning if a change of the expected votes (option -e) could allow two quorate
+// partitions. This risk exists in two cases. In the first, the user lowered the value while some nodes were
+// absent. In the second, this partition had no quorum, and the new value might have given it quorum. The argument
+// is the quorum state before the change.
 func (q *quorumtool) warnOfLowExpectedVotes(before messaging.QuorumView) {
 	isAbsent := func(n messaging.Node) bool { return !n.Member }
 	lowered := q.expected < before.ExpectedVotes
@@ -23,9 +23,9 @@ func (q *quorumtool) warnOfLowExpectedVotes(before messaging.QuorumView) {
 	}
 }
 
-// warnOfChangedVotes prints a warning if setting a node's votes with -v could allow two quorate partitions. This
-// risk exists if -v changed the node's number of votes, or if this partition was inquorate. The argument is the
-// quorum state before the change.
+// warnOfChangedVotes prints a warning if setting a node's votes (option -v) could allow two quorate partitions.
+// This risk exists if the new number of votes differs from the old number, or if this partition had no quorum. The
+// argument is the quorum state before the change.
 func (q *quorumtool) warnOfChangedVotes(before messaging.QuorumView) {
 	for _, n := range before.Nodes {
 		if uint32(n.ID) == q.node && (n.Votes != q.votes || !before.Quorate) {

@@ -56,8 +56,8 @@ func Read(text string, now time.Time) (*State, error) {
 // Schema returns the name of the document's schema.
 func (s *State) Schema() string { return document.Get(s.root, "validate-with") }
 
-// Absent returns those of the given nodes that are not fully online: the nodes that are offline,
-// pending, unclean or unknown to the CIB.
+// Absent filters a list of node names, and returns the nodes that are offline, pending, unclean or unknown to the
+// CIB.
 func (s *State) Absent(nodes []string) []string {
 	return slices.DeleteFunc(slices.Clone(nodes), func(name string) bool {
 		n := s.result.Cluster.FindNode(name)
@@ -78,8 +78,8 @@ func (s *State) Actions() []string {
 	}))
 }
 
-// Agents maps each agent, such as ocf:heartbeat:IPaddr2, to the nodes on which it has active
-// resources.
+// Agents maps each agent, such as ocf:heartbeat:IPaddr2, to the nodes on which a resource with that agent is
+// active.
 func (s *State) Agents() map[string][]string {
 	agents := map[string][]string{}
 	for _, r := range s.primitives() {

@@ -116,8 +116,8 @@ func (c *converter) section(tag string) *etree.Element {
 	return append(c.findAll(c.root, tag), document.New(tag))[0]
 }
 
-// find returns the element in list whose attribute attr has the wanted value, or nil. If there is
-// no exact match, it accepts a match that differs in case.
+// find searches a list for an element in which the named attribute has the wanted value. If there is no exact
+// match, it searches again and ignores case. It returns nil if nothing matches.
 func find(list []*etree.Element, attr, want string) *etree.Element {
 	i := slices.IndexFunc(list, func(e *etree.Element) bool { return document.Get(e, attr) == want })
 	if i < 0 {

@@ -91,8 +91,8 @@ func (f *fencer) convertNodeMethods(e *etree.Element) bool {
 		uses := f.findAll(method, "device")
 		cycles := slices.ContainsFunc(uses, func(u *etree.Element) bool { return f.action(u) == "on" })
 		for _, use := range uses {
-			// Skip the method's explicit "on" steps. They are not needed, because a fencing level
-			// already turns all of its devices off and then on again.
+			// Skip the <device> elements of this fence method whose action is "on". They are not needed, because a
+			// fencing level already turns all of its devices off and then on again.
 			if f.action(use) == "on" {
 				f.mergeAttributes(use)
 			} else if d := f.addTarget(name, use, cycles); d != nil && !slices.Contains(level.Devices, d.ID) {
@@ -133,9 +133,9 @@ func (f *fencer) mergeAttributes(elements ...*etree.Element) (all plan.Settings)
 	return all
 }
 
-// addTarget converts a <device> element of cluster.conf. It adds the node to the targets of the
-// fence device that the element names, and returns that device. It returns nil if the device is
-// unknown or is fence_manual.
+// addTarget converts a <device> element of cluster.conf. The element names a fence device that can fence the given
+// node. The method adds the node to that device's targets, and returns the device. It returns nil if the device is
+// unknown or uses fence_manual.
 func (f *fencer) addTarget(node string, use *etree.Element, cycles bool) *device {
 	name := f.requiredText(use, "name")
 	source := find(f.findAll(f.root, "fencedevices", "fencedevice"), "name", name)

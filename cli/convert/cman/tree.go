@@ -58,8 +58,9 @@ func (c *converter) members(service string, e *etree.Element) []*plan.Resource {
 	return out
 }
 
-// startOrder returns the rank of a child resource type under a parent type. rgmanager starts
-// children with a lower rank first: in a service, for example, lvm starts before fs.
+// startOrder returns a resource's position in rgmanager's start order, given the types of the resource and of its
+// parent element. rgmanager starts the children with lower positions first. For example, inside a service, an lvm
+// resource starts before an fs resource.
 func startOrder(parent, child string) int {
 	var order []string
 	switch parent {

@@ -62,8 +62,9 @@ func (c *converter) deriveClusterKey() {
 	}
 }
 
-// parseKeyNumber parses a key number in authkeys and returns -1 if it is invalid. The error
-// message never quotes a word that is not a number, because that word may be a misplaced secret.
+// parseKeyNumber parses a key number in heartbeat's authkeys file. If the number is invalid, it adds an error and
+// returns -1. If the word is not a number at all, the error message does not quote the word, because it might be a
+// misplaced secret.
 func (c *converter) parseKeyNumber(at plan.Place, word string) int {
 	word, _, _ = strings.Cut(word, "#")
 	switch n, err := strconv.ParseInt(word, 10, 16); {

@@ -28,8 +28,8 @@ const (
 type Input struct {
 	Dir  fs.FS // /etc/ha.d
 	Root fs.FS // the machine's root directory, for finding init scripts and units
-	// Hostname is this machine's name. If it names a cluster node, the conversion can fill in the
-	// addresses that heartbeat's files omit, using the Devices and Resolve fields below.
+	// Hostname is this machine's name. If this machine is a cluster node, the conversion uses the Devices and
+	// Resolve fields to find the addresses that heartbeat's files omit.
 	Hostname string
 	Devices  map[string][]netip.Prefix
 	Resolve  func(name string) []netip.Addr

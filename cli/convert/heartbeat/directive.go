@@ -26,8 +26,8 @@ const (
 		crmd_spawns_pengine record_config_changes record_pengine_inputs enable_config_writes`
 )
 
-// A directive is one line of ha.cf, such as "deadtime 30". If the name field is empty, the value represents a
-// directive that does not occur in the file.
+// A directive is one line of ha.cf, such as "deadtime 30". A directive with an empty name means that the file has
+// no such line.
 type directive struct {
 	at   plan.Place
 	name string
@@ -58,7 +58,8 @@ func (ds directives) last(names ...string) directive {
 	return directive{at: plan.Place{File: configFile}}
 }
 
-// Parameter returns the value of a directive in the text of a ha.cf, or "".
+// Parameter returns the value of the named directive, given the content of an ha.cf file. It returns "" if the
+// file has no such directive.
 func Parameter(config []byte, name string) string { return parseConfig(lines(config)).last(name).rest }
 
 func lines(data []byte) []string {

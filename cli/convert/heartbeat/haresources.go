@@ -10,7 +10,8 @@ import (
 	"github.com/quorate/quorate/cli/convert/plan"
 )
 
-// A word is one field of haresources: a service's preferred node or a resource.
+// A word is one whitespace-separated field of the haresources file. It names either a service's preferred node or
+// a resource.
 type word struct {
 	at   plan.Place
 	text string

@@ -150,9 +150,9 @@ func (c *converter) resolveOnDevice(device, node string, own bool) string {
 }
 
 // localAddress returns this machine's address on a network device. It prefers an address in the same network as
-// the peer. If there is none, it returns an address that has the same IP version as the peer's address. If several
-// addresses qualify, it takes the first, because a device's permanent addresses are listed before its floating
-// ones.
+// the peer. If the device has no such address, the method returns an address with the same IP version as the
+// peer's address. If several addresses qualify, the method takes the first one, because a device lists its
+// permanent addresses before its floating addresses.
 func (c *converter) localAddress(device, peer string) string {
 	routed := ""
 	for _, a := range c.resolve(peer) {

@@ -51,12 +51,14 @@ func (c *converter) failback() bool {
 // which is the node that haresources lists for it. The other is a rule that lets hb_standby and
 // hb_takeover move the service.
 //
-// The handover rule raises the score of the node that receives the services. It does not lower the score of the
-// node that gives them up, because a node with a negative score could not run the services if its peer died.
+// The rule for hb_standby and hb_takeover only adds a positive score, which favors the node that receives the
+// services. The node that gives the services up gets no negative score. With a negative score, that node could not
+// run the services if its peer died.
 //
-// The handover rule tests a transient node attribute, so a handover lasts until the node that has the attribute
-// restarts. With automatic failback, the rule tests for the attribute on the node that gave the services up.
-// Without automatic failback, it tests for the attribute on the node that received them.
+// The rule tests a transient node attribute, so a handover lasts until a restart clears the attribute. With
+// automatic failback, the rule matches every node on which the attribute is not [Gives]. The handover then ends
+// when the node that gave the services up restarts. Without automatic failback, the rule matches the node on which
+// the attribute is [Takes]. The handover then ends when the node that received the services restarts.
 func addPlacement(s *plan.Service, home string, failback bool) {
 	handOver := plan.Location{Score: handOverScore, Attribute: HandOver + home, Why: "hb_standby and hb_takeover set this attribute"}
 	if failback {

@@ -54,8 +54,8 @@ func (c *converter) convertFencing() {
 		"A service that fails to stop is blocked, whereas heartbeat rebooted the node")
 }
 
-// readStonithFile returns the words of a fence device's parameter file. It also looks for the
-// file in the directory of ha.cf, in case the user copied it there.
+// readStonithFile reads a fence device's parameter file and returns the words in it. If the file does not exist at
+// the given path, the method looks in the directory that contains ha.cf, in case the user copied the file there.
 func (c *converter) readStonithFile(d directive, name string) []string {
 	data, err := fs.ReadFile(c.in.Root, path.Clean("/" + name)[1:])
 	for _, beside := range []string{strings.TrimPrefix(name, "/etc/ha.d/"), path.Base(name)} {
