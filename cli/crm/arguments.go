@@ -14,8 +14,9 @@ import (
 	"github.com/quorate/quorate/cli/crm/words"
 )
 
-// withArgumentChecks makes the shell validate each command's arguments against its usage line. The
-// handlers of these commands can then assume that the required arguments are present.
+// withArgumentChecks marks the given commands for argument validation. Before the shell runs a marked command, it
+// checks the arguments against the command's usage line. The command's handler can therefore assume that the
+// required arguments are present.
 func withArgumentChecks(commands []command) []command {
 	for i := range commands {
 		commands[i].checkArgs = true
@@ -23,8 +24,8 @@ func withArgumentChecks(commands []command) []command {
 	return commands
 }
 
-// checkArguments validates arguments against the command's usage line. It returns them with each
-// --option=value split into two words.
+// checkArguments validates the typed arguments against the command's usage line, and returns the arguments. In the
+// result, each --option=value is split into two words.
 func (sh *shell) checkArguments(c *command, typed []string) ([]string, error) {
 	var args []string
 	for _, a := range typed {

@@ -26,7 +26,8 @@ import (
 // findings holds the errors and warnings from checking a configuration.
 type findings struct{ errors, warnings []string }
 
-// without returns f without the errors and warnings that also appear in the argument.
+// The without method returns the findings in f, minus any error or warning that also appears in the given
+// findings.
 func (f findings) without(other findings) findings {
 	known := func(list []string) func(string) bool { return func(s string) bool { return slices.Contains(list, s) } }
 	return findings{
@@ -131,9 +132,9 @@ func (f findings) with(other findings) findings {
 func verify(ctx context.Context, sh *shell, _ []string) error {
 	conf := sh.session.conf
 	f := checkDocument(conf.Root()).with(sh.checkAgents(ctx, conf, conf.ChangedIDs()))
-	// Also check the unchanged primitives against their agents' metadata, but report any errors only as warnings.
-	// These errors are in the configuration that is already committed, and they must not make "crm configure
-	// verify" fail in existing scripts.
+	// Also check the unchanged primitives against their agents' metadata, but report any errors as warnings. An
+	// error in an unchanged primitive has already been committed. Such an error must not make "crm configure
+	// verify" fail, because that would break existing scripts.
 	old := sh.checkAgents(ctx, conf, sh.ids(ctx, isPrimitive)).without(f)
 	for _, w := range slices.Concat(f.warnings, old.errors, old.warnings) {
 		sh.warn("%s", w)

@@ -107,8 +107,8 @@ func (sh *shell) useShadow(ctx context.Context, name string) error {
 	return sh.switchCIB(ctx, name, sh.beginConfigure)
 }
 
-// switchCIB makes the shell work on a shadow copy or on the live CIB. If a configure session is open,
-// switchCIB runs the given callback to move that session to the new CIB.
+// switchCIB makes the shell work on a shadow copy or on the live CIB. If a configure session is open, switchCIB
+// also calls the given callback, which must switch the session to the same CIB.
 func (sh *shell) switchCIB(ctx context.Context, shadow string, follow func(context.Context) error) error {
 	before := sh.io
 	sh.setEnv("CIB_shadow", shadow)
@@ -201,9 +201,9 @@ func readDocument(file string) (*etree.Element, error) {
 	return root, nil
 }
 
-// commitShadow commits a shadow copy to the cluster, with the same preview and
-// confirmation as any commit. Configuration errors do not block the commit, because each
-// change was already checked when it was made to the copy.
+// commitShadow commits a shadow copy to the cluster. Like any other commit, it shows a preview and asks for
+// confirmation. Errors in the configuration do not block this commit, because the shell already checked each
+// change when the user edited the shadow copy.
 func commitShadow(ctx context.Context, sh *shell, args []string) error {
 	name, err := sh.resolveShadowName(argument(args, 0))
 	if err != nil {

@@ -155,9 +155,9 @@ func (w *simulatedStatus) section() *etree.Element {
 	return cmp.Or(document.Child(w.root, "status"), document.New("status"))
 }
 
-// simulationInput returns the CIB on which a simulation runs. The configuration comes from the
-// configure session, if one is open, and includes uncommitted changes. The status is the
-// simulated status, if one is loaded.
+// simulationInput returns the CIB to use as the input of a simulation. If a configure session is open, the CIB has
+// the session's configuration, including uncommitted changes. If the user has loaded a simulated status with the
+// cibstatus commands, the CIB has that status.
 func (sh *shell) simulationInput() *etree.Element {
 	switch {
 	case sh.simulated == nil:
@@ -253,8 +253,8 @@ var (
 		"success", "generic", "args", "unimplemented", "perm", "installed", "configured",
 		"not_running", "master", "failed_master",
 	}
-	// opStates holds the names of the op-status values. The first entry is for the value
-	// -1.
+	// opStates holds the names for the numeric values of the op-status attribute. The values start at -1, so the
+	// name of value n is at index n+1.
 	opStates = []string{"pending", "done", "cancelled", "timeout", "notsupported", "error"}
 )
 

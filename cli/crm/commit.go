@@ -42,10 +42,10 @@ type commitMode struct {
 }
 
 func commit(ctx context.Context, sh *shell, args []string) error {
-	// When a script ends, the shell normally commits the pending changes. Disable this automatic commit if the
-	// commit command has any option other than "force" and "replace". Do so before validating the options.
-	// Otherwise a mistyped --dry-run would be rejected, and the script would still commit its changes when it
-	// ends.
+	// When a script ends, the shell normally commits the pending changes automatically. Disable the automatic
+	// commit if this command has any option other than "force" and "replace". This must happen before the options
+	// are validated. Otherwise, after a mistyped --dry-run, this command would fail but the end of the script
+	// would still commit the changes.
 	careful, _ := takeWord(args, "force", "--force", "replace", "--replace")
 	sh.session.noAutoCommit = len(careful) > 0 && sh.hasPendingChanges()
 	args, err := sh.checkArguments(&command{name: "commit", usage: commitUsage}, args)
@@ -88,11 +88,11 @@ func commit(ctx context.Context, sh *shell, args []string) error {
 	return nil
 }
 
-// confirmEdits sends an empty write if the user ran editing commands that left the configuration unchanged.
-// [cibsource.Confirm] explains why the write is needed.
+// confirmEdits handles a commit after editing commands that left the configuration unchanged. In that case it
+// sends the cluster a write that contains no changes. [cibsource.Confirm] explains why this empty write is needed.
 //
-// confirmEdits returns false if a real commit is needed instead of the empty write. A real commit is needed if the
-// session has changes, or if the cluster's current values differ from the values that the user entered.
+// confirmEdits returns false if the caller must do a real commit instead. A real commit is needed if the session
+// has changes, or if the user entered values that differ from the cluster's current values.
 func (sh *shell) confirmEdits(ctx context.Context) (settled bool, err error) {
 	s := sh.session
 	if s.conf.Changed() || !s.edited {
@@ -112,8 +112,9 @@ func (sh *shell) confirmEdits(ctx context.Context) (settled bool, err error) {
 	return settled, err
 }
 
-// confirmUnchanged sends an empty write, so that the cluster acknowledges the configuration in the given CIB. The
-// write fails with [exit.Old] if the configuration has changed since that CIB was read. See [cibsource.Confirm].
+// confirmUnchanged makes the cluster acknowledge the configuration in the given CIB, by sending a write that
+// contains no changes. The write fails with [exit.Old] if the cluster's configuration has changed after the given
+// CIB was read. See [cibsource.Confirm].
 func (sh *shell) confirmUnchanged(ctx context.Context, now *etree.Element) error {
 	diff := document.New("diff", "format", "2")
 	patch.IgnoreStatusVersion(diff, now)
@@ -271,9 +272,9 @@ func (sh *shell) sendChanges(ctx context.Context, now, next *etree.Element) erro
 	if !sameConfiguration(now, newer) {
 		return errConcurrentChange
 	}
-	// The patch was rejected only because a status update increased the CIB's version, which happens all the time
-	// on a busy cluster. Send the patch again with a weaker condition: the version of the configuration must
-	// match, but the version of the status is ignored.
+	// The configuration is unchanged, so the patch was rejected only because a status update increased the CIB's
+	// version. Status updates are frequent on a busy cluster. Send the patch again, but this time require only the
+	// version of the configuration to match, and ignore the version of the status.
 	patch.IgnoreStatusVersion(diff, newer)
 	if err := sh.sendPatch(ctx, diff); exit.Of(err) != exit.Old {
 		return err

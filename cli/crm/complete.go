@@ -80,8 +80,8 @@ func isKind(name string) bool {
 	return ok
 }
 
-// filterByPrefix returns the sorted words that start with the partial word typed so far. It
-// omits words that are already on the line.
+// filterByPrefix returns the candidates that start with the partial word that the user has typed. The result is
+// sorted, and omits candidates that are already on the command line.
 func filterByPrefix(list []string, begun string, used []string) []string {
 	var out []string
 	for _, w := range list {
@@ -97,8 +97,8 @@ func filterByPrefix(list []string, begun string, used []string) []string {
 	return slices.Compact(out)
 }
 
-// configuration returns a read-only view of the configuration that commands would act on. It is
-// empty if the CIB cannot be read.
+// The configuration method returns the configuration that the shell is working on, for reading only. If the CIB
+// cannot be read, the returned configuration is empty.
 func (sh *shell) configuration(ctx context.Context) *config.Config {
 	if sh.session != nil {
 		return sh.session.conf
@@ -276,8 +276,9 @@ func fileWords(begun string) []string {
 	return filterByPrefix(out, begun, nil)
 }
 
-// completeAgent lists agent names. Agents of ocf:heartbeat are offered by type alone. Others are
-// completed one component at a time: class, provider, then type.
+// completeAgent lists the completions for an agent name. For an ocf:heartbeat agent, it offers just the type, such
+// as "apache". Other agent names are completed one component at a time: first the class, then the provider, and
+// then the type.
 func (sh *shell) completeAgent(ctx context.Context, begun string) []string {
 	table := sh.cachedAgents().classes()
 	parts := strings.Split(begun, ":")

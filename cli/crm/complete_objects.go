@@ -54,11 +54,12 @@ func (sh *shell) completeDefinition(ctx context.Context, kind string, args []str
 	return filterByPrefix(found, begun, used)
 }
 
-// completeDefinitionHead lists the completions for word n in the head of a definition. The head is
-// the part before any clause, such as "primitive web apache".
+// completeDefinitionHead lists the completions for word n in the head of an object's definition. The head consists
+// of the words that precede the first clause (params, meta, op and so on). An example of a head is "primitive web
+// apache".
 func (sh *shell) completeDefinitionHead(ctx context.Context, kind string, n int, begun string) []string {
-	// pick takes one list of completions for each word position, and returns the list for position n. If there are
-	// not enough lists, it returns the last one.
+	// The function pick selects the completions for word n. Its arguments are the lists of completions for word 0,
+	// word 1 and so on. The last list also applies to all later words.
 	pick := func(lists ...[]string) []string { return lists[min(n, len(lists)-1)] }
 	resources := func(afterColon []string, more ...string) []string {
 		if id, _, ok := strings.Cut(begun, ":"); ok {
@@ -161,9 +162,10 @@ func optionWords(kind options.Kind, begun string) []string {
 	return completeAssignments(asParameters(options.Of(kind)), begun)
 }
 
-// completeAssignments completes NAME=VALUE arguments. Each parameter yields two entries: a plain
-// "NAME=" to insert, and "NAME=" followed by a description to display. If the user has begun to type a
-// boolean or enumerated value, the possible values are offered too.
+// completeAssignments lists the completions for a NAME=VALUE argument. It returns two entries for each parameter.
+// One entry is the plain "NAME=", which the shell inserts into the line. The other entry adds a description, and
+// is only for display. If the user has begun to type a boolean or enumerated value, the result also includes the
+// possible values.
 func completeAssignments(list []metadata.Parameter, begun string) []string {
 	var out []string
 	name, val, _ := strings.Cut(begun, "=")

@@ -25,14 +25,16 @@ import (
 // A session holds the copy of the configuration that the configure level edits.
 type session struct {
 	conf *config.Config
-	// noAutoCommit disables the commit that normally happens when a script ends with pending changes.
-	// It is set if "commit --dry-run" or "commit --confirm" leaves changes pending.
+	// noAutoCommit disables the automatic commit of pending changes at the end of a script. It is true if changes
+	// are still pending after a commit command with a special option, such as "commit --dry-run" or "commit
+	// --confirm".
 	noAutoCommit bool
-	// awaitsConfirmation is true if the session's configuration includes the changes of a "commit --confirm" that
-	// has not been confirmed yet. The cluster might roll those changes back at any time.
+	// awaitsConfirmation is true if an earlier "commit --confirm" is still waiting for confirmation, and the
+	// session's configuration includes that commit's changes. The cluster might roll those changes back at any
+	// time.
 	awaitsConfirmation bool
-	// upToDate is true if the session's copy of the CIB was read after a successful synchronization. The copy then
-	// contained every write that the cluster had acknowledged at that time.
+	// upToDate is true if this node's CIB was synchronized with the other nodes just before the session copied it.
+	// In that case, the session's copy contains every write that the cluster had acknowledged until then.
 	upToDate bool
 	// The edited flag is true if an editing command has succeeded since the last commit. It is true
 	// even if the command did not change anything.
@@ -177,9 +179,9 @@ func reviewCommands() []command {
 	}
 }
 
-// beginConfigure reads the configuration and starts a session. If a "commit --confirm" is still
-// unconfirmed, the CIB contains a record of how to roll that commit back. The session's copy omits the
-// record, so that the user cannot show, save or delete it.
+// beginConfigure reads the configuration and starts a configure session. While a "commit --confirm" is waiting for
+// confirmation, the CIB contains a rollback record, which describes how to revert that commit. The session's copy
+// of the CIB omits the rollback record, so that the user cannot show, save or delete the record.
 func (sh *shell) beginConfigure(ctx context.Context) error {
 	root, upToDate, err := sh.loadSessionBase(ctx)
 	if err != nil {
@@ -196,10 +198,12 @@ func (sh *shell) beginConfigure(ctx context.Context) error {
 // sessionSyncTimeout limits how long the start of a session waits for the other nodes.
 const sessionSyncTimeout = 2 * time.Second
 
-// loadSessionBase reads the CIB for a new session, and reports whether the result is known to be up to date. It
-// waits briefly for this node's CIB to synchronize with the other nodes. If the wait fails, it returns this node's
-// copy as it is, which is good enough for viewing. If crm is running a single command from its command line,
-// loadSessionBase does not wait at all. In that case editSession waits later, if the command makes a change.
+// loadSessionBase reads the CIB for a new configure session, and reports whether the result is known to be up to
+// date. It first waits briefly for this node's CIB to synchronize with the other nodes. If the synchronization
+// fails, it returns this node's possibly outdated CIB, which is good enough for viewing.
+//
+// If crm is running a single command from its command line, loadSessionBase skips the synchronization. If that
+// command turns out to edit the configuration, editSession synchronizes before the edit.
 func (sh *shell) loadSessionBase(ctx context.Context) (root *etree.Element, upToDate bool, err error) {
 	if !sh.oneShot {
 		brief, cancel := context.WithTimeout(ctx, sessionSyncTimeout)
@@ -212,11 +216,12 @@ func (sh *shell) loadSessionBase(ctx context.Context) (root *etree.Element, upTo
 	return root, false, err
 }
 
-// editSession runs a command that edits the session's configuration. It first updates the session's copy of the
-// CIB if the copy might be outdated, or if another client has changed the configuration in the meantime. On an
-// outdated copy, an edit could appear to change nothing, and the edit would then never be committed.
+// editSession runs a command that edits the session's configuration. Before the command runs, editSession updates
+// the session's copy of the CIB. It does this if the copy was never synchronized, or if another client has changed
+// the configuration. Without the update, the user could set a value that only the outdated copy has. That edit
+// would appear to change nothing and would never be committed.
 //
-// If the confirm flag is set, the next commit sends a write even if the edit changed nothing.
+// If the argument confirm is true, the next commit writes to the cluster even if the edit changed nothing.
 func (sh *shell) editSession(ctx context.Context, confirm bool, edit func() error) error {
 	s := sh.session // remember this session, because a command that commits replaces sh.session
 	if !s.upToDate {
@@ -234,8 +239,8 @@ func (sh *shell) editSession(ctx context.Context, confirm bool, edit func() erro
 	return err
 }
 
-// catchUp brings other clients' configuration changes into the session's copy. It reads the whole CIB only if the
-// epochs have changed.
+// catchUp merges other clients' configuration changes into the session's copy of the CIB. It first reads only the
+// CIB's version, and reads the whole CIB only if admin_epoch or epoch has changed.
 func (sh *shell) catchUp(ctx context.Context) error {
 	var head cib.Result
 	err := sh.withCIB(func(store cib.Store) (err error) {
@@ -343,9 +348,9 @@ func remove(ctx context.Context, sh *shell, args []string) error {
 	if len(args) == 0 || slices.ContainsFunc(args, func(a string) bool { return strings.HasPrefix(a, "-") }) {
 		return errors.New("delete: expected the ids of objects: delete [--force] ID…")
 	}
-	// Stop all the resources before deleting any object. Stopping a resource can write to the clone or group that
-	// contains it. If the session had already deleted that clone or group, the write would conflict with the
-	// deletion.
+	// Stop all the resources before deleting any object. Stopping a resource can require a CIB write that changes
+	// the resource's clone or group. If the session had already deleted that clone or group, the write would
+	// conflict with the deletion.
 	var wrong []error
 	var stopped []string
 	active := sh.currentlyActive(ctx, args)
@@ -365,8 +370,8 @@ func remove(ctx context.Context, sh *shell, args []string) error {
 	return errors.Join(wrong...)
 }
 
-// ensureStopped makes sure that deleting an object does not delete a running resource. If such a resource is
-// running and force is true, ensureStopped stops the resource. If force is false, it returns an error.
+// ensureStopped checks whether deleting an object would delete a running resource. If so, it stops the resource
+// when force is true, and returns an error when force is false.
 func (sh *shell) ensureStopped(ctx context.Context, id string, active, force bool) error {
 	conf := sh.session.conf
 	if users := conf.TemplateUsers(id); len(users) > 0 { // deleting a template also deletes the primitives that use it
@@ -376,8 +381,8 @@ func (sh *shell) ensureStopped(ctx context.Context, id string, active, force boo
 			}
 		}
 	}
-	// Only deleting a primitive or a bundle stops a service. The members of a deleted group or clone
-	// remain in the configuration.
+	// Deleting an object stops a service only if the object is a primitive or a bundle. Deleting a group or clone
+	// does not, because the members stay in the configuration.
 	switch o, ok := conf.Find(id); {
 	case !ok || !active || o.Kind.Name != "primitive" && o.Kind.Name != "bundle":
 		return nil
@@ -397,8 +402,9 @@ func (sh *shell) currentlyActive(ctx context.Context, ids []string) []string {
 		return ran
 	}
 	runs := filterActive(now, conf, ids)
-	// If a resource has stopped after the session began, another client might have changed the resource's
-	// target-role. Rebase the session here, so that the commit does not report the new target-role as a conflict.
+	// If a resource has stopped after the session began, another client might have set the resource's target-role
+	// to Stopped. Rebase the session onto the current CIB. Otherwise the commit would report a conflict between
+	// the new target-role and the deletion.
 	if len(runs) < len(ran) {
 		sh.session.conf = tryRebase(conf, now)
 	}

@@ -129,8 +129,8 @@ func corosyncEditHandler(
 	})
 }
 
-// saveCorosyncConf validates the edited text and writes it to this node's corosync.conf. It shows
-// only the warnings that the edit introduced.
+// saveCorosyncConf validates the edited text and writes it to this node's corosync.conf. It prints the warnings
+// from the validation, except for warnings that also applied to the text before the edit.
 func (e *hostCommand) saveCorosyncConf(ctx context.Context, before, after string) error {
 	if after == before {
 		return nil

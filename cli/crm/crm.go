@@ -20,7 +20,7 @@ import (
 	"github.com/quorate/quorate/cli/exit"
 )
 
-// Options lets the shell run the other tools in the quorate program.
+// Options configures the crm shell. It gives the shell access to the other tools in the quorate program.
 type Options struct {
 	// Find returns one of the program's tools by name. The shell implements most commands
 	// by running another tool, so that the command and the tool give the same results.

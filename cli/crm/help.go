@@ -54,8 +54,8 @@ func topicNames() []string {
 }
 
 // findCommand looks up the command in a line such as "configure show web". It returns a copy of the shell, the
-// command, and the command's arguments. The copy has entered the level to which the command belongs; the original
-// shell stays in its current level. If the line contains only level names, the returned command is nil.
+// command, and the command's arguments. In the copy, the current level is the command's level ("configure" in the
+// example). The original shell is not changed. If the line contains only level names, the returned command is nil.
 func (sh *shell) findCommand(list []string) (there *shell, c *command, args []string, err error) {
 	there = &shell{io: sh.io, levels: slices.Clone(sh.levels), session: sh.session, prefs: sh.prefs, agents: sh.cachedAgents()}
 	for i, w := range list {

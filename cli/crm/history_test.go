@@ -17,9 +17,9 @@ import (
 	"github.com/quorate/quorate/internal/bzip2"
 )
 
-// savedReport writes an unpacked crm_report archive and returns its directory. In the report, the resource "web"
-// is a member of the group "site". The resource is stopped at first, and starts a minute later. The logs of the
-// two nodes use different time zones.
+// savedReport creates a directory with the contents of an unpacked crm_report archive, and returns the directory's
+// path. The report describes a resource "web" in a group "site". The resource is initially stopped, and the
+// cluster starts it a minute later. The report has logs from two nodes, which use different time zones.
 func savedReport(t *testing.T) string {
 	t.Helper()
 	input := func(at int, role string) string {

@@ -143,9 +143,10 @@ func (sh *shell) readAnswer(ctx context.Context, question string) string {
 	}
 }
 
-// formatCompletions prepares tab completions for display. If the only completion is a complete
-// word, a space is appended. If there are several completions, a word that is listed both with and
-// without a description is shown once, with the description.
+// formatCompletions prepares tab completions for display. If there is only one completion and it is a whole word,
+// formatCompletions appends a space to it. In a longer list, a word can occur twice: once alone, and once with a
+// description. formatCompletions then keeps only the entry with the description, unless those two entries are the
+// entire list.
 func formatCompletions(found []string) []string {
 	if len(found) == 1 && !strings.ContainsAny(found[0][len(found[0])-1:], "=:/.") {
 		return []string{found[0] + " "}

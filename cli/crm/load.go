@@ -36,8 +36,9 @@ func writeFile(path, text string) error {
 	return nil
 }
 
-// parse reads configuration objects from r. The input is XML if xml is true, and the crm language
-// otherwise. A masked secret gets its current value.
+// parse reads configuration objects from r. The input is XML if the argument xml is true, and is in the crm
+// language otherwise. If the input has the placeholder "******" for a secret, parse substitutes the secret's
+// current value.
 func (sh *shell) parse(r io.Reader, xml bool) ([]grammar.Object, error) {
 	read := sh.session.conf.ReadText
 	if xml {
@@ -124,9 +125,9 @@ func writeTemp(pattern, text string) (string, error) {
 	return f.Name(), nil
 }
 
-// parseEditedSelection parses the arguments of the "edit" and "filter" commands. In XML mode, it extends the
-// selection to the enclosing groups and clones and all their members. The XML includes these objects, so the user can
-// change or delete them too.
+// parseEditedSelection parses the arguments of the "edit" and "filter" commands, and returns the selected objects.
+// If the user asked for XML, the selection also includes the groups and clones that contain the selected objects,
+// and all their members. These additional objects appear in the XML, so the user can change or delete them too.
 func (sh *shell) parseEditedSelection(args []string) (selection, error) {
 	c, err := sh.parseSelection(args)
 	if err == nil && c.xml {
@@ -164,8 +165,8 @@ func edit(ctx context.Context, sh *shell, args []string) error {
 			return nil
 		}
 		tagLines(sh.io.Stderr, "ERROR", err.Error())
-		// With --force, do not offer to edit again. The answer would always be yes, so the loop would
-		// never end.
+		// With --force, do not ask whether to edit again. That option answers every question with yes, so the loop
+		// would never end.
 		if sh.force || !sh.confirm("Edit again (no discards the changes)") {
 			return errors.New("the edit was discarded")
 		}

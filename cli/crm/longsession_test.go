@@ -11,9 +11,10 @@ import (
 	"github.com/quorate/quorate/cli/crm/grammar"
 )
 
-// This test checks that an edit takes effect even if it only reverts another client's change. For example, a
-// configure session reads a setting with the value A. Another client then changes the setting to B. The user sets
-// it to A in the session and commits. Afterward, the value must be A.
+// This test checks that an edit takes effect even if the edit only reverts another client's change. In a typical
+// case, a setting has the value A when the user opens a configure session. Another client then changes the setting
+// to B. The user changes the setting back to A in the session, and commits. Afterward, the setting must have the
+// value A.
 func TestEditCanRevertChangeByAnotherClient(t *testing.T) {
 	for _, c := range []struct{ theirs, own, want string }{
 		{"set o.stonith-enabled no", "set o.stonith-enabled false", "stonith-enabled=false"},

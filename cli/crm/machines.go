@@ -75,8 +75,8 @@ func (e *hostCommand) otherNodes(nodes []string) []string {
 
 var errDeclined = errors.New("nothing was done; use -y to proceed without confirmation")
 
-// askConfirmation asks a yes-or-no question and returns errDeclined if the answer is no. If
-// there is no terminal, the answer is defaultYes.
+// askConfirmation asks a yes-or-no question and returns errDeclined if the answer is no. If there is no terminal,
+// it does not ask, and uses the argument defaultYes as the answer.
 func (e *hostCommand) askConfirmation(question string, defaultYes bool) error {
 	ok := defaultYes
 	switch sh := e.sh; {

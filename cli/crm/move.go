@@ -102,15 +102,16 @@ type move struct {
 	force                bool
 }
 
-// prefers reports whether id names the cli-prefer constraint that this command writes. Only a "move" to a named
-// node writes such a constraint.
+// The prefers method reports whether id is the ID of the cli-prefer constraint that the command m writes. Only a
+// "move" command with a destination node writes such a constraint.
 func (m move) prefers(id string) bool {
 	return m.verb == "move" && m.node != "" && id == "cli-prefer-"+m.resource
 }
 
-// mayBan reports whether id names a cli-ban constraint that this command might write. A "ban" with a node name
-// bans exactly that node. A command without a node name, or a forced "move", bans the node on which the resource
-// is running. That node is not known here, so in these cases mayBan accepts a ban of the resource on any node.
+// mayBan reports whether id is the ID of a cli-ban constraint that the command m might write. If m is a "ban"
+// command with a node name, only a ban on that node matches. If m has no node name, or is a forced "move", the
+// command bans the resource from its current node. mayBan does not know the current node, so in these two cases a
+// ban of the resource on any node matches.
 func (m move) mayBan(id string) bool {
 	node, isBan := strings.CutPrefix(id, "cli-ban-"+m.resource+"-on-")
 	if m.verb == "ban" && m.node != "" {
@@ -120,8 +121,8 @@ func (m move) mayBan(id string) bool {
 }
 
 // constraintsOfMove returns the constraints that a "move" or "ban" command has just written. The last argument is
-// the configuration as it was before the command. Bans that already existed in that configuration are left out of
-// the result.
+// the configuration from before the command ran. A ban that already existed in that configuration is not included
+// in the result.
 func (sh *shell) constraintsOfMove(ctx context.Context, m move, before *config.Config) ([]*etree.Element, error) {
 	root, err := sh.loadCIB(ctx)
 	if err != nil {
@@ -136,9 +137,10 @@ func (sh *shell) constraintsOfMove(ctx context.Context, m move, before *config.C
 	return own, nil
 }
 
-// endMove implements the --once option of a move. It waits for the move to finish and then removes the given
-// constraints. It does not remove a constraint that another client has changed in the meantime. If removing the
-// constraints would make resources move again, endMove keeps all the constraints and returns an error.
+// endMove implements the --once option of a move. It waits for the move to finish, and then removes the
+// constraints that the move created. If another client has changed one of these constraints in the meantime,
+// endMove keeps that constraint. If resources would move again without the constraints, endMove removes nothing
+// and returns an error.
 func (sh *shell) endMove(ctx context.Context, id string, own []*etree.Element) error {
 	if err := sh.waitUntilIdle(ctx); err != nil {
 		return fmt.Errorf("the move of %s has not finished; its constraint stays until you run 'crm resource clear "+

@@ -26,9 +26,9 @@ func (w triggerWriter) Write(p []byte) (int, error) {
 	return w.Writer.Write(p)
 }
 
-// This test checks that "move --once" removes only the constraints that it created itself. While the move is in
-// progress, another administrator adds a constraint or changes the move's constraint. The added or changed
-// constraint must remain after the move has finished.
+// This test checks that "move --once" removes only its own, unmodified constraints. While the move is in progress,
+// a second administrator either adds a new constraint or changes the constraint that the move created. The second
+// administrator's constraint must still exist after the move has finished.
 func TestMoveOnceKeepsConstraintsOfOtherClients(t *testing.T) {
 	for _, tc := range []struct {
 		other []string
@@ -59,8 +59,8 @@ func TestMoveOnceKeepsConstraintsOfOtherClients(t *testing.T) {
 	}
 }
 
-// This test checks which constraints each form of "move" and "ban" regards as its own, and would therefore remove
-// with --once. A command must never regard a constraint as its own if it cannot have written that constraint.
+// This test checks which constraints the --once option would remove after each form of "move" and "ban". The
+// option must only remove a constraint that the command could have written.
 func TestConstraintOwnershipOfMoveAndBan(t *testing.T) {
 	prefer, banA, banB := "cli-prefer-web", "cli-ban-web-on-a", "cli-ban-web-on-b"
 	for m, want := range map[move][]string{

@@ -167,8 +167,8 @@ func didYouMean(name string, known []string) string {
 }
 
 // nodeModeHandler returns a handler that sets a node attribute, such as standby, on one or more nodes. The handler
-// writes the permanent values for all the nodes in a single CIB change. If each node had a separate change, a
-// resource could move from the first node to a second node that is about to enter standby too.
+// writes the permanent values of all the nodes in a single CIB change. With separate changes, putting node1 and
+// node2 in standby could move a resource from node1 to node2 just before node2 enters standby.
 //
 // If the user turns the attribute off and gives no lifetime, the handler clears both the permanent and
 // the transient value.
@@ -188,10 +188,10 @@ func nodeModeHandler(verb, name, val string) handler {
 			return err
 		}
 		for _, n := range nodes {
-			// If the lifetime is "reboot", set the transient value. Otherwise delete any transient value, because
-			// the transient value would override the permanent one. There is one exception: if the user turns the
-			// attribute off with the lifetime "forever", only the permanent value changes, and the transient value
-			// is kept.
+			// With the lifetime "reboot", set the transient value. With any other lifetime, delete the transient
+			// value, which would override the permanent value that was written above. The exception is a command
+			// that turns the attribute off with the lifetime "forever". Such a command changes only the permanent
+			// value and keeps the transient value.
 			transient := attrs.Find(c.Root, attrs.Place{Scope: attrs.ScopeStatus, NodeID: string(c.FindNode(n).ID), Name: name})
 			if reboot || len(transient) > 0 && (!forever || val != "off") {
 				if err := sh.setTransient(ctx, cib.AttrUpdate{Node: n, Name: name, Value: val, Delete: !reboot}); err != nil {
@@ -204,9 +204,9 @@ func nodeModeHandler(verb, name, val string) handler {
 	}
 }
 
-// setPermanent sets a permanent attribute on the nodes that args names. It returns the unpacked cluster and the
-// node names. The nodes are looked up in the same copy of the CIB to which the change is applied, because an
-// earlier copy could list a node that has been removed in the meantime.
+// setPermanent sets a permanent attribute on the nodes that the user named in args. It returns the unpacked
+// cluster and the node names. It uses one copy of the CIB both to look up the nodes and to apply the change. If it
+// looked up the nodes in an earlier copy, it could find a node that has been removed in the meantime.
 func (sh *shell) setPermanent(ctx context.Context, args []string, name, val string) (c *status.Cluster, nodes []string, err error) {
 	err = sh.updateConfiguration(ctx, func(conf *config.Config) (err error) {
 		if c, err = unpackCluster(conf.Root(), false); err != nil {

@@ -55,9 +55,9 @@ func optionsLevel() *level {
 	return &level{name: "options", short: "settings of the shell", commands: withArgumentChecks(commands)}
 }
 
-// userFile returns the path of one of the shell's per-user files, such as ~/.config/crm/crm.conf.
-// The base directory comes from an XDG environment variable, or defaults to a directory under
-// $HOME. The result is "" if neither variable is set.
+// userFile returns the path of one of the shell's per-user files, such as ~/.config/crm/crm.conf. It takes the
+// base directory from the given XDG environment variable. If that variable is not set, it uses a default directory
+// under $HOME. If $HOME is not set either, it returns "".
 func (sh *shell) userFile(variable, usual, name string) string {
 	switch dir, home := sh.io.Env(variable), sh.io.Env("HOME"); {
 	case dir != "":

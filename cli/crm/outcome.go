@@ -12,12 +12,12 @@ import (
 	"github.com/quorate/quorate/cli/crm/forecast"
 )
 
-// briefWait is how long an interactive commit waits for the cluster to react. The wait lets the shell
-// report a resource that fails as soon as it starts.
+// briefWait is how long the shell waits for the cluster to react after an interactive commit. If a resource fails
+// immediately when it starts, this wait lets the shell report the failure.
 const briefWait = "2s"
 
-// printForecast prints what the cluster will do as a result of the changes, and reports whether
-// that affects a running resource.
+// printForecast prints the actions that the cluster will take as a result of the changes in conf. It reports
+// whether any of those actions affects a running resource.
 func (sh *shell) printForecast(conf *config.Config) (disturbs bool) {
 	f, err := forecast.Of(conf.Base(), conf.Root(), time.Now())
 	if err != nil {
@@ -36,9 +36,9 @@ func (sh *shell) printForecast(conf *config.Config) (disturbs bool) {
 	return f.Disturbs
 }
 
-// awaitAndExplain runs after a configuration change. If the shell's "wait" option is set, it waits until the
-// cluster is idle. It then looks for resources that the change affects and that are stopped although they should
-// be running, and prints the reason for each.
+// awaitAndExplain explains why resources are not running after a configuration change. If the shell's "wait"
+// option is set, it first waits until the cluster is idle. It then checks each resource that the change affects.
+// If the resource is enabled but stopped, awaitAndExplain prints the reason.
 func (sh *shell) awaitAndExplain(ctx context.Context, ids []string) error {
 	err := sh.waitIfRequested(ctx)
 	conf := sh.configuration(ctx)

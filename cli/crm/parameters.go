@@ -119,9 +119,9 @@ func ofType(typ, text string) bool {
 	return ok || text == "" || text == "lrm://" // lrm:// marks a secret that is stored outside the CIB
 }
 
-// checkUnique warns if another resource with the same agent has the same values for all
-// unique parameters. These are the parameters, such as an IP address, that the agent's
-// metadata marks as unique.
+// checkUnique returns a warning if a resource looks like a duplicate of another resource. An agent's metadata can
+// mark parameters as unique, for example an IP address. Two resources are duplicates if they use the same agent
+// and have the same values for all of the agent's unique parameters.
 func checkUnique(conf *config.Config, o grammar.Object, m *metadata.Agent) []string {
 	identity := func(e *etree.Element) map[string]string {
 		out := map[string]string{}
@@ -147,9 +147,9 @@ func checkUnique(conf *config.Config, o grammar.Object, m *metadata.Agent) []str
 	return nil
 }
 
-// checkRequired returns an error for each required parameter that is missing. A fence agent may
-// list a required parameter under both a deprecated and a current name, and accept either.
-// checkRequired recognizes such aliases by their identical descriptions.
+// checkRequired returns an error for each required parameter that is missing. Some fence agents list a required
+// parameter twice, under a deprecated name and under a current name, and accept either name. checkRequired treats
+// two such names as the same parameter if the metadata gives them identical descriptions.
 func checkRequired(conf *config.Config, o grammar.Object, m *metadata.Agent) []error {
 	given, foreign := parametersOf(conf, o.Element)
 	if foreign || !isPrimitive(o) {
@@ -165,9 +165,10 @@ func checkRequired(conf *config.Config, o grammar.Object, m *metadata.Agent) []e
 	return wrong
 }
 
-// parametersOf returns the names of a resource's parameters, including the parameters that it inherits from its
-// template and its parents. It does not follow id-refs. The second result is true if parametersOf found an id-ref,
-// in which case some names might be missing.
+// parametersOf returns the names of a resource's parameters. The result includes the parameters that the resource
+// inherits from its template and from its parent resources. It does not include parameters that the resource gets
+// through an id-ref. The second result is true if there is such an id-ref, which means that the list of names
+// might be incomplete.
 func parametersOf(conf *config.Config, e *etree.Element) (given map[string]bool, foreign bool) {
 	given = map[string]bool{}
 	from := []*etree.Element{e}

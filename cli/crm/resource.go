@@ -19,8 +19,8 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// valueUsage is the part of a usage line that follows the resource or node name. It is shared by the
-// commands that show, set or delete one attribute or parameter.
+// valueUsage is the common end of several usage lines, where it follows the resource or node name. It is used by
+// the commands that show, set or delete one attribute or parameter.
 const valueUsage = "{show NAME|set NAME VALUE|delete NAME}"
 
 func resourceLevel() *level {
@@ -170,8 +170,8 @@ func resourceShow(ctx context.Context, sh *shell, args []string) error {
 	return eachResource("--query-xml")(ctx, sh, args)
 }
 
-// eachResource returns a handler that runs crm_resource once for each resource that the user names.
-// The fixed arguments in tail are appended to each call.
+// eachResource returns a handler that runs crm_resource once for each resource that the user names. The arguments
+// of eachResource are appended to every crm_resource command line.
 func eachResource(tail ...string) handler {
 	return func(ctx context.Context, sh *shell, args []string) error {
 		ids, err := sh.expandTags(ctx, args)
@@ -300,8 +300,9 @@ func whyResource(ctx context.Context, sh *shell, args []string) error {
 	return nil
 }
 
-// firstStoppedMember returns the first stopped member of a partly running group, because that
-// member explains why the rest are stopped. For any other resource, it returns id unchanged.
+// firstStoppedMember returns the ID of the first stopped member of a partly running group. That member is the one
+// to investigate, because it keeps all later members from starting. If id is not a partly running group,
+// firstStoppedMember returns id unchanged.
 func firstStoppedMember(c *status.Cluster, id string) string {
 	if r := c.FindResource(id, status.MatchExact); r != nil && r.Variant == status.Group {
 		if i := slices.IndexFunc(r.Children, func(m *status.Resource) bool { return len(m.ActiveOn) == 0 }); i > 0 {

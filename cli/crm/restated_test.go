@@ -11,10 +11,10 @@ import (
 	"github.com/quorate/quorate/cli/crm/grammar"
 )
 
-// This test checks that a commit does not silently drop an edit that appeared to change nothing. The user sets a
-// value that the session's copy of the CIB already has, but the cluster has a different value. This can happen if
-// the session's copy was read without quorum. A normal commit must fail, and a forced commit must write the user's
-// value.
+// This test checks that a commit does not silently drop an edit that appears to change nothing. The user sets an
+// option in a configure session, and the session's copy of the CIB already has that value. The cluster has a
+// different value, which can happen if the copy was read without quorum. A normal commit must then fail, and a
+// forced commit must write the user's value.
 func TestCommitDoesNotDropApparentNoOpEdit(t *testing.T) {
 	const (
 		theirs   = "set o.stonith-enabled no"

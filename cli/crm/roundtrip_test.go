@@ -14,7 +14,8 @@ import (
 	"github.com/quorate/quorate/cli/crm/words"
 )
 
-// running returns a fixture in which the given objects are configured and the resources among them are running.
+// The running function returns a fixture whose configuration contains the given objects. It simulates the
+// cluster's actions, so that the resources are already running.
 func running(t *testing.T, objects string) *fixture {
 	t.Helper()
 	d := newFixture(t)

@@ -30,8 +30,8 @@ import (
 // sshAllowance is added to an action's timeout to allow for connecting to another node.
 const sshAllowance = 15 * time.Second
 
-// An agentRunner runs resource agents directly, bypassing the cluster. It takes their parameters
-// from a CIB that may contain uncommitted changes.
+// An agentRunner runs resource agents directly, bypassing the cluster. It reads the agents' parameters from a copy
+// of the CIB, which might contain uncommitted changes.
 type agentRunner struct {
 	sh      *shell
 	root    *etree.Element
@@ -130,8 +130,8 @@ func primitivesOf(conf *config.Config, ids []string) ([]string, error) {
 	return out, err
 }
 
-// rsctest tests resources on one node after another. It ends at the first failure, because
-// the resources might still be running on the node where the test failed.
+// rsctest tests the given resources on each node in turn. If the test fails on one node, rsctest skips the
+// remaining nodes, because the resources might still be running on the node where the test failed.
 func rsctest(ctx context.Context, sh *shell, args []string) error {
 	b, err := sh.newAgentRunner(ctx, sh.session.conf.Root())
 	if err != nil {
@@ -162,9 +162,10 @@ func rsctest(ctx context.Context, sh *shell, args []string) error {
 	return nil
 }
 
-// ensureStopped returns an error unless it is safe to test the primitives. Each primitive must be inactive in the
-// live cluster, and the cluster must not be allowed to start it. In addition, ensureStopped runs each primitive's
-// monitor action on each of the given nodes, and the result must be "not running".
+// ensureStopped returns an error unless it is safe to test the given primitives. Each primitive must meet three
+// conditions. The primitive must be inactive in the live cluster, and the cluster must not be allowed to start it.
+// Finally, the primitive's monitor action must report "not running" when ensureStopped runs it on each of the
+// given nodes.
 func (b *agentRunner) ensureStopped(ctx context.Context, ids, nodes []string) error {
 	c, err := (&shell{io: cibsource.Real(b.sh.io)}).loadCluster(ctx, true)
 	if err != nil {

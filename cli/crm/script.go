@@ -94,8 +94,8 @@ func runRecipe(ctx context.Context, sh *shell, args []string) error {
 	return sh.addService(ctx, text, sh.force)
 }
 
-// addService adds objects to the configuration and commits them. Inside the configure level it
-// leaves them pending instead.
+// addService adds the objects defined in text to the configuration. If a configure session is open, the objects
+// become uncommitted changes of that session. Otherwise addService commits them immediately.
 func (sh *shell) addService(ctx context.Context, text string, overwrite bool) error {
 	add := func() error {
 		return sh.editSession(ctx, true, func() error { return addObjects(sh.session.conf, text, overwrite) })

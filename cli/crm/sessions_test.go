@@ -168,8 +168,9 @@ func TestRsctestStopsResourcesInReverseOrder(t *testing.T) {
 	}
 }
 
-// This test checks that a commit does not overwrite a change that another client makes while the shell is waiting
-// for the user to confirm the commit.
+// This test checks that a commit does not overwrite a concurrent change. The user changes a parameter and commits,
+// and the shell asks for confirmation. Before the user answers, another client changes the same parameter. The
+// shell must report the conflict.
 func TestCommitDetectsChangeDuringConfirmationPrompt(t *testing.T) {
 	d := newFixture(t)
 	d.step("given", "primitive a ocf:test:svc port=1")
@@ -209,7 +210,8 @@ func TestConfigurationCanBeLoadedFromURL(t *testing.T) {
 	}
 }
 
-// Each help page must be reachable, and its examples must parse.
+// This test checks that the help command can show every help page, and that the example definitions on each page
+// have valid syntax.
 func TestHelpPagesAreReachableAndHaveValidExamples(t *testing.T) {
 	sh := newFixture(t).sh
 	for _, p := range helpPages() {

@@ -34,8 +34,8 @@ type command struct {
 	checkArgs bool   // whether the arguments are validated against usage before run is called
 	edits     bool   // whether the command changes the configuration of a configure session
 	run       handler
-	// The level function creates the sublevel that the command enters, such as configure. A command
-	// has either this function or a run function.
+	// If the command enters a sublevel, such as configure, this function creates the sublevel. In each command,
+	// either this field or the field run is set.
 	level func() *level
 }
 
@@ -144,8 +144,8 @@ func (sh *shell) runCommand(ctx context.Context, c *command, args []string) (err
 		}
 	}
 	if c.edits {
-		// After an editing command, the next commit normally sends a write even if the command changed nothing.
-		// The "edit" command is an exception, because a user who closes the editor without making a change was
+		// After most editing commands, the next commit writes to the cluster even if the command changed nothing.
+		// The command named "edit" is an exception. A user who opens the editor and closes it without a change was
 		// only reading the configuration.
 		return sh.editSession(ctx, c.name != "edit", func() error { return c.run(ctx, sh, args) })
 	}
@@ -166,9 +166,10 @@ func (sh *shell) enter(ctx context.Context, l *level) error {
 // uncommitted changes.
 var errStay = errors.New("")
 
-// leaveLevels leaves the shell's innermost levels until only depth levels remain. Leaving a level normally commits
-// the pending changes. If err is not nil, the changes are discarded instead. If the commit fails in an interactive
-// session, the shell stays in the level that has the changes.
+// leaveLevels exits from the shell's levels, innermost first, until the number of levels equals the argument
+// depth. Exiting from a level normally commits that level's pending changes. If the argument err is not nil, the
+// changes are discarded instead. If a commit fails in an interactive session, the shell stays in the level with
+// the uncommitted changes.
 func (sh *shell) leaveLevels(ctx context.Context, depth int, err error) error {
 	for len(sh.levels) > depth {
 		l := sh.currentLevel()
@@ -310,9 +311,9 @@ func (sh *shell) loadCIB(ctx context.Context) (*etree.Element, error) {
 	return root, nil
 }
 
-// loadLatestCIB reads the CIB in use, after waiting until it contains every acknowledged write.
-// Commands that change the CIB must use it. With an outdated copy, a needed change could look
-// unnecessary and would not be sent.
+// loadLatestCIB waits until the shell's CIB contains every write that the cluster has acknowledged, and then reads
+// the CIB. Commands that change the CIB must read it with this function. In an outdated CIB, a necessary change
+// could look unnecessary, and the command would then not send the change.
 func (sh *shell) loadLatestCIB(ctx context.Context) (*etree.Element, error) {
 	store, err := cibsource.Open(ioForTool(sh.io, "crm"))
 	if err != nil {
@@ -326,7 +327,7 @@ func (sh *shell) loadLatestCIB(ctx context.Context) (*etree.Element, error) {
 	return root, nil
 }
 
-// ioForTool returns a copy of the given I/O environment with the tool name replaced.
+// ioForTool returns a copy of the given I/O environment in which the field Tool is set to the given name.
 func ioForTool(io *cli.IO, tool string) *cli.IO {
 	other := *io
 	other.Tool = tool

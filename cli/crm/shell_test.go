@@ -21,8 +21,9 @@ const document1 = `<cib validate-with="pacemaker-3.9" admin_epoch="0" epoch="1" 
 <nodes><node id="1" uname="alpha"/></nodes><resources><primitive id="web" class="ocf" provider="heartbeat" type="Dummy"/></resources><constraints/>
 </configuration><status/></cib>`
 
-// newTestShell returns a shell whose CIB is a temporary file, and a buffer that receives the shell's output. The
-// shell does not really run other tools. Instead, it appends each tool's command line to the third result.
+// newTestShell returns a shell whose CIB is a temporary file. It also returns a buffer that receives the shell's
+// output, and a list of tool calls. The shell does not really run other tools, such as crm_resource. Instead, it
+// appends each tool's command line to that list.
 func newTestShell(t *testing.T) (sh *shell, out *bytes.Buffer, calls *[]string) {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "cib.xml")

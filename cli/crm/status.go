@@ -51,8 +51,8 @@ func showStatus(ctx context.Context, sh *shell, args []string) error {
 	return nil
 }
 
-// printReminders warns about an unconfirmed commit, and about constraints left by "move" and
-// "ban". It prints nothing if the user may not read the configuration.
+// printReminders warns about a commit that is waiting for confirmation, and about constraints that the "move" and
+// "ban" commands left behind. It prints nothing if the user is not allowed to read the configuration.
 func (sh *shell) printReminders(ctx context.Context) {
 	store, err := cibsource.Open(ioForTool(sh.io, "crm"))
 	if err != nil {

@@ -17,8 +17,8 @@ import (
 // survivalTimeout limits how long a commit may be delayed by the simulation of failures.
 const survivalTimeout = time.Second
 
-// warnOfRegressions warns if the changes reduce fault tolerance. An example is a resource that
-// survives the loss of a node now, but would not survive it after the commit.
+// warnOfRegressions warns if the uncommitted changes reduce fault tolerance. For example, it warns if a resource
+// would survive the loss of a node with the current configuration, but not with the changed configuration.
 func (sh *shell) warnOfRegressions(ctx context.Context, changed *config.Config) {
 	ctx, cancel := context.WithTimeout(ctx, survivalTimeout)
 	defer cancel()

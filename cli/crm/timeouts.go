@@ -86,9 +86,10 @@ func defaultTimeouts(ctx context.Context, sh *shell, args []string) error {
 	return errors.Join(wrong...)
 }
 
-// setTimeouts sets the timeouts of a primitive's operations to the values that the agent advises. It adds start
-// and stop operations if the primitive has none of its own. If the primitive inherits a start or stop operation,
-// for example from a template, the added operation keeps all inherited settings except the timeout.
+// setTimeouts sets the timeouts of a primitive's operations to the values that the agent advises. If the primitive
+// does not define its own start or stop operation, setTimeouts adds one. The primitive might already inherit that
+// operation, for example from a template. In that case, the added operation is a copy of the inherited operation
+// with a new timeout.
 func setTimeouts(conf *config.Config, o grammar.Object, m *metadata.Agent) {
 	var have []string
 	for op := range document.All(o.Element, "op") {

@@ -26,8 +26,8 @@ import (
 const (
 	// maxUndos limits the number of commits that a session can undo.
 	maxUndos = 20
-	// maxSkipped is the maximum number of automatic changes that "undo" skips while it searches the
-	// history for a user's last change.
+	// maxSkipped limits how far "undo" searches the CIB history for the last change that a user made. It is the
+	// maximum number of automatic changes that the search skips.
 	maxSkipped = 100
 )
 
@@ -36,9 +36,10 @@ func (sh *shell) pushUndo(done *config.Config) {
 	sh.undos = append(sh.undos[max(0, len(sh.undos)-maxUndos+1):], config.Between(done.Root(), done.Base()))
 }
 
-// withRollbackRecord returns the CIB that a commit should write. If span is positive, the user must confirm the
-// commit within that time, and the returned CIB includes a rollback record, which describes how to revert the
-// commit. If span is zero, no record is added, but the record of an earlier unconfirmed commit is kept.
+// withRollbackRecord returns the CIB that a commit should write. The argument span is the time within which the
+// user must confirm the commit. If span is positive, the returned CIB includes a new rollback record, which
+// describes how to revert the commit. If span is zero, the commit needs no confirmation and gets no rollback
+// record. The returned CIB then still keeps the record of any earlier unconfirmed commit.
 func (sh *shell) withRollbackRecord(now *etree.Element, merged *config.Config, span time.Duration) (*etree.Element, error) {
 	_, pending := trial.Pending(now)
 	switch {
@@ -184,7 +185,8 @@ func (sh *shell) undoFromHistory(ctx context.Context, now *etree.Element, args [
 	}
 	sh.info("Undoing the change that led to version %d.%d", version.AdminEpoch, version.Epoch)
 	if document.Get(before, "validate-with") != document.Get(after, "validate-with") {
-		// Undoing a schema change needs "quorate cib", because a commit cannot do it.
+		// The change to undo switched the CIB to another schema. A commit cannot change the schema, so run
+		// "quorate cib undo" instead.
 		return sh.runTool(ctx, "cib", "undo", version.String())
 	}
 	return sh.revert(ctx, config.Between(trial.Without(after), trial.Without(before)))

@@ -73,8 +73,8 @@ func explain(out *output.Report, f *family, codes []string, names bool) error {
 	return nil
 }
 
-// show prints the meaning of a code. With the "columns" flag it also prints the number, in aligned
-// columns. That format is used for lists of codes and with -V.
+// show prints the meaning of a code. If the argument columns is true, show also prints the code's number and
+// aligns the output in columns. The tool uses the column format for lists of codes and for the -V option.
 func show(out *output.Report, code int, m codeInfo, name, columns bool) {
 	switch {
 	case columns && name:

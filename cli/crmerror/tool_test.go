@@ -54,9 +54,9 @@ func TestNonNumericCodeIsRejected(t *testing.T) {
 	}
 }
 
-// This test checks the output of --list for each family of codes. The list must be sorted and must contain every
-// named code exactly once. Each entry must have the same text that the tool prints when it is asked about that one
-// code.
+// This test checks the output of --list for each family of codes. The list must be sorted, and must contain every
+// named code exactly once. The text of each entry must match the output of running the tool with only that code as
+// its argument.
 func TestCodeListsContainEveryNamedCode(t *testing.T) {
 	for _, c := range []struct {
 		option  string

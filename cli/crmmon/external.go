@@ -127,8 +127,8 @@ func (r *resultTracker) apply(c cib.Change) (*etree.Element, error) {
 }
 
 func (r *resultTracker) compare(next *etree.Element) {
-	// Report each result only once. The CIB stores a failure in two history entries, and the same
-	// entry may be written more than once.
+	// Report each operation result only once. The same result can appear repeatedly, because the CIB stores a
+	// failure in two history entries, and because an entry might be written more than once.
 	type record struct {
 		notice
 		call string

@@ -18,7 +18,8 @@ func TestWritePIDDoesNotFollowSymlinks(t *testing.T) {
 	if err := os.Symlink(other, path); err != nil {
 		t.Fatal(err)
 	}
-	// Write twice: first over the symbolic link, then over a regular file.
+	// Write the PID file twice. The first write must replace the symbolic link, and the second must replace the
+	// regular file that the first write created.
 	for _, want := range []string{"17\n", "18\n"} {
 		if err := writePID(path, 17+int(want[1]-'7')); err != nil {
 			t.Fatal(err)

@@ -116,9 +116,9 @@ func (o *nodeOptions) run(ctx context.Context, io *cli.IO) error {
 // removeNode asks the local controller to remove a node from the cluster, and then deletes the node's entry from
 // the CIB configuration.
 //
-// The local controller normally deletes the entry too, but the tool cannot rely on that deletion, for two reasons.
-// A controller from an older Quorate release leaves the deletion to the DC. In addition, a controller replies
-// without waiting for the deletion to be written to disk.
+// The tool deletes the entry itself even though the local controller normally deletes it too. There are two
+// reasons. First, in older Quorate releases only the DC deletes the entry, and the local controller does not.
+// Second, the controller replies before its deletion has been written to disk.
 func removeNode(ctx context.Context, io *cli.IO, c crmd.Controller, name string) error {
 	store, err := cibsource.Open(io)
 	if err == nil {

@@ -23,9 +23,9 @@ import (
 	"github.com/quorate/quorate/internal/paths"
 )
 
-// A controllerWithoutDC is a fake controller in a cluster that is still electing a DC. It accepts a
-// request to remove a node, but does not delete the node's entry from the CIB, because only the DC
-// does that.
+// A controllerWithoutDC is a fake controller that leaves the deletion of a node's CIB entry to the DC, in a
+// cluster that has not elected a DC yet. It accepts a request to remove a node, but the node's entry stays in the
+// CIB.
 type controllerWithoutDC struct {
 	crmd.Controller
 	refusal error

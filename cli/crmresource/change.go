@@ -93,8 +93,9 @@ func (k *invocation) nvpairs(r *status.Resource, tag, name string) []*etree.Elem
 	return out
 }
 
-// printMatches warns if the name on the command line matches more than one nvpair in a resource and
-// its members. The warning lists each match with its value and ID.
+// printMatches prints a warning if the attribute name on the command line is ambiguous. The name is ambiguous if a
+// resource and its members together have more than one nvpair with that name. The warning lists the value and ID
+// of each nvpair.
 func (k *invocation) printMatches(r *status.Resource) {
 	var found []*etree.Element
 	for nv := range document.All(k.configXML(r), "nvpair") {
@@ -112,12 +113,13 @@ func (k *invocation) printMatches(r *status.Resource) {
 	k.printProgress("")
 }
 
-// resourcesToChange returns the resources on which to set or delete an attribute. With --force, that is only the
-// given resource.
+// resourcesToChange returns the resources to update when the user sets or deletes an attribute of the resource r.
+// With --force, the result contains only r.
 //
-// Without --force, an attribute of a cloned resource is changed on the clone. However, if the clone's child
-// already has the attribute, it is changed on the child. The result also includes every descendant that has its
-// own value for the attribute, because a descendant's value would override the new value.
+// Without --force, clones get special treatment, whether the user names the clone or its child. If the child
+// already has the attribute, the child is updated. Otherwise the clone is updated. In addition, the result
+// includes every descendant that has its own value for the attribute, because that value would override the new
+// value.
 func (k *invocation) resourcesToChange(r *status.Resource, verb string) []*status.Resource {
 	tag := k.setTag()
 	hasValue := func(child *status.Resource) bool { // an inherited value can be overridden, but not deleted
@@ -145,9 +147,9 @@ func (k *invocation) resourcesToChange(r *status.Resource, verb string) []*statu
 	return list
 }
 
-// descendantsWithAttribute returns the descendants of r that have their own value for the attribute that is named
-// on the command line. For a meta attribute, a value that a descendant gets from a template or through an id-ref
-// also counts as the descendant's own.
+// descendantsWithAttribute returns the descendants of r that set the attribute themselves. The attribute's name
+// comes from the command line. For a meta attribute, the result also includes descendants that get the value from
+// a template or through an id-ref.
 func (k *invocation) descendantsWithAttribute(r *status.Resource, tag string) []*status.Resource {
 	var out []*status.Resource
 	for _, c := range r.Children {
@@ -265,7 +267,8 @@ type pairPlace struct {
 	existing  *etree.Element // the nvpair, or nil if the update creates it
 }
 
-// placeOf chooses the nvpair for the attribute that is named on the command line.
+// placeOf chooses which nvpair of resource r to update or create. The attribute's name comes from the command
+// line.
 func (k *invocation) placeOf(r *status.Resource, tag string) (pairPlace, error) {
 	p := pairPlace{owner: k.configXML(r), setID: k.o.set, id: k.o.id}
 	if p.owner == nil {
@@ -324,9 +327,9 @@ func (c *attributeUpdate) setOn(r *status.Resource) error {
 	return nil
 }
 
-// writeValue merges data into the resource's XML element. With --if-value, the write is conditional. The parameter
-// must currently have the value that --if-value gives, and the configuration must not have changed after the tool
-// read it.
+// writeValue merges the given XML into the resource's element in the CIB. With --if-value, it writes only if two
+// conditions hold. The parameter's current value must equal the argument of --if-value, and the configuration must
+// be unchanged since the tool read it.
 func (k *invocation) writeValue(r *status.Resource, data *etree.Element) error {
 	req := cib.Request{Op: cib.OpModify, Section: "resources", Data: document.Compact(data)}
 	if k.o.ifValue == "" {
@@ -360,8 +363,9 @@ func (k *invocation) deleteParameter() error {
 			return exit.Errorf(exit.Multiple, "Error performing operation: %s", exit.Multiple)
 		}
 		for _, nv := range found {
-			// Add the nvpair's name to the XPath expression. An nvpair with an id-ref has no ID, so without the
-			// name the expression would also match the other nvpairs in the same set.
+			// Make the XPath expression match the nvpair's name too. An nvpair with an id-ref has no ID that the
+			// expression could select. Without the name, the expression would therefore match all nvpairs in the
+			// same attribute set.
 			path := document.Path(nv) + "[@name=" + xpath.Literal(k.o.arg) + "]"
 			if err := k.write(cib.Request{Op: cib.OpDelete, XPath: path}); err != nil {
 				return err

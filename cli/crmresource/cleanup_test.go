@@ -17,8 +17,8 @@ func TestCleanupReportsOnlyOnlineNodes(t *testing.T) {
 	if got, want := k.cleanupMessages(k.r), []string{"Cleaned up db on alpha"}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
-	// An offline node is reported if the command names it explicitly, because the controller then removes the
-	// shutdown locks on that node.
+	// If the command names an offline node explicitly, the tool must print "Cleaned up" for that node. In this
+	// case the controller does not skip the node, but removes the node's shutdown locks.
 	k.n = k.c.FindNode("beta")
 	if got, want := k.cleanupMessages(k.r), []string{"Cleaned up db on beta"}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)

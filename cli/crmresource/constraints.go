@@ -74,8 +74,9 @@ func (l *relationLister) listLocations(r *status.Resource, depth int) {
 	}
 }
 
-// listColocations lists the resources that depend on r, or those that r depends on. It stops at a
-// resource that it has already visited.
+// listColocations lists the resources that are colocated with r. If the argument dependents is true, it lists the
+// resources that depend on r. Otherwise it lists the resources that r depends on. To avoid loops, it does not
+// follow the colocations of a resource that it has already visited.
 func (l *relationLister) listColocations(r *status.Resource, depth int, dependents bool, seen map[*status.Resource]bool) {
 	if seen[r] {
 		return

@@ -138,10 +138,10 @@ func (k *invocation) runAgentAction() error {
 	return err
 }
 
-// probeIfUnmanaged asks the cluster to probe a resource on this node if the resource is unmanaged here. It is
-// called after the user has started or promoted the resource by hand. Without the probe, the cluster would not
-// know that the service is running, or with which parameters. The cluster could then start a second copy of the
-// service when the resource becomes managed again.
+// probeIfUnmanaged asks the cluster to probe a resource on this node, if the resource is unmanaged on this node.
+// It is called after the user has started or promoted the resource by hand. The probe tells the cluster that the
+// service is running, and which parameters the service uses. Without the probe, the cluster could start a second
+// copy of the service when the resource becomes managed again.
 func (k *invocation) probeIfUnmanaged(id string) {
 	r := k.c.FindResource(id, status.MatchExact)
 	isUnmanagedOn := func(n *status.Node) bool { return n != nil && (n.Maintenance || !r.Is(status.Managed)) }

@@ -60,9 +60,9 @@ func (k *invocation) move() error {
 	if _, err := k.lifetime(); err != nil { // validate the lifetime before removing a ban
 		return err
 	}
-	// Remove any ban on the destination node, but do not remove the cli-prefer constraint. That constraint is
-	// replaced in a single write below. The scheduler runs after each write, and could move the resource to the wrong
-	// node if the constraint were briefly missing.
+	// Remove any ban of the resource from the destination node. Do not remove the existing cli-prefer constraint
+	// here; the code below overwrites it in a single write. The scheduler runs after each write, so it could move
+	// the resource to the wrong node if the cli-prefer constraint were briefly missing.
 	if err := k.removeCLIConstraints(k.n, false); err != nil {
 		return err
 	}
@@ -79,9 +79,9 @@ func (k *invocation) isPromotable() bool {
 	return slices.ContainsFunc(primitivesOf(k.r.Top(true)), func(p *status.Resource) bool { return p.Top(false).Is(status.Promotable) })
 }
 
-// currentNodes returns the nodes that a move would take the resource away from. For a
-// promoted resource, these are the nodes where it is promoted. Otherwise they are the
-// nodes where it is active.
+// currentNodes returns the nodes that count as the resource's current location for a move or ban. If the resource
+// is promoted, these are the nodes of its promoted instances. Otherwise they are the nodes on which the resource
+// is active.
 func (k *invocation) currentNodes() []*status.Node {
 	var active, promoted []*status.Node
 	for _, p := range k.allInstances() {
@@ -210,9 +210,9 @@ func (k *invocation) removeCLIConstraints(n *status.Node, tell bool) error {
 }
 
 // pathIfUnchanged returns an XPath expression for deleting a constraint that --move or --ban created. The
-// expression matches only as long as the constraint still has the same node and expiry time. The caller used these
-// two values to decide on the deletion. In the meantime, another client might have reused the constraint's ID for
-// a new move or ban, which must not be deleted.
+// expression matches the constraint only if the constraint's node and expiry time are unchanged. The caller chose
+// the constraint for deletion based on those two values. If they have changed, another client has reused the
+// constraint's ID for a new move or ban, and the new constraint must not be deleted.
 func pathIfUnchanged(loc *etree.Element) string {
 	var path strings.Builder
 	path.WriteString(document.Path(loc))
@@ -227,9 +227,10 @@ func pathIfUnchanged(loc *etree.Element) string {
 	return path.String()
 }
 
-// isCLIConstraint reports whether --move or --ban created the given location constraint for the selected resource.
-// If n is not nil, only constraints for node n match. While the tool is running --move, the cli-prefer constraint
-// never matches, because --move overwrites that constraint instead of deleting it.
+// isCLIConstraint reports whether a location constraint belongs to the selected resource and was created by --move
+// or --ban. If n is not nil, the constraint must also apply to node n. If the current command is --move,
+// isCLIConstraint returns false for the cli-prefer constraint, because --move overwrites that constraint instead
+// of deleting it.
 func (k *invocation) isCLIConstraint(loc *etree.Element, n *status.Node) bool {
 	id := document.ID(loc)
 	if k.r == nil { // the user gave --clear --expired and named no resource

@@ -29,8 +29,9 @@ func TestSettingCloneMetaAttributeAffectsDescendants(t *testing.T) {
 	checkTargetRoleTakesEffect(t, resources, map[string]string{"cloned-child": "child", "child": "child", "cloned-group": "member", "g": "member"})
 }
 
-// checkTargetRoleTakesEffect checks that setting target-role changes the effective role. In the targets map, each key
-// is the resource to pass to crm_resource, and its value is the resource that must get the new role.
+// checkTargetRoleTakesEffect sets target-role with crm_resource and checks that the new role takes effect. Each
+// key of the map targets is a resource on which to set target-role. The corresponding value is the resource whose
+// effective target-role must change as a result.
 func checkTargetRoleTakesEffect(t *testing.T, resources string, targets map[string]string) {
 	t.Helper()
 	for target, affected := range targets {

@@ -109,7 +109,7 @@ func (k *invocation) listOperations() error {
 
 func (k *invocation) showOperation(list *etree.Element, r *status.Resource, n *status.Node, op *etree.Element) {
 	code, _ := strconv.Atoi(document.Get(op, "op-status"))
-	// In old history entries, the operation key is stored only as the ID.
+	// An old history entry has no operation_key attribute. Its ID is the operation key.
 	key := cmp.Or(document.Get(op, "operation_key"), document.ID(op))
 	call, rc, state := document.Get(op, "call-id"), document.Get(op, "rc-code"), outcome.Status(code).Label()
 	changed, took := "", document.Get(op, "exec-time")
@@ -213,8 +213,9 @@ func (k *invocation) locate() error {
 	return nil
 }
 
-// allInstances expands the resource named by --resource. For a clone or a clone's child, it
-// returns all instances. For any other resource, it returns only that resource.
+// allInstances returns the instances of the resource that --resource names. If the resource is a clone or a
+// clone's child, the result has one entry for each instance of the clone. If --resource names a single instance,
+// or a resource that is not cloned, the result contains only that resource.
 func (k *invocation) allInstances() []*status.Resource {
 	top := k.r.Top(false)
 	if top.Variant != status.Clone || k.o.resource == k.r.ID && k.r != top && strings.Contains(k.r.ID, ":") {

@@ -8,9 +8,9 @@ import (
 	"testing"
 )
 
-// This test checks that a new parameter does not overwrite an unrelated nvpair whose ID equals the ID that the
-// tool would generate for the new parameter. Such a collision can occur after someone changes the name of an
-// nvpair but keeps its ID.
+// This test checks that adding a parameter does not overwrite an unrelated nvpair. The test creates an nvpair that
+// already has the ID that the tool would generate for the new parameter. Such a collision can occur after someone
+// changes the name of an nvpair but keeps its ID.
 func TestNewParameterAvoidsNvpairIDCollision(t *testing.T) {
 	b := newFixture(t)
 	b.must("-r db -p fake -v first -i db-instance_attributes-state")

@@ -51,9 +51,10 @@ func (k *invocation) restartTarget() (*status.Resource, *status.Node, error) {
 	return top, k.n, nil
 }
 
-// hasUnmanagedPart reports whether r contains an active primitive that is unmanaged, for example because its node is
-// in maintenance mode. That primitive would never stop, so a restart would hang with the rest of r stopped. If a node
-// is given, only the primitives on that node count.
+// hasUnmanagedPart reports whether r contains a primitive that is both active and unmanaged. A primitive is
+// unmanaged, for example, if its node is in maintenance mode. During a restart, the cluster would stop the rest of
+// r but never stop that primitive, so the restart would hang. If n is not nil, only the primitives on node n are
+// considered.
 func hasUnmanagedPart(r *status.Resource, n *status.Node) bool {
 	return slices.ContainsFunc(primitivesOf(r), func(p *status.Resource) bool {
 		return !p.Is(status.Managed) && p.Active(false) && (n == nil || slices.Contains(p.ActiveOn, n))
@@ -93,8 +94,9 @@ func (k *invocation) restart() error {
 }
 
 // restartAll restarts a resource on all nodes. It sets the resource's target-role to Stopped, waits for the
-// resource to stop, and then restores the previous target-role. If a member of the resource has its own
-// target-role that would keep the member running, restartAll changes and restores that target-role too.
+// resource to stop, and then restores the previous target-role. A member of the resource might have its own
+// target-role, which would keep the member running. restartAll then sets the member's target-role to Stopped too,
+// and restores it afterward.
 //
 // A target-role that is already Stopped is left unchanged, because an administrator or a concurrent restart has
 // set that value.
@@ -160,9 +162,9 @@ func (k *invocation) restartOn(ctx context.Context, c crmd.Controller, id, node 
 	return k.awaitIdle(ctx, c, func() bool { return active() >= before })
 }
 
-// runUninterruptibly runs f to completion, even after Ctrl-C. It is used for the CIB writes that stop
-// a resource and start it again during a restart. If one of those writes were interrupted, the
-// resource could stay stopped.
+// runUninterruptibly runs f to completion, even if the user presses Ctrl-C. A restart uses it for two kinds of CIB
+// write: the write that stops the resource, and the write that starts the resource again. If either write were
+// interrupted, the resource could stay stopped.
 func (k *invocation) runUninterruptibly(f func() error) error {
 	interruptible := k.ctx
 	lasting, cancel := context.WithTimeout(context.WithoutCancel(interruptible), writeTimeout)

@@ -81,10 +81,10 @@ func TestRestartOnWrongNodeFails(t *testing.T) {
 	}
 }
 
-// This test checks which restarts of a clone are allowed while one instance is unmanaged, because its node beta is
-// in maintenance mode. A restart of the whole clone or of the instance on beta must be refused, because that
-// instance would never stop. In a restart of the whole clone, the other instances would then stay stopped until
-// the timeout. A restart that is limited to node alpha must be allowed.
+// This test checks which restarts are allowed for a clone with one unmanaged instance. The clone runs on the nodes
+// alpha and beta, and beta is in maintenance mode. A restart on alpha alone must be allowed. A restart on beta, or
+// of the whole clone, must be refused, because the instance on beta would never stop. If a restart of the whole
+// clone were allowed, the instance on alpha would stay stopped until the restart timed out.
 func TestRestartOfCloneWithUnmanagedInstance(t *testing.T) {
 	b := newRunningFixture(t)
 	root := b.root()

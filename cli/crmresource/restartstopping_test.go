@@ -15,10 +15,10 @@ import (
 	"github.com/quorate/quorate/cli/exit"
 )
 
-// This test checks that a restart is refused if the resource is still active but already has target-role=Stopped.
-// If an administrator set that value, the restart would undo the administrator's stop. If an earlier restart set
-// the value and is still in progress, a second restart would prevent the earlier one from restoring the original
-// target-role.
+// This test checks that a restart is refused if the resource already has target-role=Stopped but has not stopped
+// yet. The value can have two origins. If an administrator set it, a restart would start a resource that the
+// administrator wants stopped. If another restart set it and is still in progress, the new restart would prevent
+// that restart from restoring the original target-role.
 func TestRestartIsRefusedWhileResourceIsStopping(t *testing.T) {
 	for _, role := range []string{"Stopped", attrs.StoppedForRestart} {
 		b := newFixture(t)

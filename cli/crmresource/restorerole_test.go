@@ -28,9 +28,10 @@ func (c failingController) Status(context.Context) (crmd.Status, error) {
 	return crmd.Status{}, context.Canceled
 }
 
-// This test checks the target-role values that a resource has after a restart. The restart must remove the
-// temporary value that it set, and restore the value that it replaced, if any. It must not touch a value in an
-// attribute set with a rule, or a value that another client sets during the restart.
+// This test checks that a restart leaves a resource's target-role as it found it. The restart temporarily sets
+// target-role to Stopped. Afterward it must restore the previous value, or remove the attribute if there was no
+// previous value. The restart must not change a target-role in an attribute set that has a rule. It also must not
+// overwrite a value that another client sets during the restart.
 func TestRestartPreservesConfiguredTargetRole(t *testing.T) {
 	const (
 		ruled = `<meta_attributes id="ruled"><rule id="nr" score="0"><date_expression id="ne" operation="gt" start="2100-01-01"/></rule>` +
@@ -81,9 +82,9 @@ func TestRestartPreservesConfiguredTargetRole(t *testing.T) {
 	}
 }
 
-// This test checks that --restart waits for an up-to-date CIB before reading it. A restart reads the target-role
-// at the beginning and writes it back at the end, so an outdated CIB would make the restart write back an outdated
-// value.
+// This test checks that --restart waits until the local CIB is up to date before it reads the CIB. A restart saves
+// the resource's target-role at the beginning and restores the saved value at the end. If the CIB were outdated,
+// the restart would restore an outdated value.
 func TestRestartWaitsForLatestCIB(t *testing.T) {
 	if !verbs["restart"].edits {
 		t.Error("--restart does not synchronize before it reads the CIB")

@@ -41,8 +41,8 @@ type verb struct {
 	// anyInstance is true if it does not matter which clone instance the command acts on. The user
 	// may then write "db" instead of "db:0", even for a globally unique clone.
 	anyInstance bool
-	// The edits flag is set if the command changes the configuration based on what it reads. Such a
-	// command needs an up-to-date copy of the CIB.
+	// The field edits is true if the command reads the configuration and then uses the result to decide on a
+	// change. Such a command needs an up-to-date copy of the CIB.
 	edits bool
 }
 
@@ -333,8 +333,8 @@ func notFound(format, what string) error {
 	return exit.Errorf(exit.NoSuch, "crm_resource: "+format+"\nError performing operation: %s", what, exit.NoSuch)
 }
 
-// find looks up a resource by ID. For the ID of a clone's child, it returns the clone's
-// first instance.
+// find looks up a resource by ID. If the ID names a cloned resource and has no instance number, find returns the
+// first instance of that resource.
 func (k *invocation) find(id string) *status.Resource {
 	if r := k.c.FindResource(id, status.MatchExact); r != nil {
 		return r

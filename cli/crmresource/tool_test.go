@@ -178,8 +178,9 @@ func TestInstanceNumberIsOptionalForUniqueClone(t *testing.T) {
 	}
 }
 
-// This test checks that --ban with --promoted and --lifetime puts role=Promoted on the rule inside the constraint.
-// Without the role on the rule, the ban would stop the promoted instance instead of demoting it.
+// This test checks the constraint that --ban creates when it is combined with --promoted and --lifetime. The
+// constraint contains a rule, and that rule must have role=Promoted. If the rule had no role, the ban would stop
+// the promoted instance instead of demoting it.
 func TestPromotedBanWithLifetimeSetsRoleOnRule(t *testing.T) {
 	b := newRunningFixture(t)
 	b.must("-r stores -B -N beta --promoted --lifetime=PT1H")

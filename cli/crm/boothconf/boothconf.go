@@ -22,9 +22,9 @@ const (
 
 const (
 	minVoters = 3
-	// minLease and longLease are lengths of a ticket lease, in seconds. Booth requires all of its retries to fit
-	// into half a lease. With booth's default retry settings, the lease must therefore be at least longLease. For
-	// a lease between minLease and longLease, [Config.Text] configures faster retries.
+	// minLease is the shortest ticket lease that is allowed, and longLease is the shortest lease that works with
+	// booth's default retry settings. Both are in seconds. Booth requires all of its retries to fit into half a
+	// lease, so [Config.Text] configures faster retries if the lease is shorter than longLease.
 	minLease, longLease = 20, 120
 )
 

@@ -117,8 +117,8 @@ func (g *generator) fill(c *Config) {
 	}
 }
 
-// settings returns everything in a configuration that must be restored when a backup is loaded. It omits comments
-// and the IDs of the elements inside an object.
+// The settings function describes a configuration as a list of lines. The lines contain everything that loading a
+// backup must restore. They omit comments, and the IDs of the elements inside an object.
 func settings(c *Config) []string {
 	var lines []string
 	objects := c.Objects()

@@ -19,9 +19,9 @@ import (
 func splitComma(s string) []string   { return strings.Split(s, ",") }
 func joinComma(list []string) string { return strings.Join(list, ",") }
 
-// ModifyGroup adds a resource to a group or removes it. The verb is "add" or "remove". To insert the
-// resource at a particular place, set position to "before" or "after", and neighbor to the ID of a
-// group member.
+// ModifyGroup adds a resource to a group or removes a resource from a group. The argument verb is "add" or
+// "remove". To insert the resource at a particular place, pass "before" or "after" as the argument position, and
+// the ID of a group member as the argument neighbor.
 func (c *Config) ModifyGroup(group, verb, rsc, position, neighbor string) error {
 	g, ok := c.Find(group)
 	switch {
@@ -115,8 +115,9 @@ func (c *Config) Set(path, value string) error {
 	return nil
 }
 
-// statePair sets the value of an nvpair, and adds a note for the user if another attribute set overrides it. If the
-// new value is [grammar.Mask], the placeholder for a hidden secret, the nvpair is left unchanged.
+// statePair sets the value of an nvpair. If another setting takes precedence over the new value, statePair adds a
+// note that tells the user. If the new value is [grammar.Mask], the placeholder for a hidden secret, the nvpair is
+// left unchanged.
 func (c *Config) statePair(nv *etree.Element, value string) {
 	if value == grammar.Mask {
 		c.note("%s keeps its current value", document.Get(nv, "name"))
@@ -130,8 +131,8 @@ func (c *Config) statePair(nv *etree.Element, value string) {
 	}
 }
 
-// noteOverridden adds a note for the user if a name-value pair in the given attribute set has no effect because
-// another set takes precedence.
+// noteOverridden checks whether a name-value pair in the given attribute set is overridden by another attribute
+// set. If the pair is overridden, noteOverridden adds a note that tells the user.
 func (c *Config) noteOverridden(set *etree.Element, name, value string) {
 	if text := rule.PrecedenceOf(c.root, set.Parent(), set.Tag).Unconditional().Overridden(document.ID(set), name, value); text != "" {
 		c.note("%s", text)
@@ -157,9 +158,11 @@ func (c *Config) Paths() []string {
 	return out
 }
 
-// findPair returns an nvpair with the given name within e, or nil. It searches e's own attribute sets first, and
-// then the sets of e's members and operations. The name can occur in several of e's own sets. If those sets have
-// the same tag and no rule, findPair returns the nvpair that takes precedence.
+// findPair searches the element e for an nvpair with the given name, and returns nil if there is none. It searches
+// e's own attribute sets first, and then the attribute sets of e's members and operations.
+//
+// Several of e's own attribute sets might contain the name. If these sets have the same tag and no rule, findPair
+// returns the nvpair that takes precedence.
 func (c *Config) findPair(e *etree.Element, name string) *etree.Element {
 	for set := range document.Children(e, "") {
 		if nv := document.ChildWith(set, "nvpair", "name", name); nv != nil {
@@ -178,7 +181,8 @@ func (c *Config) findPair(e *etree.Element, name string) *etree.Element {
 	return nil
 }
 
-// pairOwners returns the IDs of the resources and operations within an element that have an nvpair with the given name.
+// pairOwners searches an element for nvpairs with the given name. It returns the IDs of the resources and
+// operations to which those nvpairs belong.
 func pairOwners(e *etree.Element, name string) []string {
 	var ids []string
 	for nv := range document.All(e, "nvpair") {

@@ -22,12 +22,13 @@ func View(root *etree.Element) *Config {
 	return &Config{base: root, root: root}
 }
 
-// Between returns a Config whose pending change turns the first document into the second. The caller
-// may read or rebase the Config, but must not edit it.
+// Between returns a Config that represents the difference between two documents. The first document is the
+// original, and the second is the edited version. The caller may read or rebase the Config, but must not edit it.
 func Between(base, root *etree.Element) *Config { return &Config{base: base, root: root} }
 
-// Rebase applies the changes in c to a newer document and returns the result and any conflicts. In a conflict, the
-// change in c wins. Every value that the user set explicitly counts as a change, even if it equals the old value.
+// Rebase applies the changes in c to a newer document. It returns the merged configuration and a list of
+// conflicts. If a change in c conflicts with the newer document, the change in c wins. A value that the user set
+// explicitly counts as a change even if it equals the old value.
 func (c *Config) Rebase(now *etree.Element) (*Config, []merge.Conflict) {
 	next := New(now, c.provider)
 	maps.Copy(next.stated, c.stated)
@@ -54,11 +55,12 @@ func (c *Config) RenamedTwice(now *etree.Element) []string {
 	return merge.Diff(c.base, c.root).RenamedTwice(now)
 }
 
-// CatchUp silently rebases c onto a newer CIB, so that later edits apply to the current values. If the rebase has
-// conflicts, it returns c unchanged.
+// CatchUp rebases c onto a newer CIB, so that later edits apply to the current values. If the rebase has
+// conflicts, CatchUp returns c unchanged.
 //
-// CatchUp brings in changes by other clients, which the user has not seen. If the user later overwrites one of
-// those changes, the next [Config.Rebase] still reports a conflict. See also [Config.Seen].
+// The newer CIB can contain changes by other clients, and CatchUp does not show these changes to the user. The
+// returned Config therefore remembers which version the user has seen (see [Config.Seen]). If the user later
+// overwrites an unseen change, the next [Config.Rebase] reports a conflict.
 func (c *Config) CatchUp(now *etree.Element) *Config {
 	next, conflicts := c.Rebase(now)
 	if len(conflicts) > 0 {
@@ -68,8 +70,9 @@ func (c *Config) CatchUp(now *etree.Element) *Config {
 	return next
 }
 
-// addUnseenConflicts appends a conflict for each of the user's edits that overwrites an unseen change. An unseen
-// change is one that another client made and that [Config.CatchUp] merged into c without showing it to the user.
+// addUnseenConflicts appends a conflict to the list for each edit that overwrites an unseen change. A change is
+// unseen if another client made it and [Config.CatchUp] then merged it into c, because CatchUp does not tell the
+// user.
 func (c *Config) addUnseenConflicts(list []merge.Conflict) []merge.Conflict {
 	if c.seen == nil {
 		return list

@@ -22,8 +22,8 @@ type Config struct {
 	base *etree.Element // the document as it was read
 	root *etree.Element
 	seen *etree.Element // see [Config.Seen]; nil if it is the same as base
-	// The stated map holds the IDs of the elements that the user has set explicitly, even if their values stayed the
-	// same.
+	// This map holds the IDs of the elements that the user has set explicitly. An element is included even if the
+	// user set it to the value that it already had.
 	stated map[string]bool
 	// provider looks up the OCF provider of an agent when the user types only the agent's type.
 	provider func(string) string
@@ -93,10 +93,10 @@ func (c *Config) Context() *grammar.Context {
 	return ctx
 }
 
-// providerOf returns the OCF provider for an agent that is named only by its type. If the configuration already
-// uses ocf:heartbeat:TYPE, providerOf returns "heartbeat" even if that agent is not installed on this machine. The
-// reason is that the shell omits "ocf:heartbeat:" when it prints a resource. Loading the printed text must not
-// switch the resource to another provider.
+// providerOf returns the OCF provider to use when the user gives only an agent's type. If the configuration
+// already uses ocf:heartbeat:TYPE, the result is "heartbeat", even if that agent is not installed on this machine.
+// This rule is needed because the shell omits "ocf:heartbeat:" when it prints a resource. Without the rule,
+// loading the printed text could switch the resource to another provider.
 func (c *Config) providerOf(typ string) string {
 	const omitted = "heartbeat"
 	if c.provider == nil {
@@ -161,9 +161,9 @@ func (c *Config) Objects() []grammar.Object {
 	return out
 }
 
-// Sort sorts objects for display, by kind and then by ID. Sets of options, such as two rsc_defaults sets, keep
-// their relative order. Their order determines their precedence, which must stay the same if the displayed text is
-// loaded again.
+// Sort sorts objects for display, by kind and then by ID. Option sets of the same kind, such as two rsc_defaults
+// sets, are an exception and keep their relative order. The order of these sets determines their precedence, and
+// loading the displayed text again must not change the precedence.
 func Sort(list []grammar.Object) {
 	slices.SortStableFunc(list, func(a, b grammar.Object) int {
 		if a.Kind == b.Kind && isOptions(a) {

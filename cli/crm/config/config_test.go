@@ -35,7 +35,8 @@ func begin(t *testing.T) *Config {
 //	do           defines objects, or runs delete, rename, set, modgroup or monitor
 //	load METHOD  loads objects from text with the method update, replace or push
 //
-// The output is the text of the changed objects or, with the xml argument, their XML.
+// The output of each command is the changed objects. They are printed in the crm language, or as XML if the
+// command has the argument "xml".
 func TestEditCommandsMatchGoldenFiles(t *testing.T) {
 	datadriven.Walk(t, "testdata", func(t *testing.T, path string) {
 		c := begin(t)
@@ -105,8 +106,8 @@ func runCommands(c *Config, text string) error {
 	return c.Define(list)
 }
 
-// TestConfigurationSurvivesFormattingAndReparsing formats a set of objects, parses the text into an
-// empty configuration, and compares the two.
+// This test checks that objects are unchanged after a conversion to text and back. It formats a configuration as
+// text, loads the text into a new configuration, and compares the objects of the two configurations.
 func TestConfigurationSurvivesFormattingAndReparsing(t *testing.T) {
 	c := begin(t)
 	err := c.Update(mustRead(t, c, `

@@ -11,12 +11,12 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// withNodeIDsOf returns a version of c in which newly defined nodes have the IDs that they have in a newer CIB.
-// This is needed if the user defines a node in c, and the node joins the cluster for the first time before the
-// commit. The node then has one ID in c and another ID in the newer CIB.
+// withNodeIDsOf returns a version of c in which each newly defined node has the same ID as in a newer CIB. The IDs
+// can differ in one situation: the user defines a node in c, and before the commit that node joins the cluster for
+// the first time. The cluster then creates its own entry for the node, with its own ID.
 //
-// With the IDs aligned, a merge edits the node's entry in the newer CIB. Otherwise the merge would add a second
-// entry, which the DC would delete together with the attributes that the user set.
+// If the IDs are the same, a merge updates the cluster's entry for the node. If the IDs differed, the merge would
+// add a second entry. The DC would delete the second entry, and the attributes that the user set would be lost.
 func (c *Config) withNodeIDsOf(now *etree.Element) *Config {
 	own := c
 	for theirs := range document.Children(document.Section(now, "nodes"), "node") {
@@ -39,9 +39,10 @@ func (c *Config) withNodeIDsOf(now *etree.Element) *Config {
 	return own
 }
 
-// adoptAttributeIDs aligns the IDs in two entries for the same node. If both entries have an attribute of the same
-// name, the nvpair and its set in the first entry get the IDs that they have in the second entry. A merge then
-// compares the two values of the attribute instead of keeping both.
+// adoptAttributeIDs copies nvpair IDs from the cluster's entry for a node to the entry that the user defined. It
+// handles each attribute that occurs in both entries, and copies the IDs of the nvpair and of the enclosing
+// attribute set. A merge then treats the two nvpairs as one attribute and compares their values, instead of
+// keeping both nvpairs.
 func adoptAttributeIDs(declared, theirs *etree.Element) {
 	for _, set := range declared.ChildElements() {
 		for nv := range document.Children(set, "nvpair") {
@@ -53,7 +54,8 @@ func adoptAttributeIDs(declared, theirs *etree.Element) {
 	}
 }
 
-// nodeNamed returns the entry of the node with the given name in any capitalization, or nil.
+// nodeNamed returns the <node> element with the given name, or nil if there is none. The name is compared
+// case-insensitively.
 func nodeNamed(root *etree.Element, name string) *etree.Element {
 	for e := range document.Children(document.Section(root, "nodes"), "node") {
 		if strings.EqualFold(document.Get(e, "uname"), name) {

@@ -41,8 +41,9 @@ func (c *Config) Define(list []string) error {
 	return nil
 }
 
-// dropSynonyms prevents an option from being set under two names. For each option in the set that the user typed,
-// it removes the nvpair of the existing set that stores the same option under a synonym.
+// dropSynonyms prevents an option from being set under two different names. It takes an existing attribute set and
+// the attribute set that the user typed. If the existing set stores one of the typed options under a synonym,
+// dropSynonyms removes the synonym's nvpair from the existing set.
 func (c *Config) dropSynonyms(set, typed *etree.Element) {
 	for nv := range document.Children(typed, "nvpair") {
 		name := document.Get(nv, "name")
@@ -81,8 +82,8 @@ func isOptions(o grammar.Object) bool {
 	return o.Kind.Name == "property" || o.Kind.Name == "rsc_defaults" || o.Kind.Name == "op_defaults"
 }
 
-// put adds an object to the configuration. If old is not nil, the object replaces that element. The
-// members of a group or clone are moved inside the object's XML element.
+// put adds an object to the configuration. If the argument old is not nil, it is the XML element that the object
+// replaces. If the object is a group or clone, put moves the members' XML elements into the object's element.
 func (c *Config) put(o grammar.Object, old *etree.Element) error {
 	e := o.Element
 	members, err := c.members(o, old)
@@ -119,9 +120,9 @@ func (c *Config) put(o grammar.Object, old *etree.Element) error {
 	return nil
 }
 
-// replace replaces an object's old element with the new element e. The descendants of e reuse the IDs
-// of the corresponding old elements. If e is a group or clone that no longer lists one of its old
-// members, that member becomes a top-level resource.
+// replace replaces an object's old XML element with the new element e. Each descendant of e gets the ID of the
+// corresponding descendant of the old element. If the old element is a group or clone, any member that e does not
+// list becomes a top-level resource.
 func (c *Config) replace(old, e *etree.Element) {
 	parent, at := old.Parent(), old.Index()
 	parent.RemoveChildAt(at)
@@ -185,9 +186,9 @@ func (c *Config) mergeNode(o grammar.Object) error {
 	name, id := document.Get(o.Element, "uname"), o.ID
 	old, ok := c.findNode(name)
 	if !ok {
-		// Reject a name that differs only in case from the name of an existing node. The new node would never
-		// join, so the cluster would fence it at startup. Fence devices ignore case, so they would power off the
-		// existing node.
+		// Reject a name that differs only in case from the name of an existing node. No machine would ever join
+		// under the new name, so the cluster would try to fence the new node at startup. Fence devices ignore
+		// case, so the device would power off the existing node instead.
 		for _, known := range c.Context().Nodes {
 			if strings.EqualFold(known, name) {
 				return fmt.Errorf("node %s differs only in case from the existing node %s; use that spelling", name, known)
@@ -219,9 +220,10 @@ func (c *Config) mergeNode(o grammar.Object) error {
 	return nil
 }
 
-// mergeSets merges the attribute sets from a new definition of a node into the existing node. If several existing
-// sets match the new sets, they are paired in order: the first new set is merged into the first matching set, the
-// second into the second, and so on. As a result, saving a node and loading it again changes nothing.
+// mergeSets merges the attribute sets of a node's new definition into the node's existing entry. A new set can
+// match several existing sets. In that case the sets are paired in order: the first new set is merged into the
+// first matching set, the second into the second, and so on. This pairing ensures that saving a node and loading
+// it again changes nothing.
 func (c *Config) mergeSets(node, typed *etree.Element) {
 	used := map[*etree.Element]bool{}
 	for _, set := range typed.ChildElements() {
@@ -236,7 +238,8 @@ func (c *Config) mergeSets(node, typed *etree.Element) {
 			continue
 		}
 		for nv := range document.Children(set, "nvpair") {
-			// update the other matching sets too, since they could override the new value
+			// Also update this attribute in the remaining matching sets, because an old value in one of them could
+			// override the new value.
 			for _, other := range like[1:] {
 				have := document.ChildWith(other, "nvpair", "name", document.Get(nv, "name"))
 				if value, valued := document.Lookup(nv, "value"); valued && document.ID(have) != "" {
@@ -248,9 +251,9 @@ func (c *Config) mergeSets(node, typed *etree.Element) {
 	}
 }
 
-// matchingSets returns the node's attribute sets into which a new set can be merged. Merging avoids duplicate sets
-// when a node is defined twice. A set matches if it has the same tag, id-ref and rule. If the new set has a score,
-// the score must match too.
+// matchingSets returns those attribute sets of a node that match a new attribute set. An existing set matches if
+// it has the same tag, id-ref and rule as the new set. If the new set has a score, the scores must be equal too.
+// The caller merges the new set into a matching set, so that defining a node twice does not create duplicate sets.
 func matchingSets(node, set *etree.Element) []*etree.Element {
 	score := document.Get(set, "score")
 	return slices.DeleteFunc(slices.Collect(document.Children(node, set.Tag)), func(have *etree.Element) bool {
@@ -267,7 +270,8 @@ func equalIgnoringIDs(have, typed *etree.Element) bool {
 	return grammar.Alike(have, withoutIDs(typed))
 }
 
-// withoutIDs returns a copy of an element in which neither it nor its descendants have an ID.
+// withoutIDs returns a copy of an element, with the id attribute removed from the element and from all its
+// descendants.
 func withoutIDs(e *etree.Element) *etree.Element {
 	e = document.Clone(e)
 	for x := range document.All(e, "") {
@@ -305,9 +309,10 @@ func (c *Config) mergePairs(into, from *etree.Element) {
 	}
 }
 
-// nextNamed returns the child of an attribute set that has the same tag and name as x, or nil. If several children
-// match, nextNamed prefers the first one that has not been merged yet. Children with the same name are thus paired
-// in order, which ensures that saving a set and loading it again changes nothing.
+// nextNamed searches an attribute set for a child with the same tag and name as x, and returns nil if there is
+// none. If several children match, nextNamed prefers the first child that the caller has not merged yet. Repeated
+// calls therefore return children of the same name in order. This order ensures that saving a set and loading it
+// again changes nothing.
 func nextNamed(set, x *etree.Element, merged map[*etree.Element]bool) *etree.Element {
 	name := document.Get(x, "name")
 	for have := range document.Children(set, x.Tag) {

@@ -13,9 +13,9 @@ import (
 	"github.com/quorate/quorate/cli/crm/grammar"
 )
 
-// inheritConstraints transfers the constraints of a group or clone to each of its members. Each constraint is
-// changed to name the first member, and a copy of the constraint is added for each further member. A member is
-// skipped if the constraint already names that member.
+// inheritConstraints transfers the constraints of a group or clone to all of its members. It changes each
+// constraint to refer to the first member, and adds a copy of the constraint for each remaining member. If a
+// constraint already refers to a member, that member is skipped for that constraint.
 func (c *Config) inheritConstraints(from string, members []string) {
 	for _, con := range c.section("constraints", false).ChildElements() {
 		named := grammar.Mentions(grammar.ObjectOf(con, ""))
@@ -62,9 +62,9 @@ func (c *Config) inheritTags(from string, members []string) {
 	}
 }
 
-// ConstraintsFirst reorders the IDs of objects that are about to be deleted together, so that the constraints come
-// first. If a group were deleted before its constraints, [Config.Delete] would copy the constraints to the group's
-// members, and the copies would remain.
+// ConstraintsFirst takes the IDs of objects that are about to be deleted, and returns the IDs with the constraints
+// moved to the front. Constraints must be deleted first, because [Config.Delete] copies a deleted group's
+// constraints to the group's members. Deleting the original constraints afterward would leave the copies behind.
 func (c *Config) ConstraintsFirst(ids []string) []string {
 	var first, rest []string
 	for _, id := range ids {

@@ -94,8 +94,9 @@ func (c *Config) Update(list []grammar.Object) error {
 	return nil
 }
 
-// apply passes each listed object to the add callback, with members before their groups and clones. The list must not
-// contain nested resources. If a call fails, apply restores the previous configuration.
+// apply calls the given function once for each listed object. Members are passed before the group or clone that
+// contains them. The list must not contain nested resources. If any call fails, apply restores the previous
+// configuration.
 func (c *Config) apply(list []grammar.Object, add func(grammar.Object) error) error {
 	if err := c.checkRepeated(list); err != nil {
 		return err
@@ -108,19 +109,19 @@ func (c *Config) apply(list []grammar.Object, add func(grammar.Object) error) er
 			c.invalidate()
 			return err
 		}
-		// An earlier group in the list might have caused this object, a constraint, to be deleted as a side
-		// effect. The object exists again at this point, so remove the note that tells the user about the
-		// deletion.
+		// If this object is a constraint, adding a group earlier in this loop might have deleted the constraint as
+		// a side effect. The constraint has just been added again, so remove any note that tells the user about
+		// the deletion.
 		c.notes = slices.DeleteFunc(c.notes, func(text string) bool { return text == danglingNote(o) })
 	}
 	c.markRemoteNodes()
 	return nil
 }
 
-// checkRepeated looks for objects that the input defines more than once. It normally adds a note that the earlier
-// definition is ignored. For a repeated fencing topology, it returns an error instead, because the levels of the
-// earlier definition would be lost. A node without its fencing levels could be considered fenced while it still
-// has power.
+// checkRepeated looks for objects that the input defines more than once. For most objects, it only adds a note
+// that the earlier definition is ignored. If the fencing topology is defined more than once, checkRepeated returns
+// an error, because ignoring the earlier definition would lose fencing levels. Without those levels, the cluster
+// could consider a node fenced while the node still has power.
 func (c *Config) checkRepeated(list []grammar.Object) error {
 	seen := map[string]grammar.Object{}
 	var replaced []string
@@ -156,8 +157,9 @@ func loadOrder(o grammar.Object) int {
 	return 3
 }
 
-// applyOne adds an object, replacing any that has the same ID. If merging is requested, nodes and sets of options
-// are not replaced. They keep any values that the new definition omits.
+// applyOne adds an object to the configuration, and replaces any existing object with the same ID. If the argument
+// merge is true and the object is a node or a set of options, the new definition is merged into the existing
+// object instead. The existing object then keeps any values that the new definition omits.
 func (c *Config) applyOne(o grammar.Object, merge bool) error {
 	old, ok := c.findCounterpart(o)
 	switch {
@@ -177,9 +179,9 @@ func (c *Config) applyOne(o grammar.Object, merge bool) error {
 	return c.put(o, old.Element)
 }
 
-// noteLostLevels adds a note for each target that loses all of its fencing levels when the topology is replaced.
-// Without levels, the cluster considers a node fenced as soon as any one device succeeds, even if the node has two
-// power supplies.
+// noteLostLevels compares the old fencing topology with the new one. It adds a note for the user about each target
+// that has fencing levels only in the old topology. This loss is dangerous for a node with two power supplies:
+// without levels, the cluster considers the node fenced as soon as a single fence device succeeds.
 func (c *Config) noteLostLevels(old, next *etree.Element) {
 	kept := levelTargets(next)
 	for _, target := range levelTargets(old) {
@@ -201,8 +203,8 @@ func levelTargets(topology *etree.Element) []string {
 	return slices.Compact(targets)
 }
 
-// has reports whether the configuration already contains an object identical to o. If o is a group or clone, its
-// members must be given as [grammar.Member] placeholders.
+// The has method reports whether the configuration already contains an object that is identical to o. If o is a
+// group or clone, o must contain [grammar.Member] placeholders instead of the real member resources.
 func (c *Config) has(o grammar.Object) bool {
 	old, ok := c.findCounterpart(o)
 	return ok && grammar.Alike(withMemberPlaceholders(old.Element), o.Element)
@@ -229,7 +231,8 @@ func extractMembers(e *etree.Element) []*etree.Element {
 	return inside
 }
 
-// A definition is an object as it occurs in the input.
+// A definition is one occurrence of an object in the input that is being loaded. It records whether the occurrence
+// is nested in another object's XML.
 type definition struct {
 	grammar.Object
 	inside string // the ID of the object whose XML contains the definition, or ""
@@ -247,9 +250,11 @@ func unnest(o grammar.Object, inside string) []definition {
 	return append(out, definition{o, inside})
 }
 
-// flatten turns nested resources into separate objects. The input can define a resource twice: once nested in its
-// parent's XML and once at the top level. Normally flatten keeps the top-level definition. It keeps the nested
-// definition instead if the list comes from an editor and the user changed only the nested definition.
+// flatten turns nested resources into separate objects.
+//
+// The input can define the same resource twice: once nested in the parent's XML, and once at the top level. In
+// that case flatten normally keeps the top-level definition. The exception is a list that comes from an editor: if
+// the user changed only the nested definition, flatten keeps the nested definition.
 func (c *Config) flatten(list []grammar.Object, edited bool) []grammar.Object {
 	var all []definition
 	for _, o := range list {
@@ -281,9 +286,10 @@ func (c *Config) flatten(list []grammar.Object, edited bool) []grammar.Object {
 	return out
 }
 
-// Replace replaces all objects except the nodes with the listed objects. Resources and constraints that already
-// existed keep their order in the CIB, because the scheduler uses that order to break ties. The list cannot supply
-// the order, since saved files are sorted by ID.
+// Replace deletes all objects except the nodes, and then adds the listed objects. A resource or constraint that
+// existed before keeps its relative position in the CIB, because the scheduler uses this order to break ties. The
+// order of the list is not used for these objects, because the list might come from a saved file, which is sorted
+// by ID.
 func (c *Config) Replace(list []grammar.Object) error {
 	before := document.Clone(c.root)
 	c.Erase(false)
@@ -298,8 +304,8 @@ func (c *Config) Replace(list []grammar.Object) error {
 	return nil
 }
 
-// restoreOrder sorts the elements of a section into the order that they had in old, an earlier version of the
-// section. Elements that are not in old come last.
+// restoreOrder sorts the elements of a section into the order that they had in an earlier version of the section.
+// Elements that were added since that version come last.
 func restoreOrder(section, old *etree.Element) {
 	fromEnd := map[string]int{}
 	for e := range document.Children(old, "") {
@@ -313,13 +319,15 @@ func restoreOrder(section, old *etree.Element) {
 	section.ReindexChildren()
 }
 
-// Push makes the configuration contain exactly the listed objects. Unchanged objects are not touched, so their
-// resources keep running. A listed set of options, such as the cluster properties, is merged into the existing
-// set, so an option that the list omits keeps its value. However, if the existing set has a rule or score that the
-// listed set lacks, the listed set replaces the existing set.
+// Push makes the configuration contain exactly the listed objects. It does not touch unchanged objects, so
+// unchanged resources keep running.
 //
-// Nodes are an exception: a node that is not listed is deleted only if the argument nodes is true. Deleting a node
-// is rarely useful, because the cluster would add the node again, without its attributes.
+// A set of options, such as the cluster properties, is normally merged into the existing set with the same ID. An
+// option that the list omits therefore keeps its value. However, if the existing set has a rule or score and the
+// new definition does not, Push replaces the whole set.
+//
+// By default, Push keeps nodes that are missing from the list. It deletes them only if the last argument is true.
+// Deleting a node is rarely useful, because the cluster would add the node again, without the node's attributes.
 func (c *Config) Push(list []grammar.Object, nodes bool) error {
 	before, stated := document.Clone(c.root), maps.Clone(c.stated)
 	old := slices.DeleteFunc(c.Objects(), func(o grammar.Object) bool { return o.Kind.Name == "node" && !nodes })
@@ -345,8 +353,9 @@ func (c *Config) omitsRuleOrScore(o grammar.Object) bool {
 		document.Get(old.Element, "score") != "" && document.Get(o.Element, "score") == "")
 }
 
-// deleteUnlisted deletes each object that appears in the old list but not in the new list. It refuses to delete a
-// template that a remaining primitive uses, because the primitive would be deleted with it.
+// deleteUnlisted deletes each object that appears in the old list but not in the new list. Deleting a template
+// also deletes the primitives that use it. deleteUnlisted therefore returns an error if it would have to delete a
+// template while keeping a primitive that uses the template.
 func (c *Config) deleteUnlisted(old, list []grammar.Object) error {
 	keep := map[*etree.Element]bool{}
 	for _, o := range list {
@@ -386,9 +395,10 @@ func (c *Config) deleteUnlisted(old, list []grammar.Object) error {
 // list holds the objects before the edit, and the second holds them afterward. Objects that are
 // missing from the second list are deleted.
 //
-// If an object was shown in the editor, the first definition of that object in the new list replaces the object.
-// Any other definition is treated like a command typed at the prompt. Such a definition is merged if it names an
-// existing node or set of options. If it reuses the ID of any other kind of object, it is an error.
+// For each object that was shown in the editor, the object's first definition in the edited list replaces the
+// object. All other definitions in the edited list are treated like commands typed at the prompt. If such a
+// definition names an existing node or set of options, it is merged into that object. If it names an existing
+// object of any other kind, Exchange returns an error.
 func (c *Config) Exchange(old, list []grammar.Object) error {
 	before := document.Clone(c.root)
 	old, list = c.withMembersShownAsXML(old), c.flatten(list, true)
@@ -424,8 +434,9 @@ func identity(o grammar.Object) [2]string {
 	return [2]string{"", o.ID}
 }
 
-// withMembersShownAsXML returns the listed objects plus any members that are printed inside them. Members are printed
-// inside a group or clone when [Config.Text] has to fall back to raw XML.
+// withMembersShownAsXML returns the listed objects, plus the members of each listed group or clone that is printed
+// as XML. [Config.Text] prints an object as XML if the crm language cannot express it, and the XML includes the
+// definitions of the members.
 func (c *Config) withMembersShownAsXML(list []grammar.Object) []grammar.Object {
 	out, ctx := slices.Clone(list), c.Context()
 	for _, o := range list {
@@ -437,8 +448,9 @@ func (c *Config) withMembersShownAsXML(list []grammar.Object) []grammar.Object {
 	return out
 }
 
-// DocumentObjects returns the listed objects, their enclosing groups, clones and bundles, and all members of those.
-// These are the objects that appear in the result of [Config.Document].
+// DocumentObjects returns the objects that [Config.Document] includes for the given list. These are the listed
+// objects themselves, every group, clone or bundle that contains a listed object, and all members of those groups,
+// clones and bundles.
 func (c *Config) DocumentObjects(list []grammar.Object) []grammar.Object {
 	chosen := map[*etree.Element]bool{}
 	for _, o := range list {

@@ -47,10 +47,10 @@ func (c *Config) unmask(o grammar.Object) error {
 			ambiguous[nv] = source
 		}
 	}
-	// If a masked value matched several existing settings, one of them was chosen by its position. Accept this
-	// choice only if the user has not changed the attribute set that contains the value. A set that looks changed
-	// might really be a different set that the user has moved, and the secrets of the two sets would then be
-	// swapped.
+	// If a masked value matched several existing settings, the loop above chose one setting by position. Accept
+	// that choice only if the attribute set around the masked value is identical to the attribute set around the
+	// chosen setting. If the two sets differ, the user might have reordered the sets, and choosing by position
+	// would then swap their secrets.
 	for _, nv := range typed {
 		if source := ambiguous[nv]; source != nil && !equalIgnoringIDs(source.Parent(), nv.Parent()) {
 			return maskError(o, nv)
@@ -78,8 +78,8 @@ func ownPairs(e *etree.Element) []*etree.Element {
 	return out
 }
 
-// sameSettings returns the listed nvpairs that represent the same setting as nv. The last argument is the object that
-// contains nv.
+// sameSettings filters a list of nvpairs, and keeps those that represent the same setting as the nvpair nv. The
+// last argument is the XML element of the object that contains nv.
 //
 // Two nvpairs match if they have the same name and their sets have the same tag, rule and score. Any enclosing
 // operation or alert recipient must match too. IDs are ignored, because crm text usually omits them.

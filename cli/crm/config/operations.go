@@ -51,13 +51,14 @@ func withSameKey(list []*etree.Element, op *etree.Element) []*etree.Element {
 	})
 }
 
-// adoptOperations prepares a primitive for adding or changing the operation op. Such a change could hide
-// operations that the primitive gets from a template or an id-ref, so adoptOperations copies those operations into
-// the primitive. It returns the primitive's <operations> element.
+// adoptOperations prepares a primitive before the caller adds or changes the operation op. The primitive might
+// inherit operations from a template or through an id-ref, and the caller's change could hide the inherited
+// operations. To preserve them, adoptOperations copies them into the primitive. It returns the primitive's
+// <operations> element.
 //
-// From a template, only the operations that op would override are copied. If the <operations> element has an
-// id-ref, the id-ref is replaced with copies of all the referenced operations. This is necessary because the
-// scheduler ignores the children of an element that has an id-ref.
+// An operation of a template is copied only if op would override it. In contrast, if the <operations> element has
+// an id-ref, all the referenced operations are copied and the id-ref is removed. The id-ref must be removed
+// because the scheduler ignores the children of an element that has an id-ref.
 func (c *Config) adoptOperations(rsc, op *etree.Element) *etree.Element {
 	listed := c.listedOperations(rsc)
 	ops := document.Child(rsc, "operations")

@@ -15,8 +15,8 @@ import (
 // optionSections lists the sections in which the order of the objects decides their precedence.
 var optionSections = []string{"crm_config", "rsc_defaults", "op_defaults"}
 
-// orderOptionSets reorders the property, rsc_defaults and op_defaults sets in the configuration to match their
-// order in the list.
+// orderOptionSets reorders the configuration's sets of options (property, rsc_defaults and op_defaults).
+// Afterward, the sets have the same order in the configuration as in the given list.
 func (c *Config) orderOptionSets(list []grammar.Object) {
 	for _, name := range optionSections {
 		section := c.section(name, false)
@@ -30,9 +30,9 @@ func (c *Config) orderOptionSets(list []grammar.Object) {
 	}
 }
 
-// reorder rearranges the listed sets of options within a section to match the order of the list. It does nothing
-// if the list has duplicates. It also does nothing if an unlisted set lies between the listed sets, because moving
-// a listed set past the unlisted set would change which of them takes precedence.
+// reorder rearranges sets of options within a section, so that they have the same order as in the given list. It
+// does nothing if the list has duplicates. It also does nothing if the section has an unlisted set between two
+// listed sets. Moving a listed set past the unlisted set would change the precedence between those two sets.
 func (c *Config) reorder(section *etree.Element, wanted []*etree.Element) {
 	all := section.ChildElements()
 	present := slices.DeleteFunc(slices.Clone(all), func(e *etree.Element) bool { return !slices.Contains(wanted, e) })

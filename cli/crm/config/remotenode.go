@@ -12,8 +12,9 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// markRemoteNodes adds type="remote" to each new <node> element that names a remote or guest node but has no type.
-// Without that type, the cluster would take the node for a cluster node that has never joined, and would fence it.
+// markRemoteNodes adds type="remote" to the new <node> elements of remote and guest nodes, unless the user gave a
+// type. Without type="remote", the cluster would treat such a node as a cluster node that has never joined, and
+// would fence the node.
 func (c *Config) markRemoteNodes() {
 	known := document.Section(c.base, "nodes")
 	for n := range document.Children(c.section("nodes", false), "node") {

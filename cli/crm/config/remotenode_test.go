@@ -11,7 +11,7 @@ import (
 )
 
 // This test checks that a new <node> element for a remote or guest node gets type="remote". Without that type, the
-// cluster would take the node for a cluster node that has never joined, and would fence it.
+// cluster would treat the node as a cluster node that has never joined, and would fence the node.
 func TestNewRemoteNodeEntryGetsTypeRemote(t *testing.T) {
 	for name, want := range map[string]string{"guest": "remote", "far": "remote", "web-0": "remote", "gamma": "", "vm": ""} {
 		c := configured(t, "primitive vm ocf:pacemaker:Dummy meta remote-node=guest\nprimitive far ocf:pacemaker:remote\n")

@@ -15,12 +15,12 @@ import (
 	"github.com/quorate/quorate/internal/value"
 )
 
-// resourceAttributes lists the XML attributes with which constraints name a resource, such as rsc.
-// Each entry also lists the attributes that give the resource's role or action, such as rsc-role.
+// resourceAttributes lists the XML attributes of constraints that hold a resource ID, such as rsc. Each entry also
+// lists the related attribute that holds the resource's role or action, such as rsc-role.
 var resourceAttributes = []struct {
 	tag, attr string
-	// Each entry of more holds two names for the XML attribute that gives the role or action: the name in a
-	// resource set, and the name in a constraint without sets.
+	// This field describes the XML attribute that holds the resource's role or action. That attribute has one name
+	// in a resource set, such as "role", and another name in a constraint without sets, such as "rsc-role".
 	more []struct{ set, attr string }
 }{
 	{"rsc_location", "rsc", nil},
@@ -31,10 +31,11 @@ var resourceAttributes = []struct {
 	{"rsc_order", "then", []struct{ set, attr string }{{"action", "then-action"}}},
 }
 
-// transferConstraints moves the constraints of the listed resources to another resource, such as their new group.
-// A constraint is moved only if it names exactly one of the listed resources. If a constraint names several listed
-// resources and no others, it is deleted, provided that the group makes it redundant (see [Config.groupReplaces]).
-// All other constraints are left unchanged.
+// transferConstraints changes the constraints of the listed resources to refer to another resource, such as their
+// new group. It changes each constraint that refers to exactly one listed resource.
+//
+// A constraint might instead refer to several listed resources and to no other resource. Such a constraint is
+// deleted if the group makes it redundant (see [Config.groupReplaces]). All other constraints are left unchanged.
 func (c *Config) transferConstraints(from []string, to *etree.Element) {
 	for _, con := range c.section("constraints", false).ChildElements() {
 		named := slices.Compact(slices.Sorted(slices.Values(grammar.Mentions(grammar.ObjectOf(con, "")))))
@@ -60,9 +61,9 @@ func (c *Config) groupReplaces(group, con *etree.Element) bool {
 	return pair == nil || value.True(document.Get(pair, "value"))
 }
 
-// mergeMembersInSets rewrites constraints to name a group instead of its members. A constraint is rewritten only if
-// the members are adjacent in a single resource set. Call it when the group is cloned, because a constraint cannot
-// name the members of a cloned group.
+// mergeMembersInSets rewrites the resource sets of constraints, replacing the members of a group with the group
+// itself. It rewrites a constraint only if the members are adjacent in a single resource set. It must be called
+// when a group is cloned, because a constraint cannot refer to the members of a cloned group.
 func (c *Config) mergeMembersInSets(group *etree.Element) {
 	isOutside := func(ref *etree.Element) bool {
 		return document.ChildWith(group, "primitive", "id", document.ID(ref)) == nil
@@ -96,8 +97,9 @@ func resourcesNeeded(con *etree.Element) (n int) {
 	return n
 }
 
-// simplifyConstraint tidies a constraint after a resource was removed from its sets. It deletes the constraint if
-// too few resources remain, and rewrites it without sets if that does not change its meaning.
+// simplifyConstraint cleans up a constraint after a resource was removed from one of the constraint's resource
+// sets. If too few resources remain, it deletes the constraint. If the constraint can be written without resource
+// sets and keep its meaning, simplifyConstraint rewrites it in that form.
 func (c *Config) simplifyConstraint(con *etree.Element) {
 	for _, set := range slices.Collect(document.Children(con, "resource_set")) {
 		if document.Child(set, "resource_ref") == nil {
@@ -115,10 +117,10 @@ func (c *Config) simplifyConstraint(con *etree.Element) {
 	}
 }
 
-// needsSet reports whether a resource_ref would change its meaning if the constraint were rewritten without
-// resource sets. This is true if the resource_ref names a tag or a template. It is also true if the enclosing set
-// has several members and sequential=false, or if that set has an option other than sequential, role, action and
-// require-all.
+// needsSet reports whether a resource_ref must stay in a resource set, because the constraint would have a
+// different meaning without sets. This is true in three cases. First, the resource_ref names a tag or a template.
+// Second, the enclosing set has several members and sequential=false. Third, the enclosing set has an option other
+// than sequential, role, action and require-all.
 func (c *Config) needsSet(ref *etree.Element) bool {
 	if o, ok := c.Find(document.ID(ref)); ok && !grammar.IsResource(o.Element) {
 		return true
@@ -151,8 +153,9 @@ func (c *Config) removeResourceSets(con *etree.Element, refs []*etree.Element) {
 		}
 		i++
 	}
-	// In a resource set, a missing action means "start". In a constraint without sets, a missing then-action means
-	// the same action as first-action. Set then-action explicitly to preserve the meaning.
+	// The two forms of a constraint have different default actions. In a resource set, the action defaults to
+	// "start". In a constraint without sets, then-action defaults to the value of first-action. Set then-action
+	// explicitly, so that the conversion preserves the meaning.
 	if document.Get(con, "first-action") != "" && document.Get(con, "then-action") == "" {
 		document.Set(con, "then-action", "start")
 	}
@@ -186,9 +189,9 @@ func (c *Config) Notes() []string {
 	return notes
 }
 
-// Delete removes an object. If the object has member resources, they remain, and each
-// of them inherits the object's constraints and tags. Deleting the last member of a group deletes
-// the group, and deleting a template deletes the primitives that use it.
+// Delete removes an object from the configuration. If the object has member resources, the members stay in the
+// configuration, and each member inherits the object's constraints and tags. Deleting the last member of a group
+// also deletes the group. Deleting a template also deletes the primitives that use the template.
 func (c *Config) Delete(id string) error {
 	o, ok := c.Find(id)
 	if !ok {
@@ -206,7 +209,8 @@ func (c *Config) Delete(id string) error {
 			c.section("resources", true).AddChild(child)
 		}
 	}
-	// Deleting a cloned group also deletes the clone, so the members inherit the constraints and tags of both.
+	// Deleting a cloned group also deletes the clone. The members therefore inherit constraints and tags from both
+	// the group and the clone.
 	for e := o.Element; len(heirs) > 0 && grammar.IsResource(e); e = e.Parent() {
 		c.inheritConstraints(document.ID(e), heirs)
 		c.inheritTags(document.ID(e), heirs)
@@ -283,8 +287,8 @@ func (c *Config) untag(id string) {
 	}
 }
 
-// Erase removes all objects except the nodes. If its argument is true, it removes only the nodes
-// instead.
+// Erase removes objects from the configuration. If the argument is false, it removes everything except the nodes.
+// If the argument is true, it removes only the nodes.
 func (c *Config) Erase(nodes bool) {
 	for _, s := range c.configuration().ChildElements() {
 		if (s.Tag == "nodes") != nodes {

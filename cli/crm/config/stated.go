@@ -15,14 +15,14 @@ import (
 
 // A Config remembers which elements the user has set explicitly. These are called "stated" elements.
 //
-// The edited configuration alone does not show everything that the user wants. The original configuration might be
-// outdated, for example if it was read without quorum. Suppose that the user sets a value that the outdated
-// original already has. Comparing the edited copy with the original then finds no change, but the value must still
-// be written to the cluster.
+// This record is needed because comparing the edited configuration with the original does not reveal every edit.
+// Suppose that the original is outdated, for example because it was read without quorum. The user then sets a
+// value that the outdated original already has, but that the cluster does not have. The comparison finds no
+// change, yet the value must be written to the cluster.
 
-// The state method passes an object to the add callback, and then marks the object's elements as explicitly set by
-// the user. It does not mark member resources. If the object is merged into an existing node or set of options,
-// only the nvpairs named in the new definition are marked.
+// The state method adds an object by calling the given function. It then marks the object's elements as explicitly
+// set by the user, except for member resources. If the object is merged into an existing node or set of options,
+// an nvpair is marked only if its name appears in the new definition.
 func (c *Config) state(o grammar.Object, add func(grammar.Object) error) error {
 	names := map[string]bool{}
 	for nv := range document.All(o.Element, "nvpair") {
@@ -47,14 +47,16 @@ func (c *Config) stateAttr(e *etree.Element, name, value string) {
 	c.stated[document.ID(e)] = true
 }
 
-// ForgetStated clears the record of the values that the user has set explicitly. Edits that changed nothing then no
-// longer count as changes in a rebase. Call it once the cluster has acknowledged these edits.
+// ForgetStated makes c forget which values the user has set explicitly. After this call, a rebase ignores earlier
+// edits that left a value unchanged. Call ForgetStated after the cluster has acknowledged those edits.
 func (c *Config) ForgetStated() { clear(c.stated) }
 
-// applyStated writes the values that the user set explicitly into a merged document. It reports a conflict for
-// each value that differed in the merged document. To do this, it creates a copy of the configuration in which
-// these values are replaced by a dummy value. It then merges the difference between that copy and the real
-// configuration.
+// applyStated writes the user's explicitly set values into the result of a merge. If the merged document had a
+// different value, applyStated overwrites that value and reports a conflict.
+//
+// A merge applies only values that have changed, so applyStated makes every explicitly set value look changed. It
+// creates a copy of the edited configuration and replaces these values with a dummy value. It then computes the
+// difference from that copy to the edited configuration, and applies the difference to the merged document.
 func (c *Config) applyStated(merged *etree.Element) (*etree.Element, []merge.Conflict) {
 	const unknown = "\x00" // XML does not allow this character.
 	blank := document.Clone(c.root)

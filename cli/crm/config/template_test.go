@@ -12,8 +12,8 @@ import (
 	"github.com/quorate/quorate/cli/crm/grammar"
 )
 
-// configured returns a test configuration to which the given objects, written in the crm language, have been
-// added.
+// The configured function returns a test configuration that contains the objects defined in text. The text is in
+// the crm language.
 func configured(t *testing.T, text string) *Config {
 	t.Helper()
 	c := begin(t)

@@ -40,10 +40,11 @@ func (c *Config) Resources(ids []string) ([]*etree.Element, error) {
 	return out, nil
 }
 
-// SetMeta sets a meta attribute of a resource. If the resource is a group or clone, a member can have its own
-// value for the attribute, which would take precedence. If the member's value equals the new value, SetMeta
-// removes it. If the two values differ, SetMeta removes the member's value only if the overrule callback returns
-// true.
+// SetMeta sets a meta attribute of a resource.
+//
+// If the resource is a group or clone, a member might have its own value for the attribute, and that value would
+// take precedence. SetMeta removes a member's value if it equals the new value. If a member's value differs,
+// SetMeta calls the function overrule, and removes the member's value only if that function returns true.
 func (c *Config) SetMeta(rsc *etree.Element, name, value string, overrule func(id, has string) bool) {
 	c.setPair(rsc, "meta_attributes", "", name, value)
 	for _, inner := range slices.Collect(document.All(rsc, "")) {
@@ -54,8 +55,9 @@ func (c *Config) SetMeta(rsc *etree.Element, name, value string, overrule func(i
 	}
 }
 
-// overruleMember removes or overrides a member's own value of a meta attribute, so that the value set on its group or
-// clone takes effect. If the two values differ, it does so only if the overrule callback returns true.
+// overruleMember makes a meta attribute of a group or clone take effect for one member. To achieve this, it
+// removes or overrides the member's own value for the attribute. If the member's value differs from the new value,
+// overruleMember first calls the function overrule, and keeps the member's value if that function returns false.
 func (c *Config) overruleMember(member *etree.Element, name, value string, overrule func(id, has string) bool) {
 	const tag = "meta_attributes"
 	own, kept := slices.DeleteFunc(pairs(member, tag, name), c.isShared), false
@@ -66,8 +68,9 @@ func (c *Config) overruleMember(member *etree.Element, name, value string, overr
 			kept = true
 		}
 	}
-	// The member might still get a different value from a shared set, a template or an id-ref. Removing that value
-	// would affect other resources, so override it by adding an nvpair to the member.
+	// The member might still get a different value from a shared attribute set, from a template or through an
+	// id-ref. Other resources use that value too, so it must not be removed. Add an nvpair to the member to
+	// override the value instead.
 	_, nv := rule.PrecedenceOf(c.root, member, tag).Unconditional().Source(name)
 	has := document.Get(nv, "value")
 	if nv != nil && !kept && has != value && (len(own) > 0 || overrule(document.ID(member), has)) {
@@ -110,8 +113,8 @@ func pairs(e *etree.Element, tag, name string) []*etree.Element {
 }
 
 // setPair sets a name-value pair on an element and makes sure that the new value takes effect. It first updates
-// every existing pair of that name in the element's sets that have no rule and no id-ref. If there is no such
-// pair, or if another set overrides the updated pairs, setPair adds a new pair.
+// the existing pairs with that name, skipping any attribute set that has a rule or an id-ref. It adds a new pair
+// if there was no pair to update, or if another attribute set overrides the updated pairs.
 func (c *Config) setPair(e *etree.Element, tag, setID, name, value string) {
 	found := pairs(e, tag, name)
 	for _, nv := range found {

@@ -28,7 +28,7 @@ import (
 // cluster would take even without the change.
 type Forecast struct {
 	Actions []string // a line for each start, stop, move, restart, promotion and fencing
-	// Disturbs is true if an action affects a node or a running resource.
+	// The Disturbs field is true if any action affects a running resource or, like fencing, a whole node.
 	Disturbs  bool
 	Lost      []string // resources that will run nowhere
 	Unmanaged []string // running resources that the cluster will no longer recover after a failure
@@ -80,9 +80,9 @@ func (f *Forecast) compare(old, next map[string]outcome) {
 // takes several scheduler runs.
 const maxExplained = 3
 
-// WhyStopped explains why resources will not run although they are enabled. It considers the given top-level
-// resources, including those of which only a part will be stopped. For a group, the explanation is about the first
-// member that will not run.
+// WhyStopped explains why the scheduler leaves enabled resources stopped. The argument ids lists the top-level
+// resources to consider. A resource is explained even if only some of its members will be stopped. For a group,
+// WhyStopped explains the first member that will not run.
 func WhyStopped(root *etree.Element, ids []string, now time.Time) ([]string, error) {
 	if !hasStatus(root) || len(ids) == 0 {
 		return nil, nil
@@ -136,8 +136,8 @@ func ExitReasons(c *status.Cluster, id string) string {
 
 func hasStatus(root *etree.Element) bool { return document.At(root, "status", "node_state") != nil }
 
-// Answered returns the CIB with the changes that the DC will make in reaction to a commit. There is only one such
-// change: the DC sets have-watchdog to true if stonith-watchdog-timeout is set. Without this change, the forecast
+// Answered returns the CIB as it will be after the DC has reacted to a commit. The DC makes only one change of its
+// own: it sets have-watchdog to true if stonith-watchdog-timeout is set. If the forecast ignored this change, it
 // would wrongly assume that the cluster cannot fence.
 func Answered(root *etree.Element, now time.Time) *etree.Element {
 	if o := options.Read(root, now); o.Bool("have-watchdog") || fencing.WatchdogWait(o) == 0 {
@@ -173,8 +173,8 @@ func runScheduler(root *etree.Element, now time.Time) (*sched.Result, error) {
 	return sched.Schedule(in)
 }
 
-// An outcome summarizes the scheduler's result for a primitive. For a cloned primitive, a field is
-// true if it is true of any instance.
+// An outcome summarizes the scheduler's result for a primitive. For a cloned primitive, the outcome combines all
+// instances: each field is true if it is true for at least one instance.
 type outcome struct{ active, willRun, managed bool }
 
 func outcomes(r *sched.Result) map[string]outcome {

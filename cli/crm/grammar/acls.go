@@ -13,9 +13,10 @@ import (
 	"github.com/quorate/quorate/cli/crm/words"
 )
 
-// A shortcut abbreviates an XPath expression in an ACL, as in meta:RESOURCE:NAME. The field "word" is
-// its keyword, here "meta". The field "path" is an XPath template into which RESOURCE is inserted. The
-// field "more" is a second template, which is appended if the optional NAME is given.
+// A shortcut is an abbreviation for an XPath expression in an ACL. An example is meta:RESOURCE:NAME. The field
+// "word" holds the shortcut's keyword, which is "meta" in the example. The field "path" holds an XPath template
+// with a placeholder for RESOURCE. The field "more" holds a second template, which is appended to the first if the
+// optional NAME is present.
 type shortcut struct{ word, path, more string }
 
 const pairNamed = "/nvpair[@name='@']"
@@ -33,8 +34,8 @@ var shortcuts = []shortcut{
 	{"utilization", "//primitive[@id='@']/utilization", ""},
 }
 
-// placeholder marks where a name is inserted into the XPath template of an ACL shortcut. It
-// cannot be confused with XPath's own @, which is followed by a letter.
+// placeholder is the text that marks where to insert a name into the XPath template of an ACL shortcut. It is an @
+// followed by a quote. XPath's own @ is always followed by a letter, so the two cannot be confused.
 const placeholder = "@'"
 
 // expandShortcut returns the XPath expression that a shortcut stands for.
@@ -126,9 +127,8 @@ func (r *reader) permissions(e *etree.Element) error {
 	return nil
 }
 
-// permissionTargets maps the keywords in an ACL permission, such as xpath and ref, to XML
-// attributes. Schema 2.0 renamed some of the attributes, so each entry has a current and an old
-// name.
+// permissionTargets maps the keywords in an ACL permission, such as xpath and ref, to XML attributes. Version 2.0
+// of the CIB schema renamed some of these attributes, so each entry has both the current name and the old name.
 var permissionTargets = []struct{ word, attr, old string }{
 	{"xpath", "xpath", "xpath"},
 	{"ref", "reference", "ref"},
@@ -230,7 +230,7 @@ func writeTarget(w *writer, e *etree.Element) {
 	}
 }
 
-// A SchemaError reports a kind of object that the configuration's schema does not support.
+// A SchemaError is returned if the user defines a kind of object that the CIB's schema does not support.
 type SchemaError struct{ Kind, Instead string }
 
 // Error implements error.

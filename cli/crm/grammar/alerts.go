@@ -53,9 +53,9 @@ func readAlert(r *reader) (*etree.Element, error) {
 	return e, nil
 }
 
-// parseSelection parses the kinds of events after an alert's "select" keyword. The word "attributes"
-// is ambiguous there. If a brace follows, it selects node attribute events. Otherwise it ends the
-// selection and starts the alert's instance attributes.
+// parseSelection parses the kinds of events that follow the "select" keyword of an alert. The word "attributes"
+// has two meanings at that point. If an opening brace follows the word, the word selects events about node
+// attributes. Otherwise the word ends the list of events and introduces the alert's instance attributes.
 func (r *reader) parseSelection(e *etree.Element) error {
 	begun := r.at
 	for slices.Contains(selections, strings.ToLower(r.peek())) {

@@ -18,8 +18,8 @@ type Context struct {
 	// Provider completes an OCF agent name: given a type such as "apache", it returns a provider
 	// such as "heartbeat". If Provider is nil, "heartbeat" is used.
 	Provider func(typ string) string
-	// The Nodes field lists the cluster's node names. A fencing topology that names no target is
-	// expanded to these nodes.
+	// The Nodes field lists the cluster's node names. If the user defines fencing levels without a target, the
+	// parser creates those levels for each of these nodes.
 	Nodes []string
 	// OldACL is true if the schema is older than 2.0 and therefore uses the old ACL syntax.
 	OldACL bool

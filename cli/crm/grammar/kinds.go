@@ -19,8 +19,8 @@ type Kind struct {
 	Usage   string // the syntax of the arguments
 	Short   string // a one-line description for the help
 	Section string // the CIB section of such objects, or "" for an object that is a whole section
-	// Rank orders the kinds in the output of "show". Objects whose kinds have the same rank are sorted
-	// together.
+	// Rank is the position of this kind of object in the output of "show". If several kinds have the same rank,
+	// their objects are sorted as a single list.
 	Rank int
 
 	least int      // the minimum number of arguments
@@ -187,8 +187,9 @@ func Names() []string {
 // ObjectOf wraps an XML element in an Object. The result has a nil Kind if no crm command defines such
 // an element.
 //
-// The second argument names the element's CIB section, and defaults to the tag of the element's
-// parent. It is needed because rsc_defaults and op_defaults both contain meta_attributes elements.
+// The second argument is the name of the CIB section that contains the element. If it is empty, the tag of the
+// element's parent is used. The section is needed to classify a meta_attributes element, which can belong to
+// either rsc_defaults or op_defaults.
 func ObjectOf(e *etree.Element, section string) Object {
 	if section == "" && e.Parent() != nil {
 		section = e.Parent().Tag

@@ -14,13 +14,13 @@ import (
 	"github.com/quorate/quorate/cib/schema"
 )
 
-// Name assigns IDs to the descendants of e that lack one. If old is not nil, it is the previous
-// version of e, and its IDs are reused. New IDs are derived from the parent's ID, as in
-// web-meta_attributes. Name calls isTaken to avoid duplicates, and calls reserve with each ID that
-// it assigns.
+// Name assigns an ID to each descendant of e that has no ID. The argument old is the previous version of e, or
+// nil. Name reuses the IDs of the previous version where possible. Otherwise it derives a new ID from the parent's
+// ID, as in web-meta_attributes. It calls the function isTaken to avoid duplicates, and passes each assigned ID to
+// the function reserve.
 //
-// An ID that occurs in the previous version is never given to an unrelated element, because merges and rollbacks
-// match elements by ID.
+// Name never takes an ID from the previous version and gives it to an unrelated element. Merges and rollbacks
+// match elements by ID, so they would confuse the two elements.
 func Name(e, old *etree.Element, isTaken func(string) bool, reserve func(string)) {
 	n := namer{isTaken: isTaken, reserve: reserve, former: map[string]bool{}}
 	n.noteFormerIDs(old)
@@ -49,7 +49,7 @@ func (n *namer) noteFormerIDs(old *etree.Element) {
 	}
 }
 
-// assignChildIDs assigns IDs to the descendants of an element, using owner as the prefix.
+// assignChildIDs assigns IDs to the descendants of an element. The argument owner is the prefix for new IDs.
 func (n *namer) assignChildIDs(e, old *etree.Element, owner string) {
 	before := pairChildren(e, old)
 	for _, c := range e.ChildElements() {
@@ -105,8 +105,9 @@ func idBase(e *etree.Element, owner string) (base string, needs bool) {
 	return "", false
 }
 
-// pairChildren maps the children of an edited element to their counterparts in its previous version, which may be nil.
-// Unchanged children are paired first, so that inserting or deleting a sibling does not shift their IDs.
+// pairChildren maps each child of an edited element to the corresponding child in the element's previous version.
+// The previous version may be nil. Unchanged children are paired first, so that they keep their IDs when the user
+// inserts or deletes a sibling.
 func pairChildren(e, old *etree.Element) map[*etree.Element]*etree.Element {
 	pairs, isPaired := map[*etree.Element]*etree.Element{}, map[*etree.Element]bool{}
 	if old == nil {
@@ -129,7 +130,8 @@ func pairChildren(e, old *etree.Element) map[*etree.Element]*etree.Element {
 	return pairs
 }
 
-// contentKey describes an element and its descendants, apart from the IDs that [Name] would assign.
+// contentKey returns a key for comparing elements by content. The key covers the element and its descendants, but
+// omits the IDs that [Name] would assign.
 func contentKey(e *etree.Element) string {
 	_, isNamed := idBase(e, "")
 	var parts []string

@@ -61,9 +61,9 @@ func writeProperties(w *writer, e *etree.Element) {
 // FencingTopology is both the kind and the ID of the single object that holds all fencing levels.
 const FencingTopology = "fencing_topology"
 
-// A target identifies the nodes that a fencing level applies to. The "attr" and "value" fields hold
-// the XML attribute, such as target="node1". The "name" field holds the same target in the crm
-// language.
+// A target identifies the nodes that a fencing level applies to. The fields "attr" and "value" hold the name and
+// value of the level's XML attribute, such as target="node1". The field "name" holds the target as it is written
+// in the crm language, such as "node1:".
 type target struct{ attr, value, name string }
 
 func targetOf(level *etree.Element) target {
@@ -76,9 +76,9 @@ func targetOf(level *etree.Element) target {
 	return target{"target", document.Get(level, "target"), document.Get(level, "target") + ":"}
 }
 
-// readTopology parses a fencing topology. The form DEVICES… applies to all nodes, and the form TARGET DEVICES…
-// applies to one target. Each DEVICES word defines one fencing level, and lists the devices of that level
-// separated by commas.
+// readTopology parses a fencing topology. The syntax is either DEVICES…, which applies to all nodes, or TARGET
+// DEVICES…, which applies to one target. Each DEVICES word is a comma-separated list of fence devices, and defines
+// one fencing level.
 func readTopology(r *reader) (*etree.Element, error) {
 	e := document.New("fencing-topology")
 	var at []string                        // the attributes of the target

@@ -40,8 +40,7 @@ func (r *reader) take() string {
 	return w
 }
 
-// accept consumes the next word if that word is the given keyword, and reports
-// whether it did so.
+// accept reports whether the next word is the given keyword. If it is, accept consumes the word.
 func (r *reader) accept(keyword string) bool {
 	if r.more() && strings.EqualFold(r.peek(), keyword) {
 		r.at++
@@ -72,8 +71,8 @@ func (r *reader) takeID() (string, error) {
 	return r.takeName("an id")
 }
 
-// takeVariable consumes a word of the form $NAME=VALUE and returns the value. If bare is true, it
-// also accepts NAME=VALUE.
+// takeVariable consumes a word of the form $NAME=VALUE and returns the value. If the argument bare is true, the
+// leading $ is optional.
 func (r *reader) takeVariable(name string, bare bool) (string, bool) {
 	w := r.peek()
 	if rest, ok := strings.CutPrefix(w, "$"); ok {
@@ -148,9 +147,10 @@ func parseScore(word string) (text string, ok bool) {
 	return word, digits
 }
 
-// takeScore consumes the next word if the word ends in a colon, and reports whether it did. A score such as "100:"
-// is stored in the XML attribute "score". Any other word is taken as the name of a node attribute and is stored in
-// "score-attribute". Some objects do not allow score-attribute; schema validation rejects those later.
+// takeScore parses an optional score, which is a word that ends in a colon. It reports whether it consumed a word.
+// A literal score, such as "100:", is stored in the XML attribute "score". Any other word is treated as the name
+// of a node attribute, and is stored in "score-attribute". takeScore does not check whether the object allows
+// score-attribute, because schema validation does that later.
 func (r *reader) takeScore(e *etree.Element) bool {
 	w, ok := strings.CutSuffix(r.peek(), ":")
 	if !ok || w == "" || strings.ContainsAny(w, "=$") {

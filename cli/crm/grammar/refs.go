@@ -13,8 +13,8 @@ import (
 	"github.com/quorate/quorate/cli/crm/words"
 )
 
-// forceSetsKeyword forces a constraint to be stored with resource_set elements, even if the simple
-// form with rsc and with-rsc attributes would do.
+// forceSetsKeyword is a keyword that the user can put in a constraint. It makes the parser use resource_set
+// elements, even if the constraint could be stored in the simple form with rsc and with-rsc attributes.
 const forceSetsKeyword = "_rsc_set_"
 
 // A refSyntax describes how one kind of constraint names its resources, both in the crm language
@@ -24,9 +24,9 @@ type refSyntax struct {
 	values []string // the allowed suffixes
 	simple []string // the attributes that name resources outside sets, such as rsc and with-rsc
 	tail   func(attr, suffix string) string
-	// The options map lists the constraint's own attributes, such as symmetrical, which may be typed
-	// between the resources. Each attribute maps to its allowed values, or to nil if any value is
-	// allowed.
+	// This map holds the options of the constraint itself, such as symmetrical. The user may type these options
+	// between the resources. The key is the option's name, and the value is the list of allowed values, or nil if
+	// any value is allowed.
 	options map[string][]string
 }
 

@@ -34,7 +34,7 @@ var (
 		"seconds", "minutes", "hours", "monthdays", "weekdays", "yearsdays", "yeardays", "months",
 		"weeks", "years", "weekyears", "moon", "days",
 	}
-	// sources matches a rule operand that specifies its value-source: literal{…}, param{…} or
+	// The regular expression sources matches a rule operand with an explicit value-source: literal{…}, param{…} or
 	// meta{…}.
 	sources = lazy.Regexp(`^(literal|param|meta)\{(.*)\}$`)
 )
@@ -235,8 +235,8 @@ func expressionText(e *etree.Element) []string {
 	return []string{attr, op, value}
 }
 
-// comparesNumbersByDefault reports whether an expression's operator compares numbers when the expression has no
-// type attribute. This is true of lt, gt, lte and gte.
+// comparesNumbersByDefault reports whether a rule expression without a type attribute compares its operands as
+// numbers. The answer depends on the operator: it is true for lt, gt, lte and gte.
 func comparesNumbersByDefault(e *etree.Element) bool {
 	return slices.Contains([]string{"lt", "gt", "lte", "gte"}, strings.ToLower(document.Get(e, "operation")))
 }

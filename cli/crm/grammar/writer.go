@@ -23,9 +23,9 @@ type Style struct {
 	Hide func(name string) bool
 	// Refs holds every ID that an id-ref in the configuration points to.
 	Refs map[string]bool
-	// If IDs is true, the text includes the ID of each set or pair that is the target of an id-ref. Without those
-	// IDs, the references would break when the text is loaded into another cluster. The output of crmsh has that
-	// problem.
+	// If the field IDs is true, the text shows the ID of each attribute set or nvpair that an id-ref points to.
+	// Without those IDs, the references would break when the text is loaded into another cluster. (That problem
+	// occurs with crmsh's output.)
 	IDs bool
 	// OneLine separates clauses with spaces instead of line breaks.
 	OneLine bool
@@ -54,9 +54,9 @@ func (w *writer) writeHead(e *etree.Element, list []string) {
 	}
 }
 
-// formatIDPrefix formats an ID followed by a colon, as in "node 1: alpha". If the ID contains a dot or needs
-// quoting, other parsers of the crm language would reject it before a colon. In that case, formatIDPrefix marks
-// the whole object to be printed as XML.
+// formatIDPrefix formats an ID followed by a colon, such as the "1:" in "node 1: alpha". Other parsers of the crm
+// language reject this form if the ID contains a dot or needs quoting. For such an ID, formatIDPrefix records that
+// the whole object must be printed as XML.
 func (w *writer) formatIDPrefix(id string) string {
 	w.needsXML = w.needsXML || !words.Plain(id) || strings.Contains(id, ".")
 	return id + ":"
@@ -120,9 +120,9 @@ func (w *writer) canRoundTrip(o Object) bool {
 	return err == nil && Alike(o.Element, again.Element)
 }
 
-// isMisreadAsLine reports whether a clause would be parsed incorrectly if it were printed on its own line. This can
-// happen because [words.Commands] splits at line breaks even inside quotes, trims each line, and skips lines that
-// look like comments.
+// isMisreadAsLine reports whether printing a clause on its own line would make the clause parse incorrectly later.
+// The cause is the way that [words.Commands] reads lines: it splits the input at line breaks even inside quotes,
+// trims each line, and skips lines that look like comments.
 func isMisreadAsLine(clause string) bool {
 	trimmed := strings.TrimSpace(clause)
 	return strings.Contains(clause, "\n") || trimmed != strings.Trim(clause, " ") ||
@@ -150,9 +150,10 @@ func isDefault(e *etree.Element, a etree.Attr) bool {
 	return false
 }
 
-// Alike reports whether an element survived the conversion to crm text and back. The first argument is
-// the original, and the second is the result. Alike ignores what the text cannot record: most IDs, and
-// whether a group's members come before or after its attribute sets.
+// Alike reports whether two elements are equivalent. It is used to check that converting an element to crm text
+// and back loses nothing. The first argument is the original element, and the second is the result of the
+// conversion. Alike ignores two things that the text cannot record: most IDs, and the position of a group's
+// members relative to the group's attribute sets.
 func Alike(e, read *etree.Element) bool {
 	n := 0
 	for _, a := range e.Attr {
@@ -176,9 +177,10 @@ func Alike(e, read *etree.Element) bool {
 		slices.EqualFunc(members, readMembers, func(a, b *etree.Element) bool { return document.ID(a) == document.ID(b) })
 }
 
-// splitChildren splits an element's children into nested resources and all other children, so that
-// [Alike] can compare them. The crm language cannot express an XML comment inside an object's
-// sub-element. Each such comment is returned as a dummy element, which makes the comparison fail.
+// splitChildren splits an element's children into two lists for [Alike] to compare: the nested resources, and all
+// other children. If the element is a part of an object rather than a whole object, each XML comment in it is
+// returned as a dummy element. The dummy element deliberately makes the comparison fail, because the crm language
+// cannot express a comment in that position.
 func splitChildren(e *etree.Element) (members, others []*etree.Element) {
 	for _, c := range e.Child {
 		switch c := c.(type) {
@@ -226,9 +228,10 @@ func rawText(e *etree.Element, style Style) string {
 	return "xml " + strings.ReplaceAll(text, "\n", " \\\n")
 }
 
-// joinCommentLines replaces the line breaks in XML comments with spaces, because XML has no way to escape a line
-// break inside a comment. An unescaped line break could end the crm command early. It could also start a line with
-// "#", which the shell would skip as a comment.
+// joinCommentLines replaces each line break in an XML comment with a space. XML cannot escape a line break inside
+// a comment, and a literal line break would cause two problems when the shell reads the text again. The line break
+// could end the command early. In addition, the next line could start with "#", and the shell would then skip that
+// line.
 func joinCommentLines(root *etree.Element) {
 	for e := range document.All(root, "") {
 		for _, child := range e.Child {

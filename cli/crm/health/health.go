@@ -28,8 +28,8 @@ const (
 	fullDisk = 95              // percent
 )
 
-// An Answer holds the output of [Script] on a node. It also holds the times of the request
-// and the reply, measured with the caller's clock.
+// An Answer holds the output of running [Script] on one node. It also records when the caller started the script
+// and when the output arrived. Both times come from the caller's clock.
 type Answer struct {
 	Node, Text      string
 	Err             error

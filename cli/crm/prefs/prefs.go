@@ -22,8 +22,8 @@ type Option struct {
 	Default string
 	Values  []string // the allowed values, or nil if any text is allowed
 	Text    string
-	// The Idle field is set for an option that the shell accepts but ignores. It holds a text that explains why
-	// the option has no effect.
+	// The field Idle is empty unless the shell accepts this option but ignores it. For an ignored option, the
+	// field explains why the option has no effect.
 	Idle string
 }
 
@@ -175,7 +175,7 @@ func Colors(scheme string) []int {
 	return out
 }
 
-// Values are the options that are set, by name.
+// Values maps option names to values. It contains only the options that have been set.
 type Values map[string]string
 
 // Get returns the value of an option, or its default.
@@ -196,8 +196,8 @@ func (v Values) Read(text string) {
 	})
 }
 
-// Write returns the text of a crm.conf that contains these options. It keeps all unrelated
-// lines of the old text.
+// Write takes the old text of a crm.conf, and returns new text that contains the options in v. Lines of the old
+// text that do not set one of the shell's options are preserved.
 func (v Values) Write(old string) string {
 	var lines []string
 	eachLine(old, func(line, key, _ string) {

@@ -4,7 +4,7 @@
 // Package recipe generates the configuration of a common service from a few parameters, as
 // text in the crm language. It does no I/O.
 //
-// A recipe may create auxiliary resources, such as an IP address. The parameter names of an auxiliary resource
-// have a prefix, as in virtual-ip:ip. If the user gives a name without a prefix, such as ip, the value goes to the
-// recipe's first parameter that has this name.
+// A recipe may create auxiliary resources, such as an IP address. The parameters of an auxiliary resource have a
+// prefix, as in virtual-ip:ip. The user may omit the prefix and write just "ip". The name then refers to the first
+// parameter in the recipe that is called "ip".
 package recipe

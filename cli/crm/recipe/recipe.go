@@ -194,9 +194,9 @@ func asGroup(parts ...string) func(*builder) {
 	}
 }
 
-// asPromotableClone returns a function that makes the recipe's main resource a promotable clone, for
-// use as writeRelations. The "follower" argument names another primitive, such as an IP address, which
-// is colocated with the promoted instance.
+// asPromotableClone returns a function for a recipe's writeRelations field. The function wraps the recipe's main
+// resource in a promotable clone. The argument follower names another primitive, such as an IP address, that must
+// run on the same node as the promoted instance.
 func asPromotableClone(meta, follower string) func(*builder) {
 	return func(b *builder) {
 		b.line("clone %s-clone %[1]s meta promotable=true notify=true %s", b.ids[""], meta)
@@ -207,9 +207,9 @@ func asPromotableClone(meta, follower string) func(*builder) {
 	}
 }
 
-// asClone returns a function that clones the recipe's main resource, for use as writeRelations. The
-// "follower" argument names another primitive, such as an IP address, which is colocated with the
-// clone.
+// asClone returns a function for a recipe's writeRelations field. The function wraps the recipe's main resource in
+// a clone. The argument follower names another primitive, such as an IP address, that must run on the same node as
+// an instance of the clone.
 func asClone(follower string) func(*builder) {
 	return func(b *builder) {
 		b.line("clone %s-clone %[1]s", b.ids[""])

@@ -116,10 +116,12 @@ func ops(start, stop, monitor int) string {
 	return fmt.Sprintf("op start timeout=%ds op stop timeout=%ds op monitor interval=10s timeout=%ds", start, stop, monitor)
 }
 
-// roleOps is crm text that defines the additional operations of a promotable resource: promote, demote, notify and
-// a monitor for the unpromoted role. It must be appended to the text that [ops] returns, which ends with a
-// monitor. The "role=Promoted" at the start of roleOps makes that monitor the one for the promoted role. The
-// monitors for the two roles must have different intervals.
+// roleOps is crm text that defines the additional operations of a promotable resource: promote, demote, notify,
+// and a monitor for the unpromoted role.
+//
+// roleOps must be appended directly to the text that [ops] returns. That text ends with a monitor operation, and
+// roleOps starts with "role=Promoted". The combined text therefore turns that operation into the monitor for the
+// promoted role. The monitors for the two roles must have different intervals.
 const roleOps = " role=Promoted op monitor interval=15s timeout=30s role=Unpromoted" +
 	" op promote timeout=120s op demote timeout=120s op notify timeout=90s"
 
@@ -221,8 +223,8 @@ func iscsiDisk() part {
 			{Name: "lun", Short: "the logical unit number on the target", Default: "1"},
 		},
 		derived: func(b *builder) []string {
-			// Bypass the write cache, because an iSCSI initiator does not resend writes
-			// that were lost in a failed node's cache.
+			// Bypass the write cache. If this node fails, the writes in its cache are lost, and the iSCSI
+			// initiator does not send them again.
 			return []string{"implementation=tgt", "tgt_bsoflags=direct", "target_iqn=" + words.Quote(b.values["iqn"])}
 		},
 	}

@@ -135,9 +135,9 @@ func (f *File) SetArbiter(a Arbiter) {
 	f.adjustQuorum()
 }
 
-// adjustQuorum updates the quorum section after a change to the nodes. It removes expected_votes,
-// so that the node list determines the votes. It sets two_node for a two-node cluster, unless a
-// quorum device or auto_tie_breaker is configured.
+// adjustQuorum updates the quorum section after the node list has changed. It removes expected_votes, so that
+// corosync computes the expected votes from the node list. It enables two_node if the cluster has exactly two
+// nodes and uses neither a quorum device nor auto_tie_breaker.
 func (f *File) adjustQuorum() {
 	f.Delete("quorum.expected_votes")
 	if len(f.Nodes()) == 2 && f.Value("quorum.device.model") == "" && f.Value("quorum.auto_tie_breaker") != "1" {

@@ -57,8 +57,9 @@ func TestSetChangesOnlyOneLine(t *testing.T) {
 	}
 }
 
-// This test checks that edits keep the two_node option set only while the cluster has exactly two nodes and no
-// quorum device. Adding a third node or a quorum device must remove the option.
+// This test checks that edits enable and disable two_node automatically. The option must be present only if the
+// cluster has exactly two nodes and no quorum device. Adding a third node or a quorum device must remove the
+// option.
 func TestTwoNodeOptionIsAdjustedAutomatically(t *testing.T) {
 	f := Edit(pair)
 	f.AddNode(Node{"c", []string{"192.0.2.3"}})

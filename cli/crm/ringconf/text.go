@@ -32,7 +32,8 @@ func Edit(text string) *File {
 	return f
 }
 
-// Text returns the edited text, and an error if messagingd would reject it.
+// Text returns the edited text. It also returns an error if an edit has failed, or if messagingd would reject the
+// text.
 func (f *File) Text() (string, error) {
 	if f.err != nil {
 		return "", f.err
@@ -191,8 +192,8 @@ func (f *File) closingLine(s *conf.Section) int {
 	if n := len(s.Subs); n > 0 {
 		at = max(at, f.closingLine(s.Subs[n-1])+1)
 	}
-	// The search starts after the section's last key and last subsection. From there, the first closing brace that
-	// is not in a comment is the one that closes this section.
+	// Start the search after the section's last key and last subsection. From there on, the first closing brace
+	// outside a comment is the end of the section.
 	return at + slices.IndexFunc(f.lines[at:], func(l string) bool { return strings.Contains(l, "}") && !strings.Contains(l, "#") })
 }
 

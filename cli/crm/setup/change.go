@@ -14,9 +14,10 @@ import (
 	"github.com/quorate/quorate/cli/remote"
 )
 
-// Remove returns a plan that removes a node from the cluster. Unless force is true, the removal is refused if the
-// node is the last one, if the node is unreachable, or if the cluster would lose quorum without the node. It is
-// also refused if resources might still be running on the node after its cluster daemons have stopped.
+// Remove returns a plan that removes a node from the cluster. It returns an error if the node is unreachable, if
+// the node is the cluster's only node, or if the cluster would lose quorum without the node. In addition, the plan
+// fails if resources might still be running on the node after the node's cluster daemons have stopped. If force is
+// true, all of these checks are skipped.
 func (c Cluster) Remove(ctx context.Context, name string, force bool) (Plan, error) {
 	f, err := c.conf(ctx, c.Fleet.Self)
 	if err != nil {
@@ -65,8 +66,8 @@ func (c Cluster) Remove(ctx context.Context, name string, force bool) (Plan, err
 			"stop the resources first, and then use --force", name, via)
 	}
 	if shiftsOthers {
-		// Check that the removal does not break fencing with fence_scsi. This check applies even with --force,
-		// because users must pass --force whenever they remove a dead node.
+		// Check that the removal does not break fencing with fence_scsi. The --force option does not skip this
+		// check. Users need --force to remove any dead node, and the check must protect those removals too.
 		if root, err := c.readCIB(ctx, via); err != nil {
 			return nil, err
 		} else if err := checkStableKeys(root, c.Now); err != nil {
@@ -87,8 +88,8 @@ func (c Cluster) Remove(ctx context.Context, name string, force bool) (Plan, err
 	return slices.Concat(stop, Plan{drop, forget}, tidy), err
 }
 
-// inspectMembers returns each host's copy of corosync.conf, and the name of one host on which the
-// cluster is running. It fails if the cluster is stopped on all of them.
+// inspectMembers returns each host's copy of corosync.conf, and the name of one host on which the cluster is
+// running. It returns an error if the cluster is not running on any of the hosts.
 func (c Cluster) inspectMembers(ctx context.Context, hosts []string) (r *memberConfigs, via string, err error) {
 	machines, err := c.probe(ctx, hosts)
 	if err != nil {
@@ -188,8 +189,8 @@ func (c Cluster) SetArbiter(ctx context.Context, a ringconf.Arbiter) (Plan, erro
 	return append(plan, serve, write), nil
 }
 
-// certificateSteps returns the steps that create the nodes' qdevice certificate, which the
-// arbitration server signs.
+// certificateSteps returns the steps that create the qdevice certificate for the cluster's nodes. The arbitration
+// server (qnetd) signs this certificate.
 func (c Cluster) certificateSteps(cluster, server string, hosts []string) Plan {
 	const dir = `d=$QUORATE_ROOT/etc/corosync/qdevice/net/nssdb; `
 	return Plan{{

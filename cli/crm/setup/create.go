@@ -199,9 +199,10 @@ func (c Cluster) addNodes(ctx context.Context, member machine, machines []machin
 	return plan, nil
 }
 
-// addNodeSteps returns the steps that add one machine to the cluster. If corosync.conf already has an entry for
-// the machine, for example because the machine was reinstalled, that entry is reused. Otherwise addNodeSteps
-// creates an entry, and also adds the entry to r and f, the caller's in-memory copies of corosync.conf.
+// addNodeSteps returns the steps that add one machine to the cluster. If the node list in corosync.conf already
+// has an entry for the machine, for example because the machine was reinstalled, addNodeSteps reuses that entry.
+// Otherwise it creates a new entry. It also adds the new entry to the arguments r and f, which are the caller's
+// in-memory copies of corosync.conf.
 func (c Cluster) addNodeSteps(r *memberConfigs, f *ringconf.File, via string, m machine, o Options) (Plan, error) {
 	var announce Plan
 	if i := f.Index(m.name); i >= 0 {

@@ -65,8 +65,9 @@ func (b Booth) hasMember(kind string, addr netip.Addr) bool {
 	})
 }
 
-// Site returns a plan that makes this cluster a booth site, by installing the booth files on all its
-// nodes. It also returns this cluster's address from the given list of sites.
+// Site returns a plan that makes this cluster a booth site. The plan installs the booth files on all of the
+// cluster's nodes. Site also looks up this cluster in the given list of sites, and returns the cluster's site
+// address.
 func (c Cluster) Site(ctx context.Context, b Booth, sites []boothconf.Site) (plan Plan, addr netip.Addr, err error) {
 	f, err := c.conf(ctx, c.Fleet.Self)
 	if err != nil {
@@ -125,9 +126,10 @@ const (
 esac`
 )
 
-// installBooth returns a plan that writes the booth files to the hosts that lack them. If a host
-// has a different version, installBooth fails instead of replacing it. All sites and arbitrators
-// must keep the same member list, because different lists would allow two majorities.
+// installBooth returns a plan that writes the booth files to each host that does not have them yet. If a host
+// already has one of the files with different content, installBooth returns an error instead of replacing the
+// file. All sites and arbitrators must use the same member list, because with different lists two groups could
+// each consider themselves a majority.
 func (c Cluster) installBooth(ctx context.Context, b Booth, hosts []string, program, pkg string) (Plan, error) {
 	if err := (Step{nodes: hosts}).each(ctx, c.command(remote.Script(needProgram, program, pkg)...)); err != nil {
 		return nil, err

@@ -15,8 +15,8 @@ import (
 	"github.com/quorate/quorate/messaging/conf"
 )
 
-// MachineName returns this machine's node name according to the given corosync.conf, or its host
-// name if it is not listed.
+// MachineName returns the node name of this machine in the given corosync.conf. If the node list has no entry for
+// this machine, MachineName returns the machine's host name.
 func MachineName(tree paths.Tree, text []byte) string {
 	var m conf.Machine
 	m.Hostname, _ = os.Hostname() // if this fails, the node is looked up by its addresses only

@@ -33,6 +33,8 @@ func TestNodeRemovalChecksClonedAndTemplatedSCSIDevices(t *testing.T) {
 	}
 }
 
+// This test checks that renaming the cluster is refused if the cluster uses fence_scsi and a running resource is
+// unmanaged. The rename must be allowed if all resources are managed, or if the fence agent is fence_mpath.
 func TestClusterRenameWithSCSIFencingRequiresManagedResources(t *testing.T) {
 	for setup, isRefused := range map[string]bool{"fence_scsi true": true, "fence_scsi false": false, "fence_mpath true": false} {
 		agent, maintenance, _ := strings.Cut(setup, " ")

@@ -52,8 +52,8 @@ func (p Plan) Run(ctx context.Context, begin func(Step)) error {
 	return nil
 }
 
-// undo reverts the steps in reverse order. It always returns an error, whose text tells the user
-// whether everything was undone.
+// undo reverts the plan's steps in reverse order. It always returns an error, even if it succeeds. The error
+// message states whether all steps were undone.
 func (p Plan) undo(ctx context.Context) error {
 	if slices.ContainsFunc(p, func(s Step) bool { return s.final }) {
 		return errors.New("the earlier steps were not undone")

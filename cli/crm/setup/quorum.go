@@ -16,8 +16,8 @@ import (
 
 // This file predicts how a change of corosync.conf affects quorum and fencing.
 
-// isTieBreakerOfPair reports whether the named node is the tie-breaker of a two-node cluster. The tie-breaker is
-// the node that auto_tie_breaker lets keep quorum when the two nodes lose contact.
+// isTieBreakerOfPair reports whether the named node is the tie-breaker of a two-node cluster. With
+// auto_tie_breaker, if the two nodes lose contact, only one of them keeps quorum. That node is the tie-breaker.
 func isTieBreakerOfPair(f *ringconf.File, name string) bool {
 	i := f.Index(name)
 	if i < 0 || len(f.Names()) != 2 || f.Value("quorum.auto_tie_breaker") != "1" {
@@ -38,9 +38,9 @@ func isTieBreakerOfPair(f *ringconf.File, name string) bool {
 	}
 }
 
-// watchdogNotice returns a warning if the cluster uses watchdog fencing and the given corosync.conf sets two_node,
-// which makes watchdog fencing stop working. Otherwise it returns "". Callers append the warning to the
-// description of the step that writes the file.
+// watchdogNotice returns a warning if the given corosync.conf would break the cluster's watchdog fencing, and ""
+// otherwise. Watchdog fencing stops working when two_node is enabled. Callers append the warning to the
+// description of the step that writes corosync.conf.
 func (c Cluster) watchdogNotice(ctx context.Context, via string, f *ringconf.File) string {
 	if f.Value("quorum.two_node") != "1" {
 		return ""

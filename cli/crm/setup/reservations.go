@@ -14,13 +14,13 @@ import (
 )
 
 // This file checks whether removing a node or renaming the cluster would break fencing with fence_scsi. That agent
-// derives each node's SCSI reservation key from the cluster name and the node list. If the derived key changes
-// while the node's old key is still registered on the disk, the agent reports success without revoking the node's
-// access to the disk.
+// derives each node's SCSI reservation key from the cluster name and the node list. If either changes, the agent
+// might derive a new key while the node's old key is still registered on the disk. Fencing the node would then
+// report success, but the node would keep its access to the disk.
 
-// derivedKeyDevices returns the fence_scsi devices that have no "key" parameter, and therefore derive the nodes'
-// reservation keys themselves. Stopped devices are included, because the keys that a device has registered stay on
-// the disk after the device stops.
+// derivedKeyDevices returns the fence_scsi devices that derive the nodes' reservation keys automatically. These
+// are the devices without a "key" parameter. The result includes stopped devices, because stopping a device does
+// not remove its registered keys from the disk.
 func derivedKeyDevices(root *etree.Element, cluster *status.Cluster) (devices []*status.Resource) {
 	for e := range document.All(document.Section(root, "resources"), "primitive") {
 		r := cluster.FindResource(document.ID(e), status.MatchBasename)
@@ -31,9 +31,9 @@ func derivedKeyDevices(root *etree.Element, cluster *status.Cluster) (devices []
 	return devices
 }
 
-// checkStableKeys returns an error if a fence_scsi device derives each node's reservation key from the node's
-// position in the node list. Removing a node changes the positions of all nodes that follow it in the list, and
-// the device could not fence those nodes afterward.
+// checkStableKeys returns an error if removing a node could change the fence_scsi reservation keys of other nodes.
+// This is the case if a fence_scsi device derives each key from the node's position in the node list. Removing a
+// node shifts all later nodes in the list, and the device would then be unable to fence those nodes.
 func checkStableKeys(root *etree.Element, now time.Time) error {
 	cluster, err := status.Unpack(root, status.Settings{Now: now, LocationOnly: true})
 	if err != nil {
@@ -51,10 +51,10 @@ func checkStableKeys(root *etree.Element, now time.Time) error {
 	return nil
 }
 
-// checkKeysCanChange returns an error if renaming the cluster is unsafe because of fence_scsi, which derives its
-// reservation keys from the cluster name. The rename is unsafe if a running resource is unmanaged or in
-// maintenance. Such a resource would keep running during the rename and use its node's old key, which fence_scsi
-// could not revoke afterward.
+// checkKeysCanChange returns an error if renaming the cluster would break fencing with fence_scsi. That agent
+// derives its reservation keys from the cluster name, so a rename changes the keys. The change is unsafe if a
+// running resource is unmanaged or in maintenance mode, because such a resource keeps running during the rename.
+// The resource's node would keep using its old key, and fence_scsi would be unable to revoke that key.
 func checkKeysCanChange(root *etree.Element, now time.Time) error {
 	cluster, err := status.Unpack(root, status.Settings{Now: now})
 	if err != nil {

@@ -19,8 +19,9 @@ const (
 	// checkSBD checks that a node can use SBD. $1 is the watchdog device and $2 lists the disks. Either may be empty.
 	//
 	// Setting up SBD restarts lrmd. If a watchdog is already armed, the restarted lrmd must resume feeding the
-	// watchdog before it expires. The script rejects settings with which lrmd could not do so. It reads the
-	// watchdog's state from files in /run, which package lrmd/reset writes.
+	// watchdog before the watchdog expires. The script fails if the new settings would prevent lrmd from feeding
+	// the watchdog in time. The script finds the watchdog's state in the files that package lrmd/reset writes to
+	// /run.
 	checkSBD = defaultsFile + `fail() { echo "$1" >&2; exit 1; }
 setting() { sed -n "s/^$1=//p" "$f" 2>/dev/null | tail -n 1 | tr -d "\"'"; }
 dog=${1:-$(setting WATCHDOG_DEVICE)} has=$(setting SBD_DEVICE)
@@ -33,8 +34,8 @@ if [ -e "$QUORATE_ROOT/run/quorate-watchdog-deadline" ]; then
 	[ -z "$2" ] || [ -e "$QUORATE_ROOT/run/quorate-sbd.json" ] || fail "the watchdog is armed and could reset this node while lrmd starts to watch the disks: set stonith-watchdog-timeout=0 until the setup is done"
 fi
 if systemctl --quiet is-active sbd.service; then fail "sbd.service is running and holds the watchdog open: stop and disable it first"; fi`
-	// setVariables writes the NAME=VALUE lines in $2 to the settings file. It first backs up the file
-	// under a name that ends in $1.
+	// setVariables is a script that writes NAME=VALUE lines to the settings file. The lines are passed in $2. The
+	// script first makes a backup of the file, and uses $1 as the suffix of the backup's name.
 	setVariables = defaultsFile + `[ -n "$2" ] || exit 0
 touch "$f"; cp -p "$f" "$f.$1"
 printf '%s\n' "$2" | while read -r line; do sed -i -e "/^${line%%=*}=/d" -e '$a\' "$f"; printf '%s\n' "$line" >>"$f"; done`
@@ -42,7 +43,8 @@ printf '%s\n' "$2" | while read -r line; do sed -i -e "/^${line%%=*}=/d" -e '$a\
 	// showVariables prints the SBD settings to copy to another node. It omits SBD_OPTS,
 	// which names the disk slot of one particular node.
 	showVariables = defaultsFile + `grep -sE '^(SBD_|WATCHDOG_DEVICE=)' "$f" | grep -v ^SBD_OPTS || true`
-	// checkUnwatched fails if lrmd is still monitoring SBD disks although the settings file has no SBD_DEVICE.
+	// checkUnwatched is a script that checks that lrmd has stopped monitoring SBD disks that were removed from the
+	// settings. It fails if the settings file has no SBD_DEVICE but lrmd is still monitoring disks.
 	checkUnwatched = `
 if [ -e "$QUORATE_ROOT/run/quorate-sbd.json" ] && ! grep -qs ^SBD_DEVICE= "$f"; then
 	echo "lrmd still watches the SBD disks: run systemctl restart pacemaker before you remove them" >&2; exit 1

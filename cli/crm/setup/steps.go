@@ -39,9 +39,9 @@ func (c Cluster) command(argv ...string) action {
 	return func(ctx context.Context, node string) error { return c.Fleet.Run(ctx, node, nil, nil, argv...) }
 }
 
-// Stop stops the cluster daemons on the given nodes. All nodes stop their resources before
-// any node leaves the membership, so that the last nodes do not lose quorum partway
-// through.
+// Stop stops the cluster daemons on the given nodes, in two phases. First all the nodes stop their resources, and
+// only then do they leave the membership. If some nodes left earlier, the remaining nodes could lose quorum while
+// they were still stopping resources.
 func (c Cluster) Stop(ctx context.Context, nodes ...string) error {
 	ctx, cancel := context.WithTimeout(ctx, StopPatience)
 	defer cancel()
@@ -65,8 +65,9 @@ func (c Cluster) switchOn(ctx context.Context, node string) error {
 	return c.command("systemctl", "start", Unit)(ctx, node)
 }
 
-// Enable makes a node start the cluster at boot. It enables the systemd units under the names corosync.service and
-// pacemaker.service, because crmsh and pcs use those names to query and disable starting at boot.
+// Enable makes a node start the cluster at boot. It enables the systemd units by the names corosync.service and
+// pacemaker.service. These names matter because crmsh and pcs use them to check whether the cluster starts at
+// boot, and to disable the units.
 func (c Cluster) Enable(ctx context.Context, node string) error {
 	return c.command("systemctl", "enable", "corosync.service", "pacemaker.service")(ctx, node)
 }
@@ -130,9 +131,9 @@ if [ -e "$aside/complete" ]; then move "$QUORATE_ROOT/" "$aside/attempt"; fi
 move "$aside" "$QUORATE_ROOT"`
 )
 
-// backUpFilesStep moves the hosts' old cluster files aside. Otherwise an old CIB with a high epoch could replace the
-// cluster's CIB. For the same reason, it deletes /run/quorate/cib-unsaved, where cibd keeps the CIB when it cannot
-// write to disk.
+// backUpFilesStep returns a step that moves the hosts' old cluster files to a backup directory. If the files
+// stayed in place, an old CIB with a high epoch could replace the cluster's CIB. For the same reason, the step
+// deletes /run/quorate/cib-unsaved, where cibd keeps the CIB when cibd cannot write to disk.
 func (c Cluster) backUpFilesStep(hosts []string) Step {
 	dir := "/var/backups/quorate-" + c.stamp()
 	return Step{
@@ -182,9 +183,9 @@ func (c Cluster) readMemberConfigs(ctx context.Context, hosts []string) (*member
 	})
 }
 
-// editConfStep returns a step that applies one edit to corosync.conf on every member. It also applies
-// the edit to the caller's in-memory copies. If the "via" argument names a node, the step then runs
-// corosync-cfgtool -R on that node to reload the configuration.
+// editConfStep returns a step that applies the same edit to corosync.conf on every member. editConfStep also
+// applies the edit to r, the caller's in-memory copies of the file. If the argument via is not empty, the step
+// finishes by reloading the configuration with corosync-cfgtool -R on the node that via names.
 func (c Cluster) editConfStep(r *memberConfigs, via, what string, edit func(*ringconf.File)) (Step, error) {
 	hosts, before, after := r.hosts, r.texts, make([]string, len(r.texts))
 	for i, text := range before {

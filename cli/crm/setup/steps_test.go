@@ -12,10 +12,9 @@ import (
 	"github.com/quorate/quorate/cli/remote"
 )
 
-// This test checks that the script that moves a node's old cluster files aside also deletes
-// /run/quorate/cib-unsaved. cibd stores the CIB there when it cannot write to disk, and this copy remains if the
-// daemons are killed. If the copy were not deleted, it could replace the CIB of the next cluster that the node
-// joins.
+// This test checks that backing up a node's old cluster files also deletes /run/quorate/cib-unsaved. When cibd
+// cannot write to disk, it keeps a copy of the CIB at that path, and the copy remains if the daemons are killed.
+// If the node later joined another cluster, a leftover copy could replace that cluster's CIB.
 func TestBackupStepDeletesUnsavedCIB(t *testing.T) {
 	root := t.TempDir()
 	unsaved := filepath.Join(root, "run/quorate/cib-unsaved")

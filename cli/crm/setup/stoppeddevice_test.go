@@ -10,10 +10,10 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// This test checks that removing a node is refused because of a fence_scsi device even if the device is stopped.
-// The reservation keys that the device registered stay on the disk after it stops. The removal would change the
-// nodes' positions in the node list, and the keys derived from the new positions would not match the keys on the
-// disk.
+// This test checks that a fence_scsi device with position-based keys prevents the removal of a node, even if the
+// device is stopped. Stopping the device does not remove its reservation keys from the disk. Removing a node would
+// change the other nodes' positions in the node list. The keys derived from the new positions would then not match
+// the keys on the disk.
 func TestNodeRemovalChecksStoppedSCSIDevice(t *testing.T) {
 	for _, role := range []string{"Started", "Stopped"} {
 		root, err := document.Parse([]byte(`<cib><configuration><resources><primitive id="disk" class="stonith" type="fence_scsi">` +

@@ -15,13 +15,13 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// RemovalSkipsFencing reports whether a node might still be running resources, and removing the node would keep
-// the cluster from fencing it. After such a removal, the cluster would start a second copy of those resources on
+// RemovalSkipsFencing reports whether removing a node is unsafe because the node might still be running resources.
+// The cluster cannot fence a node that has been removed. It would start a second copy of the node's resources on
 // other nodes.
 //
-// This risk exists for a node that was lost. It also exists for a node that shut down while its resources were in
-// maintenance or unmanaged. Fence devices do not count as running resources here, because a started fence device
-// has no process.
+// A node might still be running resources if it left the cluster unexpectedly, or if it shut down while its
+// resources were unmanaged or in maintenance mode. Fence devices do not count as running resources here, because a
+// fence device has no running process even when it is started.
 func RemovalSkipsFencing(c *status.Cluster, n *status.Node) bool {
 	isService := func(r *status.Resource) bool { return r == nil || !r.Is(status.FenceDevice) }
 	namesService := func(id string) bool { return isService(c.FindResource(id, status.MatchBasename)) }

@@ -77,9 +77,9 @@ func (t *Timeline) setTransitionTimes() {
 			continue
 		}
 		for _, tr := range byName[path.Base(before)] {
-			// The scheduler inputs of several transitions can have the same file name, because each node numbers
-			// its own inputs and the numbers wrap around. Use the log entry's time and node to find the transition
-			// that the entry belongs to.
+			// Several transitions can have scheduler inputs with the same file name, because each node numbers its
+			// inputs independently and the numbers wrap around. Use the time and node of the log entry to decide
+			// which transition the entry belongs to.
 			if e.At.Before(tr.At) || !tr.End.IsZero() || len(byName[tr.Name]) > 1 && !sameHost(e.Node, tr.Node) {
 				continue
 			}
@@ -135,8 +135,9 @@ func (t *Timeline) Latest(resources ...string) (*Transition, error) {
 		"use 'history limit' to choose a longer period")
 }
 
-// Around returns two lists of log entries: those that led up to a transition, and those logged while
-// it ran. The first list starts at the previous transition, so it shows what triggered this one.
+// Around returns the log entries before and during the transition tr. The first list holds the entries between the
+// previous transition and tr, which show what triggered tr. The second list holds the entries that were logged
+// while tr ran.
 func (t *Timeline) Around(tr *Transition) (before, during []Entry) {
 	i := slices.Index(t.Transitions, tr)
 	var since time.Time
@@ -150,8 +151,8 @@ func (t *Timeline) Around(tr *Transition) (before, during []Entry) {
 	if end.IsZero() && i+1 < len(t.Transitions) {
 		end = t.Transitions[i+1].At
 	}
-	// Configuration changes are timestamped in whole seconds. Round the start of the range down for
-	// those entries, so that none is missed.
+	// The log entries for configuration changes have timestamps in whole seconds. For these entries, round the
+	// start of the time range down to a whole second, so that the range does not miss one.
 	before = slices.DeleteFunc(t.Within(since.Truncate(time.Second), tr.At).Log, func(e Entry) bool {
 		return e.At.Before(since) && e.Program != "cib"
 	})

@@ -116,8 +116,8 @@ func (t *Transition) number() int {
 	return n
 }
 
-// Members returns the given resource IDs. For each ID that names a group or a clone, the result also includes the
-// IDs of the primitives inside that group or clone. Members reads the configuration from the last scheduler input.
+// Members expands a list of resource IDs. The result contains the given IDs, plus the IDs of the primitives inside
+// each listed group or clone. Members takes the configuration from the most recent scheduler input.
 func (t *Timeline) Members(ids []string) []string {
 	all := slices.Clone(ids)
 	if len(t.Transitions) == 0 {

@@ -57,15 +57,15 @@ type Joiner struct {
 // More reports whether the current command continues on the next line.
 func (j *Joiner) More() bool { return j.more }
 
-// Begun returns the lines read so far of a command that is still incomplete.
+// Begun returns the text of the current, incomplete command, as far as it has been read.
 func (j *Joiner) Begun() string { return j.cmd.Text }
 
 // Add adds the next line and returns the commands that the line completes.
 //
-// A comment line after a trailing backslash is ambiguous. The user might have commented out a clause in the middle
-// of the command, so that the command continues below. Or the user might have commented out the last clause, so
-// that the command has ended. Add assumes that the command continues only if the line after the comment is
-// indented.
+// A comment line is ambiguous if it follows a line that ends with a backslash. If the user commented out a clause
+// in the middle of a command, the command continues after the comment. If the user commented out the last clause,
+// the command has ended. Add decides by looking at the line after the comment: the command continues only if that
+// line is indented.
 func (j *Joiner) Add(line string) []Command {
 	j.line++
 	text := strings.TrimSpace(line)
