@@ -101,8 +101,8 @@ func (k *invocation) checkElement(r *status.Resource) *etree.Element {
 	return e
 }
 
-// isUnhealthy reports whether a node's health score is so low that the node cannot run resources.
-// If n is nil, it reports whether that is true of every node.
+// isUnhealthy reports whether a node's health score is so low that the node cannot run resources. If n is nil,
+// isUnhealthy reports whether all nodes are unhealthy.
 func (k *invocation) isUnhealthy(n *status.Node) bool {
 	if n != nil {
 		return k.c.HealthScore(n, 0) <= -status.Infinity

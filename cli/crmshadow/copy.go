@@ -114,9 +114,9 @@ func (c *invocation) loadClusterCIB(ctx context.Context) (*etree.Element, error)
 	return root, nil
 }
 
-// loadLatestCIB waits until this node's copy of the real CIB contains every acknowledged write, and then returns
-// that CIB. A shadow copy must not be made from an outdated CIB, because committing the shadow copy would undo the
-// newer writes.
+// loadLatestCIB returns the cluster's CIB. It first waits until this node has received every write that the
+// cluster has acknowledged. If a shadow copy were made from an outdated CIB, committing the shadow copy would undo
+// the newer writes.
 func (c *invocation) loadLatestCIB(ctx context.Context) (*etree.Element, error) {
 	store, err := cibsource.Open(c.real)
 	if err != nil {

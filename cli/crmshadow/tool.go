@@ -110,8 +110,8 @@ func (c *invocation) forceRequiredError(code exit.Code, reason, victim string) e
 		"%s.\nTo prevent accidental destruction of the %s, the --force flag is required in order to proceed.", reason, victim)
 }
 
-// withMismatchNote extends an error message. If the user named a shadow copy that is not the active
-// one, it appends a sentence that says so.
+// withMismatchNote adds a note to an error message if the shadow copy on the command line differs from the active
+// shadow copy. The note names both copies.
 func (c *invocation) withMismatchNote(reason string) string {
 	if c.active == "" || c.active == c.name {
 		return reason

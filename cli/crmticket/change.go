@@ -112,10 +112,10 @@ func (c *invocation) modifyTicket(ctx context.Context) error {
 // replaceTries limits how often a replacement is repeated because of concurrent changes.
 const replaceTries = 20
 
-// replaceTicket deletes attributes of a ticket. The only way to do so is to replace the whole ticket_state
-// element. The replacement is conditional: if the element has changed after it was read, the write fails, and
-// replaceTicket reads the element again and retries. An unconditional write could undo a concurrent revocation of
-// the ticket.
+// replaceTicket deletes attributes of a ticket. Attributes can be deleted only by replacing the whole ticket_state
+// element. The write fails if another client has changed the element after replaceTicket read it. In that case,
+// replaceTicket reads the element again and retries. Without this check, the write could undo a concurrent
+// revocation of the ticket.
 func (c *invocation) replaceTicket(ctx context.Context) error {
 	for range replaceTries {
 		recorded := c.storedStates()
@@ -170,7 +170,8 @@ func (c *invocation) cleanup(ctx context.Context) error {
 		c.warnOfLoss()
 		return exit.Silent(exit.InsufficientPriv)
 	}
-	// Send the deletion even if the local copy lacks the ticket, because that copy may be outdated.
+	// Send the delete request even if this node's copy of the CIB has no state for the ticket. The local copy
+	// might be outdated.
 	path := "/cib/status/tickets/ticket_state[@id=" + xpath.Literal(c.ticket) + "]"
 	if !c.force { // another client may grant the ticket first
 		path += "[string(@granted)=" + xpath.Literal(document.Get(states[0], "granted")) + "]"

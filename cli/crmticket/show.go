@@ -177,9 +177,8 @@ func (c *invocation) showConstraints(context.Context) error {
 	return nil
 }
 
-// addResourceOnce adds a resource to the <resources> element of the XML output, unless it is
-// already there. The output schema requires that element to list every resource that a constraint
-// mentions.
+// addResourceOnce adds a resource to the <resources> element of the XML output, unless the resource is already
+// listed. The output schema requires <resources> to list every resource that appears in a constraint.
 func addResourceOnce(resources *etree.Element, id string) {
 	if id != "" && document.ChildWith(resources, "resource", "id", id) == nil {
 		document.Add(resources, "resource", "id", id)

@@ -19,9 +19,9 @@ import (
 // such as pcs validate each result against them and reject unknown attributes.
 const schemaDir = "/usr/share/pacemaker/api"
 
-// addedIn records the API version in which each XML attribute first appeared, by element and attribute
-// name. The number is the minor version, so 28 means 2.28. Attributes that already existed in 2.25
-// (Pacemaker 2.1.5) are not listed.
+// addedIn maps an element name and an attribute name to the API version that introduced the attribute. Only the
+// minor version is stored, so 28 means 2.28. Attributes that already existed in 2.25 (Pacemaker 2.1.5) are not
+// listed.
 var addedIn = map[string]map[string]int{
 	"resource":         {"maintenance": 28, "description": 29, "removed": 41},
 	"group":            {"maintenance": 28, "description": 29},

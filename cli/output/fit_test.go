@@ -11,8 +11,8 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// This test checks that the XML output omits the attributes that the schemas installed on the machine do not
-// define.
+// This test checks that the XML output matches the schemas that are installed on the machine. An attribute must be
+// omitted if those schemas do not define it.
 func TestOutputMatchesInstalledSchemas(t *testing.T) {
 	const full = `<resources><clone id="c" maintenance="false"><resource id="r" orphaned="false" removed="false" description="d"/></clone></resources>`
 	for files, want := range map[string]string{

@@ -71,9 +71,10 @@ func Apply(root, diff *etree.Element) (*etree.Element, error) {
 	return result, nil
 }
 
-// isNativeFormat reports whether a patchset is in the format of package cib/patch instead of Pacemaker's format.
-// Users might have saved such patchsets with the crm_diff of an older Quorate release. Pacemaker always lists
-// deletions first, so a deletion that follows another kind of change identifies the cib/patch format.
+// isNativeFormat reports whether a patchset is in Quorate's own format (see package cib/patch) and not in
+// Pacemaker's format. The crm_diff of older Quorate releases wrote Quorate's format, and users might have saved
+// its output. Pacemaker always lists deletions first. If a deletion follows another kind of change, the patchset
+// must therefore be in Quorate's format.
 func isNativeFormat(diff *etree.Element) bool {
 	other := false
 	for change := range document.Children(diff, "change") {
@@ -97,9 +98,9 @@ type placement struct {
 // or to nil if the change does not move a comment. Call movedComments before applying any change, because comments
 // have no ID and can be found only by their index.
 //
-// A "move" change gives only the index in the new document. For a comment, the index in the old document is the
-// same: a patchset lists a comment as moved only when the comment has kept its index while its siblings have
-// moved.
+// A "move" change contains only the index in the new document, but that index also locates the comment in the old
+// document. The reason is that a "moved" comment never changes its own index. A patchset lists a comment as moved
+// only because the comment's siblings have changed their positions.
 func movedComments(top, diff *etree.Element) map[*etree.Element]*etree.Comment {
 	comments := map[*etree.Element]*etree.Comment{}
 	for change := range document.Children(diff, "change") {
@@ -111,9 +112,10 @@ func movedComments(top, diff *etree.Element) map[*etree.Element]*etree.Comment {
 	return comments
 }
 
-// applyChange applies one change of a patchset. Deletions and modifications take effect
-// immediately. Creations and moves are deferred: applyChange returns a placement, which the caller
-// applies later. The last argument is the change's entry in [movedComments], or nil.
+// applyChange applies one change of a patchset. Deletions and modifications take effect immediately. For a
+// creation or a move, applyChange only returns the new position, and the caller inserts the XML node there later.
+// If the change moves an XML comment, the last argument is that comment, as found by [movedComments]. Otherwise
+// the last argument is nil.
 func applyChange(top, change *etree.Element, comment *etree.Comment) (placement, error) {
 	operation := document.Get(change, "operation")
 	position, err := strconv.Atoi(document.Get(change, "position"))
@@ -160,9 +162,12 @@ func applyChange(top, change *etree.Element, comment *etree.Comment) (placement,
 	return placement{}, ErrMismatch
 }
 
-// modify copies the attributes of result to e. If list names the attributes that have changed, all other
-// attributes of e keep their current values. This differs from Pacemaker, which overwrites all attributes and
-// thereby reverts any change that was made after the patchset was created.
+// modify applies a "modify" change to the element e. The argument "result" holds the new attribute values, and the
+// argument "list" names the changed attributes. Only the named attributes are updated. If no attributes are named,
+// all attributes are replaced.
+//
+// Pacemaker always replaces all attributes, and thereby reverts any edit that was made after the patchset was
+// created.
 func modify(e, result, list *etree.Element) {
 	isListed := func(name string) bool {
 		return document.Child(list, "change-attr") == nil || document.ChildWith(list, "change-attr", "name", name) != nil
@@ -170,8 +175,8 @@ func modify(e, result, list *etree.Element) {
 	former := e.Attr
 	e.Attr = nil
 	for _, a := range result.Attr {
-		// Also set the attributes that are not listed as changed, so that e gets the same attribute order as
-		// result. The loop below restores their previous values.
+		// Copy the unchanged attributes too, in order to give e the attribute order that the patchset specifies.
+		// The loop below restores the previous values of the unchanged attributes.
 		if isListed(a.FullKey()) || slices.ContainsFunc(former, func(o etree.Attr) bool { return o.FullKey() == a.FullKey() }) {
 			document.Set(e, a.FullKey(), a.Value)
 		}
@@ -183,9 +188,9 @@ func modify(e, result, list *etree.Element) {
 	}
 }
 
-// find returns the first XML node at a path such as /cib/configuration/nodes/node[@id='1']. Comments have no ID,
-// so a path cannot select a particular comment. If commentAt is not negative, find therefore selects the comment
-// at that position.
+// find returns the first XML node that matches a path such as /cib/configuration/nodes/node[@id='1']. XML comments
+// have no ID, so a path alone cannot select a particular comment. The argument commentAt therefore gives the index
+// of the wanted comment among its siblings. A negative value matches any comment.
 func find(top *etree.Element, path string, commentAt int) etree.Token {
 	var found etree.Token = top
 	for rest := strings.TrimPrefix(path, "/"); ; {

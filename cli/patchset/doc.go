@@ -9,9 +9,10 @@
 // attribute changes first. It then creates and moves elements, ordered by their position in the
 // final document. Using the wrong method can reorder siblings, such as the members of a group.
 //
-// Sibling elements that have an id-ref instead of an id all have the same path. To tell them apart, this package
-// copies the element's id-ref and name attributes to the <change> element. Pacemaker ignores these attributes and
-// changes the first sibling with the same tag.
+// A patchset identifies an element by its path, but siblings with an id-ref instead of an id all have the same
+// path. To identify one of these siblings, this package copies its id-ref and name attributes to the <change>
+// element. Pacemaker ignores the copied attributes, and applies the change to the first sibling that has the right
+// tag.
 //
 // [Native] converts a patchset to the format of cib/patch.
 package patchset

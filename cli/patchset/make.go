@@ -58,7 +58,8 @@ const (
 type maker struct {
 	anyOrder        bool
 	deletes, others []*etree.Element
-	// The modified map links each element whose attributes changed to its <change> element.
+	// The field "modified" has an entry for each element whose attributes have changed. The value is the <change>
+	// element that describes the change.
 	modified map[*etree.Element]*etree.Element
 	state    map[etree.Token]state
 }
@@ -92,10 +93,10 @@ func position[T any](list []item[T], i int) int {
 	return n
 }
 
-// detectMove reports whether an item has a different position in the old list and in the new list. The item has
-// index i in the old list and index j in the new list. If the positions differ, detectMove sets the item's skip
-// flag in the list in which the item has the higher position. Later comparisons then ignore the item, which
-// prevents its siblings from appearing to have moved too.
+// detectMove reports whether an item has changed its position between the old list and the new list. The item has
+// index i in the old list and index j in the new list. If the item has moved, detectMove sets its skip flag in one
+// of the two lists: the list where its position is higher. Later comparisons then ignore the item. Without the
+// flag, the item's siblings would appear to have moved too.
 func detectMove[O, N any](old []item[O], i int, now []item[N], j int) bool {
 	from, to := position(old, i), position(now, j)
 	if from > to {
@@ -119,8 +120,9 @@ func childTokens(e *etree.Element) []item[etree.Token] {
 	return out
 }
 
-// compare records the differences between two versions of an element and its descendants. It emits
-// deletions immediately.
+// compare records the differences between two versions of an element, including the differences in its
+// descendants. Deletions are added to the list of changes immediately. All other changes are added later, by the
+// emit method.
 func (m *maker) compare(a, b *etree.Element, path string) {
 	if change := m.attributeChange(a, b, path); change != nil {
 		m.modified[b] = change

@@ -83,8 +83,8 @@ func TestPatchsetWithWrongDigestIsRejected(t *testing.T) {
 	}
 }
 
-// The digest in this test comes from Pacemaker 2.1.5, which escapes an apostrophe as
-// &apos;.
+// This test checks that Apply accepts a digest in the format of Pacemaker 2.1.5. That release escapes an
+// apostrophe as &apos; when it computes a digest.
 func TestDigestFromAnotherReleaseIsAccepted(t *testing.T) {
 	a, b := mustParse(t, `<cib epoch="1"/>`), mustParse(t, `<cib epoch="1" motto="it's"/>`)
 	diff := Make(a, b, true)

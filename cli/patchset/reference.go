@@ -12,9 +12,9 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// referenceAttrs lists the attributes that identify a reference, which is an element with an id-ref instead of an
-// id. These attributes cannot be part of a change's path, because the only attribute that Pacemaker supports in a
-// path is id. They are copied to the <change> element instead, where Pacemaker ignores them.
+// referenceAttrs lists the attributes that identify a reference. A reference is an element that has an id-ref
+// instead of an id. Pacemaker supports only the id attribute in the path of a change, so the listed attributes
+// cannot go into the path. They are copied to the <change> element instead. Pacemaker ignores them there.
 var referenceAttrs = []string{"id-ref", "name"}
 
 // isReference reports whether an XML node is an empty element that has an id-ref instead of an id.
@@ -47,8 +47,9 @@ func newChange(operation, path string, t etree.Token) *etree.Element {
 	return change
 }
 
-// unmatchRepeatedReferences handles siblings that have the same id-ref and name. A change can select only the first
-// of these duplicates, so the function marks all of them to be deleted and recreated.
+// unmatchRepeatedReferences marks duplicate references for deletion and re-creation. Duplicate references are
+// siblings with the same id-ref and name. They cannot be changed individually, because a <change> element always
+// selects the first duplicate.
 func unmatchRepeatedReferences(old []item[etree.Token], partner, back []int) {
 	count := map[string]int{}
 	for i, o := range old {
@@ -66,9 +67,9 @@ func unmatchRepeatedReferences(old []item[etree.Token], partner, back []int) {
 
 // findTarget returns the XML node to which a change applies, or nil.
 //
-// An element without an id is normally identified by the id-ref and name attributes of the <change> element.
-// Patchsets from other tools lack these attributes. For such a patchset, findTarget looks for an element that has
-// an id-ref and the tag that the path names. It returns an error if there are several such elements.
+// If the target has no id, the <change> element normally identifies the target by its id-ref and name attributes.
+// Patchsets from other tools lack these two attributes. In that case, findTarget looks for any element that
+// matches the path and has an id-ref. It returns an error if more than one element matches.
 func findTarget(top, change *etree.Element, commentAt int) (etree.Token, error) {
 	path := document.Get(change, "path")
 	first := find(top, path, commentAt)

@@ -78,8 +78,8 @@ func printFingerprint(io *cli.IO, files link.Files) error {
 	return restrictToDaemonUser(files.Key)
 }
 
-// restrictToDaemonUser makes a key readable only by the daemon user. Operators must not read it, because
-// the key grants root access to the remote nodes.
+// restrictToDaemonUser makes a key file readable only by the user account that runs the daemons. Operators must
+// not be able to read the key, because it grants root access to the remote nodes.
 func restrictToDaemonUser(path string) error {
 	if u, err := user.Lookup(ipc.UserName); err == nil && os.Geteuid() == 0 {
 		uid, _ := strconv.Atoi(u.Uid)

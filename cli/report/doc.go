@@ -4,8 +4,7 @@
 // Package report implements crm_report, which collects troubleshooting data from all nodes into one
 // archive.
 //
-// Each node collects its own data with crm_report --collect, which writes a tar archive. Secrets
-// are masked before anything leaves the node. The values of secret parameters are taken from every
-// version of the configuration that the node has, and are masked wherever they occur, including in
-// logs.
+// Each node collects its own data with crm_report --collect, which writes a tar archive. Secrets are masked before
+// any data leaves the node. To find the secrets, the node searches all its stored versions of the configuration
+// for secret parameters. It then masks the values of those parameters in all collected data, including the logs.
 package report

@@ -115,9 +115,9 @@ func (c *child) awaitReady(ctx context.Context) bool {
 // the daemon. A daemon that exits with daemon.ExitFinal is not restarted.
 func (c *child) supervise() {
 	defer close(c.done)
-	// Lock this goroutine to its OS thread, to keep the thread alive. Linux sends the parent-death signal to a
-	// child process as soon as the thread that forked the child exits, even if the parent process is still
-	// running.
+	// Lock this goroutine to its OS thread to keep the thread alive. If the thread exited, the daemon would be
+	// killed. This is because Linux sends the parent-death signal when the thread that forked a child exits, not
+	// when the whole parent process exits.
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
 	wait := firstBackoff

@@ -16,10 +16,11 @@ import (
 )
 
 const (
-	// diskTimeout is how long to wait for the first disk to appear. By default, sbd waits just as long.
+	// diskTimeout is how long to wait for at least one SBD disk to appear. The sbd daemon uses the same timeout by
+	// default.
 	diskTimeout = 2 * time.Minute
-	// senderGrace is extra waiting time after msgwait has passed. It lets the node that wrote a poison pill check
-	// that the pill is still on the disk.
+	// senderGrace is added to msgwait when this node waits for its own fencing to complete. The node that wrote
+	// the poison pill needs this extra time to verify that the pill is still on the disk.
 	senderGrace = 2 * time.Second
 )
 

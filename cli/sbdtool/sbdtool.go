@@ -167,7 +167,8 @@ func (t *tool) checkCoexistence() error {
 	if err := errors.Join(err1, err2); err != nil {
 		return exit.Errorf(exitFailUnit, "%v", err)
 	}
-	// If the sbd settings file names no disks, a systemd drop-in file may have set SBD_DEVICE.
+	// If sbd's settings file lists no disks, use SBD_DEVICE from the environment. A systemd drop-in file might
+	// have set that variable.
 	if devices := t.Env("SBD_DEVICE"); devices != "" && len(its.Devices()) == 0 {
 		its = sbd.Variables{"SBD_DEVICE": devices}
 	}

@@ -41,8 +41,8 @@ var (
 // OfResource lists the kinds of options that can be set as meta attributes of a resource.
 var OfResource = []options.Kind{options.OfPrimitive, options.OfCollection}
 
-// Doubt checks a new value for an option. It returns a warning if the setting will not have the
-// expected effect, and "" otherwise.
+// The Doubt function validates a new value for an option. If the value will not have the expected effect, the
+// function returns a warning. Otherwise it returns "".
 func Doubt(name, value string, kinds ...options.Kind) string {
 	if p, bad := options.Check("", name, value, kinds...); bad {
 		return p.Text

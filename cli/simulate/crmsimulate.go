@@ -22,8 +22,8 @@ import (
 	"github.com/quorate/quorate/pengine/simulate"
 )
 
-// apiVersion is the version of the XML output. It equals the API version that Pacemaker had in July 2026, because
-// the scheduler follows the behavior of that Pacemaker version.
+// apiVersion is the version of the XML output. It is Pacemaker's API version as of July 2026, because Quorate's
+// scheduler behaves like the Pacemaker of that date.
 const apiVersion = "2.42"
 
 // Tools returns the crm_simulate tool.

@@ -35,9 +35,9 @@ type textOutput struct {
 	out, err io.Writer
 }
 
-// Error implements [simulate.Output]. It flushes the buffered output and then prints the error. If a list has been
-// started but has no items yet, its header stays in the buffer. That header then appears after the error, as it
-// does in Pacemaker's crm_simulate.
+// Error implements [simulate.Output]. It flushes the buffered output and then prints the error. The header of a
+// list is not flushed while the list is still empty. Such a header is therefore printed after the error, which
+// matches the output of Pacemaker's crm_simulate.
 func (t *textOutput) Error(line string) {
 	_, _ = io.WriteString(t.out, t.TakeItems())
 	_, _ = io.WriteString(t.err, quote.Line(line)+"\n")
@@ -48,7 +48,7 @@ func (t *textOutput) flush() { _, _ = io.WriteString(t.out, t.Take()) }
 // maxInput is the maximum size of the input.
 const maxInput = 64 << 20
 
-// badInput returns the error for input that is not valid XML, followed by the cause.
+// badInput returns the error for input that is not valid XML. The error message ends with the text of err.
 func badInput(err error) error {
 	return exit.Errorf(exit.DataErr, "crm_simulate: Could not read input XML: Bad input value provided\ncrm_simulate: %w", err)
 }

@@ -25,9 +25,9 @@ func Verify(root *etree.Element) (errors, warnings []string) {
 	if err != nil {
 		return []string{err.Error()}, nil
 	}
-	// Drop the warning about ACLs that the schema upgrade produces, because crmsh would refuse to commit if it saw
-	// the warning. The warning applies only to the upgraded copy of the CIB. It is irrelevant to the cluster,
-	// which enforces ACLs on the stored CIB.
+	// The schema upgrade can produce a warning about ACLs. Drop that warning, because it would make crmsh refuse
+	// to commit the configuration. Dropping it is safe: the warning concerns only the upgraded copy of the CIB,
+	// and the cluster uses the original CIB to enforce ACLs.
 	notes := slices.DeleteFunc(up.Notes, func(note string) bool { return note == schema.ACLNote })
 	return r.Errors, slices.Concat(notes, r.Warnings, fencing.Problems(up.CIB, now))
 }

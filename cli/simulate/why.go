@@ -29,8 +29,8 @@ func (f *flags) defineWhyFlag(fs *pflag.FlagSet) {
 func (f *flags) explain(root *etree.Element) error {
 	o := f.o
 	o.Simulate, o.Process, o.Scores, o.Utilization, o.Quiet = false, false, false, false, true
-	// Apply the injected events, such as node failures, to the CIB. The options set above disable the rest of the
-	// simulation.
+	// Apply the injected events, such as node failures, to the CIB. Simulate does nothing else here, because its
+	// other steps were turned off above.
 	if _, err := simulate.Simulate(root, o); err != nil {
 		return exit.Errorf(exit.DataErr, "crm_simulate: %s", err)
 	}

@@ -5,8 +5,8 @@ package statusview
 
 import "github.com/quorate/quorate/crmd"
 
-// writeUnusableDaemons lists the nodes on which a daemon is down, hung or crashing. Such a node
-// appears as online until it leaves the cluster.
+// writeUnusableDaemons lists the nodes on which a daemon is down, hung or crashing. The normal node list does not
+// reveal these problems, because it shows a node as online until the node leaves the cluster.
 func (v *View) writeUnusableDaemons(s sink) {
 	chosen := v.showOptions().Nodes
 	var items []string
@@ -18,8 +18,8 @@ func (v *View) writeUnusableDaemons(s sink) {
 	writeList(s, "Unusable Daemons", items)
 }
 
-// writeBlockedRecovery writes the "Recovery Blocked" section. It lists a DC whose CIB may be
-// outdated, the nodes that refuse to start resources, and the actions that the scheduler cannot run.
+// writeBlockedRecovery writes the "Recovery Blocked" section, which reports three kinds of problem. The DC's CIB
+// might be outdated, a node might refuse to start resources, or the scheduler might have blocked some actions.
 func (v *View) writeBlockedRecovery(s sink) {
 	var items []string
 	if dc := v.Cluster.DC; dc != nil && dc.Attrs[crmd.AttrOutdatedCIB] != "" {

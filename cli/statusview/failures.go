@@ -24,9 +24,9 @@ func (v *View) shownFailures() []*status.FailedOp {
 	return v.filterSelected(show.ShownFailures(v.Cluster))
 }
 
-// probesMissingAgentEverywhere returns the failed probes of each resource whose agent or service is missing on
-// every online node. If the agent or service is missing on only some nodes, the "not installed" probe results are
-// not shown as failures, because the resource can still run on another node.
+// probesMissingAgentEverywhere returns the probes that failed with "not installed". It includes only resources
+// whose agent or service is missing on every online node. If the agent or service exists on at least one online
+// node, the resource can still run there, so its probes are not shown as failures.
 func (v *View) probesMissingAgentEverywhere() []*status.FailedOp {
 	reported := show.ShownFailures(v.Cluster)
 	type place struct {
@@ -150,8 +150,8 @@ func (v *View) writeFenceEvents(s sink, header, state string) {
 	s.End()
 }
 
-// fenceEvents returns the fencing events that are in the given state, such as "failed". Repeated
-// requests of the same kind are reduced to the newest one, unless the FullFencing option is set.
+// fenceEvents returns the fencing events that are in the given state, such as "failed". If the same request was
+// made several times, only the newest event is returned. The FullFencing option turns this deduplication off.
 func (v *View) fenceEvents(state string) []crmd.FenceEvent {
 	type kind struct{ target, action, client, origin, delegate string }
 	seen := map[kind]bool{}

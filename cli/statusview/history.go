@@ -67,8 +67,8 @@ func isHistorySelected(chosen show.Choice, r *status.Resource) bool {
 	return chosen.Takes(r, true)
 }
 
-// shownOps returns a resource's operations, sorted by call ID. It omits notifications, and probes that
-// found the resource stopped.
+// shownOps returns a resource's operations, sorted by call ID. It omits notify operations, and also probes whose
+// result was "not running".
 func shownOps(e *etree.Element) []*etree.Element {
 	var ops []*etree.Element
 	for op := range document.Children(e, "lrm_rsc_op") {

@@ -30,7 +30,8 @@ func (v *View) writeNodesShuttingDown(s sink) {
 	s.End()
 }
 
-// shutdownDurationText describes how long a node has been shutting down, and its shutdown timeout.
+// shutdownDurationText returns a text with two durations: the time that a node has spent shutting down so far, and
+// the shutdown timeout.
 func (v *View) shutdownDurationText(n *status.Node) string {
 	asked, ok := parseUnixTime(n.Attrs["shutdown"])
 	if !ok {
@@ -56,10 +57,10 @@ func (v *View) shutdownBlockersText(n *status.Node) string {
 	return "waiting for " + strings.Join(list, "; ")
 }
 
-// whyRunning describes a resource that is still active on a node that is shutting down. If the resource failed to
-// stop, the description includes the cause of the failure and advice. Otherwise the description is just the
-// resource's ID. It is "" for an unmanaged resource without a failed stop, because such a resource does not delay
-// the shutdown.
+// whyRunning describes a resource that is still active although its node is shutting down. The description is
+// normally just the resource's ID. If the resource has failed to stop, the description also gives the cause of the
+// failure and a remedy. If no stop has failed and the resource is unmanaged, whyRunning returns "", because the
+// resource does not delay the shutdown.
 func (v *View) whyRunning(r *status.Resource, n *status.Node) string {
 	for _, f := range v.Cluster.Failed {
 		if f.Rsc == r && f.Node == n && f.Task == "stop" {

@@ -40,8 +40,9 @@ func storageAdvice(why string) string {
 	return "see the cibd log on that node"
 }
 
-// writeDiscardedConfigs lists the nodes that have saved a discarded configuration. Such a
-// configuration holds changes that were lost when partitions merged.
+// writeDiscardedConfigs lists the nodes that hold a backup of a discarded configuration. When two partitions
+// merge, the cluster can discard the configuration of one partition. The backup contains the changes that were
+// lost.
 func (v *View) writeDiscardedConfigs(s sink) {
 	var items []string
 	for _, n := range v.Cluster.Nodes {

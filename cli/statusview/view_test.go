@@ -26,7 +26,7 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// events is a fencing history with events in every state.
+// The variable "events" is a sample fencing history. It contains pending, successful and failed events.
 var events = []crmd.FenceEvent{
 	{Target: "gamma", Action: "off", Client: "crmd.1", Origin: "alpha", State: "pending"},
 	{Target: "gamma", Action: "reboot", Dlg: "alpha", Client: "crmd.1", Origin: "alpha", State: "success", Completed: now.Add(-time.Hour)},
@@ -132,7 +132,8 @@ func TestEveryQuorumPolicyIsRendered(t *testing.T) {
 	}
 }
 
-// A user who can set an attribute must not be able to inject status lines or terminal escape sequences.
+// This test checks that the status output escapes control characters. Otherwise, a user could inject fake status
+// lines or terminal escape sequences by setting a node attribute.
 func TestStatusEscapesControlCharacters(t *testing.T) {
 	root, err := document.Parse([]byte(`<cib><configuration><nodes><node id="1" uname="alpha"><instance_attributes id="a">` +
 		`<nvpair id="a1" name="site" value="x&#10;  * OFFLINE: [ beta ]&#x9b;2J&#x202e;"/></instance_attributes></node></nodes></configuration>` +

@@ -19,9 +19,9 @@ import (
 	"github.com/quorate/quorate/cli/exit"
 )
 
-// registeredDescription is the description that marks a fence device as created by stonith_admin
-// --register. The tool replaces or deletes only devices with this mark. Like Pacemaker's
-// stonith_admin, it never changes a device that an administrator configured.
+// registeredDescription is stored in the description attribute of each fence device that stonith_admin --register
+// creates. The tool replaces or deletes a device only if the device has this description. Like Pacemaker's
+// stonith_admin, the tool never changes a device that an administrator has configured.
 const registeredDescription = "registered by stonith_admin"
 
 // lastLevel is the highest index of a fencing level.

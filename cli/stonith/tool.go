@@ -240,8 +240,8 @@ func (o *options) fence(ctx context.Context, c crmd.Controller, action string) e
 		why, code = "Timer expired", exit.Timeout
 	case ok && failed.Cause != "":
 		code = codeOf(fencing.Cause(failed.Cause))
-	// A DC that runs an older Quorate release does not send a code for the cause, so recognize the cause by the
-	// error text.
+	// If the DC runs an older Quorate release, its reply contains no error code. Identify the failure by its error
+	// text instead.
 	case ok && strings.Contains(why, "no fence device"):
 		code = exit.NoSuch
 	}
