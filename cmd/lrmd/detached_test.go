@@ -20,8 +20,8 @@ import (
 // detachingAgent is a resource agent that starts a detached process, as "su - postgres -c 'pg_ctl start'" does. The
 // process has its own session, an empty environment and no parent.
 //
-// The resource parameter named "in" selects the action that starts the process. The other actions only log whether
-// the process is alive, and a monitor always reports "not running".
+// The resource parameter "in" names the action that starts the detached process. All other actions only log
+// whether the detached process is alive. The monitor action always reports "not running".
 const detachingAgent = `#!/bin/sh
 if [ "$1" = "$OCF_RESKEY_in" ]; then
 	pid=$(env -i setsid sh -c 'sleep 1000 >/dev/null & echo $!; exec >/dev/null; wait' 2>/dev/null &)
@@ -97,8 +97,9 @@ func (n *detachingNode) expect(action string, code int, log ...string) {
 	}
 }
 
-// expectRecovery checks that a probe leaves the detached process running and that a stop kills it. The agent's stop
-// action must run twice, once before the kill and once after it.
+// expectRecovery runs a probe and then a stop. It checks that the detached process survives the probe and is
+// killed during the stop. The executor must call the agent's stop action twice: once before it kills the process,
+// and once afterward.
 func (n *detachingNode) expectRecovery() {
 	n.t.Helper()
 	n.expect("monitor", 1, "monitor alive")
@@ -173,9 +174,8 @@ func TestHarmlessDetachedProcessesAreNotKilled(t *testing.T) {
 			n, call := detach(t, action, then, 2*time.Second)
 			n.result(call)
 			path, _ := n.fifo()
-			// Run a reload that starts a second detached process and then fails with exit code 2 (invalid
-			// parameter). Because of that exit code, lrmd does not run an additional stop with the parameters of
-			// the reload.
+			// Run a reload that starts a second detached process and then fails. The reload exits with code 2
+			// (invalid parameter), which keeps lrmd from using the reload's parameters for an additional stop.
 			n.result(n.execute(lrmd.Op{
 				Resource: "db", Action: "reload", Timeout: time.Minute,
 				Params: map[string]string{"dir": n.root, "fifo": path, "in": "reload", "then": "exit 2"},

@@ -35,7 +35,7 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// A node is a daemon running in a temporary root directory.
+// A node is an lrmd process that runs in a temporary root directory.
 type node struct {
 	t      *testing.T
 	root   string
@@ -240,7 +240,7 @@ func TestCleanRestartClearsOperationHistory(t *testing.T) {
 	if err := n.cmd.Process.Signal(syscall.SIGTERM); err != nil {
 		t.Fatal(err)
 	}
-	// Watchers receive a final result for every operation.
+	// The client that watches lrmd must receive a final result for every operation.
 	for _, want := range []lrmd.Result{{CallID: 1, Status: lrmd.StatusCancelled}, {CallID: 2, Status: lrmd.StatusError, Lost: true}} {
 		if r, err := w.Next(n.ctx); err != nil || r.CallID != want.CallID || r.Status != want.Status || r.Lost != want.Lost {
 			t.Errorf("%+v, %v", r, err)

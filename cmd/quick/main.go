@@ -40,9 +40,9 @@ func main() {
 	}
 }
 
-// signalContext returns a context that is canceled by SIGTERM or SIGINT. Catching signals costs
-// three extra threads. For a tool that normally exits quickly, the handler is therefore installed
-// only after 50 ms. An earlier signal simply kills the process.
+// signalContext returns a context that is canceled by SIGTERM or SIGINT. Installing a signal handler creates three
+// extra threads. To avoid that cost, a tool that normally exits quickly installs the handler only after 50 ms. A
+// signal that arrives within the first 50 ms simply kills such a tool.
 func signalContext(brief bool) context.Context {
 	const long = 50 * time.Millisecond
 	ctx, cancel := context.WithCancel(context.Background())

@@ -14,9 +14,9 @@ import (
 	"github.com/quorate/quorate/cmd/internal/transitiond"
 )
 
-// daemons maps each daemon's program name to its main function. With the daemons built in, a
-// machine needs no binary other than quorate. A regular installation ("make install") still has a
-// separate program for each daemon, because those programs use less memory.
+// daemons maps each daemon's program name to its main function. The daemons are built into the quorate binary so
+// that a machine needs only this one binary. However, "make install" also installs each daemon as a separate
+// program, because the separate programs use less memory.
 func daemons() map[string]func() {
 	return map[string]func(){
 		"cibd":              cibd.Main,

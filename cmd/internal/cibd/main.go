@@ -32,8 +32,8 @@ func setup(fs *flag.FlagSet) func(ctx context.Context, env *daemon.Env) error {
 		if err := os.MkdirAll(env.Paths.RunDir(), 0o755); err != nil {
 			return err
 		}
-		// Lock this daemon's memory while the watchdog is in use. If the daemon were paged out, it could stay
-		// unresponsive for so long that the controller would stop feeding the watchdog.
+		// Lock cibd's memory into RAM while the node uses a watchdog. If cibd were paged out, it could be
+		// unresponsive for a long time, and the controller would then stop feeding the watchdog.
 		stop := realtime.LockWhileExists(env.Log, env.Paths.Abs(paths.WatchdogDeadline))
 		defer stop()
 		bus, err := client.Dial(env.Paths.Socket("messagingd"))

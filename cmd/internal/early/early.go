@@ -4,9 +4,10 @@
 // Package early configures the Go runtime for a short-lived tool. Importing it limits the program
 // to one processor and turns off memory profiling.
 //
-// Go initializes this package before most others, because it imports only the runtime. Lowering GOMAXPROCS is
-// cheapest at that point. If it were lowered later, the runtime would also have to flush the allocation cache that
-// the other packages fill during their initialization. That flush takes about a tenth of a tool's CPU time.
+// This package imports only the runtime, so Go initializes it before most other packages. That is the cheapest
+// time to lower GOMAXPROCS. Other packages fill an allocation cache during their initialization, and lowering
+// GOMAXPROCS afterward would make the runtime flush that cache. The flush would take about a tenth of a tool's CPU
+// time.
 package early
 
 import "runtime"

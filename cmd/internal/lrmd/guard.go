@@ -31,8 +31,8 @@ func startGuard(ctx context.Context, env *daemon.Env, protector *realtime.Protec
 		return name, err
 	}
 	g = &reset.Guard{Paths: env.Paths, Clock: env.Clock, Log: env.Log, Watchdog: feed, End: dog.End, Close: dog.Close}
-	// Report startup progress to systemd, so that it extends the start timeout. Despite its name, env.Stopping works
-	// during startup too.
+	// Report startup progress to systemd, which then extends the unit's start timeout. The function env.Stopping
+	// sends these reports. Despite its name, the function also works during startup.
 	stop, err = g.Watch(ctx, sbd.ParseVariables(strings.Join(os.Environ(), "\n")), env.Stopping)
 	if err != nil && ctx.Err() == nil {
 		env.Stopping(err.Error())

@@ -39,8 +39,8 @@ func setup(fs *flag.FlagSet) func(ctx context.Context, env *daemon.Env) error {
 			dog := &reset.Watchdog{Root: env.Paths.Root}
 			return (&reset.Guard{Paths: env.Paths, Clock: env.Clock, Log: env.Log, End: dog.End}).AwaitReset()
 		}
-		// Create the directory before setting the umask, because other users need to
-		// reach the sockets in it.
+		// Create the runtime directory before restricting the umask. Other users need access to the sockets in
+		// this directory.
 		if err := os.MkdirAll(env.Paths.RunDir(), 0o755); err != nil {
 			return err
 		}

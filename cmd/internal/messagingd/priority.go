@@ -13,10 +13,10 @@ import (
 	"github.com/quorate/quorate/messaging/node"
 )
 
-// setPriority sets all threads to the priority that corosync.conf requests, because the
-// Totem protocol depends on timely packets. Every thread needs the priority, since any stalled
-// thread of the Go runtime can delay a packet. New threads inherit it. If real-time scheduling
-// is denied, setPriority sets the nice value instead.
+// setPriority applies the scheduling priority from corosync.conf to all threads, because the Totem protocol needs
+// packets to be handled promptly. All threads need this priority, because any stalled thread of the Go runtime can
+// delay a packet. New threads inherit the priority. If the kernel denies real-time scheduling, setPriority sets
+// the nice value instead.
 func setPriority(log *slog.Logger, u conf.Urgency) {
 	if u.RealTime > 0 {
 		err := realtime.EachThread(func(tid int) error {
