@@ -107,7 +107,7 @@ func settle(root *etree.Element, failures []string) error {
 	return nil
 }
 
-// Scene returns the cluster as the named user would see it in the console on node2.
+// Scene returns the cluster state that the console on node2 would show to the named user.
 func Scene(t testing.TB, root *etree.Element, name string) *view.Scene {
 	seen, err := operation.View(root, acl.User{Name: name})
 	if err != nil {

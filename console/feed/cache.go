@@ -39,9 +39,9 @@ type Shelf struct {
 	snapshots []weak.Pointer[cibSnapshot] // guarded by mu
 }
 
-// intern returns a shared snapshot of the CIB document that the given function builds. It reuses a
-// cached snapshot if an equal one exists. Only one document is built at a time, to limit memory
-// use.
+// intern calls the given function to build a CIB document, and returns a shared snapshot of the document. If the
+// cache already holds an equal snapshot, intern returns the cached one. To limit memory use, only one document is
+// built at a time.
 func (s *Shelf) intern(build func() (*etree.Element, error)) (*cibSnapshot, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

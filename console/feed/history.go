@@ -124,9 +124,10 @@ func (p *past) lookUp(inputs []records.Input) (list []*view.Moment, wanted []rec
 	return list, wanted
 }
 
-// loadInputsInBackground loads the saved scheduler inputs that pages have requested, newest first. It spends only
-// a short time on each request, and then drops the rest of the request. A page that is still open repeats its
-// request for the inputs that are missing. As a result, loading stops soon after the user leaves the page.
+// loadInputsInBackground loads saved scheduler inputs for the console's pages. Each request from a page lists
+// several inputs, which are loaded newest first. After a short time limit, the remaining inputs of the request are
+// skipped. If the page is still open, it requests the missing inputs again. Loading therefore stops soon after the
+// user leaves the page.
 func (f *Feed) loadInputsInBackground(ctx context.Context) {
 	for {
 		select {

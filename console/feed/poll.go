@@ -63,8 +63,8 @@ func (p *poller) poll(ctx context.Context) {
 		if p.Denied && !same {
 			p.snapshot, p.backlog = emptySnapshot(), nil
 		}
-		// The CIB has not changed since the last poll. Apply the queued patchsets now, so that all
-		// feeds can share one copy of the CIB.
+		// If the CIB has not changed since the last poll, apply the queued patchsets now. The feeds of all users
+		// can then share one copy of the CIB.
 		if p.version == p.lastVersion {
 			p.catchUpLocked()
 		}

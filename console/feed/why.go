@@ -40,9 +40,9 @@ type explainRequest struct {
 	into  *answer
 }
 
-// Why returns an explanation of a service's placement, or of the reason that the service is
-// stopped. It returns nil if the explanation is not ready by the deadline. Explanations are cached
-// until the configuration or the service's state changes.
+// The Why method explains why a service runs on its current nodes, or why the service is stopped. It returns nil
+// if the explanation is not ready by the deadline. Explanations are cached until the configuration or the
+// service's state changes.
 func (f *Feed) Why(ctx context.Context, s *view.Scene, v *view.Service, node string, deadline time.Time) (*view.Why, error) {
 	if s.Access.Blind {
 		return nil, errors.New("Your role hides parts of the configuration, so the console cannot determine the cause.")

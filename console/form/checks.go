@@ -19,8 +19,9 @@ import (
 	"github.com/quorate/quorate/internal/value"
 )
 
-// newValidator turns the predicate ok into a validation function. The argument "what" describes the valid values
-// for the error message. For example, "a whole number" yields the message "This must be a whole number."
+// newValidator returns a validation function that accepts a value if the given predicate returns true. The first
+// argument describes the valid values, and is used in the error message. For example, "a whole number" yields the
+// message "This must be a whole number."
 func newValidator(what string, ok func(string) bool) func(string) error {
 	return func(v string) error {
 		if ok(v) || v == secret.Placeholder {
@@ -64,8 +65,8 @@ func parameterField(agent string, p metadata.Parameter) *Field {
 	f := &Field{
 		Name: "p:" + p.Name, Label: p.Name, Help: strings.TrimSpace(cmp.Or(p.Long, p.Short)), Default: p.Default,
 		Required: p.Required && p.Default == "" && !p.Deprecated,
-		// The parameter "user" is not a secret. Agents mark it as private only to exclude it from
-		// operation digests.
+		// Treat private parameters as secrets, except for the parameter "user". Agents mark "user" as private only
+		// to exclude it from operation digests.
 		Secret: p.Private && p.Name != "user",
 	}
 	switch p.Type {

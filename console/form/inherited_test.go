@@ -67,9 +67,9 @@ func TestEditedValueTakesEffect(t *testing.T) {
 	}
 }
 
-// This test checks that a monitor that a resource inherits from its template stays in effect when the user adds
-// another monitor to the resource. The form must handle this case explicitly, because the scheduler ignores the
-// template's monitors as soon as the resource has a monitor of its own.
+// This test checks that adding a monitor to a resource does not disable the monitor of the resource's template.
+// The scheduler ignores the template's monitors as soon as the resource defines a monitor of its own. The form
+// must therefore preserve the template's monitor explicitly.
 func TestAddingMonitorPreservesTemplateMonitor(t *testing.T) {
 	web := editWeb(t, `<template id="base" class="ocf" provider="pacemaker" type="Dummy">`+
 		`<operations><op id="base-monitor" name="monitor" interval="10s"/></operations></template>`+

@@ -20,9 +20,9 @@ import (
 // resource's target-role to Stopped with an automatic rollback. In most cases, another client then changes the
 // configuration. Finally, the test does what the controllers do when the rollback deadline passes.
 //
-// If the stop was the first half of a restart, it must be rolled back unless the rollback would overwrite the
-// other client's change. If the stop was an ordinary change that awaited the user's confirmation, it must always
-// be rolled back.
+// The expected result depends on why the console stopped the resource. If the stop was the first half of a
+// restart, the stop must be rolled back, except when the other client has also set target-role. If the stop was an
+// ordinary change that the user had not yet confirmed, the stop must always be rolled back.
 func TestRollbackAfterConsoleDiesDuringRestart(t *testing.T) {
 	const stop = `<nvpair id="role" value="Stopped"/>`
 	for name, tc := range map[string]struct {

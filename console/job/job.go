@@ -24,10 +24,10 @@ const (
 	tick = 200 * time.Millisecond
 	// stepTimeout is how long the console waits for one step of a plan.
 	//
-	// It is also the deadline for a temporary change that the console makes to move or restart a resource. At the
-	// deadline, the cluster rolls the change back automatically, even if the console's node has died. The console
-	// sets up this rollback only if the user has unrestricted access and no other commit is waiting for
-	// confirmation.
+	// stepTimeout also limits the lifetime of temporary changes, which the console makes in order to move or
+	// restart a resource. When the timeout expires, the cluster rolls the temporary change back, even if the
+	// console's node has died. This automatic rollback has two requirements: the user must have unrestricted
+	// access, and no other commit may be waiting for confirmation.
 	stepTimeout = 30 * time.Minute
 	// gracePeriod is how long to wait for a planned action once the cluster is idle. If the
 	// action has not happened by then, it counts as failed.
@@ -50,8 +50,8 @@ type Job struct {
 	feed   *feed.Feed
 	before *view.Scene // the scene at the start of the current step
 	epoch  uint64      // the CIB epoch that the job's next write expects to find
-	// The fenced field is set once the job has fenced a node. The job's later writes then do not check the CIB
-	// epoch, because the fenced node might change the configuration when it rejoins.
+	// The field "fenced" becomes true when the job fences a node. From then on, the job's writes skip the check of
+	// the CIB epoch, because the fenced node might change the configuration when it rejoins.
 	fenced  bool
 	written bool // Begin has already run the first step
 	moves   map[*plan.Move]view.Mark
@@ -253,8 +253,9 @@ func stateOf(m *plan.Move, before, now *view.Scene) view.Mark {
 		case "Start", "Move", "Migrate":
 			reached = active
 		default:
-			// Some actions, such as a restart, leave the resource in the same state as before. Such an action is
-			// complete when the resource is active and its history has a new operation.
+			// After some actions, such as a restart, the resource is in the same state as before the action. Such
+			// an action counts as complete when the resource is active and a new operation has appeared in its
+			// history.
 			reached = active && (was == nil || was.Last(node) != is.Last(node)) && (promoted || m.Next != status.RolePromoted)
 		}
 	}

@@ -35,10 +35,10 @@ func (s *memoryStore) Do(_ context.Context, req cib.Request) (cib.Result, error)
 	return out.Result, err
 }
 
-// This test checks that a job leaves no automatic rollback pending when it fails to revert a temporary change. The
-// job adds a temporary constraint to move a resource. Another client then makes a conflicting change, so the job
-// cannot remove the constraint as planned. If the automatic rollback of the constraint stayed pending, it would
-// later overwrite the other client's change.
+// This test checks that a job cancels the automatic rollback of a temporary change if the job cannot revert the
+// change itself. The job adds a temporary constraint to move a resource. Another client then makes a conflicting
+// change, so the job cannot remove the constraint as planned. If the automatic rollback were not canceled, it
+// would later overwrite the other client's change.
 func TestRevertConflictCancelsAutomaticRollback(t *testing.T) {
 	const sticky = `<primitive id="db"><meta_attributes id="m"><nvpair id="s" name="resource-stickiness" value="7"/></meta_attributes></primitive>`
 	for name, tc := range map[string]struct{ other, wantNode string }{

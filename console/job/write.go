@@ -111,10 +111,12 @@ func sendWithRetry(ctx context.Context, store cib.Store, req cib.Request) (res c
 	return res, fmt.Errorf("the change may or may not have been applied; check the History page: %w", err)
 }
 
-// compareAndSwap replaces the configuration in root with the configuration in next, unless another client has
-// changed the configuration in the meantime. It sends a patchset, which applies to exactly one CIB version. Status
-// updates also change the CIB version, so they too can cause the patchset to be refused. If only the status has
-// changed, compareAndSwap retries with the new version.
+// compareAndSwap changes the cluster's configuration from the CIB "root" to the CIB "next". It fails if another
+// client has changed the configuration in the meantime.
+//
+// The change is sent as a patchset, which the CIB daemon accepts only for the exact CIB version of "root". A
+// status update also changes the CIB version, and therefore also makes the daemon refuse the patchset. If only the
+// status has changed, compareAndSwap retries with the new version.
 func compareAndSwap(ctx context.Context, store cib.Store, root, next *etree.Element) (epoch uint64, err error) {
 	was := operation.VersionOf(root)
 	diff := patch.Make(root, next)
@@ -145,8 +147,8 @@ func compareAndSwap(ctx context.Context, store cib.Store, root, next *etree.Elem
 	return 0, errors.New("the change was not applied because the cluster status keeps changing; try again")
 }
 
-// write applies the change of one plan step to the CIB. It fails if another client has changed the configuration
-// in the meantime. This check is skipped in two cases: if the step reverts a temporary change, and if the job has
+// write applies the change of one plan step to the CIB. It normally fails if another client has changed the
+// configuration in the meantime. It skips that check if the step reverts a temporary change, or if the job has
 // already fenced a node.
 func (j *Job) write(ctx context.Context, step plan.Step, span time.Duration) error {
 	root, err := read(ctx, j.feed.Store, false)
@@ -184,10 +186,12 @@ func (j *Job) write(ctx context.Context, step plan.Step, span time.Duration) err
 	return err
 }
 
-// endTrial ends a temporary change that the job cannot revert as planned, because another client has made a
-// conflicting change. If rolling the temporary change back would lose no later change, endTrial rolls it back
-// immediately. Otherwise endTrial makes the temporary change permanent. In both cases the automatic rollback is
-// canceled, so it cannot overwrite the other client's change later.
+// endTrial cancels the automatic rollback of a temporary change. It is called when another client has made a
+// conflicting change, which prevents the job from reverting the temporary change as planned. A pending rollback
+// could later overwrite the other client's change.
+//
+// If the temporary change can be rolled back without losing any later change, endTrial rolls it back immediately.
+// Otherwise endTrial makes the temporary change permanent.
 func endTrial(ctx context.Context, store cib.Store, root *etree.Element) error {
 	diff, lost, err := trial.TakeBack(root)
 	if err != nil || len(lost) > 0 {

@@ -28,8 +28,8 @@ type Helper struct {
 	Log     io.Writer
 	// Verify checks a password; see [Shadow] and [Saslauthd].
 	Verify func(ctx context.Context, name string, password []byte) error
-	// The Become field holds the function that switches this process to the named user. The function returns a
-	// string that identifies the user and the user's groups. Outside of tests, it is the package-level function
+	// The Become field is a callback that switches this process to the named user's account. The callback returns
+	// a string that identifies the user and the user's groups. Production code sets the field to the function
 	// [Become].
 	Become func(ctx context.Context, name string) (string, error)
 }

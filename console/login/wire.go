@@ -24,8 +24,8 @@ const (
 	replyTimeout = 20 * time.Second // the time limit for one reply, which a directory server may delay
 )
 
-// A connection starts with opLogin or opSummary. The other operations are allowed only after a
-// login.
+// These are the requests that the login helper accepts. The first request on a connection must be opLogin or
+// opSummary. The other requests are allowed only after a login.
 const (
 	opLogin   = "login"
 	opSummary = "summary"
@@ -45,7 +45,8 @@ type reply struct {
 	Identity string
 }
 
-// send writes one packet, with a descriptor if file is not nil.
+// send writes v to the socket as one JSON packet. If the argument "file" is not nil, the packet also carries that
+// file's descriptor.
 func send(c *net.UnixConn, v any, file *os.File) error {
 	data, err := json.Marshal(v)
 	if err != nil {

@@ -121,7 +121,7 @@ func (b *builder) add(name string, m Move) {
 	b.Rows[i].Moves = append(b.Rows[i].Moves, m)
 }
 
-// sortRows puts nodes first and fence devices last.
+// sortRows sorts the rows of the plan: nodes first, then services, and fence devices last.
 func (b *builder) sortRows() {
 	rank := func(r Row) int {
 		switch {
@@ -178,8 +178,9 @@ func (b *builder) describeOutcome() {
 	}
 }
 
-// reportRegressions adds warnings to the plan if the plan reduces fault tolerance. Each warning
-// names a failure that a service survives now but would not survive afterward.
+// reportRegressions adds warnings to the plan if the plan reduces fault tolerance. A warning is added when a
+// service can currently survive a certain failure, but could not survive that failure after the plan has been
+// applied.
 func (b *builder) reportRegressions() {
 	list, err := survival.Regressions(survival.Input{CIB: b.start, Now: b.Now, Canceled: b.Hurried}, b.simulated)
 	if err != nil && !errors.Is(err, survival.ErrNoNodes) {

@@ -181,9 +181,9 @@ func (b *builder) servesOn(s *view.Service, node string) bool {
 	return err == nil && p.Service(s.ID) != nil && slices.Contains(primaryNodes(p.Service(s.ID)), node)
 }
 
-// preferNode makes a service prefer the node that the user chose. It changes the node in the
-// service's highest-scoring location constraint. If there is no positive constraint, it creates
-// one.
+// preferNode makes a service prefer the node that the user chose. It edits the service's location constraint with
+// the highest positive score, and makes that constraint refer to the chosen node. If the service has no location
+// constraint with a positive score, preferNode creates one.
 func (b *builder) preferNode(s *view.Service) error {
 	s = s.Top
 	node, err := b.chooseTargetNode(s)

@@ -23,9 +23,9 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// defaultRollbackTimeout is the default time after which an unconfirmed edit is rolled back. The
-// actions "standby", "maintenance", "start" and "stop" have no such timer, because a
-// rollback could do harm. For example, it could end a node's standby during a repair.
+// defaultRollbackTimeout is the default time after which an unconfirmed edit is rolled back. The actions
+// "standby", "maintenance", "start" and "stop" are never rolled back automatically, because that could do harm.
+// For example, a rollback could take a node out of standby while the node is being repaired.
 const defaultRollbackTimeout = 5 * time.Minute
 
 func verbs() map[string]func(*builder) error {
@@ -177,9 +177,10 @@ func (b *builder) form() error {
 	return b.addWriteStep(Write, next)
 }
 
-// remove plans the deletion of an object. If the object is a running resource, the plan first stops the resource
-// in a separate step, so that the stop follows the resource's ordering constraints. Deleting the resource also
-// deletes those constraints, so a stop after the deletion would not be ordered.
+// remove plans the deletion of a configuration object. If the object is a running resource, the plan first stops
+// the resource in a separate step. The stop must come first because the deletion also removes the resource's
+// ordering constraints. After the deletion, the cluster would stop the resource without regard to those
+// constraints.
 func (b *builder) remove() error {
 	id := b.q.Get("id")
 	o, ok := config.View(b.conf).Find(id)

@@ -42,9 +42,9 @@ func Shown(root *etree.Element) *etree.Element {
 
 // Decidable returns the CIB to pass to the scheduler. The caller must not modify it.
 //
-// If ACLs hide parameters from the user, the user's copy of the operation history has no parameter digests either.
-// Without digests, the scheduler would plan needless restarts. Decidable therefore computes digests from the
-// visible parameters and adds them to the history.
+// If ACLs hide resource parameters from the user, the parameter digests in the operation history are hidden as
+// well. Without digests, the scheduler would plan needless restarts. The Decidable method therefore computes
+// digests from the visible parameters and adds them to the history.
 func (s *Scene) Decidable() *etree.Element {
 	root := schema.Current(s.Root)
 	if !s.Access.Hides {

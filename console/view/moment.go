@@ -136,9 +136,9 @@ type Chapter struct {
 // Story converts summaries of scheduler runs into entries for the History page. The runs must be
 // sorted oldest first. The entries are returned newest first.
 //
-// A scheduler run with nothing new to report is omitted, unless the user has selected that run. A configuration
-// change that caused no action gets a separate entry. If toNow is true, the result also includes the configuration
-// changes that were made after the last scheduler run.
+// A scheduler run is omitted if it has nothing new to report, unless the user has selected that run. If a
+// configuration change caused no action, the change gets an entry of its own. If the argument toNow is true, the
+// result also includes the configuration changes that were made after the last scheduler run.
 func (s *Scene) Story(moments []*Moment, chosen string, toNow bool) []Chapter {
 	var story []Chapter
 	changes := s.Recent(len(s.Changes))
@@ -149,8 +149,9 @@ func (s *Scene) Story(moments []*Moment, chosen string, toNow bool) []Chapter {
 	for i, m := range moments {
 		before := moments[max(0, i-1)]
 		c := Chapter{Moment: m, Tone: Good, Undoable: undoable}
-		// The first scheduler run in the list has no earlier run to compare with. Earlier runs might exist but be
-		// unavailable, for example because their inputs are stored on a former DC that has died.
+		// Each scheduler run is compared with the previous run, but the first run in the list has no predecessor.
+		// The cluster might have run the scheduler before, but the inputs of those runs are not available. For
+		// example, they might be stored on a former DC that has died.
 		if i == 0 {
 			before = &Moment{Epoch: m.Epoch, Quorate: m.Quorate, Failures: m.Failures, Nodes: maps.Clone(m.Nodes)}
 			maps.DeleteFunc(before.Nodes, func(_, state string) bool { return state == "lost" && m.Quorate })
@@ -239,7 +240,8 @@ type Span struct {
 	Promoted bool
 }
 
-// Strip returns the periods between from and to during which a service ran on one node.
+// The Strip function returns the timeline bars that show when a service ran on the given node. The arguments
+// "from" and "to" are the start and the end of the timeline.
 func Strip(moments []*Moment, service, node string, from, to time.Time) []Span {
 	percent := func(t time.Time) float64 {
 		return math.Round(1000*min(1, max(0, t.Sub(from).Seconds()/max(1, to.Sub(from).Seconds())))) / 10

@@ -33,7 +33,8 @@ func (p *Picture) Grants() []Grant {
 	return list
 }
 
-// A Right describes a user's permission (May) for one part of the CIB (Part).
+// A Right describes a user's access to one part of the CIB. The field Part names the part, and the field May says
+// what the user is allowed to do with it.
 type Right struct{ Part, May string }
 
 // Rights lists what a user may do with each part of the CIB, assuming that ACLs are enabled.

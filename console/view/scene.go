@@ -55,8 +55,8 @@ type Action struct {
 	Off          string // if not empty, why the button is disabled
 }
 
-// Act returns a button that opens a plan. The button is disabled if the given CIB section cannot be
-// changed now.
+// Act returns a button that opens the preview dialog for a plan. The button is disabled if the given CIB section
+// cannot be changed now.
 func (s *Scene) Act(label, section string, query ...string) Action {
 	return Action{label, Query(query...), s.Refusal(section)}
 }

@@ -17,8 +17,8 @@ type Cell struct {
 	Active bool
 }
 
-// A Service is either a top-level resource or a primitive inside one. A cloned primitive is a
-// single Service that covers all instances.
+// A Service is a resource as the console displays it. It is either a top-level resource or a primitive member of a
+// top-level resource. All instances of a cloned primitive share one Service.
 type Service struct {
 	Mark
 	ID, Kind, Description         string
@@ -40,8 +40,9 @@ func (s *Service) Parts() []*Service {
 	return []*Service{s}
 }
 
-// Subject returns the ID of the resource whose state the console should explain. If only part of the service is
-// running, Subject returns the first member that is down. Otherwise it returns the service itself.
+// Subject returns the ID of the resource whose state the console should explain. This is normally the ID of the
+// service itself. If the service's first member is running but a later member is down, Subject returns the ID of
+// the first member that is down.
 func (s *Service) Subject() string {
 	if i := slices.IndexFunc(s.Members, func(m *Service) bool { return !m.Up }); i > 0 {
 		return s.Members[i].ID
@@ -194,8 +195,8 @@ func (d pictureBuilder) collection(r *status.Resource, members []*Service) *Serv
 	}
 	for _, m := range members {
 		if s.Up && !m.Up {
-			// The first member that is down determines the state, because it keeps all later
-			// members down too.
+			// The service takes its state from the first member that is down, because that member prevents all
+			// later members from starting.
 			s.Up, s.Stopped, s.Since = false, m.Stopped, m.Since
 		}
 		if s.Up && m.Since.After(s.Since) {

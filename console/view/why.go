@@ -32,15 +32,15 @@ type Cause struct {
 	By   *records.Change
 }
 
-// A Remedy is a suggested fix that was tested on a copy of the CIB. If its Query is empty,
-// the console cannot apply it.
+// A Remedy is a suggested fix that has been tested on a copy of the CIB. The Query field is empty if the console
+// cannot apply the fix.
 type Remedy struct {
 	Action
 	Effect string
 }
 
-// Question returns the query with which package explain answers "why does this service run where it
-// does?" If node is not empty, the query asks about that node.
+// Question returns a query for package pengine/explain. The query asks why the service runs on its current nodes.
+// If the argument "node" is not empty, the query asks about that particular node.
 func (s *Service) Question(node string) explain.Question {
 	return explain.Question{Resource: s.Subject(), Node: node, Promoted: s.Promotable && (!s.Up || node != "")}
 }
@@ -48,9 +48,9 @@ func (s *Service) Question(node string) explain.Question {
 // leadingCauses is how many causes are shown without expanding the list.
 const leadingCauses = 2
 
-// The Why method converts an answer from package explain into the form that a page displays. It
-// omits suggestions that would only move or demote the service, unless the user asked about a
-// specific node.
+// The Why method converts an answer from package pengine/explain into the form that a page displays. Some of the
+// suggested changes would merely move or demote the service. These suggestions are shown only if the user asked
+// about a specific node.
 func (s *Scene) Why(a *explain.Answer) *Why {
 	w := &Why{Outcome: a.Outcome, Trials: a.Trials}
 	for _, c := range a.Causes {
@@ -63,8 +63,9 @@ func (s *Scene) Why(a *explain.Answer) *Why {
 		case c.Kind == explain.KindAction:
 			w.Waits = cmp.Or(w.Waits, status.StripInstance(c.With))
 		}
-		// Move the cause "the clone has all its instances" to the list of causes that the page initially
-		// collapses. This cause applies to nearly every clone, so it is rarely what the user wants to know.
+		// The page shows the first few causes, and puts the rest in a collapsed list. The cause "the clone has all
+		// its instances" goes into the collapsed list unless it is the very first cause. It applies to nearly
+		// every clone, so it rarely tells the user anything useful.
 		if len(w.Causes) == 0 || len(w.Causes) < leadingCauses && c.Kind != string(sched.CauseInstances) ||
 			c.Kind == string(sched.CauseTargetRole) {
 			w.Causes = append(w.Causes, cause)

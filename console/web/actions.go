@@ -26,8 +26,8 @@ import (
 	"github.com/quorate/quorate/crmd/records"
 )
 
-// lookaheadTimeout limits the time spent analyzing how the cluster would handle failures
-// after a plan is applied.
+// lookaheadTimeout is the time limit for the fault tolerance analysis of a plan. The analysis predicts how the
+// cluster would handle failures once the plan has been applied.
 const lookaheadTimeout = time.Second
 
 type timer struct {

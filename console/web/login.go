@@ -35,8 +35,8 @@ type attempt struct {
 // A loginLimiter limits the rate of password guesses. It counts them per address, so an attacker
 // cannot lock out a user who logs in from another address.
 //
-// The limiter's memory use is bounded. It discards the record of each attempt after failureWindow, and only a
-// limited number of passwords can be checked within that window.
+// The limiter's memory use is bounded for two reasons. The limiter discards the record of each attempt after
+// failureWindow, and the console can check only a limited number of passwords in that time.
 type loginLimiter struct {
 	mu      sync.Mutex
 	tries   map[attempt][]time.Time // the fields tries and running are guarded by mu

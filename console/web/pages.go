@@ -131,8 +131,8 @@ const (
 	maxReportSpan = 31 * 24 * time.Hour
 )
 
-// A report is an account's latest support report. Its file is unlinked, so it disappears when the
-// process exits.
+// A report is the latest support report that a user has created. The report's file is open but has been unlinked,
+// so the file disappears when the process exits.
 type report struct {
 	view.Mark
 	Gaps []string
@@ -158,8 +158,8 @@ func (c *call) reportFile() error {
 	if r.Tone != view.Good {
 		return refuse(http.StatusNotFound, "No report is ready.")
 	}
-	// Allow more time for the download. Ignore any error, because the default deadline then
-	// applies.
+	// Extend the write deadline to allow time for the download. An error can be ignored, because it only means
+	// that the default deadline stays in effect.
 	_ = http.NewResponseController(c.w).SetWriteDeadline(time.Now().Add(reportTimeout))
 	c.attachment("report-"+r.Since.Format("20060102-150405")+".tar.gz", "application/gzip")
 	http.ServeContent(c.w, c.r, "", r.Since, io.NewSectionReader(r.file, 0, r.size))

@@ -22,8 +22,8 @@ import (
 	"github.com/quorate/quorate/pengine/simulate"
 )
 
-// FuzzPagesEscapeNames checks that pages escape their input. It puts the fuzzed text into every name
-// and value of a CIB that no schema restricts.
+// FuzzPagesEscapeNames checks that the pages escape the text that they take from the CIB. It turns off schema
+// validation, and inserts the fuzzed text into resource names, node names, attributes and other values in the CIB.
 func FuzzPagesEscapeNames(f *testing.F) {
 	for _, seed := range []string{`<zz zz="1">`, `" zz='`, `' zz="`, "</textarea></title></select><zz>", "\u202e\u009b\r\n\t", "&lt;%zz#?"} {
 		f.Add(seed)

@@ -100,9 +100,9 @@ func (c *call) page(title string, data any) *page {
 	return p
 }
 
-// consoles returns links to the consoles of the other nodes. If the browser reached this node by IP address, the
-// links use IP addresses. Otherwise the links use host names, with the same domain as the name by which the
-// browser reached this node.
+// consoles returns links to the consoles of the other nodes. If the URL of the current request contains an IP
+// address, the links use IP addresses too. Otherwise the links use host names, and take the domain from the URL of
+// the current request.
 func (c *call) consoles() []link {
 	here := url.URL{Host: c.r.Host}
 	_, errAddress := netip.ParseAddr(here.Hostname())

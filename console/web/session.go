@@ -130,8 +130,8 @@ func (c *call) createSession(name string, b feed.Backend) (string, error) {
 	if old := c.sessionLocked(); old != nil {
 		c.endLocked(old)
 	}
-	// If the session limit is reached, end one session to make room. Choose the account that has the most sessions
-	// and running tasks, and end the least recently used session of that account.
+	// If the session limit has been reached, end one session to make room. Choose the account with the highest
+	// combined number of sessions and background tasks, and end its least recently used session.
 	if len(c.sessions) >= maxSessions {
 		c.endLocked(slices.MaxFunc(slices.Collect(maps.Values(c.sessions)), func(x, y *session) int {
 			return cmp.Or(x.holds-y.holds, y.active.Compare(x.active))
@@ -182,9 +182,10 @@ func (s *Server) releaseLocked(a *account) {
 	maps.DeleteFunc(s.accounts, func(_ string, other *account) bool { return other == a })
 }
 
-// startBackgroundTask starts a task that outlives the request. It calls start synchronously, and start returns the
-// function that does the background work. That function then runs in a new goroutine. The task keeps running even
-// if the user logs out, so that a resource move can still remove its temporary constraint.
+// startBackgroundTask starts a task that outlives the request. The given callback prepares the task and is called
+// synchronously. It returns a second function, which does the actual work in a new goroutine. The task keeps
+// running even if the user logs out. For example, a task that moves a resource must still remove its temporary
+// constraint.
 func (c *call) startBackgroundTask(start func() (func(context.Context), error)) error {
 	s, a, room := c.Server, c.account, false
 	s.locked(func() {

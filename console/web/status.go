@@ -79,8 +79,8 @@ func (c *call) board(s *view.Scene) *board {
 	return b
 }
 
-// buildGrid builds the status grid for the services that match the user's filter. In a large
-// cluster, the services in the second argument are moved to the top of the grid.
+// buildGrid builds the status grid for the services that match the user's filter. The second argument lists the
+// services to show at the top of the grid. That list is used only if the cluster is large.
 func (c *call) buildGrid(s *view.Scene, first []*view.Service) *board {
 	b := &board{Scene: s, Input: c.get("at"), Narrow: len(s.Nodes) > maxColumns}
 	list := slices.Clone(s.Services)
