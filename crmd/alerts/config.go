@@ -83,8 +83,8 @@ func (a *alert) applySettings(e *etree.Element, now time.Time) bool {
 	return true
 }
 
-// applySelect applies a select element, which lists the kinds of event to report. A recipient
-// that selects nothing inherits the selection of its alert.
+// applySelect applies a <select> element, which lists the kinds of event to report. If a recipient selects no
+// events, it gets the events that its parent <alert> element selects.
 func (a *alert) applySelect(e *etree.Element) {
 	kinds := map[Kind]bool{}
 	for k := range document.Children(e, "") {

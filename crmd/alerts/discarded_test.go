@@ -10,9 +10,9 @@ import (
 	"github.com/quorate/quorate/cib"
 )
 
-// This test checks that an alert that selects only node events is still triggered when the cluster discards a
-// configuration. This is a special case, because the cluster reports a discarded configuration as an attribute
-// event.
+// This test checks that a discarded configuration triggers the alerts that select only node events. The cluster
+// can discard a configuration when partitions merge, and it reports this as an attribute event. Other attribute
+// events must not trigger those alerts.
 func TestDiscardedConfigurationTriggersAlerts(t *testing.T) {
 	c := Config{{id: "a", kinds: map[Kind]bool{Node: true}}}
 	for name, want := range map[string]int{cib.AttrDiscarded: 1, "other": 0} {

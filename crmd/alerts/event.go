@@ -67,8 +67,8 @@ type Operation struct {
 	Text                 string // a description of the result
 }
 
-// ResourceEvent returns the event for the result of a resource action. ok is false for a probe with the expected
-// result, which does not trigger alerts.
+// ResourceEvent returns the event for the result of a resource action. The second return value is false if the
+// action was a probe with the expected result, because such probes do not trigger alerts.
 func ResourceEvent(o Operation) (e Event, ok bool) {
 	ms := func(d time.Duration) string { return strconv.FormatInt(d.Milliseconds(), 10) }
 	e = Event{Resource, map[string]string{
@@ -115,8 +115,8 @@ func (c Config) Calls(e Event, at time.Time, sequence uint64) []Call {
 
 // isTriggeredBy reports whether an event triggers the alert.
 //
-// There is one special case. The cluster reports a discarded configuration as an attribute event, but alerts do
-// not receive attribute events by default. The event for a discarded configuration therefore also triggers the
+// There is one special case. If the cluster discards a configuration when partitions merge, it reports this as an
+// attribute event. Alerts do not receive attribute events by default, so this particular event is also sent to the
 // alerts that select node events.
 func (a *alert) isTriggeredBy(e Event) bool {
 	if e.Kind != Attribute {

@@ -72,9 +72,9 @@ func (r Rights) ToFail() error {
 
 // ToCleanup returns an error unless the user may clear a resource's history and failures.
 //
-// If the cleanup covers all resources, the user needs write permission on the whole node_state element of each
-// affected node. That permission is also needed for a node that has no history for the resource, because the
-// cleanup still causes a probe on that node.
+// In two cases, the user needs write permission on a node's whole node_state element. The first case is a cleanup
+// of all resources. The second case is a node that has no history for the resource. Such a node is still affected,
+// because the cleanup causes a probe there.
 func (r Rights) ToCleanup(req crmd.CleanupRequest) error {
 	if !r.restricted {
 		return nil

@@ -66,8 +66,8 @@ func (b *Book) cleanup(ev step.Cleanup) error {
 	return nil
 }
 
-// A cleanupTarget is a node on which a cleanup runs. For a remote node, the remote field holds the remote node's
-// name, and the embedded Node is the cluster node that runs the connection to the remote node.
+// A cleanupTarget is a node on which a cleanup runs. If the target is a remote node, the field "remote" holds its
+// name. The embedded Node is then the cluster node that hosts the remote node's connection resource.
 type cleanupTarget struct {
 	*peer.Node
 	remote string
@@ -184,7 +184,7 @@ func primitiveIDs(root *etree.Element, name string) ([]string, error) {
 	return list, nil
 }
 
-// OnForgotten handles a node's answer to a cleanup or to an injected failure.
+// OnForgotten handles a node's answer to a cleanup request, or to a request to inject a resource failure.
 func (b *Book) OnForgotten(f *wire.Forgotten) { b.recordAnswer(f.ID, f.Why) }
 
 // NodeUnusable fails the cleanups that are waiting for an answer from node n. Call it when the executor or the CIB

@@ -12,10 +12,11 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// A client that requests a fencing needs a stronger guarantee than the cluster itself does. The cluster can start
-// recovery as soon as the target runs no cluster resources. But a client such as a lock manager protects programs
-// that the cluster does not control, and those programs might still be running. Therefore, even after a device has
-// reported success, the client gets a successful reply only when the target has left the ring.
+// A client that requests a fencing needs a stronger guarantee than the cluster needs for recovery. The cluster
+// only has to know that the target runs no cluster resources. A client such as a lock manager also depends on
+// programs that the cluster does not control, and those programs might still be running on the target. A
+// successful result from the fence device is therefore not enough. The controller reports success to the client
+// only after the target has also left the ring.
 
 const timerDeparture = "departure"
 
@@ -58,9 +59,9 @@ func (b *Book) CheckDepartures() {
 // observeRing checks whether a new ring has formed. If so, it sets mayHaveRebooted on each pending fencing call
 // whose target might have rebooted.
 //
-// A machine that reboots within the token timeout is never seen to leave the ring. The only sign of the reboot is
-// a new ring with the same members as the previous ring. Such a ring does not show which machine rebooted, so
-// observeRing then marks all pending calls.
+// If a machine reboots within the token timeout, the other nodes never see it leave the ring. They only see a new
+// ring with the same members as the previous ring, and cannot tell which machine has rebooted. In that case,
+// observeRing sets mayHaveRebooted on all pending calls.
 func (b *Book) observeRing() {
 	if b.ring == b.Quorum.Ring {
 		return

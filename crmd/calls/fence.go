@@ -20,8 +20,8 @@ import (
 // maxTag limits the length of a caller's tag, which is stored in the fencing history on every node.
 const maxTag = 64
 
-// errAwaitDC is the error for a request that arrives while there is no DC and that cannot be postponed. Postponing
-// such a request until the election ends would be unsafe, because the state of the target might change in the
+// errAwaitDC is the error for a request that needs a DC immediately, when there is no DC. It would be unsafe to
+// postpone such a request until a DC has been elected, because the state of the target node might change in the
 // meantime.
 var errAwaitDC = fmt.Errorf("%w: wait until crm_mon shows a DC, check the state of the node, and repeat the command", crmd.ErrNoDC)
 

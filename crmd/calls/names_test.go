@@ -13,8 +13,8 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// This test checks that calls that need a node name are rejected if the name is empty. If a script passes an empty
-// variable by mistake, the script must not be told that the node was fenced or removed.
+// This test checks that the controller rejects an empty node name in calls that require a node name. A script
+// might pass an empty variable by mistake, and must not be told that a node was fenced or removed.
 func TestCallsRejectAnEmptyNodeName(t *testing.T) {
 	v := view.New(view.DefaultConfig(1, "node1", func() string { return "id" }))
 	v.Member = messaging.MemberID{Node: 1, Client: 1}

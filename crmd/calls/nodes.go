@@ -19,9 +19,9 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// A removal is a pending call to remove a node. The controller that received the call deletes the node's entry
-// from the configuration before it replies. If the DC did the deletion instead, the deletion could happen after
-// the reply, and could remove a new entry that the caller has created in the meantime.
+// A removal is a pending API call to remove a node. The controller that received the call deletes the node's
+// configuration entry itself, and replies afterward. If the deletion were left to the DC, it could happen after
+// the reply. By then the caller might have added the node again, and the DC would delete the new entry.
 type removal struct {
 	node         string
 	deletesEntry bool       // false if the local CIB lacks the entry, which is then left to the DC
@@ -40,14 +40,14 @@ func (b *Book) removeNode(ev step.RemoveNode) error {
 	case len(b.Holders(remote)) > 0:
 		return fmt.Errorf("%w: remote node %s is connected: delete its resource first", crmd.ErrInvalid, ev.Node)
 	case b.mayRunResources(remote) && b.Options.Bool("stonith-enabled"):
-		// Removing the node would delete its operation history. The cluster would then start the node's resources
-		// elsewhere, although they may still be running.
+		// Refuse the removal, because it would delete the node's operation history. The cluster would then start
+		// the node's resources elsewhere, although they might still be running on the node.
 		return fmt.Errorf("%w: remote node %s may still run resources: fence it, or turn it off and run stonith_admin --confirm %[2]s",
 			crmd.ErrInvalid, ev.Node)
 	case b.DefinesRemote(remote) && b.Options.Bool("stonith-enabled"):
-		// The connection resource is still configured, so the remote node would remain part of the cluster. But
-		// the removal would delete the status that shows that the node runs no resources, and the cluster would
-		// then fence the node.
+		// Refuse the removal while the connection resource is configured, because the remote node would remain
+		// part of the cluster. The removal would only delete the node's status. Without the status, the cluster
+		// could not tell that the node is idle, and would fence the node.
 		return fmt.Errorf("%w: remote node %s is still configured: delete its resource first", crmd.ErrInvalid, ev.Node)
 	}
 	if b.Member == (messaging.MemberID{}) {
@@ -59,8 +59,9 @@ func (b *Book) removeNode(ev step.RemoveNode) error {
 	return nil
 }
 
-// mayRunResources reports whether resources might be running on a remote node. That is the case if the node's
-// history shows active resources, or if the history has been lost and the node was in use at that time.
+// mayRunResources reports whether resources might be running on a remote node. It returns true if the node's
+// operation history shows active resources. It also returns true if the CIB marks the node as in use and the
+// history is missing or incomplete.
 func (b *Book) mayRunResources(remote string) bool {
 	return b.Runs(remote) || status.IsMarkedInUse(b.Root, remote) && !b.IsRemoteIdle(remote)
 }
@@ -73,10 +74,10 @@ func (b *Book) checkOutsideRing(node string) error {
 	return nil
 }
 
-// RemovalDelivered is called when the message that removes a node has been delivered. For each pending call to
-// remove that node, it starts the deletion of the node's CIB entry, or replies at once if the local CIB had no
-// such entry. If the node has rejoined the ring in the meantime, the calls fail, because the controllers ignore
-// the message in that case.
+// RemovalDelivered continues the pending calls to remove a node, after the removal message has been delivered to
+// the controllers. For each call, it starts to delete the node's CIB entry. If the local CIB had no entry for the
+// node, it replies immediately instead. If the node has rejoined the ring in the meantime, the controllers ignore
+// the removal message, so the calls fail.
 func (b *Book) RemovalDelivered(node string) {
 	for _, t := range slices.Sorted(maps.Keys(b.removals)) {
 		r := b.removals[t]
@@ -112,7 +113,7 @@ func (b *Book) WriteDone(write step.Token, err error) {
 }
 
 // failRemovals fails all pending calls to remove a node. Call it when another controller leaves the controllers'
-// process group, because that controller has missed the messages that announce the removals.
+// process group. The departed controller will not receive the removal messages.
 func (b *Book) failRemovals(gone *peer.Node) {
 	for _, t := range slices.Sorted(maps.Keys(b.removals)) {
 		b.reply(t, fmt.Errorf("%w: %s left the cluster during the removal of %s; repeat the command on a node with quorum",

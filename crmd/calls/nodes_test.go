@@ -13,8 +13,9 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// This test checks that a call to remove a node gets its reply only after the removal message has been delivered
-// to the controllers. The call must fail if a controller leaves or the removed node returns before the delivery.
+// This test checks that a call to remove a node is answered only after the removal message has been delivered to
+// the controllers. The call must fail if, before the delivery, a controller leaves or the node that is being
+// removed rejoins the ring.
 func TestNodeRemovalWaitsForMessageDelivery(t *testing.T) {
 	for name, tc := range map[string]struct {
 		meanwhile func(*Book)

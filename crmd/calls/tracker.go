@@ -40,7 +40,7 @@ type fenceCall struct {
 	token step.Token
 	req   wire.FenceRequest
 
-	// The fields boot and controller describe the target as it was when the call was made.
+	// The next two fields describe the target node at the time of the call.
 	boot       string             // the target's boot ID, or ""
 	controller messaging.MemberID // the target's controller, if it had one
 

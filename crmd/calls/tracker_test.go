@@ -13,7 +13,8 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// When a caller stops waiting, all state for its call must be freed, even if the queried node never answers.
+// This test checks that the controller frees all state for an API call when the caller stops waiting. The state
+// must be freed even if the other node never answers.
 func TestAbandonedCallsAreNotLeaked(t *testing.T) {
 	ids := 0
 	v := view.New(view.DefaultConfig(1, "node1", func() string { ids++; return string(rune('a' + ids)) }))

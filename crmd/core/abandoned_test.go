@@ -8,11 +8,13 @@ import (
 	"time"
 )
 
-// abandonFencing returns a cluster in which a fence device has just switched off the target node, although the
-// cluster has abandoned that fencing operation. The steps are as follows. A network partition isolates the target,
-// which is the DC, and the other nodes start to fence it. The partition heals while the fence agent is running.
-// The target becomes the DC again, and the operation is abandoned. The device then switches the target off, and
-// will report its result 20 s later.
+// abandonFencing sets up a cluster in which a fence agent completes its work after the cluster has abandoned the
+// fencing operation. It returns the cluster and the fencing target.
+//
+// The target is the DC. A network partition isolates the target, and the other nodes start to fence it. The
+// partition heals while the fence agent is running. The target becomes the DC again, and the fencing operation is
+// abandoned. The fence device then powers off the target, and abandonFencing returns. The device will report its
+// result 20 s later.
 func abandonFencing(t *testing.T) (c *cluster, target *simNode) {
 	t.Helper()
 	c = newCluster(t, 2, 3, fencedConfig())
@@ -43,9 +45,9 @@ func TestDCAcceptsLateSuccessOfAbandonedFencing(t *testing.T) {
 	c.checkNoPendingFencing()
 }
 
-// This test checks that the late result of an abandoned fencing operation does not count for the target's next
-// boot. Before the device reports its result, the target boots again and is then isolated by another partition.
-// The target must be fenced a second time.
+// This test checks that the late result of an abandoned fencing operation is ignored if the target has booted
+// again. The fence device powers off the target. Before the device reports its result, the target boots and is
+// isolated by a second partition. The cluster must then fence the target a second time.
 func TestAbandonedFencingResultIsIgnoredAfterTargetReboots(t *testing.T) {
 	c, target := abandonFencing(t)
 	c.runFor(3 * time.Second)

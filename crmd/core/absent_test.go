@@ -29,10 +29,10 @@ func (c *cluster) bootWithoutController(i int) {
 	c.membership()
 }
 
-// This test checks that a node without a controller does not block resource starts forever. A node crashes and
-// then rejoins the ring without starting its controller. The test adds a resource, which must start within 30
-// seconds. The risk is that the scheduler normally starts nothing until the controller of every node in the ring
-// has joined and the node has been probed.
+// This test checks that a node without a controller does not block resource starts forever. The scheduler normally
+// starts nothing until every node in the ring has joined the DC and has been probed. In the test, a node crashes
+// and then rejoins the ring without starting its controller. The test then adds a resource, which must start
+// within 30 seconds.
 func TestMissingControllerDoesNotBlockResourceStarts(t *testing.T) {
 	for _, config := range []string{unfencedConfig(), fencedConfig()} {
 		c := formedCluster(t, 2400, config)
@@ -48,9 +48,10 @@ func TestMissingControllerDoesNotBlockResourceStarts(t *testing.T) {
 	}
 }
 
-// This test checks that a fenced node stops its own resources if its machine is still running. A machine survives
-// its fencing if the device only cuts off its access or, as in this test, falsely reports success. The fenced node
-// must stop its resources and leave the cluster. The other nodes then start those resources.
+// This test checks that a fenced node stops its own resources if its machine is still running. A machine keeps
+// running if the fence device only blocks the machine's access to shared devices, or if the device falsely reports
+// success. This test uses a false report. The fenced node must stop its resources and leave the cluster. The other
+// nodes then start those resources.
 func TestNodeStopsResourcesAfterSurvivingFencing(t *testing.T) {
 	for seed := range uint64(6) {
 		c := formedCluster(t, 2300+seed, fencedConfig())
@@ -101,10 +102,10 @@ func TestFencedNodeResetsMachineIfStopFails(t *testing.T) {
 	}
 }
 
-// This test checks that the cluster does not trust a successful fencing while the target is still in the ring and
-// has no controller. The test kills the controller on the node that runs r0, and the fence device falsely reports
-// success. A node without a controller cannot stop its own resources, so the cluster must not recover r0 until the
-// node has left the ring.
+// This test checks that the cluster distrusts a successful fencing result if the target stays in the ring without
+// a controller. The test kills the controller on the node that runs r0, and the fence device falsely reports
+// success. Without a controller, the node cannot stop its own resources. The cluster must therefore not recover r0
+// until the node has left the ring.
 func TestFencingIsUnconfirmedWhileTargetStaysInRing(t *testing.T) {
 	c := formedCluster(t, 2430, fencedConfig())
 	c.devicesLie = true

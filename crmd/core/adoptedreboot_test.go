@@ -9,14 +9,14 @@ import (
 	"time"
 )
 
-// This test checks that a rebooted node stays in the cluster if it becomes the DC while the fencing operation that
-// rebooted it is still unfinished. As the new DC, the node takes over that operation, whose target is the node
-// itself.
+// This test checks that a node stays in the cluster when it takes over its own unfinished fencing operation. The
+// fencing reboots the node, and the node becomes the DC before the operation has finished. As the new DC, the node
+// is then responsible for the operation.
 //
-// This can happen to a node with two power supplies, because the node boots as soon as the first supply is
-// switched on again. In the test, the old DC's controller is killed while the second supply is being switched on.
-// The rebooted node has seen only this last step of the fencing, so it cannot tell whether the fencing applies to
-// its current boot or to an earlier boot.
+// A node with two power supplies can boot before its fencing has finished, because it boots as soon as the first
+// supply is switched on again. The test kills the old DC's controller while the second supply is being switched
+// on. The rebooted node has seen only this last step of the fencing. It therefore cannot tell whether the fencing
+// is aimed at its current boot or at an earlier boot.
 func TestFencingTargetBecomesDCAfterReboot(t *testing.T) {
 	config := strings.NewReplacer(
 		"</resources>", `<primitive id="second" class="stonith" type="`+harmlessAgent+`"/></resources>`,

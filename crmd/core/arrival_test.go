@@ -43,8 +43,9 @@ func (c *cluster) placeR0(node string) {
 	c.modify("constraints", `<rsc_location id="l0" rsc="r0" node="`+node+`" score="1000"/>`)
 }
 
-// abandonMigration interrupts the migration of r0 by banning r0 from the target, and makes r0 prefer node1. The ban
-// is needed because a preference alone would let the migration finish.
+// abandonMigration interrupts the migration of r0. It bans r0 from the migration's target node, and adds a
+// location preference for node1. The preference alone would not be enough, because the cluster would let the
+// migration finish.
 func (c *cluster) abandonMigration(target string) {
 	c.modify("constraints", `<rsc_location id="l0" rsc="r0" node="node1" score="1000"/>`+
 		`<rsc_location id="ban" rsc="r0" node="`+target+`" score="-INFINITY"/>`)

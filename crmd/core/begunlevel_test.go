@@ -11,9 +11,10 @@ import (
 	"github.com/quorate/quorate/crmd"
 )
 
-// levelCluster returns a cluster with two fence devices and one fencing level. The device named "fence" switches
-// its target off. The device named "first" uses the given agent and leaves its target running. If hasFirst is
-// true, the level consists of "first" followed by "fence". Otherwise the level contains only "fence".
+// levelCluster returns a cluster with two fence devices and one fencing level. The device named "fence" powers off
+// its target. The device named "first" uses the given agent and does not power off its target. If the argument
+// hasFirst is true, the level contains both devices, and "first" runs before "fence". Otherwise the level contains
+// only "fence".
 func levelCluster(t *testing.T, agent string, hasFirst bool) *cluster {
 	t.Helper()
 	level := "fence"
@@ -42,8 +43,9 @@ func (c *cluster) wantNoFencings() {
 	}
 }
 
-// This test checks that an isolated node is not fenced if it rejoins during the fence device's delay, even if a
-// heuristic device in the same fencing level has already succeeded.
+// This test checks that a fencing is canceled if the isolated target rejoins during the fence device's delay. The
+// fencing level starts with a heuristic device (fence_heuristics_ping), which only checks a condition. The fencing
+// must be canceled even though the heuristic device has already succeeded.
 func TestRejoinCancelsDelayedFencingAfterHeuristic(t *testing.T) {
 	withControl(t, "heuristic", func(t *testing.T, hasHeuristic bool) {
 		c := heuristicCluster(t, hasHeuristic)
@@ -59,8 +61,10 @@ func TestRejoinCancelsDelayedFencingAfterHeuristic(t *testing.T) {
 	})
 }
 
-// This test checks that a node with a failed stop is not fenced if an administrator cleans up the failure during
-// the fence device's delay, even if a heuristic device in the same fencing level has already succeeded.
+// This test checks that a cleanup cancels the fencing that a failed stop has caused. An administrator cleans up
+// the failure during the fence device's delay. The fencing level starts with a heuristic device
+// (fence_heuristics_ping), which only checks a condition. The fencing must be canceled even though the heuristic
+// device has already succeeded.
 func TestCleanupCancelsDelayedFencingAfterHeuristic(t *testing.T) {
 	withControl(t, "heuristic", func(t *testing.T, hasHeuristic bool) {
 		c := heuristicCluster(t, hasHeuristic)
@@ -72,10 +76,10 @@ func TestCleanupCancelsDelayedFencingAfterHeuristic(t *testing.T) {
 	})
 }
 
-// This test checks that a node cancels a delayed fencing when the node loses quorum. A partition isolates the
-// target, and the DC starts to fence it with a device that has a 30-second delay. During the delay the partition
-// changes: the DC is isolated, and the target forms the majority with the third node. The target must not be
-// fenced, even if a heuristic device in the same fencing level has already succeeded.
+// This test checks that the DC cancels a delayed fencing when the DC loses quorum. A partition isolates the
+// target, and the DC starts to fence the target with a device that has a 30-second delay. During the delay, the
+// partition changes: the DC is isolated, and the target forms a majority with the third node. The target must not
+// be fenced, even if a heuristic device (fence_heuristics_ping) in the same fencing level has already succeeded.
 func TestQuorumLossCancelsDelayedFencingAfterHeuristic(t *testing.T) {
 	withControl(t, "heuristic", func(t *testing.T, hasHeuristic bool) {
 		c := heuristicCluster(t, hasHeuristic)
@@ -92,9 +96,10 @@ func TestQuorumLossCancelsDelayedFencingAfterHeuristic(t *testing.T) {
 }
 
 // This test checks that a failed fencing attempt is not retried after the target has rejoined the cluster. A
-// partition isolates the target, and the cluster tries to fence it, but the power switch does not respond. The
-// partition heals long before that attempt times out. No other node may then repeat the attempt, even if a
-// heuristic device in the same fencing level has already succeeded.
+// partition isolates the target, and the cluster tries to fence the target, but the power switch does not respond.
+// The partition heals long before the attempt times out. After the timeout, the cluster must not retry from
+// another node, even if a heuristic device (fence_heuristics_ping) in the same fencing level has already
+// succeeded.
 func TestFencingTimeoutCausesNoRetryAfterTargetRejoins(t *testing.T) {
 	withControl(t, "heuristic", func(t *testing.T, hasFirst bool) {
 		c := levelCluster(t, "fence_heuristics_ping", hasFirst)
@@ -111,11 +116,12 @@ func TestFencingTimeoutCausesNoRetryAfterTargetRejoins(t *testing.T) {
 	})
 }
 
-// This test checks that a node that has rebooted after its fencing stays in the cluster, even if the fencing
-// result arrives just as the node rejoins. The fence device reports its result 10 seconds after acting, and the
-// test boots the node at various times within a few milliseconds of that report. The result refers to the node's
-// previous boot, so the node must ignore it. The control case boots the node one second before or after the
-// report.
+// This test checks that a rebooted node stays in the cluster if the result of its fencing arrives just as the node
+// rejoins. The result refers to the node's previous boot, so the node must ignore the result.
+//
+// The fence device reports its result 10 seconds after it has powered off the node. The test repeats the scenario,
+// and each time boots the node at a different moment within a few milliseconds of the report. For comparison, the
+// subtest "control" boots the node a full second before or after the report.
 func TestRebootedNodeIgnoresFencingResultWhileJoining(t *testing.T) {
 	const answerDelay = 10 * time.Second
 	run := func(t *testing.T, lead time.Duration) {

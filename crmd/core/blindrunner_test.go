@@ -8,9 +8,9 @@ import (
 	"time"
 )
 
-// This test checks that a node cancels a fencing if its messaging daemon dies while the node is waiting for the
-// fence device's delay to pass. Without its messaging daemon, the node would not notice if the target rejoined or
-// if quorum were lost.
+// This test checks that a delayed fencing is canceled if the node that runs the fence device loses its messaging
+// daemon during the delay. Without its messaging daemon, that node could not notice that the target has rejoined
+// or that quorum has been lost.
 func TestMessagingDaemonCrashCancelsDelayedFencing(t *testing.T) {
 	c := newCluster(t, 1, 5, fencedConfig()).bootAndSettle()
 	c.configure("resources", deviceParameter("pcmk_delay_base", "20s"))

@@ -20,8 +20,8 @@ import (
 )
 
 // checkNoRefusal fails the test if a controller has rejected the safety certificate of an action. A rejection
-// keeps the cluster safe, so without this check, the bug in the DC or the scheduler that caused the rejection
-// would go unnoticed. The check is skipped in tests that inject faulty plans on purpose.
+// indicates a bug in the DC or the scheduler. The other checks would miss that bug, because the rejection prevents
+// the unsafe action. Tests that deliberately inject faulty transition graphs skip this check.
 func (c *cluster) checkNoRefusal(l step.Log) {
 	if l.Msg == "certificate refused" && !c.faultyPlans {
 		c.check.violation = fmt.Sprint("a certificate was refused: ", l.Attrs)
@@ -74,9 +74,9 @@ func TestStartCertificateContainsSafetyEvidence(t *testing.T) {
 	}
 }
 
-// This test checks that a faulty plan cannot make a resource active on two nodes. It corrupts the transition graph
-// so that start actions do not wait for stops or fencing. Those starts must be refused, and a refusal must not
-// count as a resource failure.
+// This test checks that a faulty transition graph cannot make a resource active on two nodes. The test corrupts
+// the graph by removing the dependencies of all start actions, so the starts wait neither for stops nor for
+// fencing. The nodes must refuse those starts, and a refused start must not count as a resource failure.
 func TestPlanWithoutOrderingCannotStartResourceTwice(t *testing.T) {
 	for _, fault := range []func(*cluster, int){(*cluster).requestShutdown, func(c *cluster, i int) { c.split(map[int]int{i: 1}) }} {
 		c := formedCluster(t, 10, fencedConfig())

@@ -234,8 +234,8 @@ func TestNodeWithoutDCStopsOwnResources(t *testing.T) {
 	}
 }
 
-// This test checks that, with fencing disabled, the DC of the majority waits for an isolated node to stop its
-// resources. The majority must not start those resources before the isolated node has had time to stop them.
+// This test checks that the majority partition gives an isolated node time to stop its resources when fencing is
+// disabled. The DC of the majority must wait for that time before it starts the resources elsewhere.
 func TestMajorityWaitsForAnIsolatedNodeToStopResources(t *testing.T) {
 	for seed := range uint64(30) {
 		c := formedCluster(t, 100+seed, unfencedConfig())
@@ -253,11 +253,12 @@ func TestMajorityWaitsForAnIsolatedNodeToStopResources(t *testing.T) {
 	}
 }
 
-// A newly formed majority must give the nodes of the previous majority time to stop their resources.
+// This test checks that a newly formed majority gives the nodes of the previous majority time to stop their
+// resources.
 //
-// First the DC is isolated, and the other two nodes form the majority. Later the DC forms a new majority with one
-// of those two nodes, and the remaining node is isolated. The DC must wait for the newly isolated node: although
-// the DC lost contact with that node long ago, the node has only just lost quorum.
+// Call the three nodes A, B and C, where A is the DC. First A is isolated, and B and C form the majority. Later B
+// is isolated, and A and C form a new majority. The new majority must wait for B to stop its resources. Although A
+// lost contact with B long ago, B has only just lost quorum.
 func TestNewMajorityWaitsForTheOldMajority(t *testing.T) {
 	for seed := range uint64(10) {
 		c := formedCluster(t, 130+seed, unfencedConfig())
@@ -272,9 +273,9 @@ func TestNewMajorityWaitsForTheOldMajority(t *testing.T) {
 	}
 }
 
-// This test checks that a restarted controller reports a start operation that is still running. The node's
-// controller is killed during a slow start of r0, so the start has no result yet. The node is then put in standby,
-// and r0 must move to another node without being active on two nodes.
+// This test checks that a restarted controller tells the DC about a start operation that is still in progress. The
+// test kills a node's controller while r0 is slowly starting on that node, and then puts the node in standby. The
+// resource r0 must move to another node, and must never be active on two nodes at once.
 func TestControllerCrashDuringResourceStart(t *testing.T) {
 	for seed := range uint64(10) {
 		c := newCluster(t, 200+seed, 3, unfencedConfig())
@@ -297,9 +298,9 @@ func TestControllerCrashDuringResourceStart(t *testing.T) {
 	}
 }
 
-// This test checks that an operation result is not lost if it arrives while the node is joining a new DC. During a
-// join, the node reports its operation history, and that history reaches the CIB a little later. The test tries to
-// make a start finish between these two moments.
+// This test checks that an operation result is not lost if it arrives while the node is joining a new DC. A
+// joining node sends its operation history to the DC, and the history is written to the CIB a little later. The
+// test varies the timing so that a resource start completes after the history is sent but before it is written.
 func TestResultThatArrivesDuringJoinIsNotLost(t *testing.T) {
 	here := ""
 	for _, r := range all {

@@ -12,11 +12,13 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// An administrator's confirmation that a node is down must not apply to a later boot of that node.
+// This test checks that a manual fencing confirmation is ignored if the target node has booted again after the
+// confirmation.
 //
-// A node crashes, and an administrator confirms that the node is down. The DC's machine is paused before the DC
-// has read the confirmation. During the pause, the crashed node boots, takes over r0 and is lost again. The DC
-// then resumes and announces the outdated confirmation. The lost node must still be fenced.
+// The target node crashes, and an administrator confirms that the target is down. The DC's machine is paused
+// before the DC has read the confirmation. During the pause, the target boots, starts r0 and is then isolated by a
+// partition. The DC resumes and announces the outdated confirmation. The cluster must nevertheless fence the
+// target.
 func TestDelayedManualConfirmationDoesNotApplyAfterReboot(t *testing.T) {
 	c, dc, witness, host := idleDCCluster(t)
 	c.deadDevice = "fence"

@@ -11,17 +11,18 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// While a controller is outside the quorate partition, a node that it believes to be down can join that partition and
-// start resources. The controller must therefore distrust its records of absent nodes whenever the other nodes may
-// have had quorum without it. This is called a missed quorum.
+// A "missed quorum" is a period in which the other nodes might have had quorum without this controller. During
+// such a period, a node that this controller believes to be down could join the quorate partition and start
+// resources. After a missed quorum, the controller must therefore distrust its records of the absent nodes.
 //
 // A missed quorum can occur even if the controller is never told that it has lost quorum. For example, a machine
 // that is paused and later resumed sees one quorate ring followed directly by another. During the pause, the other
 // nodes might have formed a quorate ring without that machine.
 
-// keptQuorum reports whether this node had quorum throughout a change of the ring. It counts the vote of another
-// node only if that node is known to have stayed in the same ring as this node. The only evidence for this is the
-// membership of the controllers' process group, so the vote of a node that runs no controller is not counted.
+// keptQuorum reports whether the local node had quorum without interruption while the ring changed. Another node's
+// vote counts only if that node is known to have stayed in the local node's ring. This is known only for nodes
+// whose controller has stayed in the controllers' process group. The vote of a node without a controller therefore
+// never counts.
 func (c *Core) keptQuorum(left []messaging.MemberChange) bool {
 	v := c.view
 	var doubtful uint32
@@ -34,18 +35,18 @@ func (c *Core) keptQuorum(left []messaging.MemberChange) bool {
 	return doubtful == 0 || v.Quorum.TotalVotes >= v.Quorum.Quorum+doubtful
 }
 
-// hasOldMemberWithoutController reports whether any node that belongs to both the previous and the current ring
-// runs no controller. Between the two rings, such a member could have joined a third ring unnoticed, and its vote
-// could have given that third ring the quorum to fence the local node. Nodes that have just entered the ring are
-// ignored, because the local node's earlier quorum did not depend on their votes.
+// hasOldMemberWithoutController reports whether a node without a controller belongs to both the previous ring and
+// the current ring. Such a node could have briefly joined another partition between the two rings, without the
+// local node noticing. With that node's vote, the other partition could have gained quorum and fenced the local
+// node. Nodes that are new in the current ring are ignored, because the local node's earlier quorum did not depend
+// on their votes.
 func (c *Core) hasOldMemberWithoutController(entered []*peer.Node) bool {
 	return slices.ContainsFunc(c.view.Peers.All(), func(n *peer.Node) bool {
 		return n.Ring && !n.Online() && !slices.Contains(entered, n)
 	})
 }
 
-// noteMissedQuorum records that, up to this moment, other nodes might have had quorum in a partition that did not
-// include this node.
+// noteMissedQuorum records that another partition might have had quorum until now, without this node.
 func (c *Core) noteMissedQuorum() {
 	v := c.view
 	c.distrustRecords()
@@ -60,9 +61,9 @@ func (c *Core) noteMissedQuorum() {
 	}
 }
 
-// distrustRecords marks this controller's node records as unverified, so that the CIB, and not the records,
-// determines which nodes count as down. It compares the records with the CIB immediately, because the CIB of
-// another partition might have arrived already.
+// distrustRecords marks this controller's own records of the nodes as unverified. The CIB then overrides the
+// records in deciding which nodes are down. The function compares the records with the CIB immediately, because
+// this controller might already have received the CIB of another partition.
 func (c *Core) distrustRecords() {
 	c.view.Nodes.Distrust()
 	if c.view.Root != nil {

@@ -34,11 +34,13 @@ type Core struct {
 	dcState         wire.DCState
 	trial           rollbackCountdown
 	daemons         *daemons
-	// votedAfter is the uptime that this controller had when it sent its latest election vote. Only votes that
-	// have been delivered back to this controller count. The field limits the age of the messages that are
-	// delivered after that vote: all nodes receive messages in the same order, so no node can have received such a
-	// message before the vote was sent. The time at which this controller reads a message gives no such limit,
-	// because the message might have waited in a backlog.
+	// votedAfter is this controller's uptime at the moment when it sent its latest election vote. The field is
+	// updated when the vote is delivered back to this controller.
+	//
+	// The field gives an upper bound on the age of every message that is delivered after the vote. All nodes
+	// receive messages in the same order, so no node can have received such a message before the vote was sent.
+	// The time at which this controller reads a message is not usable as a bound, because the message might have
+	// waited in a backlog.
 	votedAfter time.Duration
 	// replacesDCUntil is the time until which this node tries to replace a DC that runs an older release.
 	replacesDCUntil time.Duration
@@ -104,9 +106,9 @@ func (c *Core) joinGroupIfReady() {
 // State returns the controller's state.
 func (c *Core) State() fsa.State { return c.view.State }
 
-// Document returns the current CIB, or nil if no CIB snapshot has arrived yet. Only the code that calls
-// [Core.Step] may modify the returned document. That code does so by applying a patchset immediately before it
-// delivers the [step.CIBChanged] event.
+// Document returns the current CIB, or nil if no CIB snapshot has arrived yet. Only the caller of [Core.Step] may
+// modify the returned document. It applies each patchset to the document immediately before it delivers the
+// corresponding [step.CIBChanged] event.
 func (c *Core) Document() *etree.Element { return c.view.Root }
 
 // View returns the latest quorum view.
