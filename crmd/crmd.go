@@ -31,8 +31,9 @@ type Controller interface {
 	// FenceDevices lists the registered fence devices. If node is not "", it lists only those that can fence the
 	// node.
 	FenceDevices(ctx context.Context, node string) ([]string, error)
-	// Cleanup clears a resource's failures or its whole history on a node, so that the resource is probed again. An
-	// empty resource or node name means all of them. Cleanup returns when every node has answered.
+	// Cleanup clears a resource's failures or its whole history on a node, so that the resource is probed again.
+	// An empty resource name selects all resources, and an empty node name selects all nodes. Cleanup returns when
+	// every node has answered.
 	Cleanup(ctx context.Context, req CleanupRequest) error
 	// Fail injects a failure of a resource (crm_resource --fail).
 	Fail(ctx context.Context, resource, node string) error
@@ -110,8 +111,8 @@ func Tag(ctx context.Context) string {
 const AttrUnusableDaemons = "unusable-daemons"
 
 // AttrOutdatedCIB is a transient node attribute that the DC sets on its own node while the DC's CIB might be out
-// of date. That is the case if a node that might have a newer CIB is not running its CIB daemon. During that time,
-// the DC does not start or promote resources, and does not fence nodes.
+// of date. The CIB might be out of date if another node could have a newer CIB but is not running its CIB daemon.
+// While the attribute is set, the DC does not start or promote resources, and does not fence nodes.
 const AttrOutdatedCIB = "cib-outdated"
 
 // AttrStartsRefused is a transient node attribute. It says why the node refuses to start or promote resources although

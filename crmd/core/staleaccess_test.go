@@ -24,8 +24,9 @@ func isolatedHolder(t *testing.T) (*cluster, *simNode) {
 	return c, n
 }
 
-// returnedHolder returns a cluster and a node that was isolated, was fenced from storage and has rejoined. That
-// node still runs r0, because the meta-attribute in the meta argument forbids the cluster to stop r0.
+// returnedHolder returns a cluster and one of its nodes. The node was isolated and fenced from storage, and has
+// then rejoined. The argument "meta" describes a meta-attribute that prevents the cluster from stopping r0, so r0
+// still runs on the node.
 func returnedHolder(t *testing.T, meta string) (*cluster, *simNode) {
 	t.Helper()
 	c, n := isolatedHolder(t)

@@ -42,9 +42,10 @@ func (c *cluster) bootBeside(host *simNode) {
 
 // This test checks that a DC that returns from isolation does not rely on a clean shutdown that it saw earlier.
 //
-// The node "host" shuts down cleanly, and the DC is then isolated. During the isolation, host boots, takes over r0
-// and is lost. The third node ("witness") sees these events, but then reboots and loses its status section. When
-// the DC and witness merge, the DC must fence host instead of recording it as cleanly shut down.
+// The test calls the three nodes dc, host and witness. The host node shuts down cleanly, and the DC is then
+// isolated. During the isolation, the host node boots, takes over r0 and is lost. The witness node sees these
+// events, but then reboots and loses its status section. When the DC merges with the witness node, the DC must
+// fence the host node. The DC must not record the host node as cleanly shut down.
 func TestDCDoesNotRestoreOutdatedShutdownRecord(t *testing.T) {
 	for name, reboots := range map[string]bool{"control": false, "witness reboots": true} {
 		t.Run(name, func(t *testing.T) {
@@ -87,8 +88,8 @@ func (c *cluster) adoptCIB(n, from *simNode) {
 }
 
 // This test checks that a DC does not rely on an old fencing after the DC's machine has been paused. The DC fences
-// the node "host" and is then paused. During the pause, host boots, takes over r0 and is lost again. When the DC
-// resumes, it must fence host again, even if the DC never saw a loss of quorum.
+// a node and is then paused. During the pause, the fenced node boots, takes over r0 and is lost again. When the DC
+// resumes, it must fence that node again, even if the DC never saw a loss of quorum.
 func TestPausedDCIgnoresOutdatedFencing(t *testing.T) {
 	for name, seesLoss := range map[string]bool{"control": true, "quorum is never seen to be lost": false} {
 		t.Run(name, func(t *testing.T) {
@@ -127,9 +128,9 @@ func TestPausedDCIgnoresOutdatedFencing(t *testing.T) {
 // This test checks that a new DC does not apply the late result of a fencing to a target that has rebooted in the
 // meantime.
 //
-// The controller of node2 hangs while node5 is fenced and reboots. The controller then reads all its queued
-// messages at once, and becomes the DC before the slow fence device reports its result. Node5 is then lost again,
-// and must be fenced a second time.
+// Node5 is fenced by a slow fence device and reboots. During that time, the controller of node2 hangs. The
+// controller then reads all its queued messages at once, and node2 becomes the DC before the device reports its
+// result. Node5 is then lost again, and must be fenced a second time.
 func TestDCWithMessageBacklogIgnoresOldFencing(t *testing.T) {
 	for name, hangs := range map[string]time.Duration{"control": 0, "next DC hangs": 15 * time.Second} {
 		t.Run(name, func(t *testing.T) {
@@ -167,9 +168,10 @@ func TestDCWithMessageBacklogIgnoresOldFencing(t *testing.T) {
 	}
 }
 
-// This test checks that a DC ignores the outdated result of a fencing that it began before it lost quorum. The DC
-// is isolated while it waits for a slow fence device. Meanwhile, the fencing target boots, takes over r0 and is
-// lost again. The device reports its result after the DC has regained quorum. The DC must fence the target again.
+// This test checks that a DC ignores the outdated result of a fencing after a loss of quorum. The DC begins a
+// fencing, and is isolated while it waits for a slow fence device. Meanwhile, the fencing target boots, takes over
+// r0 and is lost again. The device reports its result after the DC has regained quorum. The DC must fence the
+// target again.
 func TestDCIgnoresOldFencingAfterRegainingQuorum(t *testing.T) {
 	c, dc, witness, host := idleDCCluster(t)
 	c.modify("constraints", `<rsc_location id="runner" rsc="fence" node="`+dc.name+`" score="1000"/>`)

@@ -190,8 +190,9 @@ func TestReplacementNodeReusesTheOldNodeEntry(t *testing.T) {
 	c.waitFor("shutdown", 10*time.Second, n.hasLeft)
 }
 
-// This test checks that a node stops its own resources if its messaging daemon stays down while fencing is
-// disabled. Otherwise the resources would run twice once the other nodes have recovered them.
+// This test checks that a node stops its own resources if its messaging daemon stays down. Fencing is disabled in
+// the test, so the other nodes recover the resources without fencing the node. If the node kept the resources
+// running, each of them would be active on two nodes.
 func TestNodeWithoutMessagingStopsResourcesInTime(t *testing.T) {
 	for i := range 3 {
 		c := formedCluster(t, 950+uint64(i), unfencedConfig())
@@ -207,8 +208,8 @@ func TestNodeWithoutMessagingStopsResourcesInTime(t *testing.T) {
 	}
 }
 
-// This test checks that a cleanup removes the record of an operation timeout that the DC has written. The node
-// that ran the operation does not know about such a record.
+// This test checks that a cleanup also removes timeout records. The DC writes such a record when an operation
+// times out without a result. The node that ran the operation does not know about the record.
 func TestCleanupRemovesTimeoutsRecordedByTheDC(t *testing.T) {
 	c := formedCluster(t, 990, unfencedConfig())
 	on := c.runningOn("r0")

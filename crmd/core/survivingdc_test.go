@@ -11,9 +11,10 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// loseAgainAndReadmit isolates the node "host", which runs r0, and makes that node hang. It then lets the isolated
-// node "dc" form a quorum with the node "witness", and checks that host is fenced again. The simulation also fails
-// the test if r0 starts on another node while r0 still runs on host.
+// loseAgainAndReadmit isolates the node that runs r0 (the argument "host") and makes that node hang. The method
+// then lets the isolated DC form a quorum with the third node (the argument "witness"). Finally, it checks that
+// the hung node is fenced again. The simulation also fails the test if r0 starts elsewhere while r0 still runs on
+// the hung node.
 func (c *cluster) loseAgainAndReadmit(dc, witness, host *simNode) {
 	c.t.Helper()
 	c.split(map[int]int{dc.i: 1, host.i: 2})
@@ -27,8 +28,8 @@ func (c *cluster) loseAgainAndReadmit(dc, witness, host *simNode) {
 	c.wantFencings(host.name, before+1)
 }
 
-// This test checks that a DC that has survived its own watchdog fencing ignores the outdated result of a fencing
-// that it began earlier.
+// This test checks that a DC ignores the outdated result of a fencing after the DC has been isolated. The other
+// nodes consider the DC fenced by its watchdog, but the DC is never reset.
 //
 // Node1, the DC, is isolated while it waits for a slow power switch to fence node3. Node1 runs no resources, so
 // its watchdog does not reset it. Meanwhile, node3 reboots, takes over r0 and is lost again. When node1 regains
@@ -58,10 +59,10 @@ func TestWatchdogFencedDCIgnoresOldFencing(t *testing.T) {
 	c.loseAgainAndReadmit(dc, witness, host)
 }
 
-// rebootFromIsolation returns a cluster in which node1 is isolated and is waiting for a slow power switch to
-// confirm the reboot of another node. The second result is the fencing target, which has already rebooted and runs
-// r0. The third result is the time at which the switch will answer. The majority does not fence node1, because
-// node1 shut down cleanly before it restarted in isolation.
+// rebootFromIsolation returns a cluster in which the isolated node1 has requested the reboot of another node.
+// Node1 is still waiting for the slow power switch to answer. The second result is the fencing target, which has
+// already rebooted and runs r0. The third result is the time at which the switch will answer. The majority does
+// not fence node1, because node1 shut down cleanly before it was isolated and restarted.
 func rebootFromIsolation(t *testing.T, size int) (c *cluster, host *simNode, answerAt time.Duration) {
 	t.Helper()
 	c = newCluster(t, 1, size, fencedConfig()).bootAndSettle()
@@ -85,9 +86,9 @@ func rebootFromIsolation(t *testing.T, size int) (c *cluster, host *simNode, ans
 	return c, host, answerAt
 }
 
-// This test checks that a node that started in isolation ignores the late result of a fencing that it began there.
-// The isolated node1 fences node3. Node3 reboots, takes over r0 and is lost again. Node1 then regains quorum as
-// the DC, and must fence node3 again.
+// This test checks that a formerly isolated node ignores the late result of its own fencing request. Node1 starts
+// its cluster stack while it is isolated, and fences node3 with a slow power switch. Node3 reboots, takes over r0
+// and is lost again. Node1 then regains quorum as the DC, and must fence node3 again.
 func TestFormerlyIsolatedNodeIgnoresOutdatedFencing(t *testing.T) {
 	t.Run("answer follows the quorum view", func(t *testing.T) {
 		c, host, _ := rebootFromIsolation(t, 3)

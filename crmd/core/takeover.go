@@ -6,8 +6,9 @@ package core
 import "github.com/quorate/quorate/messaging"
 
 // noteMissedTakeover records that absent nodes might have taken over the resources while this node had no quorum.
-// If this node is the DC when quorum returns, the DC is told to distrust what the CIB says about the absent nodes.
-// If another node is the DC, the method discards the information, and that DC relies on its own observations.
+// The record is used when quorum returns. If this node is the DC then, the method calls DoubtAbsentNodes, so that
+// the CIB's information about absent nodes is not trusted. If another node is the DC, the method discards the
+// record, because the other node relies on its own observations.
 func (c *Core) noteMissedTakeover() {
 	switch {
 	case c.node.MayMissTakeover():

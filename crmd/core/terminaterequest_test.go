@@ -37,8 +37,8 @@ func TestTerminateRequestSurvivesShortPartition(t *testing.T) {
 	})
 }
 
-// This test checks that a node is not fenced after an administrator has confirmed that it is down and has booted
-// it again.
+// This test checks that a manual confirmation ends all attempts to fence a node. If an administrator confirms that
+// the node is down and then boots the node, the node must not be fenced.
 //
 // A node is lost, and the cluster keeps retrying a broken fence device. The administrator confirms that the node
 // is down. In half of the runs, the DC's controller then restarts. A few seconds later, the device is repaired and

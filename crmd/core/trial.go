@@ -38,9 +38,9 @@ type rollbackCountdown struct {
 	restored bool // the record of the unconfirmed commit came from a restored configuration backup
 }
 
-// updateRollbackTimer starts or stops the countdown to the rollback of an unconfirmed commit. It is called after a
-// configuration change. If this controller saw the commit when it was written, the countdown does not depend on
-// any wall clock.
+// updateRollbackTimer starts or stops the countdown that ends in the rollback of an unconfirmed commit. It is
+// called after a configuration change. If this controller saw the commit being written, the countdown runs for the
+// commit's full confirmation period and does not depend on any wall clock.
 func (c *Core) updateRollbackTimer(witnessed bool) {
 	v := c.view
 	t, pending := trial.Pending(v.Root)
@@ -102,9 +102,10 @@ func (c *Core) rollbackPatch() (*etree.Element, error) {
 	return diff, err
 }
 
-// mayRollBack reports whether this controller may roll back an unconfirmed commit. The deadline
-// must have passed, and a node that is not the DC waits a little longer. The local CIB must also
-// be authoritative, because a node without quorum may have missed the confirmation.
+// mayRollBack reports whether this controller may roll back an unconfirmed commit. The commit's deadline must have
+// passed. A node that is not the DC must also wait for rollbackTakeoverDelay. In addition, the local CIB must be
+// current, and the node must have quorum unless no-quorum-policy is "ignore". Quorum is required because a node
+// without quorum might have missed the confirmation.
 func (c *Core) mayRollBack() bool {
 	v := c.view
 	counts := v.Quorum.Quorate || strings.EqualFold(v.Options.Text("no-quorum-policy"), "ignore")

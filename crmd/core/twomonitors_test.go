@@ -137,9 +137,10 @@ func TestResourceCountsAsRunningAfterPastMonitorFailures(t *testing.T) {
 	}
 }
 
-// This test checks that an ignored failure does not trigger the recovery from an earlier failure. Monitor A fails
-// once while r0 is unmanaged and then succeeds, so the scheduler plans no recovery. Later, when r0 is managed
-// again, monitor B fails. B has on-fail=ignore, so r0 must not restart.
+// This test checks that a failure with on-fail=ignore does not cause a restart, even if the history holds an
+// earlier failure. Monitor A fails once while r0 is unmanaged and then succeeds, so the scheduler plans no
+// recovery. Later, when r0 is managed again, monitor B fails. Monitor B has on-fail=ignore, so r0 must not
+// restart.
 func TestIgnoredFailureAfterPastFailureCausesNoRestart(t *testing.T) {
 	for name, failsA := range map[string]bool{"control": false, "scenario": true} {
 		withTwoMonitors(t, name, "restart", "ignore", func(t *testing.T, c *twoMonitors) {
@@ -162,9 +163,9 @@ func TestIgnoredFailureAfterPastFailureCausesNoRestart(t *testing.T) {
 	}
 }
 
-// This test checks that a new failure does not restore a block that has ended. Monitor A, which has on-fail=block,
-// fails once and then succeeds, which ends the block. Later, monitor B fails. B has on-fail=restart, so r0 must
-// restart.
+// This test checks that an earlier failure with on-fail=block does not prevent the recovery from a new failure.
+// Monitor A, which has on-fail=block, fails once and then succeeds, so r0 is unblocked. Later, monitor B fails.
+// Monitor B has on-fail=restart, so r0 must restart.
 func TestNewFailureRestartsPreviouslyBlockedResource(t *testing.T) {
 	for name, failsA := range map[string]bool{"control": false, "scenario": true} {
 		withTwoMonitors(t, name, "block", "restart", func(t *testing.T, c *twoMonitors) {

@@ -80,9 +80,10 @@ func TestUnfencingWithUnmanagedResourceAfterStartupFencing(t *testing.T) {
 	c.wantRuns(n, "fence on by itself")
 }
 
-// This test checks that an instance of an anonymous clone that has not been probed on one node does not postpone
-// the unfencing of another node. Normally, a node is not unfenced if one of its resources might also be running
-// elsewhere. That rule must not apply here, because an anonymous clone is meant to run on several nodes.
+// This test checks that an anonymous clone does not postpone unfencing. The clone is active on the node that needs
+// unfencing, and has not been probed on another node yet. Normally, a node is not unfenced if one of its resources
+// might also be running elsewhere. That rule must not apply here, because an anonymous clone is meant to run on
+// several nodes.
 func TestUnprobedCloneInstanceDoesNotPostponeUnfencing(t *testing.T) {
 	c := diskCluster(t, 3, "stop")
 	c.configure("resources", `<resources><clone id="dbs"><primitive id="db" class="ocf" provider="pacemaker" type="Dummy"/></clone></resources>`)

@@ -12,9 +12,10 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// This test checks that an unfencing that a DC queued before it was isolated does not run after the DC returns.
-// During the isolation, the other nodes unfence node5 and start r0 there. Node5 is then lost, and they fence it
-// from storage. The simulation fails the test if node5 regains access to its disks.
+// This test checks that a DC does not run an outdated, queued unfencing when it returns from isolation. Node1, the
+// DC, queues the unfencing of node5 and is then isolated. The other nodes unfence node5 and start r0 there. Node5
+// is then lost, and the other nodes fence it from storage. The simulation fails the test if node5 regains access
+// to its disks after node1 returns.
 func TestQueuedUnfencingDoesNotUndoFencingByMajority(t *testing.T) {
 	config := regexp.MustCompile(`<operations>.*</operations>`).ReplaceAllString(withStorageFencing(fencedConfig()), "")
 	c := newCluster(t, 1, 5, config)

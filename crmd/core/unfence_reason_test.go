@@ -10,8 +10,8 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// This test checks that the fencing history again shows why an unfencing is postponed after an administrator has
-// cleared the history.
+// The fencing history shows the reason why an unfencing is postponed. This test checks that the reason reappears
+// after an administrator has cleared the history.
 func TestPostponedUnfencingIsReportedAfterHistoryCleanup(t *testing.T) {
 	c := diskCluster(t, 2, "ignore")
 	n := c.nodes[0]

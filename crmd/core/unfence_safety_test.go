@@ -63,8 +63,8 @@ func (n *simNode) restartWithoutStatus() {
 	n.c.restartStack(n.i)
 }
 
-// wantRefusal checks that exactly one unfencing entry in the node's fencing history has a reason that contains the
-// given text.
+// wantRefusal searches the node's fencing history for unfencing entries whose reason contains the given text. It
+// fails the test unless there is exactly one such entry.
 func (n *simNode) wantRefusal(text string) {
 	n.c.t.Helper()
 	refusals := slices.DeleteFunc(n.core.FenceHistory(n.name), func(e crmd.FenceEvent) bool {
@@ -87,8 +87,8 @@ func TestNoSelfUnfencingAfterTwoNodeSplit(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			c := diskCluster(t, 2, "ignore")
 			loser := c.nodes[1]
-			// With SCSI fencing, a node whose key has been removed cannot remove the key of its peer. The
-			// simulation imitates this by delaying node2's attempt to fence node1.
+			// In real SCSI fencing, node2 could not fence node1 after losing its own registration key. The
+			// simulation imitates that behavior by delaying node2's attempt to fence node1.
 			c.configure("resources", deviceParameter("pcmk_delay_base", "node1:50s"))
 			c.configure("resources", deviceParameter("pcmk_action_limit", "-1"))
 			c.config = string(document.Compact(document.Child(loser.root, "configuration"))) // for the next boot

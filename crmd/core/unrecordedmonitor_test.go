@@ -24,8 +24,8 @@ func TestDelayedMonitorRunsDespiteFrequentTransitions(t *testing.T) {
 	})
 }
 
-// This test checks that a node cancels a resource's monitor for the Stopped role when it starts the resource. The
-// DC changes while that monitor runs for the first time on node3. The new DC does not know about the monitor, and
+// This test checks that starting a resource cancels the resource's recurring monitor with role=Stopped. The DC
+// changes while that monitor runs for the first time on node3. The new DC does not know about the monitor, and
 // starts r0 on node3. If node3 did not cancel the monitor, the monitor would report the running resource as
 // failed.
 func TestResourceStartCancelsMonitorForStoppedRole(t *testing.T) {

@@ -26,10 +26,10 @@ func (n *simNode) storedCIB() *etree.Element {
 	return stored
 }
 
-// This test checks that an SBD poison pill does not count as fencing a node that has released its SBD watcher.
-// Node1 shuts down in maintenance mode while the controller of node2 is down. That controller then starts with an
-// outdated CIB and tries to fence node1. The wait_for_all option would not prevent the attempt, because node2
-// never left the ring.
+// This test checks that SBD fencing fails if the target has shut down and no longer watches the disks for a poison
+// pill. Node1 shuts down in maintenance mode while the controller of node2 is down. The controller of node2 then
+// starts with an outdated CIB and tries to fence node1. The wait_for_all option would not prevent the attempt,
+// because node2 never left the ring.
 func TestPoisonPillFailsAfterShutdownInMaintenanceMode(t *testing.T) {
 	c := newCluster(t, 53, 2, sbdPairConfig())
 	c.twoNode = true
@@ -109,9 +109,9 @@ func TestRestartedControllerDistinguishesFencingFromShutdown(t *testing.T) {
 	})
 }
 
-// This test checks that node1 can shut down in maintenance mode without being reset if node2 has shut down
-// cleanly. Node2 is first fenced, then rejoins and then shuts down. After that shutdown, node2 does not compete
-// for the quorum device's vote.
+// This test checks that node1 is not reset when it shuts down in maintenance mode. Before that, node2 is fenced,
+// rejoins, and shuts down cleanly. After a clean shutdown, node2 does not compete for the quorum device's vote, so
+// node1 may disarm its watchdog.
 func TestWatchdogIsDisarmedIfPeerHasShutDownCleanly(t *testing.T) {
 	c := newDevicePair(t, watchdogConfig())
 	c.crash(1)
@@ -125,9 +125,9 @@ func TestWatchdogIsDisarmedIfPeerHasShutDownCleanly(t *testing.T) {
 	}
 }
 
-// Node1 must leave its watchdog armed when it shuts down in maintenance mode while node2's CIB daemon is down. Node2
-// misses all CIB changes, but stays in the cluster because its resources are unmanaged. The wait_for_all option makes
-// no difference, because node2 never loses quorum.
+// This test checks that node1 leaves its watchdog armed at shutdown if node2's CIB daemon is down. The cluster is
+// in maintenance mode. Node2 misses all CIB changes, but stays in the cluster because its resources are unmanaged.
+// The wait_for_all option makes no difference, because node2 never loses quorum.
 func TestWatchdogStaysArmedIfPeerHasNoCIBDaemon(t *testing.T) {
 	for _, flag := range []string{"Quorate", "WaitForAll"} {
 		t.Run("flag "+flag, func(t *testing.T) { detachDuringCIBOutageOfPeer(newDevicePair(t, watchdogConfig(), flag)) })
@@ -159,9 +159,10 @@ func detachDuringCIBOutageOfPeer(c *devicePair) {
 	c.runFor(2 * time.Minute) // The simulation fails the test if r0 runs on both nodes.
 }
 
-// This test checks that node1 leaves its watchdog armed when it shuts down in maintenance mode while node2 runs
-// only a messaging daemon. Node2 was fenced and has rebooted without a controller. Its messaging daemon satisfies
-// wait_for_all, so node2 can later get quorum alone with an outdated CIB.
+// This test checks that node1 leaves its watchdog armed at shutdown if node2 runs a messaging daemon but no
+// controller. Node2 is fenced and reboots without a controller, and node1 then shuts down in maintenance mode. The
+// messaging daemon of node2 has seen node1, which satisfies wait_for_all. Node2 can therefore get quorum alone
+// later, with an outdated CIB.
 func TestWatchdogStaysArmedIfFencedPeerHasNoController(t *testing.T) {
 	c := newDevicePair(t, watchdogConfig(), "WaitForAll")
 	first, second := c.nodes[0], c.nodes[1]

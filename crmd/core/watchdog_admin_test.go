@@ -117,8 +117,8 @@ func TestWatchdogFencingIsSafeDuringAdministration(t *testing.T) {
 	}
 }
 
-// breakRingAroundNode3 isolates node3. As in a real ring, the echo requests with which node3 renews its watchdog
-// lease do not return until a new ring has formed.
+// breakRingAroundNode3 isolates node3. Node3 renews its watchdog lease by sending echo requests to itself through
+// the ring. As in a real ring, node3 does not receive those requests until a new ring has formed.
 func (c *cluster) breakRingAroundNode3() {
 	until := c.now + time.Second
 	c.dropMessage = func(from, _ *simNode, m *wire.Message) bool { return from.i == 2 && m.Ask != nil && c.now < until }

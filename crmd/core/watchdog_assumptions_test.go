@@ -82,9 +82,9 @@ func TestDisarmedWatchdogIsRememberedAfterColdStart(t *testing.T) {
 	c.runFor(time.Minute)
 }
 
-// This test checks that an isolated node counts a bundle's container as an active resource if the container kept
-// running while the node's cluster stack restarted. The simulation fails the test if the container runs on two
-// nodes.
+// This test checks that the watchdog protects a bundle's container after a restart of the cluster stack. Node3 is
+// isolated, and its stack restarts while the container keeps running. Node3 must still count the container as an
+// active resource. The simulation fails the test if the container runs on two nodes.
 func TestWatchdogProtectsBundleContainerAfterStackRestart(t *testing.T) {
 	config := strings.Replace(watchdogConfig(), "</resources>", `<bundle id="b"><podman image="web" replicas="1"/></bundle></resources>`, 1)
 	constraints := `<rsc_location id="at" rsc="b" node="node3" score="INFINITY"/>`

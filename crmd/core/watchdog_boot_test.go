@@ -9,9 +9,9 @@ import (
 	"time"
 )
 
-// This test checks that the watchdog does not reset a node that has not had quorum since it booted, even if a
-// probe finds a resource that the node cannot stop in time. If the node were reset, it would find the same
-// resource after each boot, and might never stay up long enough to form a quorum.
+// This test checks that the watchdog does not reset a node before the node first has quorum. A probe finds an
+// active resource, which the node cannot stop in time. If the node were reset, it would find the same resource
+// after each boot, and might never stay up long enough to form a quorum.
 func TestActiveResourceCausesNoWatchdogResetBeforeFirstQuorum(t *testing.T) {
 	const meta = `<meta_attributes id="m"><nvpair id="m1" name="is-managed" value="false"/></meta_attributes>`
 	unmanaged := strings.Replace(watchdogConfig(), `<operations><op id="r0m"`, meta+`<operations><op id="r0m"`, 1)
@@ -43,9 +43,9 @@ func TestActiveResourceCausesNoWatchdogResetBeforeFirstQuorum(t *testing.T) {
 	}
 }
 
-// This test checks that watchdog fencing succeeds against a node that fails early in a cold start. Node2 crashes
-// before it has had quorum or armed its watchdog. The other nodes rely on the watchdog that the CIB recorded for
-// node2 before the cold start. Doing so is safe, because node2 has started no resources.
+// This test checks that watchdog fencing succeeds against a node that fails early in a cold start. The CIB records
+// from an earlier boot that node2 has a watchdog. Node2 crashes before it has had quorum or armed its watchdog.
+// The other nodes may still rely on the old record, because node2 has started no resources.
 func TestWatchdogFencingOfNodeLostBeforeFirstQuorum(t *testing.T) {
 	const record = `<nodes><node id="2" uname="node2"><instance_attributes id="a">
 <nvpair id="a1" name="self-fence-watchdog" value="10s"/></instance_attributes></node></nodes>`

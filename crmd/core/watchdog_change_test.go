@@ -51,9 +51,10 @@ func TestWatchdogTimeoutChangeWaitsForAbsentNode(t *testing.T) {
 	wantTimeout(10 * time.Second)
 }
 
-// This test checks that the watchdog fencing of node3 completes even if the watchdog timeout changes during the
-// fencing. Node3 has stopped feeding its watchdog, so it never applies the new timeout. Node3 must nevertheless
-// keep the record of its watchdog in the CIB, because the other nodes need that record to complete the fencing.
+// This test checks that the watchdog fencing of node3 completes even if stonith-watchdog-timeout changes during
+// the fencing. Node3 has stopped feeding its watchdog, so node3 never applies the new timeout. The CIB must
+// nevertheless continue to show that node3 has an armed watchdog. Otherwise the other nodes could not complete the
+// fencing.
 func TestWatchdogFencingCompletesDespiteTimeoutChange(t *testing.T) {
 	for _, timeout := range []string{"10s", "4s", "30s"} {
 		t.Run(timeout, func(t *testing.T) {

@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// This test checks that a node whose watchdog has not reset it does not count as fenced, whatever the size of the
-// cluster.
+// This test checks that a node counts as fenced only if its watchdog has really reset the node. The test covers
+// several cluster sizes.
 //
 // In maintenance mode, an administrator moves r0 by hand to the node with the highest number. The administrator
 // then shuts down all other nodes and boots them again, but they cannot reach the node that runs r0. An even

@@ -32,8 +32,7 @@ func powerSwitchAndWatchdog() map[string]string {
 	return map[string]string{"control with a power switch": fencedConfig(), "watchdog": watchdogConfig()}
 }
 
-// This test checks that node3 does not count as fenced by its watchdog if it was the last node to shut down and
-// still runs r0.
+// This test checks that watchdog fencing fails against node3 after node3 has shut down last and left r0 running.
 //
 // In maintenance mode, the controllers of node1 and node2 shut down. An administrator then moves r0 to node3 by
 // hand, refreshes r0, and stops the cluster stack on node3. Node1 and node2 then boot without node3. The
@@ -83,10 +82,10 @@ func TestManualMoveToLastNodeIsSafeWithWatchdog(t *testing.T) {
 	}
 }
 
-// This test checks that a departing controller logs an error if it cannot retract the CIB record that says that a
-// remaining node has an armed watchdog. Node2 shuts down in maintenance mode, and node3 remains. If CIB updates
-// reach node2 with a longer delay than its controller waits during a shutdown, the controller cannot retract
-// node3's record.
+// This test checks that a controller logs an error if it cannot retract another node's watchdog record at
+// shutdown. A watchdog record is a CIB entry that shows a node's watchdog as armed. Node2 shuts down in
+// maintenance mode, and should retract the record of node3, which stays online. The retraction fails if CIB
+// updates are so slow that node2's controller stops waiting for them.
 func TestShutdownLogsFailureToRetractWatchdogRecord(t *testing.T) {
 	for lag, want := range map[time.Duration]int{time.Second: 0, 7 * time.Second: 1} {
 		c := clusterWithResourcesOnNode1(t, watchdogConfig())
@@ -101,9 +100,9 @@ func TestShutdownLogsFailureToRetractWatchdogRecord(t *testing.T) {
 	}
 }
 
-// This test checks that node3 does not count as fenced if its watchdog has not reset it. In maintenance mode, an
-// administrator moves r0 to node3 by hand and reboots node1 and node2. After the reboot, they cannot reach node3.
-// The simulation fails the test if r0 runs on two nodes.
+// This test checks that node3 counts as fenced only if its watchdog has really reset the node. In maintenance
+// mode, an administrator moves r0 to node3 by hand and reboots node1 and node2. After the reboot, node1 and node2
+// cannot reach node3. The simulation fails the test if r0 runs on two nodes.
 func TestManualMoveIsSafeWithWatchdogWhenPeersReboot(t *testing.T) {
 	for name, config := range powerSwitchAndWatchdog() {
 		t.Run(name, func(t *testing.T) {
@@ -184,9 +183,10 @@ func TestIdleNodeSurvivesIsolationAfterAMaintenanceWindow(t *testing.T) {
 	}
 }
 
-// This test checks that node1 and node2 complete a cluster-wide shutdown after a stop has failed on node3, even if
-// node3 also runs an unmanaged resource. Order constraints make the resources on node1 and node2 wait for the
-// resource whose stop fails.
+// This test checks that a failed stop on node3 does not keep node1 and node2 from shutting down. All nodes shut
+// down at the same time, and vm0 fails to stop on node3. Because of order constraints, the resources on node1 and
+// node2 cannot stop before vm0. Both nodes must complete their shutdown, even if node3 also runs an unmanaged
+// resource.
 func TestClusterShutdownWithFailedStopAndUnmanagedResource(t *testing.T) {
 	for name, managed := range map[string]string{"control": "true", "unmanaged resource": "false"} {
 		t.Run(name, func(t *testing.T) {

@@ -54,10 +54,11 @@ func TestOldWatchdogTimeoutSurvivesQuorumDeviceVoteLoss(t *testing.T) {
 	}
 }
 
-// This test checks that an administrator can make a lone node without quorum run the resources. Node1 has lost
-// both node2 and the quorum device. The administrator disables watchdog fencing and sets no-quorum-policy=ignore.
-// Node1 must not start anything yet, because node2 would still rely on node1's watchdog. Once the administrator
-// also sets stonith-enabled=false, node1 must start all resources without being reset.
+// This test checks that an administrator can force a single node to run the resources without quorum. Node1 has
+// lost both node2 and the quorum device. The administrator disables watchdog fencing and sets
+// no-quorum-policy=ignore. Node1 must not start anything yet, because node2 has missed the change and would still
+// expect node1's watchdog to reset node1. The administrator then also sets stonith-enabled=false. Node1 must now
+// start all resources and must not be reset.
 func TestLoneNodeDisarmsWatchdogWhenFencingIsDisabled(t *testing.T) {
 	c := newDevicePair(t, watchdogConfig())
 	c.crash(1)

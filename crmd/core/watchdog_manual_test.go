@@ -68,10 +68,10 @@ func TestWatchdogResetsIsolatedNodeAfterManualMove(t *testing.T) {
 	}
 }
 
-// This test checks that the watchdog resets an isolated node on which only a recurring monitor has found a
-// resource running. An administrator moves the unmanaged resource r0 to node3 by hand. A monitor for the Stopped
-// role finds r0, so the CIB shows r0 as active on node3. Node3 is then isolated. The simulation fails the test if
-// r0 runs on two nodes.
+// This test checks that the watchdog also protects a resource that was discovered by a recurring monitor instead
+// of a probe. An administrator moves the unmanaged resource r0 to node3 by hand. A monitor with role=Stopped finds
+// r0 running, so the CIB shows r0 as active on node3. Node3 is then isolated, and its watchdog must reset the
+// node. The simulation fails the test if r0 runs on two nodes.
 func TestWatchdogResetsIsolatedNodeAfterMonitorFindsService(t *testing.T) {
 	for name, refreshes := range map[string]bool{"control in which a probe finds it": true, "only the monitor finds it": false} {
 		t.Run(name, func(t *testing.T) {

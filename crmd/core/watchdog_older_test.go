@@ -12,9 +12,9 @@ import (
 	"github.com/quorate/quorate/crmd/fencing"
 )
 
-// This test checks that a node that runs Quorate's second release does not count as fenced by its watchdog merely
-// because the node seems to have no controller. In that release, a controller feeds the watchdog as soon as it has
-// read the CIB. If the controller keeps crashing before it joins the process group, the other nodes never see the
+// This test checks that watchdog fencing fails against a node with Quorate's second release, even if the node
+// seems to have no controller. In that release, a controller feeds the watchdog as soon as it has read the CIB.
+// The controller might crash repeatedly before it joins the process group. The other nodes then never see the
 // controller, and yet the watchdog never fires.
 func TestWatchdogFencingFailsForOldReleaseInCrashLoop(t *testing.T) {
 	c := newCluster(t, 31, 3, watchdogConfig())

@@ -35,8 +35,8 @@ func TestNodeIsUsableAfterFailedWatchdogFencing(t *testing.T) {
 	c.waitFor("recovery", time.Minute, c.allRunning)
 }
 
-// This test checks the answer that a client gets if the target of a watchdog fencing is reset and rejoins before
-// the fencing has ended. If the answer is an error, the error must say that the node may have been reset.
+// This test checks the answer to a client that has requested a watchdog fencing. The target is reset, and rejoins
+// before the fencing has ended. If the answer is an error, the error message must contain "may have been reset".
 func TestWatchdogFencingReportsPossibleReset(t *testing.T) {
 	c := armedCluster(t, watchdogConfig())
 	d := c.dc()

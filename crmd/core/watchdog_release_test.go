@@ -102,8 +102,9 @@ func TestSelfFencingRecordOverridesOlderNodeState(t *testing.T) {
 	c.runFor(2 * time.Minute)
 }
 
-// This test checks that a poison pill does not count as fencing a node that has recorded that it does not watch
-// the SBD disks. This must hold even if the status section is lost while the node is isolated.
+// This test checks that SBD fencing fails against a node that does not watch the SBD disks for a poison pill. The
+// node has recorded in the CIB that it has no SBD watcher. The fencing must fail even if the status section is
+// lost while the node is isolated.
 func TestMissingSBDIsRememberedAfterStatusLoss(t *testing.T) {
 	c := withSBD(t, withOption(fencedConfig(), "no-quorum-policy", "freeze"), "lrmd")
 	c.nodes[2].sbd.watcher = ""

@@ -14,10 +14,10 @@ import (
 
 // The simulation fails these tests if a resource runs on two nodes.
 
-// This test checks that the DC restarts its wait for an isolated node's watchdog if the isolated node might have
-// regained quorum. A third node leaves the DC's partition and briefly forms a quorum with the isolated node, so
-// the isolated node feeds its watchdog again. The third node returns before the DC's ring has timed out, so the DC
-// never sees a loss of quorum.
+// This test checks that watchdog fencing starts over if its isolated target might have regained quorum. While the
+// DC waits for the target's watchdog to expire, a third node leaves the DC's partition. The third node briefly
+// forms a quorum with the target, so the target feeds its watchdog again. The third node returns before the DC's
+// ring has timed out, so the DC never sees a loss of quorum.
 func TestWatchdogWaitRestartsIfTargetBrieflyRegainsQuorum(t *testing.T) {
 	for name, visits := range map[string]bool{"control": false, "visit": true} {
 		t.Run(name, func(t *testing.T) {

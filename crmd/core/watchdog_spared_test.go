@@ -70,9 +70,10 @@ func TestWarningIfServiceRunsWithoutArmedWatchdog(t *testing.T) {
 	}
 }
 
-// This test checks that a departing node does not claim that its watchdog stays armed if the watchdog was never
-// armed. All nodes shut down in maintenance mode. Node3 then boots alone, finds r0 running, and shuts down again.
-// Node3 must warn that the other nodes might start r0 too.
+// This test checks the warning that a node logs at shutdown if its watchdog was never armed. All nodes shut down
+// in maintenance mode. Node3 then boots alone, and an administrator starts r0 there by hand and refreshes r0. When
+// node3 shuts down again, it must warn that the other nodes might start r0 too. Node3 must not log that its
+// watchdog stays armed.
 func TestShutdownWarnsThatWatchdogIsNotArmed(t *testing.T) {
 	c := clusterWithResourcesOnNode1(t, watchdogConfig())
 	n := c.nodes[2]
@@ -94,8 +95,8 @@ func TestShutdownWarnsThatWatchdogIsNotArmed(t *testing.T) {
 	}
 }
 
-// This test checks that the watchdog resets a node that runs a manually started service if a fenced peer could get
-// the quorum device's vote.
+// This test checks that the watchdog protects a manually started service in a cluster with a quorum device. The
+// watchdog must reset the service's node if a fenced peer could boot and get the device's vote.
 //
 // The cluster has two nodes and is in maintenance mode. Node2, which runs all resources, crashes. An administrator
 // confirms that node2 is down, and starts r0 on node1 by hand. Node1 then loses its network, and node2 boots and

@@ -51,8 +51,8 @@ func TestWatchdogFencingFailsForNodeAbsentDuringMaintenance(t *testing.T) {
 }
 
 // This test checks that watchdog fencing fails against the absent node3 even if maintenance mode ends before the
-// cluster has quorum. At that time, only node1 has started its cluster stack, so node1 cannot yet retract the CIB
-// record that says that node3 has an armed watchdog.
+// cluster has quorum. The CIB still shows node3's watchdog as armed, and only a node with quorum can retract that
+// record. When maintenance mode ends, node1 is the only node that has started its cluster stack.
 func TestWatchdogFencingFailsIfMaintenanceEndsWithoutQuorum(t *testing.T) {
 	c := loseAllNodesInMaintenance(t)
 	c.bootWithoutController(2)
@@ -92,8 +92,8 @@ func TestWatchdogFencingAfterLateJoinDuringMaintenance(t *testing.T) {
 	c.waitFor("the start", time.Minute, c.allRunning)
 }
 
-// This test checks that node3 does not count as fenced by its watchdog even if the CIB still has the record of
-// that watchdog.
+// This test checks that an outdated watchdog record does not make node3 count as fenced. The record is a CIB entry
+// that shows node3's watchdog as armed.
 //
 // In maintenance mode, the controllers of node1 and node2 shut down. CIB updates reach node2 too late for node2 to
 // retract node3's watchdog record. An administrator then moves r0 to node3 by hand, refreshes r0, and stops the

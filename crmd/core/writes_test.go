@@ -34,8 +34,9 @@ func TestLostNodeIsRecoveredDespiteAnyRefusedCIBWrite(t *testing.T) {
 	}
 }
 
-// The DC must not wait forever for the CIB to reach the version that a write has returned. The CIB may have been
-// replaced since the write, for example in a merge, and may never reach that version.
+// This test checks that the DC does not wait forever for one of its writes to appear in the CIB. Each write
+// returns a CIB version, and the DC waits until its copy of the CIB has that version. If the CIB is replaced after
+// the write, for example in a merge, the copy might never reach that version.
 func TestWaitForCIBVersionTimesOut(t *testing.T) {
 	c := formedCluster(t, 1210, withFastMonitors(unfencedConfig()))
 	c.dc().handleEvent(step.WriteDone{Token: 1 << 40, Version: cib.Version{Epoch: 1 << 30}})
@@ -43,8 +44,8 @@ func TestWaitForCIBVersionTimesOut(t *testing.T) {
 	c.waitFor("recovery", 15*time.Second, func() bool { return c.isIdle() && c.allRunning() })
 }
 
-// This test checks that the join of a node that cannot write its operation history is retried once a second, and
-// not in a busy loop.
+// This test checks that a failed join is retried once a second, and not in a busy loop. The join fails because the
+// joining node cannot write its operation history to the CIB.
 func TestFailedJoinIsRetriedOncePerSecond(t *testing.T) {
 	c := formedCluster(t, 1220, unfencedConfig())
 	n := c.nodes[(c.dc().i+1)%3]

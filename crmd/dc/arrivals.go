@@ -19,8 +19,9 @@ import (
 // arrivalsOn returns the resources that might be migrating, or might have migrated, to a node that has just been
 // fenced from storage. Call it before the node's history is erased.
 //
-// The result includes the resources that were listed at an earlier fencing, except those that the node has probed
-// in the meantime. After a probe, the node's executor knows whether the resource is active.
+// The result also includes the resources that an earlier fencing has put in the node's [activelist.ArrivalsAttr].
+// Such a resource is omitted if it has been probed on the node in the meantime, because the node's executor then
+// knows whether the resource is active.
 func (s *nodeStates) arrivalsOn(uuid, name string) []string {
 	state := s.NodeState(uuid)
 	ids := slices.DeleteFunc(strings.Fields(document.Get(state, activelist.ArrivalsAttr)), func(id string) bool {
@@ -41,8 +42,8 @@ func (s *nodeStates) arrivalsOn(uuid, name string) []string {
 	return slices.Compact(ids)
 }
 
-// setArrivals sets [activelist.ArrivalsAttr] to the given resource IDs in update, which is a node_state element
-// that is about to be written. It does nothing if the CIB already has that list.
+// setArrivals adds [activelist.ArrivalsAttr] to a node_state element that is about to be written. The attribute's
+// value is the given list of resource IDs. The method does nothing if the CIB already has the same list.
 func (s *nodeStates) setArrivals(update *etree.Element, ids []string) {
 	if list := strings.Join(ids, " "); list != document.Get(s.NodeState(document.ID(update)), activelist.ArrivalsAttr) {
 		document.Set(update, activelist.ArrivalsAttr, list)

@@ -98,9 +98,10 @@ func (s *nodeStates) expireAttributes() {
 
 func attributesPath(n *peer.Node) string { return view.StatePath(n.UUID(), "transient_attributes") }
 
-// pathsToExpire returns the XPaths of the attributes to delete when a node's grace period has ended. If this
-// partition has no quorum, another partition might fence a lost node. In that case, the result covers only the
-// attributes that such a fencing would invalidate. The boot ID is kept, so that the DC can still detect a reboot.
+// pathsToExpire returns the XPaths of the attributes to delete when a node's grace period has ended. Normally, all
+// of the node's transient attributes are deleted. A partition without quorum keeps most attributes of a lost node,
+// including the boot ID, which the DC needs to detect a reboot. However, another partition might fence the lost
+// node, so the attributes that a fencing would invalidate are still deleted.
 func (s *nodeStates) pathsToExpire(n *peer.Node) (paths []string) {
 	if !s.hasAttributes(n) {
 		return nil

@@ -72,8 +72,8 @@ func (ce *certifier) inactiveEvidence(rsc, uuid, name string) (certificate.Kind,
 	case !history.Runs(last) && document.Get(last, "operation") == "monitor":
 		return certificate.Probed, document.Get(last, "call-id")
 	case !history.Runs(last), history.IsHandover(last):
-		// The source of a migration counts as stopped even if the resource still runs there. Otherwise the source
-		// would block the migrate_from operation on the target.
+		// A resource counts as stopped on the source of a migration, even if the resource still runs there.
+		// Otherwise the migrate_from operation on the target would be refused as unsafe.
 		return certificate.Stopped, document.Get(last, "call-id")
 	case n != nil && !n.Online() && !ce.Options.Bool("stonith-enabled") && isolationWaitLeft(ce.Cluster) == 0:
 		return certificate.LeaseExpired, ""
@@ -124,10 +124,10 @@ func (ce *certifier) unpromotedEvidence(rsc, uuid, name string) (certificate.Kin
 	return certificate.Unpromoted, ""
 }
 
-// allowsPromotion reports whether a resource may be promoted on another node, although the record "last" suggests
-// that the resource is still promoted on the named node. The answer normally follows the scheduler's view of the
-// named node. However, the answer is always false if that node is online and the record leaves the resource's role
-// uncertain.
+// allowsPromotion reports whether a resource may be promoted elsewhere although it seems to be still promoted on
+// the given node. The argument "last" is the operation record that suggests the promoted role. The result normally
+// depends on the role that the scheduler computes for the resource on the given node. However, the result is
+// always false if the given node is online and the record leaves the role uncertain.
 func (ce *certifier) allowsPromotion(rsc, node string, last *etree.Element) bool {
 	c := ce.clusterState()
 	if c == nil {
@@ -146,10 +146,10 @@ func (ce *certifier) allowsPromotion(rsc, node string, last *etree.Element) bool
 	})
 }
 
-// leavesRoleOpen reports whether an operation record leaves it uncertain whether the resource is promoted. The
-// role is always uncertain after a pending operation or a failed promotion. The role is also uncertain after a
-// failed demotion, or after a failed stop that took the place of a demotion, unless the failed operation has
-// on-fail=ignore.
+// leavesRoleOpen reports whether the role of a resource is uncertain after the given operation. The role is always
+// uncertain while the operation is pending, and after a failed promotion. The role is also uncertain if a demotion
+// has failed, or if a stop has failed that was run instead of a demotion. These last two cases do not apply if the
+// failed operation has on-fail=ignore.
 func leavesRoleOpen(c *status.Cluster, n *status.Node, rsc string, last *etree.Element) bool {
 	id := status.StripInstance(rsc)
 	switch task := document.Get(last, "operation"); {

@@ -196,8 +196,9 @@ func (t *transitions) onEvent(e event) {
 	}
 }
 
-// isLateFailure reports whether e is a failure of a non-recurring action that the DC has already ended without a
-// result. The DC ends an action in that way if, for example, the controller that ran the action restarts.
+// isLateFailure reports whether the event e is a failure that has arrived after the DC stopped waiting for the
+// action's result. Only non-recurring actions count. The DC stops waiting if, for example, the controller that ran
+// the action restarts.
 func (r *run) isLateFailure(id int, e event) bool {
 	_, hasResult := r.results[id]
 	return !hasResult && e.interval == "0" && e.failed()
@@ -208,11 +209,11 @@ func (t *transitions) onUnexpectedResult(what string, e event) {
 	if e.interval != "0" {
 		what = "change in recurring result: "
 	}
-	// A monitor fails at most once per interval, so only short intervals need backoff.
+	// A recurring monitor fails at most once per interval, so backoff is needed only if the interval is short.
 	repeatedFailure := e.failed() && !e.isActiveProbe() && history.Millis(e.interval) < time.Second
-	// A cluster node stops its connection to a remote node on its own initiative if another cluster node takes
-	// over that remote node. Such stops need backoff. Without backoff and with fencing disabled, the two sides of
-	// a network split would take the connection from each other in a tight loop.
+	// If one cluster node takes over the connection to a remote node, the previous holder stops its own connection
+	// without a command from the DC. Such stops need backoff. Otherwise, with fencing disabled, the two sides of a
+	// network split would take the connection from each other in a tight loop.
 	ownStop := e.op == "stop" && e.key.TransitionID == -1
 	if repeatedFailure || ownStop {
 		t.abortWithBackoff(e.opKey+" "+e.uuid, what+e.opKey)

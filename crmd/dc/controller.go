@@ -147,7 +147,7 @@ func (d *Controller) Timer(name string) {
 }
 
 // Idle reports whether this DC has nothing left to do. The result is false while the DC receives no CIB updates,
-// because the DC cannot tell then.
+// because the DC cannot know whether the missing updates require any work.
 func (d *Controller) Idle() bool {
 	return d.State == fsa.Idle && d.transitions.isIdle() && !d.writer.isWriting() && !d.Stale
 }

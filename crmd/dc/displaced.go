@@ -55,17 +55,17 @@ func displacedNodes(v *view.Cluster) map[string]string {
 	return moves
 }
 
-// The describes function reports whether a node_state that has the ID of node n really belongs to n, and not to an
-// earlier machine with the same ID. The name in the node_state need not match if n was renamed while it was
-// running, because n's controller keeps writing the old name.
+// The function "describes" reports whether a node_state belongs to node n. The node_state has n's ID, but might
+// belong to an earlier machine with the same ID. A different name does not prove that: if n was renamed while it
+// was running, n's controller keeps writing the old name.
 func describes(v *view.Cluster, state *etree.Element, n *peer.Node) bool {
 	hasStayed := n.Ring && !v.Record(n).Away() && document.Get(state, "in_ccm") == "true"
 	return n.Name == "" || hasStayed || hasName(state, n) || hasName(v.NodeEntry(n.UUID()), n)
 }
 
 // hasOtherState reports whether the status section has a node_state with the name of node n. If n has been
-// renumbered, that node_state has to move to n's new ID. The caller must then free the new ID by moving the
-// node_state that currently uses it.
+// renumbered, that node_state has to move to n's new ID. Another node_state might still use the new ID, and the
+// caller must then move the other node_state out of the way.
 func hasOtherState(v *view.Cluster, n *peer.Node) bool {
 	return document.ChildWith(document.Section(v.Root, "status"), "node_state", "uname", n.Name) != nil
 }
@@ -78,8 +78,8 @@ func nextSpareID(v *view.Cluster, after uint64) uint64 {
 	}
 }
 
-// dropBlockedMove looks in moves for an ID change whose new ID would still be in use by another node, and deletes
-// the first such change. It reports whether it has deleted a change.
+// dropBlockedMove deletes the first blocked entry from a map of node ID changes, and reports whether there was
+// such an entry. An ID change is blocked if another node would still use the new ID.
 func dropBlockedMove(v *view.Cluster, moves map[string]string) bool {
 	taken := map[string]bool{}
 	for _, from := range slices.Sorted(maps.Keys(moves)) {

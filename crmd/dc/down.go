@@ -110,10 +110,10 @@ func (s *nodeStates) markRemoteDown(name string, then func(error)) {
 	s.writer.eraseHistory(name, then)
 }
 
-// recordRemoteFencings marks each fenced remote node as down if the CIB does not show the fencing yet, for example
-// because a write was refused. Without the mark, the scheduler would fence the node again. A remote node stops
-// counting as fenced once the cluster has contacted it, or once other nodes might have had quorum without this
-// controller.
+// recordRemoteFencings marks fenced remote nodes as down if the CIB does not show their fencing yet, for example
+// because a write was refused. Without the mark, the scheduler would fence such a node again. The method skips a
+// remote node if the cluster has contacted the node after the fencing. It also skips the node if another partition
+// might have had quorum in the meantime.
 func (s *nodeStates) recordRemoteFencings() {
 	for _, r := range s.Nodes.All() {
 		if r.IsFenced() && !r.Recorded() && s.Remote(r.ID) != "" {
@@ -139,10 +139,10 @@ func (s *nodeStates) remove(name string) {
 
 // removeNode deletes a node's CIB entries after the node was removed from the cluster.
 //
-// The message can say that its sender deletes the entry in the nodes section itself. In that case, the sender
-// might already have replied to its client, and an administrator might have added the node again. The DC therefore
-// deletes the entry only if it is empty. [nodeStates.restoreUnfencedNodes] might have added such an empty entry in
-// the meantime.
+// If m.DeletesEntry is set, the sender of the message deletes the entry in the nodes section itself. The sender
+// might already have replied to its client, and an administrator might then have added the node again. In that
+// case, the DC therefore deletes the entry only if the entry is empty. An empty entry can exist because
+// [nodeStates.restoreUnfencedNodes] might have added one in the meantime.
 func (s *nodeStates) removeNode(m *wire.RemoveNode) {
 	name := m.Name
 	s.removing[name] = fmt.Sprintf("/configuration/nodes/node[@uname='%s']", xpathSafe(name))

@@ -78,7 +78,8 @@ func (d *Controller) ControllerLost(n *peer.Node) {
 	d.transitions.invalidate("controller of " + n.Name + " lost")
 }
 
-// CrashLoopChanged handles the beginning or the end of a node's crash loop or evacuation.
+// CrashLoopChanged is called when a node's controller begins or ceases to crash repeatedly. It is also called when
+// the evacuation of the node's resources begins or ends.
 func (d *Controller) CrashLoopChanged(n *peer.Node) {
 	d.transitions.invalidate("the crash loop of the controller on " + n.Name + " began or ended")
 	d.joins.offerNewcomers()

@@ -47,8 +47,8 @@ func (t *transitions) expectRemoval(a *graph.Action, key string) {
 	t.removals[key] = r
 }
 
-// endRemoval makes the DC stop expecting a deletion of operation history as soon as the CIB shows that deletion.
-// Any later deletion of the same operation record must have another cause.
+// endRemoval discards an entry that expectRemoval has added, as soon as the CIB shows the expected deletion. If
+// the same operation record is deleted again later, the second deletion must have another cause.
 func (t *transitions) endRemoval(key string, v cib.Version) {
 	if _, known := t.removals[key]; known {
 		t.writer.whenSeen(v, func() { delete(t.removals, key) })

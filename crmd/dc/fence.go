@@ -62,8 +62,8 @@ func (f *fencer) adoptFencing() {
 	}
 }
 
-// The reconcile method brings the fencing operations up to date. It uses the fence agent runs that the members
-// have reported in their election votes.
+// The reconcile method brings the fencing operations up to date. In its election vote, each member reports the
+// fence agents that are running on its node or have just succeeded there. The method uses those reports.
 func (f *fencer) reconcile() {
 	f.sendOutput(f.coordinator.Reconcile(f.Now.Mono, f.Now.Wall, f.levelsFor, f.Options.Duration("stonith-timeout"), f.eligibleRunners()))
 }
@@ -158,15 +158,15 @@ func (f *fencer) fireFencing(a *graph.Action) {
 		ID: id, Target: target, Action: action, Client: fencing.Controller + "." + f.UUID(), Origin: f.Cfg.Name,
 		Timeout: f.Options.Duration("stonith-timeout"), Delay: delayOf(a), Epoch: f.Fences.Epoch(),
 		IfAbsent: action != "on" && n != nil && (!n.Online() || f.Record(n).Is(nodes.CrashLooping)),
-		// The request is dropped if the node returns (IfAbsent) or quorum returns (IfNoQuorum). If there is another
-		// reason to fence the node, the next plan requests the fencing again.
+		// IfAbsent causes the request to be dropped if the node returns, and IfNoQuorum causes it to be dropped if
+		// quorum returns. If there is another reason to fence the node, the next plan requests the fencing again.
 		IfNoQuorum: action != "on" && !f.Quorum.Quorate,
 	})
 }
 
 // postponeUnfencing skips an unfencing action if the unfencing is not safe yet, and reports whether it has skipped
-// the action. If an administrator might have to step in, the method also adds the reason to the target's fencing
-// history as the latest entry, so that the cluster status shows the reason.
+// the action. Some reasons for postponing might require an administrator to intervene. The method records such a
+// reason as the latest entry in the target's fencing history, so that the cluster status shows the reason.
 func (f *fencer) postponeUnfencing(a *graph.Action) bool {
 	target := a.OnNode
 	why, lasting := f.whyNotUnfence(a)
@@ -255,9 +255,10 @@ func (f *fencer) startFencing(req fencing.Request) {
 	f.sendOutput(f.coordinator.Start(f.Now.Mono, f.Now.Wall, req, levels, f.eligibleRunners()))
 }
 
-// levelsAfter rotates the list of fencing levels, so that the list begins after the last level that contains the
-// given device. The device is one that has reported success without acting. If that device were tried first again,
-// it would end every attempt before a later level was tried.
+// levelsAfter rotates a list of fencing levels so that the given device is tried last. The new list begins after
+// the last level that contains the device. Use the function for a device that has reported success without fencing
+// its target. If that device stayed first, its false success would end every attempt, and the later levels would
+// never be tried.
 func levelsAfter(levels [][]fencing.Device, device string) [][]fencing.Device {
 	for i, level := range slices.Backward(levels) {
 		if slices.ContainsFunc(level, func(d fencing.Device) bool { return d.ID == device }) {
@@ -360,9 +361,10 @@ func (f *fencer) onFenced(e fencing.Event) {
 	f.confirmDown(n, e)
 }
 
-// onUnfenced handles a successful "on" operation. It confirms the graph's unfencing action only if the operation
-// was requested for that action. Any other operation is ignored, because an earlier operation might have used
-// outdated device parameters, and a client's "on" request might merely have switched the power on.
+// onUnfenced handles a successful "on" operation. If this DC requested the operation for an unfencing action of
+// the graph, the method confirms that action. No other "on" operation confirms the action, for two reasons. An
+// earlier operation might have used outdated device parameters, and a client's request might merely have switched
+// the power on.
 func (f *fencer) onUnfenced(n *peer.Node, e fencing.Event) {
 	if f.EndsCutOff(e) {
 		f.states.clearCutOff(n)

@@ -96,9 +96,9 @@ func (t *transitions) noteUnfenced(e fencing.Event) {
 // if it starts a resource on the fencing target, or connects to a remote node that is being fenced.
 // The DC enforces this order because the scheduler does not.
 //
-// Without the wait, the target could reboot and start a resource before a slow fence device reports
-// its result. That result would then erase the node's operation history, and the resource would
-// start on a second node.
+// Without the wait, the target could reboot and start a resource before a slow fence device reports its result. On
+// receiving the result, the DC would erase the target's operation history, and would then start the resource on a
+// second node.
 func (t *transitions) mustAwaitFencing(r *run, a *graph.Action) bool {
 	if a.Operation == "migrate_to" {
 		return t.fencer.mayTakeDown(a.Attr("CRM_meta_migrate_target"))

@@ -121,8 +121,8 @@ func (f *fencer) eligibleRunners() []fencing.Runner {
 	return list
 }
 
-// retryAfter arranges a scheduler run after the given wait, which is the time until the backoff of a fencing
-// target ends.
+// retryAfter arranges a scheduler run after the given delay. Callers pass the remaining backoff of a fencing
+// target.
 func (f *fencer) retryAfter(wait time.Duration) {
 	if at := f.Now.Mono + wait; !slices.Contains(f.retries, at) {
 		f.retries = append(f.retries, at)

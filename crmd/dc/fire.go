@@ -153,8 +153,9 @@ func (t *transitions) fireClearFailcount(a *graph.Action) {
 	}
 }
 
-// deleteLastFailure deletes the record of a resource's last failure. The deletion has no effect if a newer failure
-// replaces the record first. The newer record must be kept, because the node would not write it a second time.
+// deleteLastFailure deletes the record of a resource's last failure. If the node overwrites the record with a
+// newer failure before the deletion reaches the CIB, the deletion has no effect. The newer failure must be kept,
+// because the node would not report it a second time.
 func (t *transitions) deleteLastFailure(uuid, rsc string) {
 	id := rsc + "_last_failure_0"
 	record := document.ChildWith(t.HistoryOf(uuid, rsc), "lrm_rsc_op", "id", id)

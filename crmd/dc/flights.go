@@ -92,8 +92,9 @@ func (t *transitions) confirm(id int, failed, canFail, quiet bool) {
 // changed since it was fired.
 //
 // The action might belong to a transition that has already ended, because a transition does not wait for every
-// action. If a scheduler run that began during that transition is still in progress, the method records the result
-// in the ended transition. Otherwise the next transition would take over the action as if it were still running.
+// action. The scheduler might still be computing a plan that it began during the ended transition. In that case,
+// the method records the result in the ended transition. Without that result, the next transition would take over
+// the action as if the action were still running.
 func (t *transitions) confirmByKey(key graph.Key, err error) {
 	if r, id := t.findAction(key); r != nil {
 		t.confirm(id, err != nil, false, err != nil)

@@ -40,8 +40,8 @@ func (d *Controller) OnFenced(e fencing.Event) {
 	d.fencer.onFenced(e)
 }
 
-// ReconcileFencing brings the fencing operations up to date. It uses the fence agent runs that the members have
-// reported in their election votes.
+// ReconcileFencing brings the fencing operations up to date. In its election vote, each member reports the fence
+// agents that are running on its node or have just succeeded there. The method uses those reports.
 func (d *Controller) ReconcileFencing() {
 	d.fencer.reconcile()
 }
@@ -69,8 +69,9 @@ func (d *Controller) OnJoinRequest(from messaging.MemberID, n *peer.Node, r *wir
 // Removed deletes a node's CIB entries after the node was removed from the cluster.
 func (d *Controller) Removed(name string) { d.OnRemoveNode(&wire.RemoveNode{Name: name}) }
 
-// OnRemoveNode is like [Controller.Removed]. However, if the message says that its sender deletes the node's entry
-// in the nodes section, the DC deletes that entry only if the entry is empty.
+// OnRemoveNode is like [Controller.Removed], but takes a message from another controller. If m.DeletesEntry is
+// set, the sender deletes the node's entry in the nodes section itself. The DC then deletes that entry only if the
+// entry is empty.
 func (d *Controller) OnRemoveNode(m *wire.RemoveNode) {
 	d.states.removeNode(m)
 }

@@ -91,8 +91,9 @@ func (w *writer) checkDeletion(what string, v cib.Version, err error, then func(
 }
 
 // setAttr changes a node attribute on behalf of the DC. If dc-uuid names another DC, the CIB refuses the update,
-// unless [recordsIncident] is true for it. After a refusal, the callback gets an error. If there is no callback, a
-// refused update is retried as long as this node remains the DC.
+// and the callback gets an error. If the callback is nil, a refused update is retried as long as this node remains
+// the DC. Updates that record a resource failure or an incomplete fencing apply regardless of dc-uuid; see
+// [recordsIncident].
 func (w *writer) setAttr(up cib.AttrUpdate, then func(cib.Version, error)) {
 	if !recordsIncident(up) {
 		up.IfDC = w.UUID()
@@ -184,8 +185,9 @@ func (w *writer) eraseHistory(uuid string, then func(error)) {
 	})
 }
 
-// unplannedErasure returns the time of the first call of [writer.eraseHistory] after the latest scheduler run
-// began. The result is unset if there has been no such call.
+// unplannedErasure returns the time of the earliest history erasure that the scheduler has not seen yet. The
+// scheduler has not seen an erasure if [writer.eraseHistory] was called after the latest scheduler run began. The
+// result is unset if there is no such erasure.
 func (w *writer) unplannedErasure() nodes.Mark { return w.unplanned }
 
 // noteErasuresPlanned records that the scheduler's input includes all history erasures so far. Call it when a

@@ -13,8 +13,8 @@ import (
 
 // This file keeps the node_state of a disconnected guest node consistent with the state of the guest's container.
 // If the cluster has failed to start a guest, the DC sets [status.StartFailedAttr], which makes the scheduler plan
-// without that guest. Such a plan is safe only if nobody can have booted the guest by hand, so the DC clears the
-// attribute when a manual boot becomes possible. A controller that connects to the guest also clears the
+// without that guest. Such a plan would be unsafe if someone had booted the guest by hand. The DC therefore clears
+// the attribute as soon as a manual boot becomes possible. A controller that connects to the guest also clears the
 // attribute.
 
 // guestsWhere returns the guest nodes that satisfy a condition.

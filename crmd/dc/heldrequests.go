@@ -20,12 +20,12 @@ import (
 // fencing could report success while the target kept running. If the DC role moves to another node during the
 // delay, the client's node repeats the request.
 //
-// The DC does not use a test write to find out whether its CIB is current, because that write could be blocked by
-// the node that is to be fenced.
+// The DC could make a test write to find out whether its CIB is current. It avoids that method, because the
+// fencing target might be blocking all CIB writes.
 
 const (
-	// maxRequestHold is the longest time for which a request is delayed. It is longer than the time after which a
-	// hung CIB daemon is restarted.
+	// maxRequestHold is the maximum delay of a request. The delay is long enough for a hung CIB daemon to be
+	// restarted.
 	maxRequestHold  = 20 * time.Second
 	maxHeldRequests = 1024
 )
@@ -44,9 +44,9 @@ func (f *fencer) onFenceRequest(msg *wire.FenceRequest) {
 		return
 	}
 	if msg.Client == fencing.Controller && f.Options.Bool("maintenance-mode") {
-		// In maintenance mode, ignore a node's request to be fenced itself. A node sends such a request only if it
-		// has missed the start of maintenance mode, for example because its CIB daemon is down. The node's
-		// controller will exit on its own.
+		// A node can ask the DC to fence that same node. Ignore such a request in maintenance mode. The node sends
+		// the request only if it does not know about maintenance mode, for example because its CIB daemon is down.
+		// The node's controller will exit on its own.
 		f.Log(step.Warn, "ignoring a node's request to be fenced because the cluster is in maintenance mode", "target", msg.Target)
 		return
 	}
@@ -119,10 +119,10 @@ func (f *fencer) hasBegun(id string) bool {
 	return f.Fences.HasResult(id) || slices.ContainsFunc(f.Fences.Announced(), func(e fencing.Event) bool { return e.ID == id })
 }
 
-// whyNotUnfenceOnRequest returns the reason to refuse a client's request to unfence a node, or "" if there is
-// none. If the node is in the ring, it must not be running an old copy of a resource, as with an unfencing that
-// the scheduler has planned. An absent node is not checked: the client might only want to switch on the node's
-// power, and the cluster cannot know whether the node has rebooted.
+// whyNotUnfenceOnRequest checks a client's request to unfence a node. It returns the reason to refuse the request,
+// or "" if the request is allowed. A node in the ring must not be running an old copy of a resource. The same rule
+// applies when the scheduler plans an unfencing. An absent node is not checked: the client might only want to
+// switch on the node's power, and the cluster cannot know whether the node has rebooted.
 func (f *fencer) whyNotUnfenceOnRequest(target string) string {
 	switch n := f.Peers.ByName(target); {
 	case f.isConnected(target):

@@ -85,9 +85,9 @@ func (s *nodeStates) syncQuorum() {
 // awaitStartingControllers starts a grace period for each node that is in the ring without a controller. Call it when
 // the partition gains quorum.
 //
-// Such a node may have just rebooted after being fenced. The CIB can still hold its old history, because a DC without
-// quorum does not record an earlier fencing. The grace period lets the node's controller start and replace that
-// history before the DC acts on it.
+// A node without a controller might have just rebooted after being fenced. The CIB can still hold the node's old
+// operation history, because a DC does not record a fencing while it has no quorum. During the grace period, the
+// node's controller can start and replace the old history before the DC acts on that history.
 func (s *nodeStates) awaitStartingControllers() {
 	for _, n := range s.Peers.All() {
 		s.Record(n).GrantGrace(s.Now.Mono)

@@ -26,9 +26,9 @@ import (
 // these operations, or the node might have begun them on its own. The DC starts no action on a related resource
 // until an inherited operation has ended.
 
-// adoptPendingOps finds the pending operations in the CIB that the DC is not tracking yet, and adds them to the
-// transition r, so that the next plan accounts for them. It returns r. If r is nil and there are such operations,
-// it returns a new [run] that holds them.
+// adoptPendingOps finds pending operations in the CIB that the DC is not tracking yet. It adds them to the given
+// transition, so that the next plan accounts for them, and returns that transition. If the given transition is nil
+// and there are such operations, the method returns a new [run] that holds the operations.
 func (t *transitions) adoptPendingOps(r *run) *run {
 	awaited := map[string]bool{}
 	if r != nil {
@@ -142,9 +142,10 @@ func (t *transitions) stillPending(f *runningAction) bool {
 // mayBeQueued reports whether an unanswered action may still be queued in the executor, or may still be running
 // within its timeout. The timeout begins only when the action's agent starts.
 //
-// Each operation ends within its timeout, so a busy executor must report some result within the longest timeout of
-// its operations. An action is overdue only if the executor has been silent for longer than that timeout. No
-// action waits forever, because the executor runs its queues in order.
+// Each operation ends within its timeout, so a busy executor must report results regularly. The longest possible
+// gap between results is the longest timeout among the executor's operations. An action is overdue only if the
+// executor has reported nothing for longer than that gap. No action waits forever, because the executor runs
+// queued operations in order.
 func (t *transitions) mayBeQueued(r *run, f *runningAction) bool {
 	if n := nodeOf(t.Cluster, f.action); f.action.Kind != graph.RscOp || n == nil || !n.Online() {
 		return false

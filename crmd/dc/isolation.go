@@ -17,9 +17,9 @@ import (
 )
 
 // isolationWaitLeft returns how much longer the DC waits for isolated nodes to stop their resources. A node is
-// isolated if it might be running in a partition without quorum. The result is 0 if the DC has no quorum, because
-// the DC's own partition must then stop its resources. The result is also 0 if fencing is enabled, because the DC
-// then waits for the fencing instead.
+// isolated if it might be running in a partition without quorum. The result is 0 if fencing is enabled, because
+// the DC then waits for the fencing instead. The result is also 0 if the DC's own partition must stop its
+// resources. That is the case if the partition has no quorum and no-quorum-policy is not "ignore".
 func isolationWaitLeft(v *view.Cluster) time.Duration {
 	if v.Options.Bool("stonith-enabled") || (!v.Quorum.Quorate && v.Options.Text("no-quorum-policy") != "ignore") {
 		return 0
@@ -107,8 +107,8 @@ func mergeWaitLeft(v *view.Cluster) time.Duration {
 	return left
 }
 
-// isQuorumBehind reports whether the ring has changed within the last quorumTimeout and the quorum
-// view still describes an older ring.
+// isQuorumBehind reports whether the DC is still waiting for quorum information about a new ring. The wait ends
+// when the information arrives, or at the latest when the ring is quorumTimeout old.
 func isQuorumBehind(c *view.Cluster) bool {
 	return c.Quorum.Ring.Seq < c.Ring.Seq && c.Now.Mono < c.RingSince+quorumTimeout
 }

@@ -221,8 +221,8 @@ func (j *joins) restoreUnfencing(n *peer.Node, u *wire.Unfencing) {
 	}
 }
 
-// hasHistory reports whether the CIB holds the operation history that a node has reported. If it does not, the node
-// must write the history itself, because a write by the DC could overwrite a newer result from the node.
+// hasHistory reports whether the CIB holds the operation history that a node has reported. If the CIB lacks that
+// history, the node must write the history itself. A write by the DC could overwrite a newer result from the node.
 func (j *joins) hasHistory(n *peer.Node, said []byte) bool {
 	lrm, err := document.Parse(said)
 	if err != nil {

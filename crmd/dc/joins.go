@@ -144,9 +144,9 @@ func (j *joins) phase(m messaging.MemberID) join.Phase {
 	return j.round.Phase(m)
 }
 
-// isWaived reports whether the DC has stopped waiting for a member to join. If the member has missed its deadline,
-// the DC still waits until the CIB shows the member as failed. If the scheduler ran any earlier, it would not
-// fence the member.
+// isWaived reports whether the DC has stopped waiting for a member to join. If the DC has declared the member
+// failed, the wait ends only when the CIB shows that failure. A scheduler run before that time would not fence the
+// member.
 func (j *joins) isWaived(m messaging.MemberID) bool {
 	if !j.hasFailedToJoin(m) {
 		return j.late[m].state != lateAwaited
@@ -157,7 +157,8 @@ func (j *joins) isWaived(m messaging.MemberID) bool {
 	return shown && j.Seen.Attr(uuid, "shutdown") == ""
 }
 
-// hasFailedToJoin reports whether a member has missed its deadline and has not been fenced since.
+// hasFailedToJoin reports whether the DC has declared a member failed for missing the join deadline. The result is
+// false once the member has been fenced.
 func (j *joins) hasFailedToJoin(m messaging.MemberID) bool {
 	n := j.Peers.ByMember(m)
 	return j.late[m].state == lateFailed && n != nil && !j.Record(n).Is(nodes.CutOff, nodes.Fenced)

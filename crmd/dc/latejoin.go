@@ -76,9 +76,9 @@ func (j *joins) reviewLateMember(m messaging.MemberID, n *peer.Node) lateMember 
 }
 
 // isAccountedFor reports whether the DC can safely plan without a member that has not joined. Planning is safe if
-// the member has no unfinished commands from a former DC and the CIB shows every resource that the member runs.
-// The DC can be sure of both conditions in two cases: the member has reported its history, or the node was shut
-// down or fenced and has not joined afterward.
+// the CIB shows every resource that the member runs, and the member has no unfinished commands from a former DC.
+// The DC can be sure of that if the member has reported its history. The DC can also be sure if the member's node
+// was shut down or fenced and has not joined afterward.
 func (j *joins) isAccountedFor(m messaging.MemberID, n *peer.Node) bool {
 	if report := j.unwrittenReport(m); report != nil {
 		return !showsActivity(report)

@@ -35,8 +35,8 @@ import (
 // probe on the target as soon as the DC stops waiting for the source to return.
 
 // unprobedAttr is an attribute in the node_state of a migration's source node. It lists the interrupted migrations
-// whose target still needs a new probe, which the DC triggers by deleting the resource's history on the target. If
-// the DC changes, the next DC uses the list to complete the deletions.
+// whose target still needs a new probe. The DC triggers each probe by deleting the resource's history on the
+// target. If the DC changes, the next DC uses the list to complete the deletions.
 const unprobedAttr = status.UnprobedMigrationsAttr
 
 // A migration is a live migration whose source was lost.
@@ -83,9 +83,9 @@ func (s *nodeStates) onMigrationSourceFenced(uuid string) {
 	s.reprobeTargets()
 }
 
-// isOpenOnSource reports whether the source's operation history shows that a migration might still deliver its
-// resource to the target. If so, not even a stop on the target proves that the migration is over. The argument is
-// the source's <lrm_resource> element, or nil.
+// isOpenOnSource reports whether a resource might still arrive on the target of a migration, judging by the
+// source's operation history. While the resource might arrive, not even a stop on the target proves that the
+// migration is over. The argument is the source's <lrm_resource> element, or nil.
 //
 // The result is false if the source has run other operations after the migrate_to and the target has shut down.
 // Such a migration must be over, because the scheduler lets a target shut down only after the source has stopped
@@ -110,8 +110,9 @@ func (s *nodeStates) hasStoppedCleanly(uuid string) bool {
 	return s.hasShutDown(uuid) && s.Record(s.Peers.ByUUID(uuid)).Is(nodes.Stopped)
 }
 
-// takeMigrationOrders stops tracking each migrate_to action for whose source node isLost returns true. If the CIB
-// has no record of such an action, the method treats the action as an interrupted migration.
+// takeMigrationOrders stops tracking the migrate_to actions that were sent to lost nodes. The argument is a
+// function that reports whether a source node is lost. If the CIB has no record of such an action, the method
+// treats the action as an interrupted migration.
 func (s *nodeStates) takeMigrationOrders(isLost func(source string) bool) {
 	var kept []view.MigrationOrder
 	for _, o := range s.MigrationOrders {
@@ -131,8 +132,8 @@ func (s *nodeStates) takeMigrationOrders(isLost func(source string) bool) {
 	s.MigrationOrders = kept
 }
 
-// isAbsent reports whether no running controller is responsible for a node, and the DC is not waiting for one to
-// restart.
+// isAbsent reports whether a node has no controller and the DC has stopped waiting for a controller to restart.
+// For a remote node, the relevant controller is the one that runs the connection.
 func (s *nodeStates) isAbsent(uuid string) bool {
 	if n := s.Peers.ByUUID(uuid); n != nil {
 		return !n.Online() && s.Record(n).GraceLeft(s.Now.Mono, s.Cfg.Grace) <= 0
@@ -212,9 +213,10 @@ func (s *nodeStates) findErasedMigrations() {
 		joining := n != nil && n.Online() && s.joins.phase(n.Member) != join.Confirmed
 		switch record := migrateToRecord(records); {
 		case s.isOver(m, records) && (!joining || s.hasStoppedCleanly(attrs.NodeID(s.Root, m.target))):
-			// Stop tracking the migration. While the source is joining, do so only if the target has shut down.
-			// The join might erase the migrate_to record, and the target would then need a probe. A target that
-			// has shut down cannot be probed, so it would be fenced.
+			// The migration is over, so stop tracking it. If the source is joining, the join might erase the
+			// migrate_to record, and the target would then need a probe. The next case therefore keeps tracking
+			// the migration during a join. The exception is a target that has shut down: it cannot be probed, so
+			// it would be fenced.
 		case joining:
 			unfinished = append(unfinished, m)
 		case record == nil, s.isWrittenOff(m.source), !s.isOpenOnSource(records) && s.targetHistoryMayMislead(m, record):
@@ -227,8 +229,9 @@ func (s *nodeStates) findErasedMigrations() {
 	s.unfinished = unfinished
 }
 
-// isOver reports whether the source has ended its part of a migration, and the scheduler can rely on the target's history.
-// Neither fact alone would prove that the migration is over. The second argument is the source's <lrm_resource> element.
+// isOver reports whether a migration has certainly ended. Two conditions are both required: the source has
+// finished its part of the migration, and the scheduler can rely on the target's history. The second argument is
+// the source's <lrm_resource> element.
 func (s *nodeStates) isOver(m migration, records *etree.Element) bool {
 	record := migrateToRecord(records)
 	return record != nil && !s.isOpenOnSource(records) && s.targetHistorySuffices(m, record) && !s.targetHistoryMayMislead(m, record)
@@ -242,15 +245,15 @@ func (s *nodeStates) targetHistorySuffices(m migration, record *etree.Element) b
 	return last == nil || history.Runs(last) || s.hasMigrateFrom(m, record) || status.NewerOp(last, record) > 0
 }
 
-// targetHistoryMayMislead reports whether a resource might be running on a migration's target although the last
-// operation there does not show it and appears to be newer than the migration. The result is false if a
-// migrate_from record names the migration. Otherwise the result is true in two cases:
+// targetHistoryMayMislead reports whether the history on a migration's target might wrongly show the resource as
+// stopped. The risk exists if the last operation on the target appears to be newer than the migration. The result
+// is always false if a migrate_from record refers to the migration. Otherwise the result is true in two cases:
 //
-//   - The operation is a probe that has not found the resource, and migrate_to has failed. The resource may have arrived
-//     after the probe.
-//   - Different DCs requested the two operations, so they are compared by timestamp, and the clocks may differ. This case
-//     applies if the target still expects the resource, or if the migrate_to record shows that the operation came
-//     first; see [status.PrecedesMigration].
+//   - The migrate_to has failed, and the last operation on the target is a probe that has not found the resource.
+//     The resource might have arrived after the probe.
+//   - One DC requested the migrate_to, and another DC requested the last operation on the target. The two operations
+//     are then ordered by timestamp, but the clocks might differ. This case also requires a sign that the order is
+//     wrong. Either the target still expects the resource, or [status.PrecedesMigration] returns true.
 //
 // The result is false for a target that has shut down. Such a node cannot be probed, so distrusting its history would
 // get it fenced.
@@ -286,8 +289,8 @@ func (s *nodeStates) expectsArrival(uuid, resource string) bool {
 	return slices.ContainsFunc(list, func(e activelist.Entry) bool { return e.ID == resource && e.Type == "" })
 }
 
-// reprobeTargets makes the scheduler probe the target of each interrupted migration. It handles a migration only
-// once the source has been fenced, or once the scheduler recovers the source's resources without fencing (see
+// reprobeTargets makes the scheduler probe the target of each interrupted migration. The probe is delayed until
+// the source has been fenced, or until the scheduler recovers the source's resources without fencing (see
 // isWrittenOff).
 func (s *nodeStates) reprobeTargets() {
 	s.takeMigrationOrders(s.isAbsent)
@@ -414,8 +417,8 @@ func (s *nodeStates) onForgotten(f *wire.Forgotten) {
 	s.setReprobeTimer()
 }
 
-// setReprobeTimer sets the timer for the next retry of a request that tells a migration's target to erase a
-// resource's history.
+// setReprobeTimer sets the timer for the earliest retry. A retry is needed if a migration's target was asked to
+// erase a resource's history and has answered with an error.
 func (s *nodeStates) setReprobeTimer() {
 	var times []time.Duration
 	for _, m := range s.migrations {
@@ -428,9 +431,9 @@ func (s *nodeStates) setReprobeTimer() {
 	}
 }
 
-// controllerOf returns the cluster node whose controller keeps the named node's operation history,
-// or nil if there is none. For a remote or guest node, the second result is the name of that node.
-// Otherwise the second result is "".
+// controllerOf returns the cluster node that keeps the operation history of the named node, or nil if there is
+// none. For a remote or guest node, that is the cluster node that runs the connection, and the second result is
+// the name of the remote or guest node. For a cluster node, the second result is "".
 func (s *nodeStates) controllerOf(name string) (node *peer.Node, remote string) {
 	remote = s.Remote(name)
 	if remote == "" {

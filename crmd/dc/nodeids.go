@@ -24,9 +24,9 @@ import (
 
 var errNodeIDs = errors.New("the node IDs in the CIB are being corrected")
 
-// correctNodeIDs starts a CIB write if any node entry has the wrong ID or name, and reports whether it has done so.
-// Each call makes one kind of correction. New IDs are not written if the configuration changes first; that change
-// triggers another check.
+// correctNodeIDs starts a CIB write if any node entry has the wrong ID or name, and reports whether it has started
+// a write. Each call makes only one kind of correction. If the configuration changes before new IDs reach the CIB,
+// the write has no effect. The configuration change then causes the DC to call correctNodeIDs again.
 func (s *nodeStates) correctNodeIDs() bool {
 	if s.dropFormerRemotes() || s.moveDisplacedNodes() {
 		return true
@@ -41,9 +41,9 @@ func (s *nodeStates) correctNodeIDs() bool {
 	return true
 }
 
-// identifiedNodes returns the nodes for which the pairing of ID and name is certain. It omits any node that might
-// be a replacement machine, because a replacement takes over the old machine's entry only when the replacement
-// joins.
+// identifiedNodes returns the nodes whose ID and name certainly belong together. It omits any node that might be a
+// new machine that replaces an old one. Such a replacement must not take over the old machine's entry before the
+// replacement has joined.
 //
 // A node might be a replacement in two cases. In the first, the status section has a different machine with the
 // same ID or name. In the second, the node is absent and the CIB does not know its name.
@@ -106,9 +106,10 @@ func entryNamed(section *etree.Element, n *peer.Node) *etree.Element {
 	return found
 }
 
-// withNodeIDs returns a copy of a nodes section in which the given nodes have their correct IDs and names. An entry
-// with a node's name keeps its attributes and gets that node's ID. If no entry has the node's name, the entry with
-// the node's ID is renamed. Any other entry that conflicts with one of the nodes is removed.
+// withNodeIDs returns a copy of a nodes section in which the given nodes have their correct IDs and names. For
+// each node, the function first looks for an entry with the node's name. That entry keeps its attributes and gets
+// the node's ID. If there is no such entry, the function renames the entry that has the node's ID. All remaining
+// entries that conflict with one of the nodes are removed.
 func withNodeIDs(section *etree.Element, known []*peer.Node) *etree.Element {
 	section = document.Clone(section)
 	owners := map[*etree.Element]*peer.Node{}

@@ -40,8 +40,8 @@ func (j *joins) addNode(n *peer.Node, b *batch) {
 	}
 	for _, former := range entriesWithSameName(document.Section(j.Root, "status"), "node_state", n) {
 		if j.Runs(document.ID(former)) {
-			// Fencing the old ID would not help, because fence devices use the name, which now refers to the new
-			// node.
+			// The DC cannot fence the machine with the old ID, because fence devices identify a node by name, and
+			// the name now refers to the new machine.
 			j.Log(step.Error, "a node has joined with a new ID while resources were active under its old ID; "+
 				"assuming that those resources either run on this node or are stopped",
 				"node", n.Name, "was", document.ID(former))

@@ -15,9 +15,9 @@ import (
 // does not prove that the node is down, so the DC fences the node again. If the machine boots faster than the agent
 // acts, this could go on forever, with each attempt switching off a newly booted node.
 //
-// If the second attempt is overtaken too, the DC therefore delays the next attempt by the duration of the second
-// attempt. This pause gives the node enough time to rejoin, and a node that has rejoined needs no fencing. The
-// node's resources stay blocked during the pause.
+// To end that loop, the DC pauses if the second attempt is overtaken too. The pause lasts as long as the second
+// attempt took. It gives the node enough time to rejoin, and a node that has rejoined needs no fencing. The node's
+// resources stay blocked during the pause.
 
 // An overtakenFencing tracks the retries of a fencing whose target rejoined before the fence agent had finished.
 type overtakenFencing struct {
@@ -29,9 +29,10 @@ type overtakenFencing struct {
 // overtakenFencings maps lowercase node names to their [overtakenFencing] entries.
 type overtakenFencings map[string]*overtakenFencing
 
-// noteResult records the result of a fencing, and starts a pause if the fencing was a retry and was overtaken.
-// "Overtaken" means that the fence devices succeeded, but the target might have rejoined in the meantime. The
-// event of an overtaken fencing either has its Back field set, or is marked as withdrawn and names a device.
+// noteResult records the result of a fencing. A fencing is "overtaken" if the fence devices succeeded, but the
+// target might have rejoined in the meantime. If the retry of an overtaken fencing is overtaken too, the method
+// delays the next attempt. An event describes an overtaken fencing in two cases: the field Back is set, or the
+// event is withdrawn and names a device.
 func (o overtakenFencings) noteResult(e fencing.Event, now time.Duration) {
 	if e.Action == "on" || e.Manual() {
 		return

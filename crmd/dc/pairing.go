@@ -18,10 +18,10 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// withMigrateToKey attaches to a migrate_from action the transition key of the corresponding migrate_to, and
-// returns the action. The key is read from the source's history, because a former DC might have requested the
-// migrate_to. Other kinds of action are returned unchanged. A migrate_from is also returned unchanged if the
-// source has no record of a successful migrate_to with the same target.
+// withMigrateToKey adds a parameter to a migrate_from action and returns the action. The parameter holds the
+// transition key of the corresponding migrate_to. The function reads that key from the source's history, because a
+// former DC might have requested the migrate_to. Nothing is added if the source has no record of a successful
+// migrate_to with the same target. Any other kind of action is returned unchanged.
 func withMigrateToKey(c *view.Cluster, a graph.Action) graph.Action {
 	if a.Operation != "migrate_from" || a.Primitive == nil {
 		return a
@@ -35,8 +35,8 @@ func withMigrateToKey(c *view.Cluster, a graph.Action) graph.Action {
 	return a
 }
 
-// withTargetLastKey returns a migrate_to action with the transition key of the target's last operation attached. It
-// returns any other action unchanged.
+// withTargetLastKey adds a parameter to a migrate_to action and returns the action. The parameter holds the
+// transition key of the resource's last operation on the migration target. Any other action is returned unchanged.
 func withTargetLastKey(c *view.Cluster, a graph.Action) graph.Action {
 	if a.Operation != "migrate_to" || a.Primitive == nil {
 		return a
@@ -48,9 +48,9 @@ func withTargetLastKey(c *view.Cluster, a graph.Action) graph.Action {
 	return a
 }
 
-// finishedMigrations returns the transition keys of the migrate_to operations that are known to be finished
-// because the target's current migrate_from record names them. The next migrate_from will overwrite that record,
-// so the new record must carry these keys too. The result has at most one key for each source node.
+// finishedMigrations returns the transition keys of finished migrate_to operations, at most one for each source
+// node. A migrate_to is known to be finished if the target's current migrate_from record contains its key. The
+// next migrate_from will overwrite that record, so the new record must contain these keys too.
 func finishedMigrations(c *view.Cluster, target, resource string) []string {
 	from := migrateFromRecord(historyByName(c, target, resource))
 	var keys []string

@@ -57,9 +57,9 @@ func (t *transitions) withProbeArrivals(root *etree.Element) *etree.Element {
 	return root
 }
 
-// expiredEarly reports whether a failed probe has expired according to the timestamp in its record, although age
-// is still less than failure-timeout. The argument "age" is the time that has passed since the probe's result
-// arrived.
+// expiredEarly reports whether the scheduler would let a failed probe expire too early. That happens if the
+// timestamp in the probe's record is older than failure-timeout, but the result arrived less than failure-timeout
+// ago. The argument "age" is the time that has passed since the result arrived.
 func (t *transitions) expiredEarly(p failedProbe, age time.Duration) bool {
 	records, c := p.recordsIn(t.Root), t.certifier.clusterState()
 	if len(records) == 0 || c == nil {

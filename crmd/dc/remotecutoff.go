@@ -17,10 +17,12 @@ import (
 )
 
 // This file keeps a permanent record of remote nodes that were fenced from storage. Such a node keeps its services
-// running, and cannot stop them by itself. The status section loses the record of the fencing at a cold start. It
-// also loses the record when a connection that has survived a network split is written to the CIB again. The DC
-// therefore keeps [view.RemoteCutOffAttr] set until the node has stopped its old resources, even if the node's
-// connection resource is deleted in the meantime.
+// running, and cannot stop them by itself. The status section is not a reliable place for the record, because a
+// cold start erases that section. Also, a connection to the node might survive a network split, and writing that
+// connection's state to the CIB again would overwrite the record.
+//
+// The DC therefore sets [view.RemoteCutOffAttr] in the nodes section. The attribute stays until the node has
+// stopped its old resources, even if the node's connection resource is deleted in the meantime.
 
 // syncRemoteCutOff sets or deletes [view.RemoteCutOffAttr] for a remote node.
 func (s *nodeStates) syncRemoteCutOff(name string) {
@@ -28,8 +30,8 @@ func (s *nodeStates) syncRemoteCutOff(name string) {
 	isConnected, fencedAt := document.Get(state, "in_ccm") == "true", document.Get(state, "node_fenced")
 	switch {
 	case s.IsRemoteCutOff(name):
-		// The cluster node that runs the connection resets node_fenced only after it has recorded the remote
-		// node's resources.
+		// If node_fenced is "0", the CIB shows the remote node's resources. The cluster node that runs the
+		// connection writes those resources to the CIB before it resets node_fenced.
 		isUnfenced := !slices.Contains([]string{"", "0"}, s.Seen.Attr(name, nodes.UnfencedAttr))
 		if isConnected && fencedAt == "0" && (isUnfenced || staleResource(s.Cluster, name, name, true) == "") {
 			path := fmt.Sprintf("/configuration/nodes/node[@id='%s']/*/nvpair[@name='%s']", xpathSafe(name), view.RemoteCutOffAttr)

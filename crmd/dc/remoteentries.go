@@ -93,8 +93,9 @@ func (s *nodeStates) markRemote(name string) {
 	s.writer.write("node "+name, s.InUseUpdate(name, document.Get(s.NodeState(name), status.AddressAttr), description))
 }
 
-// unmarkRemote deletes a node's [status.InUseAttr]. If that leaves the attribute set empty, it deletes the set too.
-// The same applies to a node entry that is marked with [temporaryEntry].
+// unmarkRemote deletes a node's [status.InUseAttr]. If no other attribute remains in the attribute set, the method
+// deletes the set too. If the node's entry is marked with [temporaryEntry] and has no other attribute, the method
+// deletes the whole entry.
 func (s *nodeStates) unmarkRemote(name string) {
 	s.Log(step.Info, "a removed remote node no longer runs resources", "node", name)
 	entry := fmt.Sprintf("/configuration/nodes/node[@id='%s']", xpathSafe(name))

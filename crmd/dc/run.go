@@ -63,9 +63,9 @@ func (t *transitions) continueRun(r, previous *run, g *graph.Graph) (*graph.Grap
 		t.schedule("a result arrived during the scheduler run")
 	}
 	if previous.leaves && !t.shutsDownSelf(plan.Graph) {
-		// Request another scheduler run to plan the DC's own shutdown again. The DC's shutdown action completed
-		// during the last run, so the new graph omits that action. However, the DC exits only at the end of a
-		// transition that contains its shutdown action, and that transition has just been replaced.
+		// The DC exits only at the end of a transition that contains the DC's shutdown action. The previous
+		// transition contained that action, but has just been replaced. The new graph omits the action, because
+		// the action had already completed. Request another scheduler run, so that the shutdown is planned again.
 		t.schedule("the new transition lacks the shutdown of the DC")
 	}
 	if len(plan.Held) > 0 {
@@ -130,9 +130,9 @@ const (
 	// defaultNodeLimit is the number of actions that the DC runs at once on each node if node-action-limit is not
 	// set. Each executor also limits its own load according to its number of processors.
 	defaultNodeLimit = 8
-	// unqueuedNodeLimit is the number of actions that even the smallest executor runs at once without queuing any.
-	// It replaces defaultNodeLimit while a node with an older release could become the DC. If such a DC took over
-	// a queued action, it would count the time in the queue toward the action's timeout.
+	// unqueuedNodeLimit is the number of actions that every executor can run at once, so that no action is queued.
+	// The DC uses this limit instead of defaultNodeLimit while a node with an older release could become the DC. A
+	// DC with an older release would count an action's time in the queue toward the action's timeout.
 	unqueuedNodeLimit = 4
 	// queueAwareSince is the first protocol version in which the DC allows for the time that an action spends in
 	// the executor's queue.
@@ -217,9 +217,10 @@ func (t *transitions) releaseSelf() {
 	t.Send(&wire.Message{Shutdown: &wire.Shutdown{To: t.Cfg.Self}})
 }
 
-// cannotAct reports whether n is a member other than the DC that cannot complete actions because its executor or
-// CIB daemon is unusable. In maintenance mode, such an outage can last indefinitely. A DC that is shutting down
-// therefore leaves the member's actions to the next DC.
+// cannotAct reports whether the member n is unable to complete actions because its executor or CIB daemon is
+// unusable. The result is always false for the DC's own node. In maintenance mode, such an outage can last
+// indefinitely. A DC that is shutting down therefore does not wait for the member's actions, and leaves them to
+// the next DC.
 func (t *transitions) cannotAct(n *peer.Node) bool {
 	return n != nil && n.ID != t.Cfg.Self && n.Online() && t.Record(n).VitalOutage
 }

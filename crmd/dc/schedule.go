@@ -29,8 +29,8 @@ func (t *transitions) schedule(why string) {
 	}
 }
 
-// invalidate is like abort, but also cancels the scheduler run in progress. Use it when the run's
-// input is no longer safe to act on, such as after a change of quorum or membership.
+// invalidate is like [transitions.abort], but also cancels the scheduler run in progress. Use it when a plan based
+// on that run's input would be unsafe, for example after a change of quorum or membership.
 func (t *transitions) invalidate(why string) {
 	if t.computing != 0 && !t.stale {
 		t.stale = true
@@ -110,10 +110,9 @@ func (t *transitions) haltTransition(why string) {
 	}
 }
 
-// recheck requests the periodic scheduler run. During a transition, it requests the run only if the scheduler's
-// result might have changed with time, for example because a failure has expired. A DC that is about to exit
-// leaves the run to the next DC. Otherwise, repeated attempts to reach a remote node could keep the DC from
-// exiting.
+// recheck requests the periodic scheduler run. During a transition, the method requests the run only if a
+// time-based event is due, such as the expiry of a failure. The method does nothing if the DC is about to exit. If
+// it requested a run then, repeated attempts to reach a remote node could keep the DC from exiting.
 func (t *transitions) recheck() {
 	if t.run != nil && t.run.leaves {
 		return
@@ -125,9 +124,9 @@ func (t *transitions) recheck() {
 	t.setRecheckTimer()
 }
 
-// fencingFollowUpDelay is the longest time for which the scheduler run that follows a fencing waits for the
-// current transition to end. Running the scheduler immediately after each fencing would slow down the recovery
-// when several nodes are lost.
+// fencingFollowUpDelay limits the delay of the scheduler run that follows a fencing. The run normally waits for
+// the current transition to end, but never longer than this limit. Running the scheduler immediately after each
+// fencing would slow down the recovery when several nodes are lost.
 const fencingFollowUpDelay = 10 * time.Second
 
 // scheduleAfterFencing requests a scheduler run if the history of a fenced node was erased after the last run
@@ -147,14 +146,14 @@ const maxFollowUps = 3
 // scheduleFollowUp requests another scheduler run if the finished transition might have made further actions
 // possible. That is the case if the transition has completed an action of one of three kinds.
 //
-// The first kind starts or migrates an instance of a globally unique clone. As in Pacemaker, the scheduler can
-// need several runs to move all such instances to the node that a colocated resource prefers. Without the extra
-// run, the remaining instances would move only after some unrelated event, and the colocated resource would be
-// restarted then.
+// The first kind of action is a start or migration of a globally unique clone instance. As in Pacemaker, the
+// scheduler can need several runs to move all such instances to the preferred node of a colocated resource.
+// Without the extra run, the remaining instances would move only after some unrelated event. That late move would
+// restart the colocated resource.
 //
-// The second kind is any action that the scheduler has marked with CRM_meta_replan, such as a stop that must
-// finish before a postponed change can be made. The third kind stops a remote connection, which might have to
-// start again with a new address.
+// The second kind is any action that the scheduler has marked with CRM_meta_replan. An example is a stop that must
+// finish before a postponed change can be made. The third kind is the stop of a remote connection, because the
+// connection might have to start again with a new address.
 func (t *transitions) scheduleFollowUp(r *run) {
 	unsettled := false
 	for id, a := range r.actions { // any order: one match is enough

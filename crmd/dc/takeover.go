@@ -64,8 +64,8 @@ func (t *transitions) forgetDoubtedRemotes() (found bool) {
 	return found
 }
 
-// markDoubtedNodesLost marks absent nodes as lost if the CIB shows them as down but a quorum device might have
-// given them quorum. It reports whether it has found any such node.
+// markDoubtedNodesLost handles absent nodes that the CIB shows as down. If a quorum device might have given quorum
+// to such a node, the method marks the node as lost. It reports whether it has found any such node.
 func (t *transitions) markDoubtedNodesLost() (found bool) {
 	for _, n := range t.Peers.All() {
 		id := n.UUID()

@@ -20,9 +20,9 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// whyNotUnfence returns the reason why an unfencing action must not run now, or "" if the action may run. The
-// second result is true if an administrator should be told the reason, because the reason might require manual
-// action and appears nowhere else in the cluster status.
+// whyNotUnfence returns the reason to postpone an unfencing action, or "" if the action may run now. The second
+// result is true if the reason should be shown to the administrator. Such a reason might require manual
+// intervention, and appears nowhere else in the cluster status.
 func (f *fencer) whyNotUnfence(a *graph.Action) (why string, lasting bool) {
 	n, rival := f.Peers.ByName(a.OnNode), f.Rival()
 	switch {
@@ -64,9 +64,10 @@ func (f *fencer) whyOldCopyIsUnsafe(name, uuid string) string {
 	}
 }
 
-// unseenNode returns the name of a node that is subject to startup fencing, or "" if there is none. Such a node
-// matters for unfencing, because it might have taken over resources from another node that was fenced from
-// storage. After a cold start, the cluster has no record of such a storage fencing.
+// unseenNode returns the name of a node that is subject to startup fencing, or "" if there is none. It is unsafe
+// to unfence other nodes while such an unseen node exists. One of the other nodes might have been fenced from
+// storage, and the unseen node might have taken over its resources. After a cold start, the cluster has no record
+// of that storage fencing.
 func (f *fencer) unseenNode() string {
 	listed := document.Section(f.Root, "nodes")
 	for _, n := range f.Peers.All() {
@@ -127,9 +128,9 @@ func (f *fencer) noteCutOff(target string) {
 	}
 }
 
-// checkUnfencingNeeded marks a target as needing unfencing if it may have lost its storage access but is not recorded
-// as fenced. Call it at the end of a fencing operation. The access may be lost even if the operation was abandoned,
-// or if the DC has rejected a device's report of success.
+// checkUnfencingNeeded is called at the end of a fencing operation. It marks the target as needing unfencing if
+// the target does not count as fenced but might have lost its storage access. A target can lose that access even
+// if the operation was abandoned, or if the DC has rejected a device's report of success.
 func (f *fencer) checkUnfencingNeeded(e fencing.Event) {
 	at := slices.Index(f.cutOffTargets, strings.ToLower(e.Target))
 	if e.Action == "on" || at < 0 && !e.Abandoned && !f.HasCutOff(e) && !f.mayCutOffRemote(e.Target) {
@@ -143,10 +144,10 @@ func (f *fencer) checkUnfencingNeeded(e fencing.Event) {
 	}
 }
 
-// mayCutOffRemote reports whether the target is a remote node that might have lost its storage access, or might
-// still lose it, because of a fence agent that never reported a result. An agent reports no result if the node
-// that runs the agent is lost. Unlike a cluster node, a remote node does not query the fence device for its own
-// status.
+// mayCutOffRemote reports whether the target is a remote node whose storage access is uncertain. The access is
+// uncertain if a fence agent never reported its result, because the node that ran the agent was lost. The agent
+// might already have revoked the access, or might revoke it later. A remote node would not notice: unlike a
+// cluster node, it does not ask the fence device whether it still has access.
 func (f *fencer) mayCutOffRemote(target string) bool {
 	return f.Root != nil && f.Remote(target) != "" && slices.ContainsFunc(f.Devices(""), func(d fencing.Device) bool {
 		return d.Unfences && f.Fences.MayStillCutOff(f.Now.Mono, d.ID, target)
