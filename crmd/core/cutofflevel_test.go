@@ -11,8 +11,8 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// cutOffNode3 starts a cluster, kills the controller of node3 and isolates that node while it runs r0. It waits until
-// node3 has been fenced, and then makes r0 prefer node1.
+// cutOffNode3 starts a cluster in which r0 runs on node3. It then kills the controller of node3 and isolates node3
+// from the other nodes. Once node3 has been fenced, cutOffNode3 makes r0 prefer node1.
 func cutOffNode3(t *testing.T, config string) (*cluster, *simNode) {
 	t.Helper()
 	c := newCluster(t, 2, 3, config).bootAndSettle()
@@ -51,8 +51,8 @@ func TestStorageFencingIsRecordedRegardlessOfDeviceOrder(t *testing.T) {
 
 // This test checks that a node remains fenced from storage after a client has switched the node's power on.
 func TestPowerOnDoesNotEndStorageFencing(t *testing.T) {
-	// The power switch is configured as the second fencing level. Of the two devices, only the power switch can
-	// run the "on" action for a node that is absent.
+	// The power switch is configured as the second fencing level. The storage device in the first level cannot run
+	// the "on" action for an absent node, but the power switch can.
 	config := strings.NewReplacer(
 		"fence_port", "fence_disk",
 		"</fencing-topology>", `<fencing-level id="l2" target-pattern="node.*" index="2" devices="fence"/></fencing-topology>`,
@@ -82,8 +82,9 @@ func TestPartlyFencedNodeIsUnfencedAfterADCChange(t *testing.T) {
 	}
 }
 
-// This test checks that a node that was fenced from storage counts as cut off until an administrator unfences it.
-// The fence device lacks provides=unfencing, so the cluster does not unfence nodes automatically.
+// This test checks that a manual unfencing ends a storage fencing. The fence device lacks provides=unfencing, so
+// the cluster does not unfence nodes automatically. The cluster must list the fenced node as awaiting unfencing
+// until an administrator unfences the node.
 func TestManualUnfencingEndsStorageFencing(t *testing.T) {
 	c := newCluster(t, 2, 3, strings.Replace(fencedConfig(), "fence_sim", "fence_disk", 1)).bootAndSettle()
 	n := c.nodes[(c.dc().i+1)%3]

@@ -12,9 +12,9 @@ import (
 	"github.com/quorate/quorate/crmd/wire"
 )
 
-// This test checks that the cluster still knows of a storage fencing after a rolling upgrade. Node3 is fenced from
-// storage and keeps running r0, and the other nodes are then upgraded. When the cluster stack on node3 starts
-// again, node3 must reset itself instead of being unfenced.
+// This test checks that a rolling upgrade does not make the cluster lose track of a storage fencing. Node3 is
+// fenced from storage but keeps running r0. The other nodes are then upgraded. When the cluster stack on node3
+// starts again, the cluster must not unfence node3, and node3 must reset itself.
 //
 // At the time of the fencing, the nodes imitate Quorate's second release. That release does not set the cut_off
 // attribute after a storage fencing, and its fencing history has no list of cut-off nodes.

@@ -30,15 +30,14 @@ const (
 	timerDaemons = "daemons"
 	// daemonCheckInterval is how often the daemons are checked during an outage.
 	daemonCheckInterval = time.Second
-	// reportAfter is how long an outage may last before the cluster status shows it and
-	// the node gives up the DC role. An ordinary restart of a daemon takes less time.
+	// reportAfter is how long an outage is allowed to last before the node reports the outage in the cluster
+	// status and gives up the DC role. An ordinary restart of a daemon takes less time.
 	reportAfter = 5 * time.Second
-	// withdrawAfter is how long an outage may last before the node withdraws from the
-	// cluster. It leaves the supervisor time to restart a hung daemon first.
+	// withdrawAfter is how long an outage is allowed to last before the node withdraws from the cluster. This
+	// period is long enough for the supervisor to restart a hung daemon first.
 	withdrawAfter = 18 * time.Second
-	// avoidDCFor is how long a node avoids the DC role after an outage. Without this delay,
-	// two nodes with failing schedulers could pass the role back and forth, and a healthy
-	// third node would never get it.
+	// avoidDCFor is how long a node avoids the DC role after an outage. Without this delay, two nodes with failing
+	// schedulers could pass the role back and forth, and a healthy third node would never become the DC.
 	avoidDCFor = 2 * time.Minute
 	// handoverInterval is the least time between two attempts to hand over the DC role.
 	handoverInterval = 10 * time.Second
@@ -77,8 +76,8 @@ func newDaemons() *daemons {
 	return d
 }
 
-// unusableNames returns a space-separated list of the daemons in among whose outage has lasted for limit or
-// longer.
+// unusableNames checks each of the given daemons, and returns the names of those whose outage has lasted at least
+// as long as the given limit. The names are separated by spaces.
 func (d *daemons) unusableNames(now, limit time.Duration, among ...step.Daemon) string {
 	var names []string
 	for _, name := range among {
@@ -89,8 +88,9 @@ func (d *daemons) unusableNames(now, limit time.Duration, among ...step.Daemon) 
 	return strings.Join(names, " ")
 }
 
-// failingNames returns the names of the given daemons that have been unusable for withdrawAfter and are still
-// failing. A daemon is still failing if it is down now or has failed since the last check.
+// failingNames checks each of the given daemons, and returns the names of those that are still failing after a
+// long outage. An outage is long if it has lasted at least as long as withdrawAfter. A daemon is still failing if
+// it is down now, or if it has failed again after the previous check.
 func (d *daemons) failingNames(now time.Duration, among ...step.Daemon) string {
 	isRepaired := func(name step.Daemon) bool { return !d.outages[name].IsFailing(d.checkedAt) }
 	return d.unusableNames(now, withdrawAfter, slices.DeleteFunc(slices.Clone(among), isRepaired)...)
@@ -141,7 +141,7 @@ func (c *Core) observeDaemons(ev step.Event) {
 	c.setDaemonTimer()
 }
 
-// notePeerOutage records a member's report of its unusable daemons.
+// notePeerOutage records which daemons another member has reported as unusable.
 func (c *Core) notePeerOutage(from messaging.MemberID, daemons string) {
 	c.daemons.peers[from.Node] = peerOutage{daemons, c.view.Now.Mono}
 	n := c.view.Peers.ByMember(from)
@@ -206,10 +206,12 @@ func (c *Core) checkDaemons() {
 	c.setDaemonTimer()
 }
 
-// escalateLongOutages takes the irreversible steps that follow a long daemon outage, such as withdrawing the node
-// from the cluster or asking for the node to be fenced. It begins those steps only if the daemon is still failing.
-// The length of the outage is not a sufficient test, because an outage counts as ongoing until the daemon has
-// stayed up for a while. During that time, the recovered node might already have started new resources.
+// escalateLongOutages takes the irreversible steps that follow a long daemon outage, such as withdrawing this node
+// from the cluster or requesting that this node be fenced.
+//
+// It begins these steps only if the daemon is still failing, because a long outage alone does not show that. An
+// outage counts as ongoing until the daemon has stayed up for a while. The daemon might therefore be working
+// again, and this node might already have started new resources.
 func (c *Core) escalateLongOutages() {
 	now, d := c.view.Now.Mono, c.daemons
 	if d.unusableNames(now, withdrawAfter, step.CIBDaemon, step.ExecutorDaemon) == "" {
@@ -218,28 +220,31 @@ func (c *Core) escalateLongOutages() {
 	}
 	switch vital := d.failingNames(now, step.CIBDaemon, step.ExecutorDaemon); {
 	case vital != "" && c.canBeReplaced():
-		// The node counts as able to stop its resources until the executor itself has been failing for
-		// withdrawAfter, even if the CIB daemon failed earlier. Until then, any stop operations wait for the
-		// executor to return.
+		// The second argument of Withdraw is true while this node can still stop its resources. The argument
+		// becomes false only when the executor's own outage has lasted as long as withdrawAfter. An earlier
+		// failure of the CIB daemon does not shorten that time. Meanwhile, stop operations wait for the executor
+		// to return.
 		if c.node.Withdraw(vital, d.failingNames(now, step.ExecutorDaemon) == "") {
 			c.requestOwnFencing(vital)
 		}
 	case c.dc != nil && d.unusableNames(now, withdrawAfter, step.SchedulerDaemon, step.TransitionDaemon) != "",
 		c.dc != nil && vital != "":
-		// This node is still the DC but cannot do the DC's work. If the node is asked to shut down, no DC will
-		// schedule the stops, so the node must stop its resources by itself.
+		// This node is still the DC, but cannot do the work of a DC. If this node is asked to shut down, nothing
+		// will schedule the stop actions for its resources. The node must therefore stop its resources by itself.
 		c.node.ShutDownWithoutDC()
 	}
-	// A node that has asked to be fenced is about to exit anyway.
+	// A shutdown cannot finish without the executor, so abandon any shutdown that is in progress. This is
+	// unnecessary if the node has asked to be fenced, because the controller is then about to exit anyway.
 	if d.dropOutAt == 0 && d.failingNames(now, step.ExecutorDaemon) != "" {
 		c.node.GiveUpShutdown()
 	}
 }
 
-// requestOwnFencing asks the DC to fence this node because a local daemon is unusable. The controller also exits a
-// little later, as a fallback for the case that the DC cannot fence the node. Exiting alone would not reliably get
-// the node fenced: if the failing daemon works between its crashes, the restarted controller rejoins the cluster
-// before the node counts as lost.
+// requestOwnFencing asks the DC to fence this node because a local daemon is unusable. A little later, it also
+// makes the controller exit, in case the DC cannot fence the node.
+//
+// An exit without the request would not reliably get the node fenced. The failing daemon might work between its
+// crashes, and the restarted controller would then rejoin the cluster before the node counted as lost.
 func (c *Core) requestOwnFencing(names string) {
 	v, d := c.view, c.daemons
 	switch {
@@ -297,8 +302,8 @@ func (c *Core) canBeReplaced() bool {
 	return c.view.Quorum.Quorate && c.anyPeer(func(unusable string) bool { return !hasVitalOutage(unusable) })
 }
 
-// anyPeer reports whether ok returns true for any other online node. The argument of ok is the list of that node's
-// unusable daemons.
+// anyPeer calls the given function for the other online nodes, and reports whether any call returns true. Each
+// call receives the list of one node's unusable daemons.
 func (c *Core) anyPeer(ok func(unusable string) bool) bool {
 	v := c.view
 	return slices.ContainsFunc(v.Peers.All(), func(n *peer.Node) bool {

@@ -60,9 +60,9 @@ func TestDeletingUnprobedResourceStopsService(t *testing.T) {
 	c.checkHistoriesMatchCIB()
 }
 
-// This test checks that the cluster leaves a service running if an administrator deletes its resource in
-// maintenance mode and then refreshes that resource. The service must keep running even after maintenance mode has
-// ended.
+// This test checks that a refresh of a deleted resource makes the cluster leave the resource's service running. In
+// maintenance mode, an administrator deletes r0 from the configuration and then refreshes r0. The service must
+// keep running even after maintenance mode has ended.
 func TestDeletedResourceKeepsRunningAfterRefresh(t *testing.T) {
 	withAndWithout(t, "deletion before a probe", func(t *testing.T, refresh bool) {
 		c := newCluster(t, 2, 3, preferNode(fencedConfig(), "node1", "r1")).bootAndSettle()

@@ -10,10 +10,11 @@ import (
 	"github.com/quorate/quorate/cib"
 )
 
-// This test checks that the target node of a migration is fenced even if the record of the migration is lost. The
-// target, node2, shuts down in maintenance mode while the migration is in progress. Only the source node's history
-// shows that the resource might be running on node2, and the test then erases the status section. The cluster must
-// not conclude that node2 is idle, and must fence node2 when maintenance mode ends.
+// This test checks that the target node of a migration is fenced even if the record of the migration is lost.
+// While a resource is migrating to node2, node2 shuts down in maintenance mode. The only evidence that the
+// resource might be running on node2 is in the source node's operation history. The test then erases the status
+// section, which contains that history. The cluster must still assume that node2 might run the resource, and must
+// fence node2 when maintenance mode ends.
 func TestDepartedMigrationTargetIsFencedAfterStatusLoss(t *testing.T) {
 	for name, restart := range map[string]bool{"same controllers": false, "restarted controllers": true} {
 		t.Run(name, func(t *testing.T) {

@@ -48,13 +48,13 @@ func (c *devicePair) stopInMaintenanceMode(n *simNode) {
 
 func sbdPairConfig() string { return strings.Replace(fencedConfig(), "fence_sim", "fence_sbd", 1) }
 
-// A node that shuts down with running resources must leave its watchdog armed if an absent peer could still get the
-// quorum device's vote.
+// This test checks that a node leaves its watchdog armed if it shuts down without stopping its resources. The
+// watchdog is needed because an absent peer could still get the vote of the quorum device.
 //
-// First node2 is isolated. It runs no resources, so its watchdog does not reset it. Node1 then stops its cluster
-// stack in maintenance mode, and the quorum device gives its vote to node2. Node2 does not know that node1 has
-// shut down, so node2 assumes that node1's watchdog will fire. The simulation fails the test if r0 runs on both
-// nodes.
+// First, node2 is isolated. Node2 runs no resources, so it is not reset by its watchdog. Node1 then stops its
+// cluster stack in maintenance mode, and the quorum device gives its vote to node2. Node2 does not know that node1
+// has shut down, and assumes that node1's watchdog will reset node1. The simulation fails the test if r0 runs on
+// both nodes.
 func TestWatchdogStaysArmedIfAbsentPeerCanGainQuorum(t *testing.T) {
 	c := newDevicePair(t, watchdogConfig())
 	first, second := c.nodes[0], c.nodes[1]

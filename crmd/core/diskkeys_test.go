@@ -13,7 +13,8 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// reservationCluster returns a cluster with fence_scsi, and the node on which r0 runs.
+// reservationCluster returns a cluster that uses the fence agent fence_scsi. It also returns the node on which r0
+// runs.
 func reservationCluster(t *testing.T) (*cluster, *simNode) {
 	t.Helper()
 	c := newCluster(t, 1, 3, strings.Replace(withStorageFencing(fencedConfig()), "fence_sim", "fence_scsi", 1)).bootAndSettle()

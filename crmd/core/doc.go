@@ -1,9 +1,10 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package core is the controller as a pure state machine: it takes one event at a time and returns actions. It has
-// no goroutines, clock, randomness, I/O or logger, so a whole cluster of controllers can be simulated from a seed.
-// Package crmd/engine is the shell around it.
+// Package core implements the cluster controller as a pure state machine, which takes one event at a time and
+// returns actions. The package has no goroutines, clock, randomness, I/O or logger, so a whole cluster of
+// controllers can be simulated from a seed. Package crmd/engine feeds real events to the state machine and
+// executes the returned actions.
 //
 //	c := core.New(cfg, now)
 //	for ev := range events {
@@ -12,8 +13,8 @@
 //		}
 //	}
 //
-// The first events are the quorum view and the snapshots of the executor and the CIB, in any order. The core then
-// joins the controllers' group, and an election follows.
+// The state machine first expects three events, in any order: a quorum view, a snapshot of the executor's state
+// and a snapshot of the CIB. It then joins the process group of the controllers, and a DC election follows.
 //
 // This package keeps the view of the cluster up to date, holds elections, and dispatches all other events to three
 // packages. Package crmd/local does the work that every node has to do. Package crmd/dc does the work of the DC,

@@ -27,8 +27,8 @@ func (c *cluster) allLeft() bool {
 	return true
 }
 
-// This test checks that all nodes complete their shutdown if they request it one shortly after another. A request
-// can then reach a DC that is already leaving.
+// This test checks that all nodes complete their shutdown if the nodes are shut down in quick succession. With
+// such timing, a node's shutdown request can reach a DC that is already leaving the cluster.
 func TestStaggeredShutdownsAllComplete(t *testing.T) {
 	for seed := range uint64(60) {
 		c := formedCluster(t, 700+seed, unfencedConfig())
@@ -85,7 +85,8 @@ func TestLoneNodeShutsDownWithoutDelay(t *testing.T) {
 	n := c.nodes[0]
 	n.shutDown()
 	c.waitFor("shutdown", time.Second, n.hasLeft)
-	// The shutdown must also be immediate if it is requested before the node has become the DC.
+	// A lone node must also shut down without delay if the shutdown is requested before the node has elected
+	// itself as the DC.
 	c = newCluster(t, 781, 3, unfencedConfig())
 	c.boot(0)
 	n = c.nodes[0]
@@ -205,7 +206,8 @@ func TestIsolatedNodeLeavesUnmanagedResourcesRunningAtShutdown(t *testing.T) {
 	}
 }
 
-// The DC must complete its shutdown even if a scheduler run and a start are in progress and a node attribute changes.
+// This test checks that a busy DC completes its own shutdown. During the shutdown, a resource is starting, the
+// scheduler is running, and a node attribute changes.
 func TestBusyDCShutsDown(t *testing.T) {
 	for seed := range uint64(5) {
 		c := formedCluster(t, 1130+seed, withFastMonitors(unfencedConfig()))

@@ -48,9 +48,10 @@ func (c *Core) awaitVotes() {
 	v.Emit(step.SetTimer{Name: timerElection, At: v.Now.Mono + v.Options.Duration("election-timeout")})
 }
 
-// shrinkRound removes departed members from the current election round. If the DC is among them, a successor can
-// be chosen only with a vote from every remaining member. Some of those votes can be missing if the round was
-// decided by a timeout earlier. In that case, the controller waits for the missing votes again.
+// shrinkRound removes the members that have left from the current election round. If the DC has left, choosing a
+// successor requires a vote from every remaining member. Some votes can be missing, because an earlier timeout
+// might have ended the round without them. In that case, the controller starts waiting for the missing votes
+// again.
 func (c *Core) shrinkRound() {
 	e := c.view.Election
 	wasDecided := e.Decided()
@@ -163,9 +164,9 @@ func (c *Core) cannotStore(n *peer.Node) bool {
 // an election, such a node still ranks above nodes that have an ongoing problem.
 const reasonRecentOutage = "one of its daemons was unusable recently"
 
-// reasonLeaving is the reason that a node gives for avoiding the DC role while the node is leaving the cluster, or
-// is stopping its resources without a DC. Such a node would do none of the DC's work, so it ranks below all other
-// nodes in an election.
+// reasonLeaving is the reason that a node gives for avoiding the DC role in two situations: the node is leaving
+// the cluster, or it is stopping its resources without a DC. Such a node would not do the work of a DC, so it
+// ranks below all other nodes in an election.
 const reasonLeaving = "it is leaving the cluster"
 
 // unfitReason returns why this node should not be the DC, or "" if there is no such reason.
@@ -177,9 +178,9 @@ func (c *Core) unfitReason() string {
 	case c.node.Leaving():
 		return reasonLeaving
 	case c.dc != nil && c.daemons.reported == "" && c.dc.IsFencing():
-		// While a fencing is in progress, the DC keeps its role unless one of its daemons is unusable. If the role
-		// went to a node that has just joined, that node would not know of the fencing and would fence the target
-		// again.
+		// While a fencing is in progress, the DC keeps its role unless one of its daemons is unusable. Otherwise,
+		// the role could go to a node that has only just joined. That new DC would not know of the fencing, and
+		// would fence the target a second time.
 		return ""
 	case c.cannotStore(v.Peers.Get(v.Cfg.Self)):
 		return "it cannot store the CIB"
@@ -191,8 +192,8 @@ func (c *Core) unfitReason() string {
 	return ""
 }
 
-// handOver starts an election if this node is the DC but is unfit for that role, and
-// another node may be fit for it.
+// handOver starts an election in order to pass the DC role to another node. It acts only if this node is the DC,
+// this node is unfit for the role, and another node might be fit for the role.
 func (c *Core) handOver() {
 	v := c.view
 	why := c.unfitReason()
@@ -234,7 +235,8 @@ func (c *Core) becomeDC() {
 	c.reviewReports()
 }
 
-// setDC records the new DC. If this node was the DC and no longer is, it releases the role.
+// setDC records which member is the DC. If this node has just lost the DC role, setDC also ends this node's work
+// as the DC.
 func (c *Core) setDC(member messaging.MemberID, cause string) {
 	v := c.view
 	if v.DC != member {
@@ -253,10 +255,11 @@ func (c *Core) setDC(member messaging.MemberID, cause string) {
 	}
 }
 
-// During a rolling upgrade, an upgraded node takes over the DC role from a node that runs an older release, if
-// fencing is enabled and no-quorum-policy is "freeze". With these settings, a node without quorum starts no
-// resources. The scheduler of an older release would nevertheless stop a resource in order to move it to such a
-// node. To win the election, the upgraded node casts a vote that every release ranks first.
+// These constants let an upgraded node take over the DC role from a node that runs an older release. The takeover
+// happens during a rolling upgrade, if fencing is enabled and no-quorum-policy is "freeze". With these settings, a
+// node without quorum starts no resources. The scheduler of an older release would nevertheless try to move a
+// resource to such a node, and would stop the resource for that move. To win the election, the upgraded node casts
+// a vote that ranks first in every release.
 
 const (
 	// frozenMovesSince is the first protocol version in which a DC does not move resources within a frozen partition.
@@ -277,9 +280,10 @@ func (c *Core) followsOlderDC() bool {
 	return c.dc == nil && version > 0 && version < frozenMovesSince
 }
 
-// preferOverOlderReleases changes this node's vote so that it beats the votes of nodes that run older releases. It
-// does so only if the configuration calls for an upgraded DC. The vote is changed even if the current DC will keep
-// its role, because the votes of this round also determine the successor when the current DC leaves.
+// preferOverOlderReleases changes this node's vote so that the vote beats those of nodes that run older releases.
+// It changes the vote only if the cluster options require an upgraded DC (see outranksOlderReleases). It changes
+// the vote even if the current DC will keep its role, because the same votes are used later to choose that DC's
+// successor.
 func (c *Core) preferOverOlderReleases(vote *wire.Vote) {
 	// A node that has just booted is often alone in its ring, and is therefore its own DC. When such a node joins
 	// the cluster, it must not displace the cluster's DC.

@@ -10,9 +10,10 @@ import (
 	"github.com/quorate/quorate/lrmd/queue"
 )
 
-// This test checks that the cluster finds a service that kept running through a restart of the cluster stack, even
-// if the executor's journal lists no resources. The executor of Quorate's second release (70c3bf3) leaves such an
-// empty journal when it stops. The simulation fails the test if r0 is started on a second node.
+// This test checks that the cluster finds a running service after a restart of the cluster stack, even if the
+// executor's journal lists no resources. The executor of Quorate's second release (70c3bf3) leaves such an empty
+// journal when it stops. The service r0 keeps running on node1 during the restart. The simulation fails the test
+// if r0 is started on a second node.
 func TestStackRestartWithEmptyExecutorJournal(t *testing.T) {
 	for name, probes := range map[string]string{"probes enabled": "true", "probes disabled": "false"} {
 		t.Run(name, func(t *testing.T) {

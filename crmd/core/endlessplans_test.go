@@ -43,9 +43,10 @@ func TestUniqueCloneStabilizesAfterMove(t *testing.T) {
 	})
 }
 
-// This test checks that a promoted instance is not demoted merely because the stop of its clone would be blocked.
-// An asymmetrical order constraint allows the clone to stop only after a disabled resource has started. Nothing
-// requires the clone to stop, so the scheduler must leave the promoted instance alone.
+// This test checks that an order constraint that blocks the stop of a clone does not cause a needless demotion.
+// The constraint is asymmetrical, and allows the clone to stop only after the resource "spare" has started. That
+// resource is disabled. However, the clone has no reason to stop, so the scheduler must not demote the promoted
+// instance.
 func TestBlockedStopCausesNoRepeatedDemotions(t *testing.T) {
 	withControl(t, "disabled", func(t *testing.T, disabled bool) {
 		l := layout{basicLayout: basicLayout{

@@ -15,10 +15,13 @@ import (
 	"github.com/quorate/quorate/crmd/wire"
 )
 
-// noteEvacuationProgress extends the deadline of a node's evacuation. An evacuation moves all resources off a node
-// whose controller keeps crashing. The deadline is extended if the node still has resources and the cluster is
-// making progress, which means that an operation is running or has completed since the last call. Operations on
-// other nodes count too, because the stops on the evacuated node might have to wait for those operations.
+// noteEvacuationProgress extends the deadline for the evacuation of a node if the cluster is making progress. An
+// evacuation moves all resources off a node whose controller keeps crashing. The deadline is extended only while
+// the node still has resources.
+//
+// The cluster is making progress if an operation is running, or if an operation has completed after the previous
+// call of this method. Operations on other nodes count too, because the stop actions on the evacuated node might
+// have to wait for them.
 //
 // The operations of the evacuated node are read from its join report, not from the CIB. The CIB would show an
 // operation as pending forever if the node's controller always crashed before it could write the result.
@@ -53,9 +56,9 @@ func (c *Core) noteEvacuationProgress(n *peer.Node, report *wire.JoinConfirm) {
 	}
 }
 
-// noteImmovableResources extends the deadline of a node's evacuation if the DC is idle although the node still has
-// resources. In that case, the DC has decided to leave those resources in place, for example because they are
-// unmanaged or blocked. No recovery is waiting for the node, so the deadline should not expire.
+// noteImmovableResources extends the deadline for the evacuation of a node if the node still has resources but the
+// DC is idle. An idle DC has decided not to move these resources, for example because they are unmanaged or
+// blocked. The node is then not delaying any recovery, so the deadline should not expire.
 func (c *Core) noteImmovableResources() {
 	v := c.view
 	for _, n := range v.Peers.All() {

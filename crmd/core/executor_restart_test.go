@@ -31,8 +31,8 @@ func slowR0(action string) string {
 	return strings.Replace(preferNode(fencedConfig(), "node3", "r0"), `<op id="r0m"`, op+`<op id="r0m"`, 1)
 }
 
-// This test checks that a node is not fenced if, during a slow start of r0, the node's controller restarts and r0
-// is then refreshed.
+// This test checks that a refresh during a slow start does not cause fencing. While r0 is starting on node3, the
+// controller of node3 restarts, and an administrator then refreshes r0.
 func TestRefreshDuringSlowStartCausesNoFencing(t *testing.T) {
 	c := newCluster(t, 2, 3, slowR0("start")).bootAndSettle()
 	c.slow["r0 start"] = 8 * time.Minute

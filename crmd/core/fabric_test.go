@@ -36,7 +36,7 @@ func fabricConfig(level string) string {
 }
 
 // isDevice reports whether a resource is a fence device. Unlike other resources, a fence device is allowed to
-// start on a new node before its previous node has been fenced.
+// start on another node before the node on which it last ran has been fenced.
 func isDevice(rsc string) bool { return rsc == "fence" || rsc == "port" }
 
 func deviceParameter(name, value string) string {
@@ -119,8 +119,9 @@ func TestPartlyFencedNodeIsUnfencedAgain(t *testing.T) {
 	c.wantRuns(n, "fence off, port off, port off, fence on by itself, port on")
 }
 
-// This test checks that a new DC unfences a node whose storage fencing was requested by the previous DC. With the
-// chosen random seeds, the DC role moves after the request and before the fence device acts.
+// This test checks that a new DC unfences a node after the previous DC has had that node fenced from storage. With
+// the chosen random seeds, the previous DC requests the fencing and then loses the DC role before the fence device
+// acts.
 func TestNewDCUnfencesANodeAfterLateStorageFencing(t *testing.T) {
 	for _, seed := range []uint64{1047, 1054} {
 		c := newCluster(t, seed, 3+int(seed%3), fabricConfig("fence,port"))
@@ -128,9 +129,9 @@ func TestNewDCUnfencesANodeAfterLateStorageFencing(t *testing.T) {
 	}
 }
 
-// This test checks that a probe determines whether a resource is running after its start was interrupted. With the
-// chosen random seed, the executor dies during a start, and the node's daemons are restarted before any controller
-// has learned of that start.
+// This test checks that the cluster probes a resource after the start of the resource was interrupted. With the
+// chosen random seed, the executor dies during a start. The node's daemons are then restarted before any
+// controller has learned of that start, so only a probe can show whether the resource is running.
 func TestResourceIsProbedAfterInterruptedStart(t *testing.T) {
 	newCluster(t, 1550, 5, fabricConfig("fence,port")).runRandomFabricFaults()
 }

@@ -58,10 +58,10 @@ func TestMinorityCancelsDelayedFencingAfterFailedStop(t *testing.T) {
 // fails on one node, the fence device hangs, and the cluster splits with the DC in the minority. The majority
 // fences the node on which the stop failed, and that node reboots and returns to service.
 //
-// With some seeds, the target of the fencing is also the DC of the majority, and crashes before it has handed over
-// the DC role. The rest of the majority then loses quorum before the fencing is recorded. Quorum returns when the
-// target has rebooted. The new DC must then wait for the target's controller to join, instead of fencing the
-// target again for the old failed stop.
+// With some seeds, the node that is being fenced is also the DC of the majority, and goes down before it has
+// handed over the DC role. The other nodes of the majority then lose quorum before they have recorded the fencing.
+// They regain quorum when the fenced node has rebooted. The new DC must then wait for the controller of the
+// rebooted node to join. It must not fence that node again for the old stop failure.
 func TestMinorityDoesNotRepeatFencingAfterFailedStop(t *testing.T) {
 	for seed := uint64(1); seed <= 10; seed++ {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) { fenceForFailedStopAcrossSplit(t, seed) })

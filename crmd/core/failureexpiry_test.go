@@ -48,19 +48,19 @@ func TestFailureExpiryDoesNotEraseNewFailure(t *testing.T) {
 	}
 }
 
-// This test checks that clearing an expired failure of r0 does not delay the recovery of r1. The transition that
-// clears the failure does not wait for the clearing to finish. The test is timed so that this transition ends
-// while the next scheduler run is in progress.
+// This test checks that the recovery of r1 is not delayed while the cluster clears an expired failure of r0. A
+// transition begins to clear the failure, but does not wait until the failure has been cleared. The test is timed
+// so that this transition ends during the next scheduler run.
 func TestExpiryOfFailureDoesNotDelayRelatedResources(t *testing.T) {
 	c := withExpiringFailure(t, 1500*time.Millisecond)
 	c.crashResource("r1")
 	c.waitFor("the recovery of r1", 30*time.Second, c.runsOnce("r1"))
 }
 
-// This test checks that an unmanaged resource keeps its failure after a parameter change. The scheduler normally
-// clears the failures of a resource whose parameters have changed since the resource started. An unmanaged
-// resource is never restarted, so that condition would stay true, and the scheduler would clear the failure in an
-// endless loop.
+// This test checks that a parameter change does not clear the failure of an unmanaged resource. The scheduler
+// normally clears a resource's failures if the configured parameters differ from the parameters that were used to
+// start the resource. An unmanaged resource is never restarted, so its parameters would always differ, and the
+// scheduler would clear the failure in an endless loop.
 func TestParameterChangeKeepsFailureOfUnmanagedResource(t *testing.T) {
 	c := newCluster(t, 2, 3, r0OnNode1()).bootAndSettle()
 	c.setMeta("r0", "is-managed", "false")
@@ -80,9 +80,9 @@ func TestParameterChangeKeepsFailureOfUnmanagedResource(t *testing.T) {
 	c.waitFor("the recovery of r0", time.Minute, c.runsOnce("r0"))
 }
 
-// This test checks that a reload does not hide a failure. The resource r0 fails, and a parameter changes before
-// the DC has seen the failure, so the DC plans a reload. A reload is recorded as a start, which would look like a
-// recovery. The node must therefore not run the reload, and r0 must really be recovered.
+// This test checks that a reload does not hide a failure. The resource r0 fails. Before the DC learns of the
+// failure, a parameter of r0 changes, so the DC plans a reload. The CIB records a reload as a start, so r0 would
+// appear to have recovered. The node must therefore refuse the reload, and the cluster must restart r0.
 func TestReloadDoesNotHideConcurrentFailure(t *testing.T) {
 	c := newCluster(t, 2, 3, withFastMonitors(r0OnNode1())).bootAndSettle()
 	c.writeTakes = map[string]time.Duration{"node1": 5 * time.Second}

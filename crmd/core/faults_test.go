@@ -37,24 +37,24 @@ func (c *cluster) powerOn(i int) {
 	}
 }
 
-// bootWithoutControllerIfDown boots a machine whose controller never starts.
+// bootWithoutControllerIfDown boots node i if the node is down, but does not start the node's controller.
 func (c *cluster) bootWithoutControllerIfDown(i int) {
 	if !c.nodes[i].up {
 		c.bootWithoutController(i)
 	}
 }
 
-// fakeFencingSuccess makes all fence devices report success without acting, for a limited time. If the target is
-// in another partition, the devices do fence it, because the cluster would have no way to detect a false success
-// for such a target.
+// fakeFencingSuccess makes all fence devices report success without fencing the target, for a limited time. There
+// is one exception: the devices still fence a target that is in another partition. For such a target, the cluster
+// would have no way to detect a false success.
 func (c *cluster) fakeFencingSuccess(int) {
 	c.tracef("fence devices lie")
 	c.devicesLie = true
 	c.after(c.jitter(20*time.Second), func() { c.devicesLie = false })
 }
 
-// hasRecentFalseSuccess reports whether a fence device has just reported success without acting. If the target
-// left the ring at this moment, the cluster would wrongly conclude that the fencing had worked.
+// hasRecentFalseSuccess reports whether a fence device has just reported success without fencing its target. If
+// the target were to leave the ring now, the cluster would wrongly conclude that the fencing had worked.
 func (c *cluster) hasRecentFalseSuccess() bool {
 	return c.falseSuccessAt > 0 && c.now < c.falseSuccessAt+c.fenceAnswerDelay+view.MinLossDetection
 }
@@ -154,8 +154,8 @@ func (c *cluster) fenceAsOperator(i int) {
 	}
 }
 
-// restartStack restarts all daemons of a node that has left, without a reboot. The new executor
-// has no history, even if resources are still running.
+// restartStack restarts all daemons of a node that has left the cluster. The machine is not rebooted. The new
+// executor has no operation history, even if resources are still running on the node.
 func (c *cluster) restartStack(i int) {
 	n := c.nodes[i]
 	if !n.up || n.crm || n.exited != nil {

@@ -9,9 +9,9 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// announceFenceConfig notifies the other controllers if the fence devices or fencing levels have just changed. A
-// controller whose CIB daemon is down or hung learns in this way that its fencing configuration is outdated. See
-// package crmd/internal/fenceconfig.
+// announceFenceConfig notifies the other controllers if the fence devices or fencing levels have just changed. The
+// notification is meant for any controller whose CIB daemon is down or hung. It tells such a controller that its
+// own copy of the fencing configuration is outdated. See package crmd/internal/fenceconfig.
 func (c *Core) announceFenceConfig() {
 	v := c.view
 	hasChanged := v.FenceConfig.Observe(v.Root, v.Version)

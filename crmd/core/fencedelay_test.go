@@ -11,8 +11,8 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// This test checks that the rules that select a fence device's delay and timeout are evaluated for the node that
-// runs the device.
+// This test checks the evaluation of a rule that selects the delay and the timeout of a fence device. The rule
+// must be evaluated for the node that runs the device.
 func TestFenceDeviceRulesApplyToExecutingNode(t *testing.T) {
 	for ruleNode, applies := range map[string]bool{"node1": true, "node2": false} {
 		c := newCluster(t, 1, 3, fencedConfig()).bootAndSettle()
@@ -31,8 +31,9 @@ func TestFenceDeviceRulesApplyToExecutingNode(t *testing.T) {
 	}
 }
 
-// A fence agent must not start if its device was disabled or got new parameters during the fencing delay. With
-// outdated parameters, the agent could switch off the wrong machine and report success.
+// This test checks that a fence agent does not start if its fence device changes during the fencing delay. The
+// relevant changes are disabling the device and changing its parameters. With outdated parameters, the agent could
+// switch off the wrong machine and report success.
 func TestFenceAgentDoesNotStartAfterDeviceChange(t *testing.T) {
 	const device = `<resources><primitive id="fence"><%s id="own"><nvpair id="%s" name="%[2]s" value="%s"/></%[1]s></primitive></resources>`
 	for _, change := range []struct {

@@ -10,9 +10,9 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// This test checks that a fenced node is not fenced again merely because its departure is reported late. A new
-// ring can wait for the quorum device's vote before it reports that a member has left. The DC must allow for that
-// waiting time before it concludes that the member has survived the fencing.
+// This test checks that a fenced node is not fenced again merely because the messaging layer is slow to report
+// that the node has left. The messaging layer can delay that report while the new ring waits for the vote of the
+// quorum device. The DC must allow for this delay before it concludes that the node has survived the fencing.
 func TestSlowQuorumDeviceCausesNoSecondFencing(t *testing.T) {
 	const token, consensus = 800 * time.Millisecond, 960 * time.Millisecond
 	for _, hold := range []time.Duration{0, 8500 * time.Millisecond, 18 * time.Second, time.Minute} {
@@ -27,8 +27,9 @@ func TestSlowQuorumDeviceCausesNoSecondFencing(t *testing.T) {
 	}
 }
 
-// This test checks that a node is fenced a second time if it stays in the ring for too long after its fencing.
-// When the ring's timeouts cannot explain the delay, the node might have survived the first fencing.
+// This test checks that a node is fenced a second time if it stays in the ring for too long after the first
+// fencing. Here the node stays longer than the ring should need to detect its loss, so the node might have
+// survived the first fencing.
 func TestFencingIsRepeatedIfTargetLeavesRingLate(t *testing.T) {
 	for _, hold := range []time.Duration{0, 18 * time.Second} {
 		t.Run(hold.String(), func(t *testing.T) {

@@ -11,9 +11,9 @@ import (
 	"github.com/quorate/quorate/crmd/wire"
 )
 
-// This test checks that a member does not consider a fencing abandoned merely because the DC's fencing history
-// lacks it. The DC sends its history just after it has announced a new fencing, at a moment when the history does
-// not list that fencing yet. The fencing must stay pending on the member.
+// This test checks that a member does not mark a fencing operation as abandoned merely because the operation is
+// missing from the DC's fencing history. The DC announces a new operation. Immediately afterward, the DC sends its
+// history, which does not list the operation yet. The member must still list the operation as pending.
 func TestNewFencingStaysPendingAfterHistorySync(t *testing.T) {
 	c := formedCluster(t, 1, fencedConfig())
 	dc := c.dc()

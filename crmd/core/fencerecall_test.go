@@ -83,9 +83,8 @@ func TestUnrelatedChangesDoNotPostponeADelayedFencing(t *testing.T) {
 	c.wantFencings(n.name, 1)
 }
 
-// This test checks that scheduler runs neither cancel nor delay a fencing that a client has requested in a
-// partition without quorum. A client is allowed to make such a request, although the scheduler itself would not
-// fence without quorum.
+// This test checks that scheduler runs neither cancel nor delay a client's fencing request in a partition without
+// quorum. The scheduler never plans a fencing in such a partition, but a client is allowed to request one.
 func TestSchedulerRunsDoNotDelayClientFencingInMinority(t *testing.T) {
 	withControl(t, "new plans", func(t *testing.T, replans bool) {
 		c, n := withDelayedFencing(t)

@@ -18,13 +18,14 @@ import (
 // between two executions. Call RecheckFence before each execution that could fence or unfence the target.
 func (c *Core) RecheckFence(a step.RunFence) error { return c.node.RecheckFence(a) }
 
-// ownRuns returns this node's runs of fence devices, in the form in which the node reports them in its election
-// vote. It returns nil if there are no runs to report.
+// ownRuns returns a report of the fence device executions ("runs") on this node, for inclusion in this node's
+// election vote. It returns nil if there are no runs to report.
 //
-// The report of a run includes the target's boot ID only if that ID is certain to be current. With power fencing,
-// the ID is current: if the target had rebooted and started resources, this controller would either have seen the
-// reboot or have been killed when the target's partition fenced this node. With watchdog or storage fencing, this
-// controller could have survived being fenced, so the boot ID is omitted.
+// The report includes the boot ID of a fencing target only if the target is certain to be still in that boot.
+// Power fencing provides this certainty. Suppose that the target had rebooted and started resources. This
+// controller would then have seen the reboot, or else the target's partition would have fenced this node and
+// killed this controller. With watchdog or storage fencing, this controller could have survived the fencing of its
+// node, so the report omits the boot ID.
 func (c *Core) ownRuns() *wire.FenceRuns {
 	v := c.view
 	runs := v.Fences.OwnRuns(v.Now.Mono)

@@ -18,8 +18,9 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// recordDeviceRun records that a run of a fence device has begun or ended, if the message says so. With these
-// records, this node can continue the fencing operation if it becomes the DC.
+// recordDeviceRun handles the messages that announce the start or the end of a fence device's execution, and
+// ignores other messages. It records each start and end, so that this node can continue the fencing operation if
+// this node becomes the DC.
 func (c *Core) recordDeviceRun(from messaging.MemberID, sender *peer.Node, m *wire.Message) {
 	v := c.view
 	switch {
@@ -38,7 +39,8 @@ func (c *Core) recordDeviceRun(from messaging.MemberID, sender *peer.Node, m *wi
 	}
 }
 
-// noteSignOfLife records that a message from a node's controller has arrived, which shows that the node is not fenced.
+// noteSignOfLife records that a message has arrived from a node's controller. Such a message shows that the node
+// is not fenced.
 func (c *Core) noteSignOfLife(n *peer.Node) {
 	v := c.view
 	r := v.Record(n)
@@ -60,8 +62,8 @@ func (c *Core) onFenceEvent(from messaging.MemberID, e fencing.Event) {
 	e.Back = e.Back || v.IsHearsay(from, e)
 	orderedAt, ordered := v.Fences.OrderedAt(e.ID)
 	answeredAt := v.Fences.SwitchedOffAt(v.Now.Mono, e.ID)
-	// If this node is the target of the fencing, it might have recorded the operation as failed while it was
-	// isolated. The node must still react to being fenced if the fence device later reports success.
+	// If this node is the target of the fencing operation, it might have recorded the operation as failed while it
+	// was isolated. If the fence device later reports success, this node must still react as a fenced node.
 	overruled := strings.EqualFold(e.Target, v.Cfg.Name) && v.Fences.Overrules(e)
 	news := v.Fences.Record(v.Now.Mono, e) || overruled
 	if e.State == fencing.StatePending {
@@ -96,8 +98,9 @@ func (c *Core) onFenceEvent(from messaging.MemberID, e fencing.Event) {
 	c.handOver()
 }
 
-// onFenceHistory merges a fencing history from another node into the local history. The DC sends its history after
-// a node has joined. Any other member sends its history if that history has operations that the DC does not know.
+// onFenceHistory merges another node's fencing history into the local history. The DC sends its history after a
+// node has joined. Any other member sends its history if the member knows of operations that are unknown to the
+// DC.
 func (c *Core) onFenceHistory(from messaging.MemberID, h *wire.FenceHistory) {
 	var told []fencing.Event
 	for _, e := range slices.Concat(h.Events, h.Heard) {

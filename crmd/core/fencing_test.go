@@ -37,9 +37,9 @@ func (c *cluster) isFencing() bool {
 	return slices.ContainsFunc(c.dc().core.FenceHistory("*"), func(e crmd.FenceEvent) bool { return e.State == fencing.StatePending })
 }
 
-// This test checks that a DC is fenced only once when a client asks for the DC's node to be fenced. The DC begins
-// the fencing, and is killed by it before the result arrives. The client must be told that the fencing succeeded,
-// and the next DC must not repeat the fencing.
+// This test checks that the DC's node is fenced only once when a client asks for that node to be fenced. The DC
+// begins the fencing operation, and the fence device switches off the DC's node before the result arrives. The
+// client must be told that the fencing succeeded, and the next DC must not repeat the fencing.
 func TestDCIsFencedOnlyOnce(t *testing.T) {
 	for seed := range uint64(20) {
 		c := formedCluster(t, 500+seed, fencedConfig())
@@ -106,7 +106,7 @@ func TestDCCrashLeavesNoFencingPending(t *testing.T) {
 		c.killCRM(dc.i, 200*time.Millisecond)
 		c.waitFor("failover", 30*time.Second, func() bool { return c.isIdle() && c.allRunning() })
 		c.runFor(10 * time.Second)
-		// A second fencing is allowed, because the first result may be lost.
+		// The target is allowed to be fenced twice, because the result of the first fencing can be lost.
 		if n := c.fenced[lost.name]; n > 2 || n == 0 {
 			c.fatalf("%s fenced %d times", lost.name, n)
 		}
@@ -114,9 +114,10 @@ func TestDCCrashLeavesNoFencingPending(t *testing.T) {
 	}
 }
 
-// This test checks that a node that survives its own fencing stops its controller or resets itself, depending on
-// the fence-reaction option. A node can survive if the fence device only cuts off its storage or network, or if
-// the device falsely reports success.
+// This test checks the reaction of a node that is still running after it has been fenced. Depending on the
+// fence-reaction option, the node must either stop its controller or reset itself. A fenced node can still be
+// running if the fence device only cuts off the node's storage or network, or if the device falsely reports
+// success.
 func TestFencedNodeStaysOutOfTheCluster(t *testing.T) {
 	for reaction, resets := range map[string]int{"stop": 0, "panic": 1} {
 		config := strings.Replace(fencedConfig(), `<nvpair id="o1"`, `<nvpair id="o9" name="fence-reaction" value="`+reaction+`"/><nvpair id="o1"`, 1)
@@ -177,8 +178,8 @@ func TestFencingHistoryIsClearedOnAllNodes(t *testing.T) {
 }
 
 // This test checks that a fenced node stays a member if it reboots and rejoins before the fence device reports
-// success. The late result must not cause the node to be marked as down, to be told to stay out of the cluster, or
-// to be fenced by a retry. When the node crashes later, it must be fenced again.
+// success. When the late result arrives, the cluster must not mark the node as down, exclude the node from the
+// cluster, or retry the fencing. When the node crashes later, the cluster must fence the node again.
 func TestLateFencingResultDoesNotEvictRebootedNode(t *testing.T) {
 	for seed := range uint64(12) {
 		c := formedCluster(t, 610+seed, fencedConfig())
@@ -208,8 +209,8 @@ func TestLateFencingResultDoesNotEvictRebootedNode(t *testing.T) {
 }
 
 // This test checks that a fenced node stays a member if it reboots and joins before the fence device reports
-// success. Before the reboot, the node was in another partition, so the DC has never seen the boot that was
-// fenced.
+// success. Until the reboot, the node is in another partition, so the DC sees the node for the first time after
+// the reboot.
 func TestLateFencingResultDoesNotEvictPreviouslyUnseenNode(t *testing.T) {
 	for seed := range uint64(6) {
 		c := newCluster(t, 650+seed, 3, fencedConfig())
@@ -258,7 +259,8 @@ func TestFencingIsNotRepeatedAfterDCShutdown(t *testing.T) {
 	}
 }
 
-// Mistakes in the configuration of a fence device are logged once, before the device is needed.
+// This test checks that each mistake in the configuration of a fence device is logged exactly once, and before the
+// device is needed.
 func TestFenceDeviceConfigurationErrorsAreLoggedOnce(t *testing.T) {
 	c := formedCluster(t, 602, strings.Replace(fencedConfig(), "node4", "node7.example.com", 1))
 	const complaint = "fence: pcmk_host_list names node7.example.com, which is not a node"

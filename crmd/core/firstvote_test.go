@@ -11,9 +11,9 @@ import (
 	"github.com/quorate/quorate/cib"
 )
 
-// This test checks that a late fencing result is not applied to the target's new boot, even if the target's uptime
-// is unknown. The target reboots and rejoins before the slow fence agent reports success. Because the target
-// cannot store the CIB, it avoids the DC role and does not put its real uptime in its election vote.
+// This test checks that a late fencing result does not evict a rebooted target, even if the target's uptime is
+// unknown. The target reboots and rejoins before the slow fence agent reports success. The target cannot store the
+// CIB, so it avoids the DC role by reporting a false uptime in its election vote.
 func TestLateFencingResultIsIgnoredIfUptimeIsUnknown(t *testing.T) {
 	withControl(t, "the node cannot store the CIB", func(t *testing.T, unfit bool) {
 		c := newCluster(t, 2, 3, strings.Replace(fencedConfig(), "<nodes/>", `<nodes><node id="3" uname="node3"/></nodes>`, 1))

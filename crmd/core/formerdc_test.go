@@ -12,8 +12,9 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// These tests cover CIB writes that a DC makes, but that reach the CIB only after another DC has taken over. A
-// write can be that late if it waits for a hung CIB daemon, or if it is made just as two partitions merge.
+// These tests cover delayed CIB writes. A DC sends a write, but the write reaches the CIB only after another node
+// has become the DC. Such a delay can occur if the CIB daemon hangs, or if the DC sends the write just as two
+// partitions merge.
 
 // formedUnderNode1 returns a cluster in which node1 is the DC and r0 prefers node3.
 func formedUnderNode1(t *testing.T, seed uint64) *cluster {
@@ -32,9 +33,9 @@ func formedUnderNode1(t *testing.T, seed uint64) *cluster {
 // is too short for the node to withdraw from the cluster.
 const hangTime = 14 * time.Second
 
-// fenceNode3WhileTheCIBOfTheDCHangs lets the DC fence node3 while the DC's CIB daemon hangs. It returns once
-// another node has become the DC, and node3 has rebooted and runs r0 again. At that point, the former DC's record
-// of the fencing is still waiting to be written to the CIB.
+// fenceNode3WhileTheCIBOfTheDCHangs makes the DC fence node3 while the DC's CIB daemon hangs. When the function
+// returns, another node has become the DC, and node3 has rebooted and runs r0 again. The former DC's record of the
+// fencing has not reached the CIB yet.
 func fenceNode3WhileTheCIBOfTheDCHangs(t *testing.T) *cluster {
 	c := formedUnderNode1(t, 2)
 	former, n := c.dc(), c.nodes[2]
@@ -121,9 +122,10 @@ func TestMemberIsNotFencedWhenCIBRefusesNodeStateWrite(t *testing.T) {
 	}
 }
 
-// This test checks that a new DC keeps the transient attributes of a node whose join it has missed. The future DC
-// is isolated while node3's controller restarts and rejoins. The partition then heals, and the current DC crashes
-// before it has become idle. The node that was isolated takes over, and must keep node3's promotion score.
+// This test checks that a new DC keeps the transient attributes of a node even if the new DC did not see that node
+// join. While one node is isolated, the controller of node3 restarts and rejoins. The partition then heals, and
+// the DC crashes before it has become idle. The previously isolated node becomes the DC, and must not delete the
+// promotion score of node3.
 func TestNewDCKeepsNodeAttributesAfterMissedJoin(t *testing.T) {
 	c := formedUnderNode1(t, 2)
 	dc, next, n := c.dc(), c.nodes[1-c.dc().i], c.nodes[2]

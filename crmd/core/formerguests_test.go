@@ -11,8 +11,9 @@ import (
 	"github.com/quorate/quorate/cib"
 )
 
-// replaceContainer swaps the container resource of the guest node r. It deletes the resource at xpath and creates the
-// one in xml, in a single CIB write. The new guest machine boots only after the old one has stopped.
+// replaceContainer replaces the container resource of the guest node r. In a single CIB write, it deletes the
+// resource that the argument xpath selects, and creates the resource that the argument xml defines. The new guest
+// machine boots only after the old machine has stopped.
 func (c *cluster) replaceContainer(r *simNode, container, xpath, xml string) {
 	c.slow[r.far.container+" stop"] = 10 * time.Second
 	c.dc().write(0, func(o *simNode) (cib.Version, error) {

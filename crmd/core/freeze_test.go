@@ -11,10 +11,10 @@ import (
 
 // The simulation fails these tests if a resource runs on two nodes.
 
-// This test checks that, with no-quorum-policy=freeze, a minority does not move a resource to a node that has just
-// booted. Node4 runs r0 and is split from the majority, and node5 then boots on node4's side. The majority still
-// believes that node5 is shut down, so it fences only node4, with a delayed SBD poison pill. If r0 moved to node5,
-// it would survive that fencing.
+// This test checks that a minority partition with no-quorum-policy=freeze does not move a resource to a node that
+// has just booted. Node4 runs r0 and is separated from the majority. Node5 then boots and joins node4's partition.
+// The majority still believes that node5 is shut down, so it fences only node4, with a delayed SBD poison pill. If
+// r0 had moved to node5, r0 would still be running after the fencing of node4.
 func TestFreezePolicyPreventsMoveToNewlyBootedNode(t *testing.T) {
 	for name, boots := range map[string]bool{"control": false, "node boots": true} {
 		t.Run(name, func(t *testing.T) {

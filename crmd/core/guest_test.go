@@ -14,8 +14,8 @@ func TestGuestCrashDuringConnectDoesNotBanHost(t *testing.T) {
 		c, _ := formedWithRemotes(t, seed, "")
 		inner := c.remote("inner")
 		host := inner.far.host
-		// Make the start of the guest's connection fail with "not running". That start is slow, so the next
-		// monitor of the guest's container runs before the start fails.
+		// Make the start of the guest's connection resource fail with "not running". Also make this start slow, so
+		// that the guest's container is monitored again before the start fails.
 		c.failures["inner start "+host.name], c.slow["inner start"] = 7, 11*time.Second
 		c.crashRemote(inner)
 		c.waitFor("it boots", time.Minute, func() bool { return inner.up })

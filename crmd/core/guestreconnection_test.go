@@ -69,9 +69,10 @@ func (s *orderedRemote) setMaintenance(scope string, on bool) {
 <nvpair id="up-%[1]d-1" name="maintenance" value="%[3]t"/></instance_attributes></node>`, s.host.i+1, s.host.name, on))
 }
 
-// This test checks that r2 does not start until its prerequisite, a service on a remote or guest node, is known to
-// run. During maintenance, the service dies and the node's network fails, which disconnects the node. After the
-// maintenance, while the cluster is trying to reconnect, an unrelated change triggers another scheduler run.
+// This test checks that r2 does not start until the cluster knows that the prerequisite of r2 is running. The
+// prerequisite is a service on a remote or guest node. During maintenance, the service dies, and a network failure
+// disconnects its node. After the maintenance, while the cluster is trying to reconnect to the node, an unrelated
+// change triggers another scheduler run.
 func TestDependentResourceWaitsForRemoteReconnection(t *testing.T) {
 	for _, tc := range [][2]string{{"inner", "cluster"}, {"inner", "host"}, {"far", "cluster"}, {"far", "host"}} {
 		t.Run(tc[0]+" "+tc[1], func(t *testing.T) {
@@ -123,9 +124,9 @@ func TestMigratedGuestSurvivesCrashOfFormerHost(t *testing.T) {
 	})
 }
 
-// This test checks that r2 does not start while its prerequisite r1, which belongs in a guest, is not running. The
-// guest crashes while its container is in maintenance, and an administrator cleans up the failures before the
-// maintenance ends.
+// This test checks that r2 does not start while its prerequisite r1 is down. The resource r1 normally runs on a
+// guest node. The guest crashes while its container resource is in maintenance, and an administrator cleans up the
+// failures before the maintenance ends.
 func TestCleanupOfCrashedGuestDoesNotStartDependentEarly(t *testing.T) {
 	withControl(t, "cleanup", func(t *testing.T, cleans bool) {
 		s := newOrderedRemote(t, "inner")
@@ -174,9 +175,10 @@ func TestStopOrderHoldsAfterGuestOutageInMaintenance(t *testing.T) {
 	})
 }
 
-// This test checks the recovery of a guest that is disconnected during maintenance and has to move afterward. Each
-// subtest adds one more event before the maintenance ends. In the end, all resources must be running. If the
-// service r1 in the guest has survived the event, it must stop only after its dependent r2.
+// This test checks the recovery of a guest that loses its connection during maintenance and has to move to another
+// host afterward. Each subtest causes a different additional event before the maintenance ends, such as a crash of
+// the host. In the end, all resources must be running. The resource r2 depends on r1, which runs in the guest. If
+// r1 has survived the event, the cluster must stop r2 before it stops r1.
 func TestDisconnectedGuestIsRecoveredAfterMaintenance(t *testing.T) {
 	for name, event := range map[string]func(*orderedRemote){
 		"the history is erased": func(s *orderedRemote) { s.cleanUp(crmd.CleanupRequest{}) },

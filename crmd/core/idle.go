@@ -8,9 +8,10 @@ import (
 	"github.com/quorate/quorate/crmd/internal/nodes"
 )
 
-// noteIdleNodes checks each node whose controller exited cleanly while resources might still have been active
-// there. It marks such a node as stopped once the CIB shows no active resource on the node. The check has to be
-// repeated after the exit, because the result of the node's last stop operation can reach the CIB later.
+// noteIdleNodes checks each node whose controller exited cleanly while resources might still have been active on
+// the node. If the CIB shows no active resource on such a node, noteIdleNodes marks the node as stopped. A single
+// check at the time of the exit is not enough, because the result of the node's last stop operation can reach the
+// CIB after the exit.
 func (c *Core) noteIdleNodes() {
 	v := c.view
 	for _, r := range v.Nodes.All() {

@@ -12,9 +12,10 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// forEachIdleOutage runs a test for each combination of a daemon that probes require (the CIB daemon or the
-// executor) and a way to make r0 unmanaged. Node3 runs no resources. The test receives two functions: fail makes
-// the daemon unusable on node3, and setManaged makes r0 managed or unmanaged.
+// forEachIdleOutage runs a test on a cluster in which node3 runs no resources. It repeats the test for the two
+// daemons that a probe requires (the CIB daemon and the executor), and for each way to make r0 unmanaged. The test
+// receives two functions. The function "fail" makes the chosen daemon unusable on node3, and the function
+// "setManaged" makes r0 managed or unmanaged.
 func forEachIdleOutage(t *testing.T, test func(c *cluster, fail func(), setManaged func(bool))) {
 	settings := map[string]func(c *cluster, managed bool){
 		"is-managed":       func(c *cluster, managed bool) { c.setMeta("r0", "is-managed", fmt.Sprint(managed)) },
@@ -33,10 +34,10 @@ func forEachIdleOutage(t *testing.T, test func(c *cluster, fail func(), setManag
 	}
 }
 
-// This test checks that a refresh fails if node3 cannot probe, because an administrator relies on a refresh to
-// find a service that was started by hand. Here the unmanaged r0 has been moved to node3 by hand, and a daemon on
-// node3 is unusable. Node3 must not leave the cluster as if it were idle, because the refresh would then succeed
-// without finding r0.
+// This test checks that a refresh returns an error if node3 cannot run probes. Administrators rely on a refresh to
+// find services that were started by hand. Here an administrator moves the unmanaged r0 to node3 by hand, and a
+// daemon on node3 then becomes unusable. Node3 appears to be idle, but must not withdraw from the cluster. If
+// node3 withdrew, the refresh would succeed without finding r0.
 func TestRefreshFailsIfIdleNodeCannotProbe(t *testing.T) {
 	forEachIdleOutage(t, func(c *cluster, fail func(), setManaged func(bool)) {
 		setManaged(false)

@@ -14,7 +14,7 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// wantFencings fails the test unless a device has fenced the node exactly that many times.
+// wantFencings fails the test unless the node has been fenced exactly the given number of times.
 func (c *cluster) wantFencings(node string, want int) {
 	c.t.Helper()
 	if got := c.fenced[node]; got != want {

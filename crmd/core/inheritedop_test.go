@@ -9,9 +9,10 @@ import (
 	"time"
 )
 
-// This test checks that a new DC honors the timeout with which a running operation was started. A stop is queued
-// behind a slow start when the DC changes. The new DC must allow for the start's original timeout, even if the
-// timeout has been lowered or the resource has been deleted in the meantime.
+// This test checks that a new DC honors the original timeout of an operation that is already running. When the DC
+// changes, a slow start is in progress, and a stop is queued behind it. The new DC must wait for as long as the
+// original timeout of the start allows. This applies even if an administrator has lowered the timeout or deleted
+// the resource in the meantime.
 func TestNewDCHonorsOriginalTimeoutOfRunningOperation(t *testing.T) {
 	for name, edit := range map[string]func(c *cluster){
 		"resource deleted": func(c *cluster) {

@@ -66,10 +66,10 @@ func TestFailedStopAfterRefreshCausesFencing(t *testing.T) {
 	})
 }
 
-// This test checks that node1 knows that r0 is running while r0 is being refreshed, even if node1's controller
-// restarts. The refresh deletes r0's history, so the CIB does not show r0 as running until the new probe ends.
-// During that probe, node1 is fenced from storage. Node1 must then stop r0 or reset itself, and must not leave
-// cleanly while r0 is active.
+// This test checks that a node still treats a resource as active during a refresh, even if the node's controller
+// restarts. An administrator refreshes r0, which runs on node1. The refresh deletes r0's history, so the CIB does
+// not show r0 as running until the new probe ends. During that probe, node1 is fenced from storage. Node1 must
+// then either stop r0 or reset itself. It must not leave the cluster cleanly while r0 is active.
 func TestStorageFencingDuringRefreshAfterControllerRestart(t *testing.T) {
 	withAndWithout(t, "controller restart", func(t *testing.T, restart bool) {
 		config := strings.Replace(withStorageFencing(r0OnNode1()), `id="r0m"`, `id="r0m" timeout="60s"`, 1)
@@ -93,8 +93,9 @@ func TestStorageFencingDuringRefreshAfterControllerRestart(t *testing.T) {
 	})
 }
 
-// This test checks that a running resource is stopped if its probe after a refresh returns "invalid parameter" or
-// "not installed". The cluster must stop the resource on that node before it starts the resource elsewhere.
+// This test checks that the cluster stops a running resource if a refresh triggers a probe that fails with
+// "invalid parameter" or "not installed". The cluster must stop the resource on its current node before it starts
+// the resource elsewhere.
 func TestResourceIsStoppedIfProbeFailsAfterRefresh(t *testing.T) {
 	for _, exit := range []int{2, 5} {
 		c := newCluster(t, 2, 3, r0OnNode1()).bootAndSettle()

@@ -47,7 +47,8 @@ func (n *simNode) hasLongLackedQuorum() bool {
 	return n.c.hasLasted(n.name+" without quorum", n.up && n.crm && !n.core.View().Quorate, propagationTime)
 }
 
-// checkMayRequest checks that a controller may request an operation from its executor.
+// checkMayRequest reports a violation if a controller asks its executor for an operation that is not allowed, such
+// as a start on a node without quorum.
 func (c *cluster) checkMayRequest(l *simLRM, op lrmd.Op) {
 	n, takes := l.n, op.Action == "start" || op.Action == "promote"
 	switch {
@@ -61,7 +62,8 @@ func (c *cluster) checkMayRequest(l *simLRM, op lrmd.Op) {
 	}
 }
 
-// checkMayRun checks that an executor may begin an operation.
+// checkMayRun reports a violation if an executor begins an operation that is not allowed, such as a start that
+// breaks an order constraint.
 func (c *cluster) checkMayRun(l *simLRM, op lrmd.Op) {
 	what := op.Action + " of " + op.Resource + " on " + l.n.name
 	for _, other := range l.runs {

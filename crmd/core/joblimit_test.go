@@ -8,8 +8,9 @@ import (
 	"time"
 )
 
-// With a job limit of one, all stops on a node must still run in one transition. If a finished stop did not free the
-// node's job slot, the transition would end early and the scheduler would have to run again.
+// This test checks that all stop actions on a node run in a single transition, even if the node's job limit is
+// one. Each finished stop must free the node's job slot for the next stop. Otherwise, the transition would end
+// early and the scheduler would have to run again.
 func TestJobLimitOfOneDoesNotEndTransitionEarly(t *testing.T) {
 	const stops = 4
 	c := newCluster(t, 2, 3, fencedConfig()).withSlowStops(stops, 5*time.Second).bootAndSettle()

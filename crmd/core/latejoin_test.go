@@ -13,7 +13,8 @@ import (
 	"github.com/quorate/quorate/crmd/wire"
 )
 
-// clusterWithUnjoinedNode3 returns a cluster whose new DC gets no join request from node3, which runs r0.
+// clusterWithUnjoinedNode3 returns a cluster in which r0 runs on node3 and the DC's controller has just been
+// killed. The join requests of node3 are dropped, so node3 cannot join the next DC.
 func clusterWithUnjoinedNode3(t *testing.T, config string) *cluster {
 	t.Helper()
 	c := newCluster(t, 1, 3, config)

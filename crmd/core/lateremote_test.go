@@ -42,11 +42,12 @@ func remoteBesideStorageFencing(t *testing.T, size int) (c *cluster, dc *simNode
 	return c, dc
 }
 
-// A DC that returns from isolation must not apply an outdated fencing result to a remote node.
+// This test checks that a DC that returns from isolation does not apply an outdated fencing result to a remote
+// node.
 //
-// The DC is isolated while it waits for the remote node's slow power switch. The other nodes complete the fencing,
-// reconnect to the rebooted remote node and start r0 there. The partition then heals, and only afterward does the
-// DC receive the answer of the power switch.
+// The DC begins to fence the remote node, and is isolated while it waits for the slow power switch to answer. The
+// other nodes complete the fencing, reconnect to the rebooted remote node and start r0 there. The partition then
+// heals. Only after that does the power switch answer the DC's original request.
 func TestReturningDCDoesNotApplyOldFencingToRemoteNode(t *testing.T) {
 	for name, size := range map[string]int{"three nodes": 3, "two_node": 2} {
 		t.Run(name, func(t *testing.T) {
@@ -76,8 +77,9 @@ func (c *cluster) fenceFailsOn(n *simNode) {
 	c.dropMessage = func(_, to *simNode, m *wire.Message) bool { return to == n && m.FenceRun != nil }
 }
 
-// announceAsFormerDC makes a node announce a successful fencing that no other node knows of. The node imitates the
-// DC of another partition whose fence device answers just as the partitions merge.
+// announceAsFormerDC makes a node announce a successful fencing that is unknown to all other nodes. This imitates
+// a node that was the DC of another partition, and that receives the answer of a fence device just as the
+// partitions merge.
 func (c *cluster) announceAsFormerDC(from *simNode, target string) {
 	c.send(from, &wire.Message{FenceEvent: &wire.FenceEvent{
 		ID: "old", Target: target, Action: "reboot", Device: "fence", Client: "stonith_admin", Origin: from.name,
@@ -96,10 +98,10 @@ func TestOldFencingDoesNotApplyToConnectedRemoteNode(t *testing.T) {
 	}
 }
 
-// This test checks that a member's departure from the ring does not count as proof that an old fencing worked. An
-// old fencing result for the member arrives from another partition. The result has no boot ID, so the cluster
-// cannot tell that the result is outdated. The member is then isolated before it has stopped its resources, and
-// the cluster must fence it.
+// This test checks that the cluster does not combine an old fencing result with the later loss of a member, and
+// conclude that the member has been fenced. The old result arrives from another partition. It has no boot ID, so
+// the cluster cannot tell that it is outdated. The member is then isolated before it has stopped its resources.
+// The cluster must fence the member.
 func TestNodeDepartureDoesNotConfirmOldFencing(t *testing.T) {
 	for name, config := range map[string]string{"power": fencedConfig(), "storage": withStorageFencing(fencedConfig())} {
 		t.Run(name, func(t *testing.T) {

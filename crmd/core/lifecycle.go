@@ -42,8 +42,9 @@ func (c *Core) setController(n *peer.Node) {
 	}
 }
 
-// notifyIfBack notifies the DC if a fencing target has returned, so that the DC stops waiting for proof that the
-// target is down. Call it only if the record was in the state [nodes.Unconfirmed] before the current event.
+// notifyIfBack notifies the DC if a fencing target has returned to the cluster. The DC then stops waiting for
+// proof that the target is down. Call notifyIfBack only if the target's record r was in the state
+// [nodes.Unconfirmed] before the current event.
 func (c *Core) notifyIfBack(r *nodes.Record) {
 	if c.dc != nil && !r.Is(nodes.Unconfirmed) {
 		e := r.Report().Event
@@ -58,9 +59,10 @@ func (c *Core) checkCrashLoop(n *peer.Node) {
 	c.checkCrashLoops()
 }
 
-// checkCrashLoops ends the crash loop or evacuation of each node whose controller has stayed up for long enough.
-// It then sets the timer, which all nodes share, to the earliest remaining deadline. As a result, a node whose
-// controller keeps restarting does not delay another node's return to service.
+// checkCrashLoops checks each node that is in a crash loop or is being evacuated, and ends that state if the
+// node's controller has stayed up for long enough. A single timer tracks the deadlines of all these nodes, so
+// checkCrashLoops then sets the timer to the earliest remaining deadline. As a result, a node whose controller
+// keeps restarting does not delay another node's return to service.
 func (c *Core) checkCrashLoops() {
 	var first nodes.Mark
 	for _, n := range c.view.Peers.All() {
@@ -102,10 +104,10 @@ func (c *Core) noteRemoteContact(a *graph.Action) {
 	}
 }
 
-// noteMissedJoins marks members as joined if this controller missed their joins during a partition. It acts only
-// while the DC is idle, because an idle DC implies that the members have completed their joins. Without this step,
-// if this controller later became the DC, it would consider those members absent and would delete their transient
-// attributes.
+// noteMissedJoins marks members as joined if they joined while this controller was in another partition. Without
+// this step, this controller would treat these members as absent when it became the DC, and would delete their
+// transient attributes. The method acts only while the DC is idle, because the members have then completed their
+// joins.
 func (c *Core) noteMissedJoins() {
 	if !c.dcState.Idle {
 		return
@@ -138,7 +140,7 @@ func (c *Core) noteActivation(inv *wire.Invoke) {
 	}
 }
 
-// noteMissedOrders records that another DC may have started resources on any node without this
+// noteMissedOrders records for every node that another DC might have started resources there without this
 // controller's knowledge.
 func (c *Core) noteMissedOrders() {
 	v := c.view
@@ -174,9 +176,10 @@ func (c *Core) reconcile(replaced bool) {
 func (c *Core) reconcileAccess(r *nodes.Record, state *etree.Element, isDown, replaced bool) {
 	v := c.view
 	unfenced := v.Seen.Attr(r.ID, nodes.UnfencedAttr)
-	// The cut_off attribute might be stale, because a DC of an older release does not clear it. Trust the
-	// attribute in only two cases. In the first case, the node is down and has no resource history, which shows
-	// that it has not rejoined. In the second case, the CIB marks the node's unfencing as revoked.
+	// The cut_off attribute might be stale, because a DC that runs an older release does not clear the attribute.
+	// Trust it in only two cases. In the first case, the node is down and has no resource history, which shows
+	// that the node has not rejoined. In the second case, the CIB says that the node's last unfencing has been
+	// revoked.
 	if document.Get(state, nodes.CutOffAttr) == "true" && (isDown && !v.HasHistory(r.ID) || unfenced == "0") {
 		r.AwaitsUnfencing = true
 	}
@@ -187,7 +190,7 @@ func (c *Core) reconcileAccess(r *nodes.Record, state *etree.Element, isDown, re
 			c.node.RestoreCutOff(r.ID, document.Get(state, "uname"))
 		}
 	case !r.AwaitsUnfencing, r.Is(nodes.Member) && !r.Away():
-		// The node was unfenced, although this controller may not have seen the result.
+		// The node has been unfenced, although this controller might not have seen the result of the unfencing.
 		r.AwaitsUnfencing, r.Unfencing = false, unfenced
 	}
 }

@@ -9,9 +9,10 @@ import (
 	"time"
 )
 
-// This test checks that a dependent group stops completely before its lost prerequisite becomes active again.
-// Node3, which runs the prerequisite, is fenced, and rejoins while the group is still stopping on node2. The
-// prerequisite is a promoted instance, the only instance of a clone, or a resource set with require-all=false.
+// This test checks that a group stops completely after the loss of its prerequisite, before the prerequisite
+// becomes active again. Node3 runs the prerequisite and is fenced. Node3 then rejoins while the group is still
+// stopping on node2. Depending on the subtest, the prerequisite is a promoted instance, the only instance of a
+// clone, or a resource set with require-all=false.
 func TestDependentsRestartAfterLossOfOnlyCloneInstance(t *testing.T) {
 	const order = `<rsc_order id="after" first="r0" then="g"/>`
 	const onNode3 = `<rsc_location id="home" rsc="dbs" node="node3" score="1000"/>`
@@ -51,8 +52,9 @@ func TestDependentsRestartAfterLossOfOnlyCloneInstance(t *testing.T) {
 	}
 }
 
-// This test checks that db is demoted before its lost prerequisite r0 starts again. The order is: start r0, then
-// promote db, then start a group. Node3, which runs r0, is fenced, and rejoins while the group is still stopping.
+// This test checks that db is demoted after the loss of its prerequisite r0, before r0 starts again. The order
+// constraints are "start r0, then promote db" and "promote db, then start the group g". Node3 runs r0 and is
+// fenced. Node3 then rejoins while the group is still stopping.
 func TestInstanceIsDemotedAfterLossOfPrerequisite(t *testing.T) {
 	withControl(t, "the node rejoins", func(t *testing.T, rejoins bool) {
 		c := newCluster(t, 1, 3, strings.Replace(withDependentGroup(withPromotable(fencedConfig(), "")),

@@ -11,8 +11,8 @@ import (
 )
 
 // This test checks that the cluster finds a resource on the target node of an abandoned migration, even if the
-// record of the migration is lost. The executor on the source node restarts cleanly, which erases that record
-// although no node is fenced.
+// record of the migration is lost. The record is lost because the executor on the source node restarts cleanly. No
+// node is fenced.
 func TestMigrationTargetIsProbedAfterSourceLosesHistory(t *testing.T) {
 	for _, target := range []string{"node2", "far"} {
 		t.Run(target, func(t *testing.T) {

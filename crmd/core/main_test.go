@@ -9,8 +9,8 @@ import (
 	"testing"
 )
 
-// TestMain makes the garbage collector run less often. A simulation allocates quickly and keeps little, so
-// with the default setting it spends a large share of its time on collections.
+// TestMain makes the garbage collector run less often. A simulation allocates memory quickly but retains little of
+// it. With the default setting, a simulation would spend a large share of its time on garbage collection.
 func TestMain(m *testing.M) {
 	if os.Getenv("GOGC") == "" {
 		debug.SetGCPercent(800)

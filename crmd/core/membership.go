@@ -67,9 +67,9 @@ func (c *Core) onConfigChange(cc *messaging.ConfigChange) {
 				c.node.NoteMissedOrders()
 			}
 		case len(cc.Joined) > 0 && (!v.Quorum.Quorate || v.MayHaveRivals()):
-			// The new members might have had quorum without this node. Record that possibility now instead of
-			// waiting for the quorum view of the merged ring, because the result of a fence device can arrive
-			// before that view.
+			// The new members might have had quorum while they were separated from this node. Record that
+			// possibility now, without waiting for the quorum view of the merged ring. The result of a fence
+			// device can arrive before that view.
 			v.RejoinedRing = cc.Ring.Seq
 			v.Fences.NoteMissedQuorum()
 			c.node.DoubtAccess()
@@ -151,10 +151,12 @@ func (c *Core) onMemberLeft(l messaging.MemberChange) {
 	}
 }
 
-// isStillLost reports whether a node that was lost with active resources has returned but has not completed its
-// join. If the controller of such a node exits cleanly, the exit does not prove that the resources have stopped,
-// because they might have been started during an earlier boot of the node. It is safe to ignore such an exit. The
-// effect is the same as if the controller had exited just before the node returned.
+// isStillLost reports whether a node must still be treated as lost although it has returned. This is the case if
+// the node had active resources when it was lost, and has not completed its join yet.
+//
+// A clean exit of such a node's controller does not prove that the resources have stopped, because they might have
+// been started during an earlier boot of the node. It is safe to ignore the exit. The effect is the same as if the
+// controller had exited just before the node returned.
 func (c *Core) isStillLost(n *peer.Node) bool {
 	v := c.view
 	r := v.Record(n)
@@ -186,9 +188,9 @@ func (c *Core) onGraceExpired() {
 	c.setGraceTimer()
 }
 
-// remainingQuorum returns the nodes that were in this node's last quorate ring and have not left the ring since
-// then. The argument last is the previous result, which is stored in [view.Cluster.LastQuorum], and q is the new
-// quorum view.
+// remainingQuorum returns the nodes that have stayed in this node's ring ever since the ring last had quorum. The
+// first argument is the result of the previous call, which is stored in [view.Cluster.LastQuorum]. The second
+// argument is the new quorum view.
 func remainingQuorum(last []messaging.NodeID, q messaging.QuorumView) []messaging.NodeID {
 	var ids []messaging.NodeID
 	for _, n := range q.Nodes {

@@ -47,9 +47,9 @@ func (c *cluster) allJoined() bool {
 	return true
 }
 
-// This test checks that all nodes join promptly after two partitions merge, regardless of when their CIBs are
-// merged. If the CIB is replaced during the election, the DCs of both partitions send join offers. The offer of
-// the DC that wins the election then arrives before the losing DC is ready to accept it.
+// This test checks that all nodes join promptly after two partitions merge, no matter how soon the two CIBs are
+// merged. If the CIB is replaced during the election, the DCs of both partitions send join offers. The losing DC
+// then receives the winning DC's offer too early, before it is ready to accept an offer.
 func TestAllNodesJoinAfterPartitionsMerge(t *testing.T) {
 	for seed := range uint64(40) {
 		c := formedCluster(t, 500+seed, unfencedConfig())
@@ -100,8 +100,8 @@ func TestJoinIsRetriedAfterALostMessage(t *testing.T) {
 	}
 }
 
-// This test checks that a member that considers itself not joined announces itself, and that the DC then sends it
-// a new join offer.
+// This test checks that a member can restart its join. If a member finds that it has not joined, it must announce
+// itself to the DC, and the DC must reply with a new join offer.
 func TestUnjoinedMemberRequestsNewJoinOffer(t *testing.T) {
 	c := formedCluster(t, 601, unfencedConfig())
 	for _, n := range c.nodes {
@@ -115,7 +115,8 @@ func TestUnjoinedMemberRequestsNewJoinOffer(t *testing.T) {
 	}
 }
 
-// An election must finish even if one controller never votes and the other votes arrive very late.
+// This test checks that an election finishes even if one controller never votes and the other votes arrive very
+// late.
 func TestSilentMemberDoesNotBlockAnElection(t *testing.T) {
 	c := formedCluster(t, 602, unfencedConfig())
 	silent := (c.dc().i + 1) % 3

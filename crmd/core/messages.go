@@ -32,7 +32,8 @@ func (c *Core) onMessage(from messaging.MemberID, m *wire.Message) {
 			c.onDCState(*m.DCState)
 		}
 	case m.FenceEvent != nil:
-		// Only the current DC may begin a fencing operation, because a former DC would never finish the operation.
+		// Only the current DC is allowed to begin a fencing operation, because a former DC would never finish the
+		// operation.
 		if from == c.view.DC || m.FenceEvent.State != fencing.StatePending {
 			c.onFenceEvent(from, fencing.Event(*m.FenceEvent))
 		}

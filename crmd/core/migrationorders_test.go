@@ -23,10 +23,9 @@ func putInStandby(c *cluster, n *simNode) {
 <nvpair id="%[2]s-standby" name="standby" value="on"/></instance_attributes></node>`, n.i+1, n.name))
 }
 
-// This test checks that an instance of a prerequisite clone does not migrate away while the dependent instance on
-// the same node still needs it. With an interleaved order, each dependent instance relies on the prerequisite
-// instance on its own node. The migration must therefore wait until the dependent instance has stopped or has been
-// demoted.
+// This test checks that a migration honors an order constraint between two interleaved clones. Each instance of
+// the dependent clone needs the instance of the prerequisite clone on the same node. A prerequisite instance must
+// therefore not migrate away until the dependent instance on its node has stopped or has been demoted.
 func TestPrerequisiteMigrationWaitsForInterleavedDependent(t *testing.T) {
 	for _, test := range []struct{ ending, role, xml string }{
 		{"stop", "", cloneXML("apps", plainXML("clapp"), "interleave=true", "clone-max=2")},

@@ -8,10 +8,11 @@ import (
 	"time"
 )
 
-// This test checks that any mandatory colocation of two clones keeps their order interleaved despite clone-min, as
-// docs/operations/limits.md promises. In one subtest, the prerequisite is colocated with the dependent clone
-// instead of the reverse. In the other subtest, the colocation is a resource set with a third clone between the
-// two clones.
+// This test checks that an order constraint between two clones stays interleaved despite clone-min, as long as the
+// clones have any kind of mandatory colocation. This behavior is promised in docs/operations/limits.md. In the
+// subtest "reversed", the prerequisite clone is colocated with the dependent clone, which is the opposite of the
+// usual direction. In the subtest "set", the colocation is a resource set that lists a third clone between the two
+// clones.
 func TestMandatoryColocationPreservesInterleavingWithCloneMin(t *testing.T) {
 	for name, colocation := range map[string]string{
 		"reversed": `<rsc_colocation id="beside" rsc="stores" with-rsc="apps" score="INFINITY"/>`,

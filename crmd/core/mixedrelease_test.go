@@ -12,9 +12,10 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// This test checks that a stale cut_off attribute does not make a node reset itself when the node's cluster stack
-// restarts in maintenance mode. The attribute becomes stale if the DC that unfences the node runs an earlier
-// release, because such a DC does not know of the attribute.
+// This test checks that a stale cut_off attribute does not cause a reset. The attribute says that a node has been
+// fenced from storage. It becomes stale if a DC that runs an older release unfences the node, because such a DC
+// does not know of the attribute. Here the node with the stale attribute restarts its cluster stack in maintenance
+// mode, and must not reset itself.
 func TestStaleStorageFencingAttributeCausesNoReset(t *testing.T) {
 	for name, cutOff := range map[string]string{"control with a cleared attribute": "false", "stale attribute": "true"} {
 		t.Run(name, func(t *testing.T) {
@@ -54,9 +55,9 @@ func TestStatusShowsUnusableDaemonInMixedVersionCluster(t *testing.T) {
 	c.waitFor("the end of the report", 10*time.Second, func() bool { return c.attrOf(n.name, crmd.AttrUnusableDaemons) == "" })
 }
 
-// This test checks that upgraded nodes do not rely on the watchdog of a node that shut down in maintenance mode
-// before the upgrade. During such a shutdown, Quorate's second release disarms the watchdog, but the CIB continues
-// to show the watchdog as armed.
+// This test checks that upgraded nodes do not rely on a watchdog that was disarmed before the upgrade. Node3 shuts
+// down in maintenance mode while the cluster runs Quorate's second release. That release disarms the watchdog
+// during such a shutdown, but the CIB continues to show the watchdog as armed.
 func TestWatchdogDoesNotFenceANodeThatDetachedBeforeAnUpgrade(t *testing.T) {
 	c := armedCluster(t, watchdogConfig())
 	c.pinToNode3()

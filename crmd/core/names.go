@@ -15,9 +15,9 @@ import (
 
 // This file tracks changes in the mapping from node IDs to node names.
 
-// setRingView passes a quorum view to the peer cache, and returns the nodes that have left the ring and the nodes
-// that have entered it. If the view assigns a new name to the ID of an absent node, the lifecycle record for that
-// ID is dropped, because the record might describe a different machine.
+// setRingView passes a quorum view to the peer cache. It returns the nodes that have left the ring and the nodes
+// that have entered the ring. If the view changes the name that belongs to an absent node's ID, the ID might now
+// refer to a different machine. In that case, setRingView deletes the lifecycle record for the ID.
 func (c *Core) setRingView(q messaging.QuorumView) (left, entered []*peer.Node) {
 	v := c.view
 	before := c.nodeNames()
@@ -42,12 +42,12 @@ func (c *Core) nodeNames() map[messaging.NodeID]string {
 	return names
 }
 
-// learnName updates a node's name from that node's election vote. The name in the vote overrides the name in the
-// local nodelist, because the nodelist might still name a machine that has been replaced. With the outdated name,
-// the cluster would fence the wrong machine.
+// learnName updates a node's name from the node's election vote. The name in the vote overrides the name in the
+// local nodelist, because the nodelist might still contain the name of a machine that has been replaced. If the
+// cluster used that outdated name, it would fence the wrong machine.
 //
-// If the voter runs an older release, the name in its vote is used only if no name is known for the voter yet. The
-// reason is that an older release keeps sending its old name after the node has been renamed.
+// A node that runs an older release keeps sending its old name after it has been renamed. The name in such a
+// node's vote is therefore used only if this controller knows no name for the node yet.
 func (c *Core) learnName(n *peer.Node, vote *wire.Vote) {
 	v := c.view
 	switch {

@@ -13,7 +13,8 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// restoreNodes replaces the nodes section. Each entry has the form ID=NAME, and gets its name as its description.
+// restoreNodes replaces the nodes section of the CIB. The argument is a space-separated list of ID=NAME pairs, one
+// for each node. The name is also used as the description of the node.
 func (c *cluster) restoreNodes(entries string) {
 	section := document.New("nodes")
 	for entry := range strings.FieldsSeq(entries) {

@@ -9,8 +9,8 @@ import (
 	"time"
 )
 
-// These tests check that a controller treats an absent node like any other node, even if there is no nodelist. In
-// that case, a controller that has just started knows of the absent node only from the CIB.
+// These tests check that a controller handles absent nodes correctly in a cluster that has no nodelist. Without a
+// nodelist, a controller that has just started can learn of an absent node only from the CIB.
 
 // withAndWithoutNodelist runs a test on two clusters that have not booted yet. Only the first has a nodelist.
 func withAndWithoutNodelist(t *testing.T, size int, config string, test func(c *cluster)) {

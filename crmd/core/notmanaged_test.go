@@ -46,16 +46,17 @@ func TestShutdownWithoutDCLeavesRemovedServiceRunning(t *testing.T) {
 	}
 }
 
-// This test checks that a service whose resource was removed from the cluster does not cause a watchdog reset. The
-// nodes shut down one at a time, so node3, which is the last, loses quorum while that service is still running
-// there.
+// This test checks that the watchdog does not reset a node because of a service that the cluster does not manage.
+// The resource r0 is removed from the cluster, but its service keeps running on node3. The nodes then shut down
+// one at a time. Node3 is last, so it loses quorum while the service is still running.
 func TestRemovedServiceDoesNotKeepWatchdogArmed(t *testing.T) {
 	c := armedCluster(t, onlyR0OnNode3(watchdogConfig()))
 	c.releaseR0()
 	c.stopNodesInTurn()
 }
 
-// stopNodesInTurn stops the stack of each node. No node may be fenced or reset.
+// stopNodesInTurn stops the cluster stack on one node after another. It fails the test if any node is fenced or
+// reset.
 func (c *cluster) stopNodesInTurn() {
 	away := map[int]int{}
 	for _, n := range c.nodes {

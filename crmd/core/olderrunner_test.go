@@ -12,10 +12,10 @@ import (
 	"github.com/quorate/quorate/crmd/wire"
 )
 
-// This test checks that the cluster does not trust SBD or watchdog fencing that is run by a node of an older
-// release. Such a node reports success without checking that the target is able to reset itself. Here the fence
-// device is placed on node2, which imitates the older release. The target, node3, has shut down in maintenance
-// mode, and has stopped using its watchdog and the SBD disks.
+// This test checks that the cluster does not trust the result of SBD or watchdog fencing if the fence device ran
+// on a node with an older release. Such a node reports success without checking that the target is able to reset
+// itself. Here the fence device runs on node2, which imitates an older release. The target, node3, has shut down
+// in maintenance mode, and has stopped using its watchdog and the SBD disks.
 func TestSBDOrWatchdogFencingByOlderReleaseIsNotTrusted(t *testing.T) {
 	watchdog := fmt.Sprintf(head, "true", `<primitive id="fence" class="stonith" type="fence_watchdog"/>`)
 	for name, config := range map[string]string{

@@ -10,7 +10,8 @@ import (
 	"time"
 )
 
-// withSlowStops adds resources on node3 whose stops take a while and time out after 180 s.
+// withSlowStops adds the given number of resources to the configuration, and places them on node3. Each resource
+// needs the given time to stop, and has a stop timeout of 180 s.
 func (c *cluster) withSlowStops(count int, takes time.Duration) *cluster {
 	for i := range count {
 		id := fmt.Sprint("vm", i)

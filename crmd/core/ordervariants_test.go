@@ -80,10 +80,11 @@ func TestFailedStopBlocksOrderedMigration(t *testing.T) {
 	}
 }
 
-// This test checks that a blocked stop or demotion never runs, whichever event makes it necessary. An asymmetrical
-// order allows the action only after "spare" has started, and "spare" is disabled. The blocked resource also has a
-// prerequisite, which the cluster must not stop while the blocked resource needs it. No second instance may take
-// over the role of the blocked resource.
+// This test checks that the cluster never runs a stop or demotion that an order constraint blocks. The constraint
+// is asymmetrical, and allows the action only after the disabled resource "spare" has started. The subtests use
+// different events to make the action necessary. The blocked resource also has a prerequisite, and the cluster
+// must not stop that prerequisite while the blocked resource needs it. The cluster must not start or promote a
+// replacement for the blocked resource either.
 func TestBlockedStopOrDemotionNeverRuns(t *testing.T) {
 	kinds := []struct{ name, xml, then, role, ending string }{
 		{"primitive", plainXML("b"), "b", "b", "stop"},

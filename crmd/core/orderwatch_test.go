@@ -17,14 +17,16 @@ func isCloneName(name string) bool {
 	return strings.HasPrefix(name, "cl") && (!strings.HasSuffix(name, " promoted") || strings.HasPrefix(name, "cldual"))
 }
 
-// A need is a dependency between two resources: "then" requires "first". If local is set, both must be on the same
-// node. A resource name that ends in "+" stands for the promoted role of that resource.
+// A need value describes a dependency between two resources: the resource in the field "then" requires the
+// resource in the field "first". If the field "local" is true, both resources must be on the same node. A resource
+// name that ends in "+" stands for the promoted role of that resource.
 type need struct {
 	first, then string
 	local       bool
 }
 
-// A layout is a common configuration, together with the mandatory orders that follow from it.
+// A layout is a typical resource configuration, together with the mandatory order dependencies that the
+// configuration implies.
 type layout struct {
 	basicLayout
 	most map[string]int // the limits on the number of instances
@@ -101,7 +103,8 @@ func orderXML(first, then string) string {
 	return fmt.Sprintf(`<rsc_order id="o-%s-%s" first="%[1]s" then="%[2]s" first-action="%s" then-action="%s"/>`, f, t, fa, ta)
 }
 
-// stackedXML orders "then" after "first" and colocates it with "first".
+// stackedXML returns two constraints, which order the second resource after the first resource and colocate the
+// second resource with the first.
 func stackedXML(first, then string) string {
 	f, fr := sideOf(first, "Started", "Promoted")
 	t, tr := sideOf(then, "Started", "Promoted")
@@ -239,8 +242,9 @@ func watchLayout(c *cluster, l layout) *orderWatch {
 	return w
 }
 
-// checkSettled checks that both resources of every dependency are running, that each running resource has its
-// prerequisites, and that each running instance has exactly one recurring monitor.
+// checkSettled checks the final state of the cluster. Both resources of every dependency must be running. Wherever
+// a dependent resource runs, its prerequisite must be available. Each running instance must have exactly one
+// recurring monitor.
 func (w *orderWatch) checkSettled() {
 	for _, d := range w.l.needs {
 		for _, name := range []string{d.first, d.then} {

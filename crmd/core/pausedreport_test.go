@@ -11,10 +11,10 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// This test checks that a DC that was paused does not take a node's departure as confirmation of an old fencing.
-// The DC's machine is paused just after another node has been fenced from storage. During the pause, the fenced
-// node stops its resources, rejoins, takes over r0 and is lost again. When the DC resumes, it sees only that this
-// node has left the ring. The node must be fenced a second time.
+// This test checks that a DC that resumes from a pause does not treat the loss of a node as confirmation of an old
+// fencing. A node is fenced from storage, and the DC's machine is paused immediately afterward. During the pause,
+// the fenced node stops its resources, rejoins, starts r0 and is then isolated. When the DC resumes, it sees only
+// that the fenced node has left the ring. The cluster must fence that node a second time.
 func TestNodeLossDuringDCPauseDoesNotConfirmOldFencing(t *testing.T) {
 	c, dc, witness, host := idleDCCluster(t)
 	c.slow["r0 stop"] = 3 * time.Second

@@ -38,8 +38,8 @@ func (c *cluster) banPromoted() *simNode {
 	return n
 }
 
-// lastRecord finds a resource's latest operation record on a node in the DC's CIB, and
-// returns one attribute of that record.
+// lastRecord returns one attribute of the latest operation record of the resource rsc on node n. It reads the
+// record from the DC's copy of the CIB.
 func (c *cluster) lastRecord(n *simNode, rsc, attribute string) string {
 	state := document.ChildWith(document.Section(c.dc().root, "status"), "node_state", "uname", n.name)
 	return document.Get(history.Last(document.ByID(state, "lrm_resource", rsc)), attribute)
@@ -98,8 +98,9 @@ func TestParameterChangeIsAppliedDespiteAbortAfterDemotion(t *testing.T) {
 	}
 }
 
-// This test checks that the CIB keeps showing a start as pending if the executor restarts while the start is still
-// queued in the controller. A new DC learns of the start only from that pending record.
+// This test checks that the record of a pending start survives an executor restart. The executor restarts while
+// the controller is still holding the start in its queue. The CIB must keep showing the start as pending, because
+// a new DC has no other way to learn of the start.
 func TestPendingStartStaysRecordedWhenTheExecutorRestarts(t *testing.T) {
 	c := formedCluster(t, 5, withFastMonitors(fencedConfig()))
 	n := c.nodes[(c.dc().i+1)%3]
@@ -186,7 +187,7 @@ func TestTimedOutProbeIsRetriedOnce(t *testing.T) {
 			}
 			c.startRefresh("r0")
 			c.runWithoutFencing(2 * time.Minute)
-			// If the probe times out twice, the resource itself may be hung, so the cluster stops it.
+			// If the probe times out twice, the resource itself might be hung, so the cluster stops the resource.
 			if stopped := n.lrm.last["r0"] == "stop"; probes != 2 || stopped != hangsAgain {
 				c.fatalf("%d probes; r0 was stopped on node1: %t", probes, stopped)
 			}
@@ -217,7 +218,8 @@ func TestMonitorFailureIsCountedAfterAControllerRestart(t *testing.T) {
 	c.killCRM(n.i, time.Hour)
 	c.runFor(100 * time.Millisecond)
 	n.startCRM()
-	// The executor's snapshot may arrive before the CIB.
+	// Deliver the executor's snapshot to the new controller before the CIB. This order can also occur in a real
+	// cluster.
 	n.handleEvent(step.LRMSnapshot{Snapshot: n.lrm.snapshot()})
 	c.runWithoutFencing(time.Minute)
 	c.crashResource("r0")

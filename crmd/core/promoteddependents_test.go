@@ -13,9 +13,9 @@ import (
 )
 
 // This test checks that a promoted instance is demoted after its prerequisite has failed, even if the failure is
-// cleaned up early. The promoted role of cldb is ordered after the clone of clnet and colocated with it, and a
-// group depends on the promoted role. The clnet instance on the promoted node fails, and an administrator cleans
-// up the failure while the group is still stopping.
+// cleaned up early. The promoted instance of cldb depends on the clnet instance on the same node, and a group
+// depends on the promoted instance. That clnet instance fails, so the cluster begins to stop the group. An
+// administrator cleans up the failure while the group is still stopping.
 func TestInstanceIsDemotedDespiteCleanupOfFailedPrerequisite(t *testing.T) {
 	for _, interleave := range []string{"interleave=true", "interleave=false"} {
 		t.Run(interleave, func(t *testing.T) {

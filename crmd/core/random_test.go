@@ -33,8 +33,8 @@ func TestRandomFaultsNeverMakeAResourceActiveTwice(t *testing.T) {
 	forEachSeed(t, *simSeeds, randomCluster)
 }
 
-// This test injects only the faults that a cluster can survive without fencing: one component at a time hangs or
-// is partitioned, and stops always finish.
+// This test injects random faults into clusters without fencing. It uses only the faults that such a cluster can
+// survive. At most one component at a time hangs or is separated by a partition, and stop actions always finish.
 func TestRandomFaultsAreSafeWithoutFencing(t *testing.T) {
 	forEachSeed(t, *simSeeds/3, func(t *testing.T, seed uint64) {
 		c := newCluster(t, seed, 3+int(seed%3), unfencedConfig())
@@ -52,7 +52,8 @@ func TestRandomFaultsAreSafeWithoutFencing(t *testing.T) {
 	})
 }
 
-// forEachSeed runs a test for a number of seeds, and continues after a failure.
+// forEachSeed runs a test once for each of the given number of random seeds. If the test fails for one seed, the
+// remaining seeds still run.
 func forEachSeed(t *testing.T, seeds int, test func(*testing.T, uint64)) {
 	t.Helper()
 	if *simSeed != 0 {
@@ -65,8 +66,8 @@ func forEachSeed(t *testing.T, seeds int, test func(*testing.T, uint64)) {
 	}
 }
 
-// A seed must always produce the same run. Otherwise a failure could not be reproduced, and a recording of a real
-// controller could not be replayed.
+// This test checks that a given seed always produces the same simulation run. Otherwise a failure could not be
+// reproduced, and a recording of a real controller could not be replayed.
 func TestSimulationIsDeterministicForEachSeed(t *testing.T) {
 	for seed := range uint64(6) {
 		var runs [2][]string
@@ -221,6 +222,7 @@ func (c *cluster) checkHistoriesMatchCIB() {
 	}
 }
 
-// This test checks that a former DC can join its successor. With the chosen seed, the DC hands over its role while
-// its own join is unfinished, and the successor happens to reuse the ID of that join.
+// This test checks that a former DC completes the join protocol with the new DC. With the chosen seed, the first
+// DC hands over its role before it has finished its own join. The new DC then happens to use the same join ID as
+// that unfinished join.
 func TestFormerDCJoinsAfterAnEarlyHandover(t *testing.T) { randomCluster(t, 91004) }

@@ -11,7 +11,8 @@ import (
 )
 
 // readmitUnderAnotherDC returns a cluster in which node5 was fenced from storage, has been unfenced, and runs r0
-// again. It also returns node1, called the witness, which is the only node whose controller saw the fencing.
+// again. It also returns node1 as the "witness". The controller of the witness is the only running controller that
+// saw the fencing.
 //
 // Node5 has no controller at the time of the fencing, and the controllers of node2, node3 and node4 restart
 // afterward. One of these three nodes is the DC when node5 rejoins.
@@ -40,9 +41,9 @@ func readmitUnderAnotherDC(t *testing.T) (c *cluster, witness *simNode) {
 	return c, witness
 }
 
-// electWitness ensures that the next DC will be the witness that readmitUnderAnotherDC returned. The witness cast
-// its latest vote while it was unfit to be the DC, so electWitness restarts another controller to make all nodes
-// vote again. With its new vote, the witness becomes the DC as soon as the current DC leaves.
+// electWitness ensures that node1 (the witness from readmitUnderAnotherDC) will be the next DC. Node1 cast its
+// latest vote while it was unfit to be the DC. To replace that vote, electWitness restarts another node's
+// controller, which makes all nodes vote again. Node1 then becomes the DC as soon as the current DC leaves.
 func (c *cluster) electWitness() {
 	c.killCRM(3, 100*time.Millisecond)
 	c.runFor(5 * time.Second)

@@ -28,8 +28,8 @@ func announceShutdown(r *simNode) {
 
 const vmMigrates = `<nvpair id="vm-a" name="allow-migrate" value="true"/><nvpair id="vm-n"`
 
-// migrateGuest begins a live migration of the guest "inner". The given operation takes five seconds, and
-// migrateGuest returns while it is running.
+// migrateGuest begins a live migration of the guest "inner". It makes the given action of the resource rsc take
+// five seconds, and returns while that action is still running.
 func (c *cluster) migrateGuest(rsc, action string) {
 	inner := c.remote("inner")
 	source := inner.far.host

@@ -98,7 +98,7 @@ func TestRecoveryProceedsWhileAttributesChange(t *testing.T) {
 	}
 }
 
-// A start that takes minutes does not delay the recovery of unrelated resources.
+// This test checks that a start that takes minutes does not delay the recovery of unrelated resources.
 func TestSlowStartDoesNotDelayResourceRecovery(t *testing.T) {
 	for seed := range uint64(20) {
 		c := formedCluster(t, 800+seed, withFastMonitors(unfencedConfig()))
@@ -124,7 +124,8 @@ func TestSlowStartDoesNotDelayResourceRecovery(t *testing.T) {
 	}
 }
 
-// The resources of a lost node are recovered while other resources are still starting.
+// This test checks that the cluster recovers the resources of a lost node without waiting for other resources to
+// finish starting.
 func TestSlowStartDoesNotDelayNodeRecovery(t *testing.T) {
 	for seed := range uint64(20) {
 		c := formedCluster(t, 830+seed, withFastMonitors(unfencedConfig()))
@@ -143,7 +144,7 @@ func TestSlowStartDoesNotDelayNodeRecovery(t *testing.T) {
 	}
 }
 
-// A failure causes one scheduler run, and at most one more after the recovery.
+// This test checks that the recovery from one resource failure needs exactly one scheduler run.
 func TestOneFailureCausesOneSchedulerRun(t *testing.T) {
 	c := formedCluster(t, 860, withFastMonitors(unfencedConfig()))
 	c.runFor(5 * time.Second)
@@ -181,7 +182,8 @@ func TestUnusedAttributeDoesNotTriggerTheScheduler(t *testing.T) {
 	}
 }
 
-// A resource that fails right after each start is restarted with a growing backoff.
+// This test checks that the delay before each restart grows if a resource keeps failing right after it has
+// started.
 func TestRecoveryDelayGrowsWithEachRepeatedFailure(t *testing.T) {
 	c := formedCluster(t, 870, withFastMonitors(unfencedConfig()))
 	starts := c.check.starts
@@ -198,7 +200,9 @@ func TestRecoveryDelayGrowsWithEachRepeatedFailure(t *testing.T) {
 	c.waitFor("rest", time.Minute, func() bool { return c.isIdle() && c.allRunning() })
 }
 
-// A probe expects the resource to be stopped, but finding it running is not a failure.
+// This test checks that repeated refreshes of a running resource do not trigger the backoff for repeated failures.
+// Each refresh causes a probe that expects the resource to be stopped. The probe finds the resource running, and
+// that result must not count as a failure.
 func TestRepeatedRefreshesDoNotDelayMonitors(t *testing.T) {
 	c := formedCluster(t, 871, unfencedConfig())
 	for i := range 10 {
@@ -226,9 +230,9 @@ func TestDelayedMonitorBlocksNothing(t *testing.T) {
 	c.waitFor("shutdown", 10*time.Second, n.hasLeft)
 }
 
-// This test checks that canceling a monitor does not abort the transition that cancels it. The monitor's record
-// can be deleted from the CIB either before or after the node acknowledges the cancellation, and both cases must
-// work.
+// This test checks that a transition is not aborted when it cancels a recurring monitor. The cancellation deletes
+// the monitor's record from the CIB. The deletion can happen before or after the node acknowledges the
+// cancellation, and must not abort the transition in either case.
 func TestCanceledMonitorDoesNotAbortTransition(t *testing.T) {
 	for seed := range uint64(30) {
 		c := formedCluster(t, 1000+seed, unfencedConfig())
@@ -244,7 +248,7 @@ func TestCanceledMonitorDoesNotAbortTransition(t *testing.T) {
 	}
 }
 
-// A scheduler run that never finishes times out.
+// This test checks that a scheduler run times out if the scheduler never answers.
 func TestHungSchedulerRunTimesOut(t *testing.T) {
 	c := formedCluster(t, 890, withFastMonitors(unfencedConfig()))
 	c.schedulerDelay = 24 * time.Hour

@@ -35,10 +35,10 @@ func TestRefreshDoesNotWaitForAPendingMonitor(t *testing.T) {
 	c.waitFor("refresh", 10*time.Second, func() bool { return c.isIdle() && c.allRunning() })
 }
 
-// This test checks that a refresh triggers a probe even if the DC has recently deleted the same resource's history
-// itself. When a resource is removed, the DC deletes its history and ignores the resulting CIB change. Soon
-// afterward, an administrator adds the resource again and refreshes it. The DC must not ignore this second
-// deletion of the history.
+// This test checks that a refresh triggers a probe even if the DC itself has recently deleted the history of the
+// same resource. An administrator removes r0. The DC deletes the history of r0, and ignores the CIB change that
+// this deletion causes. Soon afterward, the administrator adds r0 again and refreshes it, which deletes the
+// history a second time. The DC must not ignore the second deletion.
 func TestRefreshSoonAfterADeletionTriggersAProbe(t *testing.T) {
 	c := formedCluster(t, 810, unfencedConfig())
 	d := c.dc()

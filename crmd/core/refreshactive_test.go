@@ -45,7 +45,8 @@ func TestRunningResourceIsProbedDespiteDisabledProbes(t *testing.T) {
 	}
 }
 
-// The refresh must find the resource even with resource-discovery=never.
+// This test checks that a refresh finds a resource that is active on a remote node, even with
+// resource-discovery=never.
 func TestRefreshFindsActiveResourceOnRemoteNode(t *testing.T) {
 	c := withEditedRemotes(t)
 	c.setClusterOption("maintenance-mode", "true")
@@ -60,8 +61,9 @@ func TestRefreshFindsActiveResourceOnRemoteNode(t *testing.T) {
 	}
 }
 
-// An administrator sets resource-discovery=never for a node on which the probe fails. After a refresh, the resource
-// must not be probed there again.
+// This test checks that resource-discovery=never prevents further probes. The probe of a resource fails on one
+// node, so an administrator sets resource-discovery=never for that node and refreshes the resource. The resource
+// must not be probed on that node again.
 func TestDisablingResourceDiscoveryPreventsFurtherProbes(t *testing.T) {
 	c := newCluster(t, 2, 3, r0OnNode1()).bootAndSettle()
 	c.setClusterOption("maintenance-mode", "true")
@@ -76,8 +78,9 @@ func TestDisablingResourceDiscoveryPreventsFurtherProbes(t *testing.T) {
 	}
 }
 
-// This test checks that a running resource is stopped with its old definition if its parameters or its agent are
-// changed and the resource is then refreshed.
+// This test checks that the cluster stops a resource with the definition that was used to start it, even after a
+// refresh. An administrator changes a parameter or the agent of the running resource r0, and then refreshes r0.
+// The stop must use the old parameter and the old agent.
 func TestStopUsesOldDefinitionAfterRefresh(t *testing.T) {
 	state := func(value string) string {
 		return `<instance_attributes id="p"><nvpair id="p1" name="state" value="` + value + `"/></instance_attributes>`

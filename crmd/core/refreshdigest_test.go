@@ -9,9 +9,9 @@ import (
 	"time"
 )
 
-// This test checks that a parameter change restarts an instance whose history was erased during a demotion. The
-// result of the demotion is then the only entry in the history, and no probe runs that would record the instance's
-// parameters.
+// This test checks that a parameter change restarts a clone instance even if the instance's history was erased
+// during a demotion. After the erasure, the result of the demotion is the only entry in the history. The instance
+// is not probed again, so no probe records its parameters.
 func TestParameterChangeIsAppliedAfterHistoryLoss(t *testing.T) {
 	for name, erase := range map[string]func(c *cluster, n *simNode){
 		"refresh": func(c *cluster, _ *simNode) { c.startRefresh(cloned) },
@@ -40,10 +40,11 @@ func TestParameterChangeIsAppliedAfterHistoryLoss(t *testing.T) {
 	}
 }
 
-// This test checks that a refresh does not cancel the restart that a parameter change requires, unless the
-// resource is unmanaged. A probe runs with the configured parameters, so it cannot show which parameters the
-// service was started with. The cluster assumes that the service uses the new parameters only if the resource is
-// unmanaged, because only then might an administrator have restarted the service by hand.
+// This test checks how a refresh affects the restart that a parameter change requires. A managed resource must
+// still be restarted. The refresh causes a probe, but a probe uses the configured parameters, so it cannot reveal
+// the parameters of the running service. An unmanaged resource must not be restarted, because an administrator
+// might have restarted its service by hand. The cluster then assumes that the service already uses the new
+// parameters.
 func TestRefreshAdoptsNewParametersOnlyIfUnmanaged(t *testing.T) {
 	state := func(value string) string {
 		return `<instance_attributes id="p"><nvpair id="p1" name="state" value="` + value + `"/></instance_attributes>`

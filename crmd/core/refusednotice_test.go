@@ -14,9 +14,9 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// This test checks that the cluster status explains why a member refuses to start resources when only that member
-// lacks quorum. This can happen if the DC has the vote of a quorum device and the member does not. The DC then
-// keeps planning starts on the member.
+// This test checks that the cluster status explains why a member without quorum refuses to start resources. A
+// member can lack quorum while the DC has quorum, for example if only the DC has the vote of a quorum device. The
+// DC then keeps planning to start resources on that member.
 func TestStatusShowsStartsRefusedByInquorateMember(t *testing.T) {
 	c := formedCluster(t, 17, watchdogConfig())
 	c.runFor(5 * time.Second)

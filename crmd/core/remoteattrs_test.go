@@ -74,9 +74,9 @@ func TestRemoteNodeLosesAttributesAfterReboot(t *testing.T) {
 	}
 }
 
-// This test checks that r0 is not started twice if its remote node loses the connection while the connection
-// resource is unmanaged. The cluster node that hosts the connection crashes. The simulation's checker fails the
-// test if r0 then starts on a second node.
+// This test checks that r0 is not started twice when the cluster loses the connection to the remote node that runs
+// r0. The connection resource is unmanaged, and the cluster node that hosts the connection crashes. The
+// simulation's checker fails the test if r0 then starts on a second node.
 func TestConnectionHostFailureCausesNoDuplicateStart(t *testing.T) {
 	c := withEditedRemotes(t)
 	c.setMeta("far", "is-managed", "false")

@@ -10,8 +10,9 @@ import (
 	"time"
 )
 
-// An upkeep is a maintenance scenario for a remote or guest node. The scope field says how the node's connection
-// becomes unmanaged. The event field says what then disconnects the node while its resources keep running.
+// An upkeep value describes a maintenance scenario for a remote or guest node. The field "scope" says how the
+// node's connection resource becomes unmanaged. The field "event" names the event that then disconnects the node.
+// The node's resources keep running.
 type upkeep struct{ node, scope, event string }
 
 var upkeeps = []upkeep{
@@ -63,8 +64,8 @@ func withDependentOf(t *testing.T, rsc string) *cluster {
 <rsc_location id="apart" rsc="r2" node="node3" score="1000"/></constraints>`)
 }
 
-// This test checks that r2 keeps running while the unmanaged remote or guest node that runs its prerequisite is
-// disconnected.
+// This test checks that r2 keeps running when the node of its prerequisite is disconnected. The prerequisite runs
+// on a remote or guest node that is unmanaged at the time.
 func TestDependentSurvivesDisconnectionOfRemoteNode(t *testing.T) {
 	for _, u := range upkeeps {
 		t.Run(u.String(), func(t *testing.T) {
@@ -77,8 +78,9 @@ func TestDependentSurvivesDisconnectionOfRemoteNode(t *testing.T) {
 	}
 }
 
-// This test checks that r2 does not start while the unmanaged remote node that runs its prerequisite is
-// disconnected. Once the remote node is connected again, r2 must start.
+// This test checks that r2 does not start while the node of its prerequisite is disconnected. The prerequisite
+// runs on a remote node whose connection resource is unmanaged. Once the remote node is connected again, r2 must
+// start.
 func TestDependentStartWaitsForRemoteConnection(t *testing.T) {
 	c := withDependentOf(t, "r0")
 	upkeep{"far", "maintenance", "daemon stops"}.run(c)

@@ -182,9 +182,11 @@ func TestRemoteNodeSurvivesOutageDuringProbeInMaintenance(t *testing.T) {
 	}
 }
 
-// This test checks the recovery after a network outage in maintenance mode has caused the result of a start or
-// stop on a remote node to be lost. The remote node must be reconnected if the outage has ended, and fenced
-// otherwise. The simulation's checker fails the test if r0 starts elsewhere while it is active on the remote node.
+// This test checks the recovery of a remote node after the result of an operation has been lost. While r0 is
+// starting or stopping on the remote node, maintenance mode begins, and a network outage then causes the loss of
+// the result. When maintenance mode ends, the cluster must reconnect to the remote node if the outage is over, and
+// must fence the node otherwise. The simulation's checker fails the test if r0 starts elsewhere while it is active
+// on the remote node.
 func TestRemoteNodeIsReconnectedAfterLostResult(t *testing.T) {
 	for action, roles := range map[string][2]string{"start": {"Stopped", "Started"}, "stop": {"Started", "Stopped"}} {
 		t.Run(action, func(t *testing.T) {

@@ -10,8 +10,9 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// This test checks that a remote node is fenced only once if the cluster node that hosts its connection is put in
-// standby while the fencing is pending.
+// This test checks that moving a remote connection does not cause a second fencing of the remote node. While the
+// fencing of the remote node is pending, an administrator puts the cluster node that hosts the connection in
+// standby.
 func TestConnectionHostStandbyDoesNotRepeatRemoteFencing(t *testing.T) {
 	for title, cause := range map[string]func(*cluster){
 		"operator": func(c *cluster) { c.dc().handleEvent(step.Fence{Token: 1 << 41, Node: "far", Action: "reboot"}) },

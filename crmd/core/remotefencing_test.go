@@ -40,8 +40,9 @@ func (c *cluster) setMeta(rsc, name, value string) {
 // The simulation's checker fails this test if r1 starts elsewhere while it is still active in
 // the guest.
 func TestContainerCleanupDoesNotCountAsGuestFencing(t *testing.T) {
-	// Location constraints would move r1 out of the guest and move the container "vm" away from node2, but
-	// stickiness keeps both in place. The resource r2 is ordered after "vm", and takes 15 s to stop.
+	// Give r1 a weak preference for node3, and give the container "vm" a weak preference for node1. Stickiness
+	// outweighs both preferences, so r1 stays in the guest and "vm" stays on node2. The resource r2 is ordered
+	// after "vm", and takes 15 s to stop.
 	prepare := func(t *testing.T) (*cluster, *simNode) {
 		c := withEditedRemotes(t)
 		c.modify("constraints", `<rsc_location id="l1" rsc="r1" node="node3" score="5"/><rsc_location id="l2" rsc="vm" node="node1" score="9"/>

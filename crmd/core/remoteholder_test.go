@@ -119,7 +119,8 @@ func TestResourcesAreStoppedBeforeRemoteAddressChange(t *testing.T) {
 	}
 }
 
-// The remote connection restarts, but its address stays the same. The resources on the remote node must keep running.
+// This test checks that the resources on a remote node keep running if the remote connection restarts without a
+// change of address.
 func TestResourcesSurviveReconnectionToSameAddress(t *testing.T) {
 	c := withAddressedRemote(t)
 	c.changeAddress("192.0.2.1")
@@ -129,10 +130,10 @@ func TestResourcesSurviveReconnectionToSameAddress(t *testing.T) {
 	}
 }
 
-// This test checks that the cluster refuses to connect to a different machine under a remote node's name while the
-// old machine still runs resources. The cluster node that hosts the connection crashes, and the remote node's
-// address is changed. The resources on the old machine have thus not been stopped when another cluster node tries
-// the new address.
+// This test checks that the cluster does not accept a new machine as a remote node while the node's old machine
+// still runs resources. The cluster node that hosts the connection crashes, so the resources on the old machine
+// cannot be stopped. An administrator then changes the remote node's address to that of another machine. When
+// another cluster node connects to the new address, it must refuse the new machine.
 func TestNewRemoteMachineIsRefusedWhileOldMachineIsActive(t *testing.T) {
 	withControl(t, "the address belongs to another machine", func(t *testing.T, replaced bool) {
 		c := withAddressedRemote(t)

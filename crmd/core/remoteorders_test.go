@@ -20,9 +20,10 @@ func bootWithEditedRemotes(t *testing.T, edits ...string) *cluster {
 	return c
 }
 
-// This test checks that all resources start if a remote connection is ordered after r2, which stands for a network
-// route or for the remote node's virtual machine. A constraint bans r2 from the remote node. The connection must
-// start even if r2 still has to be probed on the remote node.
+// This test checks that all resources start if a remote connection is ordered after the resource r2. Here r2
+// represents something that the connection needs, such as a network route or the remote node's virtual machine. A
+// constraint bans r2 from the remote node. The connection must start even if r2 has not been probed on the remote
+// node yet.
 func TestRemoteConnectionStartsAfterPrerequisite(t *testing.T) {
 	withControl(t, "r2 may be probed on the remote node", func(t *testing.T, probed bool) {
 		discovery := map[bool]string{false: "never", true: "always"}[probed]
@@ -33,9 +34,9 @@ func TestRemoteConnectionStartsAfterPrerequisite(t *testing.T) {
 	})
 }
 
-// This test checks the recovery of r2 if a guest node's container is ordered after r2, which stands for the
-// container's storage. When the node that runs r2 crashes, r2 must be recovered, and the container must restart at
-// most once. Both must hold even if no constraint bans r2 from the guest.
+// This test checks the recovery of the resource r2 when a guest node's container is ordered after r2. Here r2
+// represents the container's storage. The node that runs r2 crashes. The cluster must recover r2, and must restart
+// the container at most once. The result must be the same whether or not a constraint bans r2 from the guest.
 func TestGuestContainerDoesNotStartWithoutPrerequisite(t *testing.T) {
 	withControl(t, "r2 is allowed in the guest", func(t *testing.T, allowed bool) {
 		constraints := `<rsc_location id="l1" rsc="r1" node="node1" score="1000"/><rsc_order id="ord" first="r2" then="vm"/>

@@ -25,8 +25,8 @@ func TestFreezePolicyCausesNoDuplicateStartOnRemoteNode(t *testing.T) {
 		c.modify("constraints", `<rsc_location id="home" rsc="r2" node="`+holder.name+`" score="1000"/>`)
 		c.runFor(5 * time.Second)
 
-		// Make every new connection to the remote node fail, as if the remote node were on the same side of the
-		// partition as the cluster node that hosts its connection. Fencing fails for the first 15 s.
+		// Make every new connection to the remote node fail. This imitates a network split after which only the
+		// connection's current host can reach the remote node. Also make fencing fail for the first 15 s.
 		c.slow["far start"] = 19 * time.Second
 		for _, n := range c.nodes {
 			c.failures["far start "+n.name] = 1
@@ -58,9 +58,10 @@ func TestFreezePolicyPreventsRestartsOnRemoteNode(t *testing.T) {
 	})
 }
 
-// This test checks that a fencing race does not make r2 run twice. Quorum is ignored, so both nodes of the split
-// cluster are allowed to run resources. Just before the split, the node that hosts the remote connection is told
-// to start r2 on the remote node, or to migrate r2 there. That host then loses the fencing race.
+// This test checks that a fencing race does not make r2 run twice. The two-node cluster has
+// no-quorum-policy=ignore, so both nodes are allowed to run resources after a split. One of the nodes hosts a
+// remote connection. Just before the split, the DC tells this host to start r2 on the remote node, or to migrate
+// r2 there. The host then loses the fencing race.
 func TestFencingRaceCausesNoDuplicateStartOnRemoteNode(t *testing.T) {
 	for _, action := range []string{"start", "migrate_to"} {
 		t.Run(action, func(t *testing.T) {

@@ -28,8 +28,9 @@ func TestDisconnectedRemoteNodeIsNotAssumedIdleAfterRefresh(t *testing.T) {
 	})
 }
 
-// This test checks that a remote node is fenced if it disconnects right after a refresh in maintenance mode, and
-// is still unreachable when maintenance mode ends.
+// This test checks that the cluster fences an unreachable remote node when maintenance mode ends, even after a
+// refresh. In maintenance mode, an administrator refreshes r0, and the remote node that runs r0 disconnects
+// immediately afterward. The node is still unreachable when maintenance mode ends.
 func TestAbsentRemoteNodeIsFencedAfterRefresh(t *testing.T) {
 	c := withEditedRemotes(t)
 	far := c.remote("far")

@@ -78,7 +78,8 @@ func (c *cluster) checkNoHistoryOf(rsc string) {
 const statefulPrimitive = `<primitive id="` + cloned + `" class="ocf" provider="pacemaker" type="Stateful"><operations>
 <op id="bm" name="monitor" interval="10s"/><op id="bp" name="monitor" interval="9s" role="Promoted"/></operations></primitive>`
 
-// formedWithBundle forms a cluster with a promotable bundle of two replicas. The given replica is the last to connect.
+// formedWithBundle forms a cluster with a promotable bundle that has two replicas. The argument "last" names the
+// replica that is slower to connect.
 func formedWithBundle(t *testing.T, last string) *cluster {
 	t.Helper()
 	c := newCluster(t, 1, 3, strings.Replace(fencedConfig(), "</resources>", `<bundle id="box">

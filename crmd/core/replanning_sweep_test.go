@@ -11,9 +11,10 @@ import (
 	"time"
 )
 
-// This test checks that order constraints hold if a prerequisite fails and its operation history is then erased,
-// while the dependent resource keeps its history. The test tries each prerequisite of each common layout. The
-// prerequisite fails on the node that runs the dependent resource, if it runs there too.
+// This test checks that order constraints hold if a prerequisite fails and the prerequisite's operation history is
+// then erased. The history of the dependent resource is not erased. The test tries each prerequisite of each
+// common layout. If the prerequisite runs on the same node as the dependent resource, the failure is injected on
+// that node.
 func TestOrderConstraintsHoldAfterPrerequisiteHistoryLoss(t *testing.T) {
 	for i, common := range commonLayouts() {
 		l := layout{basicLayout: common}

@@ -18,10 +18,10 @@ import (
 	"github.com/quorate/quorate/crmd/wire"
 )
 
-// applyFencing applies a fencing result to the target's lifecycle record. It returns a copy of the result in which
-// Back is set if the target has rebooted since the fencing. The argument ordered is the time at which the first
-// fence device was told to act. The argument answeredAt is the time at which the last fence device reported that
-// the target was off.
+// applyFencing applies a fencing result to the target's lifecycle record, and returns a copy of the result. In the
+// copy, the field Back is true if the target has rebooted after the fencing. The argument "ordered" is the time at
+// which the first fence device was told to act. The argument "answeredAt" is the time at which the last fence
+// device reported that the target was off.
 func (c *Core) applyFencing(e fencing.Event, ordered nodes.Mark, answeredAt time.Duration) fencing.Event {
 	v := c.view
 	n, succeeded := v.Peers.ByName(e.Target), e.State == fencing.StateSuccess
@@ -36,9 +36,9 @@ func (c *Core) applyFencing(e fencing.Event, ordered nodes.Mark, answeredAt time
 	case e.Action == "on":
 		r.AwaitsUnfencing = r.AwaitsUnfencing && !v.EndsCutOff(e)
 	case !succeeded:
-		// After a fence device has reported success, only one kind of failure cancels that success: a rejection of
-		// the report by the DC (see announceVerdict). A failure counts as such a rejection if it names a device,
-		// is not a manual confirmation, and was not caused by a withdrawal of the fencing request.
+		// A failed result does not normally undo an earlier success. The exception is a result with which the DC
+		// rejects a fence device's report of success (see announceVerdict). Such a result names a device. It is
+		// neither a manual confirmation nor the result of a withdrawn fencing request.
 		if e.Device != "" && !e.Manual() && !e.Withdrawn() {
 			r.Apply(nodes.FenceFailed, v.Now.Mono)
 		}
@@ -57,13 +57,15 @@ func (c *Core) applyFencing(e fencing.Event, ordered nodes.Mark, answeredAt time
 	return e
 }
 
-// hasBootedSinceOrder reports whether the target of a successful fencing has booted since the fencing was ordered,
-// in which case the result does not apply to the target's current controller. The method is meant for results that
-// have no boot ID, such as the result of a startup fencing. A DC that was paused can announce such a result before
-// it learns that the target is back.
+// hasBootedSinceOrder reports whether the target of a successful fencing has booted after the fencing was ordered.
+// If so, the result does not apply to the target's current controller.
 //
-// If this controller did not see the command to run the fence device, it assumes that the target has booted. That
-// assumption is safe, because the result then does not count as proof that the target is down.
+// The method is meant for results that have no boot ID, such as the result of a startup fencing. If the DC has
+// been paused, it can announce such a result before it learns that the target has returned.
+//
+// If this controller did not see the command to run the fence device, the method assumes that the target has
+// booted. This assumption is safe, because it only means that the result does not count as proof that the target
+// is down.
 func (c *Core) hasBootedSinceOrder(n *peer.Node, e fencing.Event, ordered nodes.Mark) bool {
 	if e.BootID != "" || !n.Online() || e.Manual() || e.IsClientPowerOff() || c.view.HasCutOff(e) {
 		return false
@@ -84,10 +86,12 @@ func (c *Core) newFencingReport(e fencing.Event) nodes.Report {
 	}
 }
 
-// confirmLateFencing handles a fencing result that arrived after the target had already rebooted. If the cluster
-// has lost the target a second time since that reboot, the fence device might have caused the second loss.
-// [nodes.Record.ConfirmLate] decides whether it is safe to assume so and, if it is, marks the target as fenced.
-// confirmLateFencing reports whether the target was marked as fenced.
+// confirmLateFencing handles a fencing result that arrived after the target had already rebooted. It reports
+// whether the target now counts as fenced.
+//
+// If the cluster has lost the target again after the reboot, the fence device might have caused this second loss.
+// [nodes.Record.ConfirmLate] decides whether the loss can safely be attributed to the fence device, and in that
+// case marks the target as fenced.
 func (c *Core) confirmLateFencing(n *peer.Node) bool {
 	v := c.view
 	r := v.Record(n)
@@ -121,8 +125,9 @@ func (c *Core) confirmIdleTargets() {
 	}
 }
 
-// reviewReports checks each node that is still present although a fence device has reported that the node was
-// fenced. If this node is the DC, it announces the outcome of each check to all controllers.
+// reviewReports checks whether the fence devices' reports of success were true. It examines each node that has
+// been reported as fenced but is still present. If this node is the DC, it announces the outcome of each check to
+// all controllers.
 func (c *Core) reviewReports() {
 	v := c.view
 	c.confirmIdleTargets()
@@ -180,9 +185,9 @@ func (c *Core) noteCutOff(h *wire.FenceHistory) {
 	}
 }
 
-// showsProbedAndEmpty reports whether the CIB shows a node as idle and fully probed. A
-// node is fully probed if it has an operation result for every resource that appears in
-// any member's history.
+// showsProbedAndEmpty reports whether the CIB shows that a node has been fully probed and runs no resources. The
+// node counts as fully probed if its history has an operation result for every known resource. A resource is known
+// if it appears in the history of any member.
 func (c *Core) showsProbedAndEmpty(uuid string) bool {
 	v := c.view
 	compared := false

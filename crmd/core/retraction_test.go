@@ -11,10 +11,10 @@ import (
 	"github.com/quorate/quorate/crmd/fencing"
 )
 
-// This test checks that the last node to shut down in maintenance mode stops its SBD watcher, and so avoids a
-// reset, even if it cannot record the watcher's stop in the CIB. The last node still has quorum, because the
-// messaging daemons of the other nodes keep voting. However, the CIB daemons of those nodes have stopped, so a
-// configuration change can be refused.
+// This test checks that the last node of a cluster-wide shutdown in maintenance mode stops its SBD watcher, which
+// avoids a reset. The node must stop the watcher even if it cannot record this step in the CIB. The node still has
+// quorum, because the messaging daemons of the other nodes keep voting. However, the CIB daemons of the other
+// nodes have stopped, so the node's CIB write can be refused.
 func TestLastNodeStopsSBDWatcherEvenIfCIBWriteFails(t *testing.T) {
 	for name, tt := range map[string]struct {
 		size    int
@@ -44,9 +44,10 @@ func TestLastNodeStopsSBDWatcherEvenIfCIBWriteFails(t *testing.T) {
 	}
 }
 
-// This test checks that a node does not raise its watchdog timeout while the stopped nodes could form a quorum by
-// themselves. A stopped node still votes through its messaging daemon, but receives no CIB updates. If such nodes
-// later formed a quorum, they would wait only for the old timeout before they considered the running node fenced.
+// This test checks that node1 does not raise its watchdog timeout while so many other nodes are stopped that they
+// could form a quorum without node1. A stopped node still votes through its messaging daemon, but receives no CIB
+// updates, so it does not learn the new timeout. If the stopped nodes later formed a quorum, they would consider
+// node1 fenced as soon as the old, shorter timeout had elapsed.
 func TestWatchdogTimeoutIsNotRaisedWhileMajorityIsStopped(t *testing.T) {
 	for stopped, want := range map[int]time.Duration{1: time.Minute, 2: 5 * time.Second} {
 		c := armedCluster(t, watchdogConfig())

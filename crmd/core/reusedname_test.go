@@ -41,9 +41,10 @@ func TestReusingResourceNameDoesNotStopOldService(t *testing.T) {
 	})
 }
 
-// This test checks that a resource that was deleted in maintenance mode is stopped when maintenance mode ends,
-// even if a cluster restart has erased the resource's history. If an administrator has refreshed the deleted
-// resource, its service must be left running instead.
+// This test checks what happens to a service after its resource has been deleted in maintenance mode. A restart of
+// the whole cluster erases the history of the resource. When maintenance mode ends, the cluster must still stop
+// the service. The exception is a deleted resource that an administrator has refreshed: the cluster must leave its
+// service running.
 func TestDeletedResourceIsStoppedUnlessRefreshed(t *testing.T) {
 	withAndWithout(t, "refresh", func(t *testing.T, refresh bool) {
 		c := newCluster(t, 2, 3, withAddress(r0OnNode1())).bootAndSettle()

@@ -11,9 +11,10 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// This test checks that node1 remains able to survive a loss of its SBD disks while node2 reboots, because node1
-// has quorum throughout. That must hold even if the first quorum view after node2's return lacks the vote of the
-// quorum device. The vote usually arrives late, because a ring that contains both nodes does not wait for it.
+// This test checks that a reboot of node2 does not make node1 depend on its SBD disks. Node1 has quorum
+// throughout, so it must remain able to survive a loss of the disks. This must hold even if the first quorum view
+// after node2's return lacks the vote of the quorum device. That vote usually arrives late, because a ring that
+// contains both nodes forms without waiting for the quorum device.
 func TestSBDDisksAreNotRequiredWhenAPeerEntersTheRing(t *testing.T) {
 	for _, voteIsLate := range []bool{false, true} {
 		t.Run(fmt.Sprint("vote is late: ", voteIsLate), func(t *testing.T) {
@@ -39,9 +40,10 @@ func TestSBDDisksAreNotRequiredWhenAPeerEntersTheRing(t *testing.T) {
 	}
 }
 
-// This test checks that node3 needs its SBD disks if its quorum depends on node2, which runs no controller. When
-// node1 disappears, node3 cannot tell whether node1 and node2 briefly formed a quorum without node3. If they did,
-// node1 could have sent node3 a poison pill.
+// This test checks that node3 is not allowed to run without its SBD disks if its quorum depends on a node that has
+// no controller. Node2 stops its controller but keeps voting, and node1 then disappears. Node3 cannot tell whether
+// node1 and node2 briefly formed a quorum without node3. If they did, node1 could have written a poison pill for
+// node3 to the disks.
 func TestSBDDisksAreRequiredIfPeerHasNoController(t *testing.T) {
 	c := withSBD(t, fencedConfig(), "lrmd")
 	c.requestShutdown(1)

@@ -9,10 +9,10 @@ import (
 	"time"
 )
 
-// This test checks that both nodes of a two_node cluster need their SBD disks after a split, because each node
-// might be sending the other a poison pill. That must hold even for node2, whose quorum view is delayed and still
-// lists node1. Node2 keeps receiving its own messages in its new ring, but that does not prove that node1 receives
-// them too.
+// This test checks that, after a split of a two_node cluster, neither node is allowed to run without its SBD
+// disks. Each node might be sending a poison pill to its peer. The rule must apply even to node2, whose quorum
+// view is delayed and still lists node1. Node2 keeps receiving its own messages in its new ring, but this does not
+// prove that node1 receives these messages too.
 func TestSBDDisksAreRequiredWhileQuorumViewLags(t *testing.T) {
 	c := newCluster(t, 53, 2, strings.Replace(fencedConfig(), "fence_sim", "fence_sbd", 1))
 	c.twoNode, c.deadDevice = true, "fence"

@@ -43,10 +43,10 @@ func TestSBDDisksAreRequiredIfReturningPeerCouldHaveFenced(t *testing.T) {
 	}
 }
 
-// This test checks that a node needs its SBD disks after an absence from the ring that the node itself did not
-// notice. The messaging daemon of node3 stalls, and the other nodes send node3 a poison pill. When the daemon
-// resumes, node3 sees one quorate ring followed directly by another. If node3 has lost its SBD disks, it cannot
-// read the pill, so its controller must not tell the executor that node3 may run without the disks.
+// This test checks that a node is not allowed to run without its SBD disks after it has been absent from the ring,
+// even if it did not notice its absence. The messaging daemon of node3 stalls, and the other nodes send node3 a
+// poison pill. When the daemon resumes, node3 sees one quorate ring followed directly by another. Node3 could not
+// read the pill without the disks, so its controller must not tell the executor that the disks are unnecessary.
 func TestSBDDisksAreRequiredAfterAnUnnoticedAbsence(t *testing.T) {
 	c := withSBD(t, fencedConfig(), "lrmd")
 	n := c.nodes[2]

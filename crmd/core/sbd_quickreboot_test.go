@@ -11,10 +11,12 @@ import (
 )
 
 // This test checks that an SBD fencing succeeds if the target reboots within msgwait and enters the ring without a
-// controller. In these two-node clusters, the surviving node cannot rule out that the target had quorum while the
-// two were apart. Such a doubt normally invalidates a fencing result, but here a second poison pill would not
-// help. The second pill would keep the target's controller from starting, and the second fencing would count as
-// failed because the target would stay in the ring.
+// controller.
+//
+// In the two-node clusters of this test, the target might have had quorum while the nodes were separated. That
+// possibility normally invalidates a fencing result, and the fencing is repeated. Here, however, a repetition
+// could not succeed. A second poison pill would keep the target's controller from starting, but the target would
+// stay in the ring, so the second fencing would count as failed.
 func TestTwoNodeSBDFencingSucceedsIfTargetRebootsQuickly(t *testing.T) {
 	config := withOption(sbdPairConfig(), "stonith-timeout", "150s")
 	t.Run("quorum is ignored", func(t *testing.T) {
@@ -29,8 +31,8 @@ func TestTwoNodeSBDFencingSucceedsIfTargetRebootsQuickly(t *testing.T) {
 	t.Run("quorum device and watchdogs", func(t *testing.T) {
 		c := newDevicePair(t, withOption(config, "stonith-watchdog-timeout", "10s"))
 		c.rebootPeerDuringMsgWait(func() {
-			// The vote of the quorum device arrives late, because a ring that contains both nodes does not wait
-			// for that vote.
+			// The vote of the quorum device arrives late, because a ring that contains both nodes forms without
+			// waiting for the quorum device.
 			withVote := c.editView
 			c.editView = func(v *messaging.QuorumView) { withVote(v); v.TotalVotes-- }
 			c.bootWithoutController(1)

@@ -9,9 +9,10 @@ import (
 )
 
 // This test checks that raising stonith-timeout does not make nodes depend on their SBD disks. Three nodes have
-// been in the same ring for two minutes, so they are allowed to run without the disks. That must stay true after
-// the change, because no fencing can have been ordered with the new timeout. Otherwise, all nodes would be reset
-// at once if the disks were unavailable. The subtest "control" lowers the timeout instead of raising it.
+// been in the same ring for two minutes, so they are allowed to run without the disks. An administrator then
+// raises the timeout. No earlier fencing can have used the new timeout, so the nodes must still be allowed to run
+// without the disks. If they were not, a disk outage would reset all nodes at once. For comparison, the subtest
+// "control" lowers the timeout.
 func TestSBDDisksAreNotRequiredAfterRaisingFencingTimeout(t *testing.T) {
 	for name, timeout := range map[string]string{"control": "30s", "raised": "300s"} {
 		t.Run(name, func(t *testing.T) {

@@ -8,9 +8,9 @@ import (
 	"time"
 )
 
-// withSlowSBD returns a cluster in which r0 runs on node3, and an SBD fencing takes two minutes to report success.
-// A poison pill does not reset a node that is in the ring. This imitates a rebooted node whose SBD watcher is
-// waiting for an earlier pill to expire.
+// withSlowSBD returns a cluster in which r0 runs on node3, and in which an SBD fencing takes two minutes to report
+// success. In this cluster, a poison pill has no effect on a node that is in the ring. This imitates a node that
+// has rebooted and whose SBD watcher is waiting for an earlier pill to expire.
 func withSlowSBD(t *testing.T) *cluster {
 	t.Helper()
 	c := withSBD(t, withOption(fencedConfig(), "stonith-timeout", "150s"), "lrmd")

@@ -18,8 +18,9 @@ func (c *cluster) stopAndPowerOff(i int) {
 	c.runFor(20 * time.Second)
 }
 
-// restartBy restarts the controller of node i if how is "controller", or the node's whole cluster stack if how is
-// "stack". For any other value, it restarts nothing. It then runs the cluster for two minutes.
+// restartBy restarts daemons on node i, and then runs the cluster for two minutes. The first argument selects the
+// daemons: "controller" restarts only the controller, and "stack" restarts the whole cluster stack. Any other
+// value restarts nothing.
 func (c *cluster) restartBy(how string, i int) {
 	switch how {
 	case "controller":
@@ -33,9 +34,9 @@ func (c *cluster) restartBy(how string, i int) {
 	c.runFor(2 * time.Minute)
 }
 
-// This test checks that the remaining node of a two_node cluster is not reset when it stops its cluster stack in
-// maintenance mode. Its peer has shut down cleanly or has been fenced. The remaining node must know that the peer
-// is down even after a restart of its own controller or stack.
+// This test checks that the last running node of a two_node cluster is not reset when it shuts down in maintenance
+// mode. First, node1 shuts down cleanly or is fenced. The controller or the whole cluster stack of node2 then
+// restarts, and node2 finally shuts down. Despite the restart, node2 must still know that node1 is down.
 func TestLastSBDNodeIsNotResetAfterDaemonRestart(t *testing.T) {
 	for _, peer := range []string{"stopped", "fenced"} {
 		for _, how := range []string{"nothing", "controller", "stack"} {
@@ -85,8 +86,9 @@ func TestLastWatchdogNodeIsNotResetAfterDaemonRestart(t *testing.T) {
 	}
 }
 
-// This test checks that the running nodes remain able to run without their SBD disks when one node stops, reboots
-// or crashes. Otherwise, such a routine event would reset those nodes while the disks are unavailable.
+// This test checks that the other nodes are still allowed to run without their SBD disks after one node has
+// stopped, rebooted or crashed. If they were not, such a routine event during a disk outage would reset the other
+// nodes.
 func TestSBDDisksAreNotRequiredAfterPeerStopsOrCrashes(t *testing.T) {
 	for title, event := range map[string]func(c *cluster, i int){
 		"stop":   func(c *cluster, i int) { c.stopAndPowerOff(i) },

@@ -9,9 +9,9 @@ import (
 	"time"
 )
 
-// This test checks that a node that shuts down in maintenance mode keeps its SBD watcher running if another
-// partition is able to fence the node. The rule applies even if the node has quorum. If the watcher stopped, the
-// other partition would not learn of it, and would still rely on a poison pill.
+// This test checks that a node keeps its SBD watcher running after a shutdown in maintenance mode if another
+// partition is able to fence the node. This applies even if the node has quorum. If the watcher stopped, the other
+// partition would not know that the watcher was gone, and would still expect a poison pill to reset the node.
 func TestSBDWatcherIsKeptIfAnotherPartitionCanFence(t *testing.T) {
 	for name, size := range map[string]int{"two_node": 2, "quorum is ignored": 3} {
 		t.Run(name, func(t *testing.T) {

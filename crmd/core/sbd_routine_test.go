@@ -9,7 +9,8 @@ import (
 	"time"
 )
 
-// A node must stay able to run without its SBD disks while its peers restart, stop or fail.
+// This test checks that a node is still allowed to run without its SBD disks while its peers restart, stop or
+// fail.
 func TestSBDDisksAreNotRequiredWhilePeersRestartOrFail(t *testing.T) {
 	for name, event := range map[string]func(c *cluster, peer int){
 		"controller crashes": func(c *cluster, peer int) { c.killCRM(peer, 100*time.Millisecond) },
@@ -66,7 +67,8 @@ func TestControllerNoticesNewSBDWatcher(t *testing.T) {
 	}
 }
 
-// An isolated node that may be the target of a migration must keep its watchdog armed when its stack stops.
+// This test checks that an isolated node keeps its watchdog armed when its cluster stack stops, if a resource
+// might be migrating to the node.
 func TestRestartedMigrationTargetKeepsWatchdogArmed(t *testing.T) {
 	for name, restart := range map[string]bool{"control": false, "controller restarts": true} {
 		t.Run(name, func(t *testing.T) {

@@ -12,8 +12,9 @@ import (
 )
 
 // This test checks that an isolated, idle node keeps its SBD watcher running at shutdown if any resource allows
-// live migration. The isolated node cannot know whether a resource is migrating to it. If the watcher stopped, a
-// poison pill would count as successful although the migrated resource would keep running.
+// live migration. The isolated node cannot know whether a resource is migrating to it. Without the watcher, a
+// poison pill would not reset the node. The fencing would count as successful, but the migrated resource would
+// keep running.
 func TestPossibleMigrationTargetKeepsSBDWatcherRunning(t *testing.T) {
 	for name, tt := range map[string]struct {
 		size                  int
@@ -59,8 +60,8 @@ func TestLastNodeStopsSBDWatcherAtClusterShutdown(t *testing.T) {
 	}
 }
 
-// This test checks that a node lets its SBD watcher stop at shutdown if the node has never had quorum since it
-// started. No resource can be migrating to such a node.
+// This test checks that a node stops its SBD watcher at shutdown if the node has not had quorum at any time after
+// it booted. The watcher is unnecessary, because no resource can be migrating to such a node.
 func TestShutdownStopsSBDWatcherIfNodeNeverHadQuorum(t *testing.T) {
 	c := sbdClusterWithIdleNode2(t, 3, "true")
 	n := c.nodes[1]
@@ -92,10 +93,10 @@ func sbdClusterWithIdleNode2(t *testing.T, size int, allowMigrate string) *clust
 	return c
 }
 
-// This test checks that the target of a delayed fencing needs its SBD disks throughout the delay. A client
-// requests a fencing with a longer delay than the configuration specifies. The target's controller restarts during
-// the delay, so the new controller has not seen the command to run the fence device. Even so, the new controller
-// must not tell the executor that the node may run without its SBD disks.
+// This test checks that the target of a delayed fencing is not allowed to run without its SBD disks at any time
+// during the delay. A client requests the fencing of node3, with a longer delay than the configuration specifies.
+// The controller of node3 restarts during the delay, so the new controller has not seen the command to run the
+// fence device. Even so, the new controller must not tell the executor that the disks are unnecessary.
 func TestSBDDisksAreRequiredWhileClientDelaysFencing(t *testing.T) {
 	c := withSBD(t, fencedConfig(), "lrmd")
 	c.killCRM(2, 100*time.Millisecond) // Another node becomes the DC.

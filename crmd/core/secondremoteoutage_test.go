@@ -8,10 +8,10 @@ import (
 	"time"
 )
 
-// This test checks that the cluster notices a network outage of a remote node that begins and ends between two
-// runs of the connection's monitor. Afterward, the remote node must either be connected or have been fenced, so
-// that a failure of r0 is still recovered. In the subtest "fault", the monitor has already failed and recovered
-// once, during an earlier outage while the connection was unmanaged.
+// This test checks that the cluster notices a short network outage of a remote node. The outage begins and ends
+// between two runs of the connection's monitor. Afterward, the cluster must either reconnect to the remote node or
+// fence it, so that a later failure of r0 is recovered. The subtest "fault" adds an earlier outage while the
+// connection is unmanaged. That outage makes the monitor fail once and then succeed again.
 func TestSecondOutageOfRemoteNodeIsNoticed(t *testing.T) {
 	for title, first := range map[string]time.Duration{"control": 0, "fault": 150 * time.Second} {
 		t.Run(title, func(t *testing.T) {

@@ -11,9 +11,9 @@ import (
 )
 
 // This test checks that a node with an outdated CIB does not assume that a fencing target will reset itself. Node3
-// shuts down in maintenance mode, and records in the CIB that it will not reset itself. A node that could run the
-// fence device misses that change, because its CIB daemon is dead or hung. Node3 must not count as fenced, and the
-// simulation fails the test if r0 runs on two nodes.
+// shuts down in maintenance mode, and records in the CIB that it will not reset itself. Another node, which could
+// run the fence device, does not see this record because its CIB daemon is dead or hung. Node3 must not count as
+// fenced. The simulation also fails the test if r0 runs on two nodes.
 func TestSelfFencingRecordInOutdatedCIBIsNotTrusted(t *testing.T) {
 	for name, dies := range map[string]bool{"dies": true, "hangs": false} {
 		t.Run(name, func(t *testing.T) {

@@ -12,8 +12,9 @@ import (
 )
 
 // This test checks that a client's request for watchdog or SBD fencing fails if the target has stopped its cluster
-// stack. Such a node has no armed watchdog and does not watch the SBD disks, so it would not be reset, and the
-// client might depend on the reset. If the target has crashed instead, the request must succeed.
+// stack. Such a target has no armed watchdog and does not watch the SBD disks, so nothing would reset it.
+// Reporting success would be dangerous, because the client might rely on the reset. If the target has crashed
+// instead of stopping its stack, the request must succeed.
 func TestClientCannotFenceAStoppedNodeByWatchdogOrSBD(t *testing.T) {
 	for method, start := range map[string]func(*testing.T) *cluster{
 		"watchdog": func(t *testing.T) *cluster { return clusterWithResourcesOnNode1(t, watchdogConfig()) },

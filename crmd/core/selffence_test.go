@@ -15,7 +15,8 @@ import (
 
 // The simulation fails any of these tests if a resource runs on two nodes.
 
-// forEachMethod runs a test with watchdog fencing and with SBD. Nodes without quorum keep their resources.
+// forEachMethod runs a test twice: once with watchdog fencing and once with SBD fencing. Both clusters use
+// no-quorum-policy=freeze, so a node that loses quorum keeps its resources running.
 func forEachMethod(t *testing.T, test func(c *cluster)) {
 	t.Run("watchdog", func(t *testing.T) {
 		test(armedCluster(t, withOption(watchdogConfig(), "no-quorum-policy", "freeze")))
@@ -25,7 +26,8 @@ func forEachMethod(t *testing.T, test func(c *cluster)) {
 	})
 }
 
-// coldStartWithoutNode3 reboots node1 and node2 with the configuration from node1's disk.
+// coldStartWithoutNode3 isolates node3, and reboots node1 and node2. The two nodes start with the configuration
+// that node1 had stored, and with an empty status section.
 func (c *cluster) coldStartWithoutNode3() {
 	stored := document.Clone(c.nodes[0].root)
 	stored.RemoveChild(document.Child(stored, "status"))
@@ -134,9 +136,9 @@ func TestColdStartSucceedsWhileCleanlyStoppedNodeIsAbsent(t *testing.T) {
 	c.waitFor("recovery", 2*time.Minute, c.allRunning)
 }
 
-// This test checks that node1 and node2 do not assume after a cold start that node3 has reset itself. Before the
-// cold start, node3 shuts down in maintenance mode, which leaves its resources running and turns off its
-// self-fencing.
+// This test checks that, after a cold start, node1 and node2 do not assume that the absent node3 has reset itself.
+// Before the cold start, node3 shuts down in maintenance mode. Node3 therefore leaves its resources running and
+// turns off its self-fencing.
 func TestDisarmedNodeIsNotAssumedFencedAfterColdStart(t *testing.T) {
 	forEachMethod(t, func(c *cluster) {
 		c.pinToNode3()
@@ -151,9 +153,10 @@ func TestDisarmedNodeIsNotAssumedFencedAfterColdStart(t *testing.T) {
 	})
 }
 
-// This test checks that a node leaves its watchdog or SBD watcher active unless the other nodes are known to have
-// stopped relying on it. Node3 shuts down while it runs an unmanaged resource. Node3 tries to record in the CIB
-// that it will not fence itself, but that write is never acknowledged.
+// This test checks that a node turns off its watchdog or SBD watcher only when it is sure that the other nodes no
+// longer rely on a reset. Node3 shuts down while it runs an unmanaged resource. Node3 tries to record in the CIB
+// that it will not fence itself, but the write is never acknowledged. The watchdog or SBD watcher must therefore
+// stay active.
 func TestSelfFencingStaysArmedUntilCIBWriteIsAcknowledged(t *testing.T) {
 	forEachMethod(t, func(c *cluster) {
 		c.pinToNode3()
@@ -206,7 +209,7 @@ func TestLastNodeStopsSBDWatcherInMaintenanceMode(t *testing.T) {
 }
 
 // This test checks that node3 starts no resources while the CIB wrongly says that node3 has a watchdog. Node3
-// reboots without its watchdog, and may start resources only after it has corrected the CIB.
+// reboots and comes back without its watchdog. It must correct the CIB before it starts any resource.
 func TestStaleWatchdogRecordDelaysResourceStarts(t *testing.T) {
 	c := armedCluster(t, watchdogConfig())
 	c.pinToNode3()

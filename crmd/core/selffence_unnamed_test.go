@@ -31,9 +31,10 @@ func omitAbsentNodes(v *messaging.QuorumView) {
 	v.Nodes = slices.DeleteFunc(v.Nodes, func(n messaging.Node) bool { return !n.Member })
 }
 
-// This test checks that a poison pill does not count as fencing a node that has stopped watching the SBD disks,
-// even if the quorum view lacks that node's name. Node3 shuts down in maintenance mode, and records in the CIB
-// that it has stopped watching the disks. The other nodes then go through a cold start without node3.
+// This test checks that a poison pill does not count as a successful fencing if the target has stopped watching
+// the SBD disks. This must hold even if the quorum view lacks the target's name. Node3 shuts down in maintenance
+// mode, and records in the CIB that it has stopped watching the disks. The other nodes then go through a cold
+// start without node3.
 func TestPoisonPillFailsForDisarmedNodeWithUnknownName(t *testing.T) {
 	for name, edit := range map[string]viewEdit{"no names": omitAbsentNames, "no nodelist": omitAbsentNodes} {
 		t.Run(name, func(t *testing.T) {
@@ -69,8 +70,9 @@ func TestSBDFencingAllowsColdStartWithoutNodelist(t *testing.T) {
 	c.waitFor("recovery", 2*time.Minute, c.allRunning)
 }
 
-// This test checks that both nodes of a two_node cluster need their SBD disks after a split, even if there is no
-// nodelist to show that the peer is missing. Each node still has quorum, and might send the other a poison pill.
+// This test checks that, after a split of a two_node cluster, neither node is allowed to run without its SBD
+// disks. Each node still has quorum, and might send a poison pill to its peer. The cluster has no nodelist, so the
+// quorum view does not even show that the peer is missing.
 func TestTwoNodesWithoutNodelistNeedSBDDisksDuringSplit(t *testing.T) {
 	c := newCluster(t, 54, 2, strings.Replace(fencedConfig(), "fence_sim", "fence_sbd", 1))
 	c.twoNode = true
@@ -87,9 +89,9 @@ func TestTwoNodesWithoutNodelistNeedSBDDisksDuringSplit(t *testing.T) {
 	c.wantSafeFromFencing(false, false)
 }
 
-// This test checks that the watchdog resets an isolated node that could be the target of a migration, even after
-// that node's controller has restarted. Without a nodelist, the new controller sees no other nodes in the quorum
-// view. The other nodes nevertheless rely on the reset.
+// This test checks that the watchdog resets an isolated node if a resource might be migrating to that node. Node3
+// is isolated, and its controller then restarts. The cluster has no nodelist, so the new controller sees no other
+// nodes in the quorum view. The other nodes still exist, however, and rely on the reset of node3.
 func TestPossibleMigrationTargetIsResetWithoutNodelist(t *testing.T) {
 	c := clusterWithIdleNode3(t, "true")
 	c.editView = omitAbsentNodes

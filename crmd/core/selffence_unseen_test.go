@@ -9,9 +9,9 @@ import (
 	"time"
 )
 
-// This test checks that a poison pill does not count as fencing node3, which does not watch the SBD disks, even if
-// the sender of the pill has an outdated CIB. The CIB daemon of the node that runs the SBD fence device hangs, so
-// that node does not see that fencing has been enabled.
+// This test checks that a node with an outdated CIB does not report a poison pill as a successful fencing. The
+// target, node3, does not watch the SBD disks. The SBD fence device runs on a node whose CIB daemon hangs. That
+// node therefore does not see the CIB change that enables fencing.
 func TestPoisonPillSenderDoesNotTrustOutdatedCIB(t *testing.T) {
 	c := withSBD(t, withOption(fencedConfig(), "no-quorum-policy", "freeze"), "lrmd")
 	c.killCRM(2, 100*time.Millisecond) // Another node becomes the DC.
@@ -28,9 +28,10 @@ func TestPoisonPillSenderDoesNotTrustOutdatedCIB(t *testing.T) {
 	c.wantNode3NotFenced()
 }
 
-// This test checks that node3 needs its SBD disks as soon as it sees the DC's command to fence node3, even if the
-// command names an unknown device. The SBD device is new, and node3 does not know of it because node3's CIB daemon
-// hangs. Without the disks, node3 could not read the poison pill.
+// This test checks that node3 is not allowed to run without its SBD disks once it has seen the DC's command to
+// fence node3. Without the disks, node3 could not read the poison pill. This must hold even if the command names a
+// device that node3 does not know. Here the SBD device is new, and node3 has not learned of it because node3's CIB
+// daemon hangs.
 func TestFencingTargetNeedsSBDDisksDespiteOutdatedCIB(t *testing.T) {
 	c := newCluster(t, 55, 3, strings.Replace(unfencedConfig(), `value="false"`, `value="true"`, 1))
 	for i, n := range c.nodes {
@@ -53,10 +54,11 @@ func TestFencingTargetNeedsSBDDisksDespiteOutdatedCIB(t *testing.T) {
 	c.wantSafeFromFencing(true, true, false)
 }
 
-// This test checks that a new controller does not disarm the watchdog on the basis of a record that exists only in
-// the local CIB. Node3 is isolated just as it shuts down in maintenance mode, so only node3's copy of the CIB says
-// that node3 will not fence itself. Node3's cluster stack is then started and stopped again. The watchdog must
-// stay armed, because the other nodes still rely on it. The simulation fails the test if r0 runs on two nodes.
+// This test checks that a new controller does not disarm the watchdog because of a record that only the local copy
+// of the CIB contains. Node3 is isolated just as it shuts down in maintenance mode. Node3 records that it will not
+// fence itself, but the record does not reach the other nodes. The cluster stack of node3 is then started and
+// stopped again. The watchdog must stay armed, because the other nodes still rely on it. The simulation fails the
+// test if r0 runs on two nodes.
 func TestNewControllerDistrustsLocalSelfFencingRecord(t *testing.T) {
 	c := armedCluster(t, withOption(fencedConfig(), "stonith-watchdog-timeout", "60s"))
 	c.fenceOK = func(string) bool { return false }

@@ -11,16 +11,17 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// shutDownCutOff shuts down a node that has lost its messaging daemon and so has no DC.
+// shutDownCutOff disconnects a node from its messaging daemon and then shuts the node down. The node thus has to
+// stop its resources without a DC.
 func (n *simNode) shutDownCutOff() {
 	n.inGroup, n.noBus = false, true
 	n.handleEvent(step.GroupLost{})
 	n.c.after(0, n.shutDown)
 }
 
-// This test checks that a prerequisite keeps running after a failed demotion. The order constraint is "start r2,
-// then promote dbs". If the demotion fails, the instance counts as promoted until it has stopped, so the stop of
-// r2 must wait for the stop of the instance.
+// This test checks that the cluster does not stop a prerequisite too early after a failed demotion. The order
+// constraint is "start r2, then promote dbs". The demotion of the promoted instance of dbs fails, so the instance
+// counts as promoted until it has stopped. The cluster must therefore stop the instance before it stops r2.
 func TestFailedDemotionKeepsThePrerequisiteRunning(t *testing.T) {
 	for name, shutDown := range map[string]func(*simNode){"with a DC": (*simNode).shutDown, "without a DC": (*simNode).shutDownCutOff} {
 		t.Run(name, func(t *testing.T) {

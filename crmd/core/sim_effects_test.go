@@ -124,8 +124,8 @@ func (n *simNode) executeOtherAction(e step.Action) {
 	case step.CheckFence:
 		n.checkFence(e)
 	case step.CheckAccess:
-		// The simulated fence devices do not support the status action. The tests thus exercise the cluster's own
-		// records of which nodes are fenced.
+		// The simulated fence devices do not support the status action. The controllers must therefore rely on
+		// their own records of which nodes are fenced, and the tests exercise these records.
 		n.deliverLater("access", 0, step.AccessChecked{Token: e.Token, Device: e.Device.ID})
 	case step.Vouch:
 		n.vouch(e)
@@ -156,7 +156,7 @@ func (n *simNode) executeOtherAction(e step.Action) {
 	}
 }
 
-// opAttr is a pseudo operation for the update of a node attribute.
+// opAttr is a pseudo CIB operation that represents an update of a node attribute.
 const opAttr cib.Op = "attribute"
 
 // rejectWriteIfAsked rejects a CIB write if the test has asked for that write to fail. It
@@ -328,8 +328,8 @@ func (n *simNode) apply(req cib.Request) (cib.Version, error) {
 	return ch.out.Result.Version, nil
 }
 
-// A change is the cached result of applying one CIB request to a document. All nodes that have the same document
-// reuse the result.
+// A change value caches the result of applying one CIB request to a CIB document. All nodes that have the same
+// document reuse the result.
 type change struct {
 	of   *etree.Element
 	req  cib.Request

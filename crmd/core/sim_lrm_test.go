@@ -22,7 +22,8 @@ const dummyMetadata = `<?xml version="1.0"?>
 <parameter name="fake" reloadable="1"><content type="string"/></parameter>
 </parameters><actions><action name="reload-agent" timeout="20s"/></actions></resource-agent>`
 
-// simLRM runs the executor's real queue with fake agents, whose actions take simulated time.
+// simLRM simulates an executor. It uses the executor's real operation queue, but its agents are fakes whose
+// actions take simulated time.
 type simLRM struct {
 	n        *simNode
 	boot     string
@@ -33,8 +34,8 @@ type simLRM struct {
 	active   map[string]bool
 	promoted map[string]bool
 	diskless map[string]bool // resources whose disks a fence device has cut off
-	// last holds each resource's latest finished action since the machine
-	// booted. A probe is recorded only if it is the resource's first action.
+	// last maps each resource to the action that most recently finished during the current boot of the machine. A
+	// probe is recorded only if it is the resource's first action.
 	last map[string]string
 	// intercept, if set, is called for each request before the executor sees it. If intercept returns true, the
 	// executor does not process the request.
@@ -47,7 +48,8 @@ func newSimLRM(n *simNode) *simLRM {
 	return l
 }
 
-// begin starts an executor from a journal. No controller is watching it yet.
+// begin starts a new executor, which restores its state from the given journal. No controller is watching the new
+// executor yet.
 func (l *simLRM) begin(journal queue.Saved) {
 	l.life++
 	l.boot = fmt.Sprintf("%s.%d.%d", l.n.name, l.n.gen, l.life)

@@ -151,7 +151,7 @@ func (l *simLRM) connect(op lrmd.Op) int {
 	return 0
 }
 
-// executeRemoteAction executes an action if it is for a remote node, and reports whether it was.
+// executeRemoteAction reports whether an action is meant for a remote node and, if so, executes the action.
 func (n *simNode) executeRemoteAction(a step.Action) bool {
 	var on step.Machine
 	switch a := a.(type) {

@@ -128,7 +128,8 @@ func (c *cluster) send(n *simNode, m *wire.Message) {
 	}
 }
 
-// split assigns the nodes to partitions until heal is called.
+// split divides the cluster into partitions, which last until the test calls the method heal. The argument maps
+// the index of a node to the number of its partition.
 func (c *cluster) split(part map[int]int) {
 	c.tracef("partition %v", part)
 	c.reportMissedMessages()
@@ -146,7 +147,8 @@ func (c *cluster) heal() {
 	c.tracef("heal")
 	c.reportMissedMessages()
 	c.part = map[int]int{}
-	// The CIBs merge before or after the groups do, and the highest version wins.
+	// All nodes adopt the CIB that has the highest version. A controller can receive that CIB either before or
+	// after the process groups merge.
 	var best *simNode
 	for _, n := range c.nodes {
 		if n.up && (best == nil || operation.VersionOf(best.root).Compare(operation.VersionOf(n.root)) < 0) {

@@ -29,8 +29,8 @@ import (
 	"github.com/quorate/quorate/transition/machine"
 )
 
-// A cluster runs real controllers, schedulers and transition machines with a simulated ring, CIB and agents. One
-// seed determines the whole run.
+// A cluster is a simulation that runs the real code of the controller, the scheduler and the transition engine.
+// The ring, the CIB and the agents are simulated. A single random seed determines the whole run.
 type cluster struct {
 	t       *testing.T
 	seed    uint64
@@ -97,7 +97,7 @@ type cluster struct {
 	schedulerDelay time.Duration
 	// failingMonitors holds the running resources whose monitors fail.
 	failingMonitors map[string]bool
-	// hangs holds the operations that never finish, as "RSC ACTION NODE".
+	// hangs is the set of operations that never finish. Each key has the form "RSC ACTION NODE".
 	hangs map[string]bool
 	// The following fields are used by the test's checks. The fenceCauseAt map records when there was last a reason
 	// to fence each node.

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// formedWithServices returns a cluster at rest that runs the resources of withServices.
+// formedWithServices returns an idle cluster that runs the resources that the method withServices configures.
 func formedWithServices(t *testing.T, seed uint64, edit func(string) string) *cluster {
 	t.Helper()
 	c := newCluster(t, seed, 3, "")
@@ -22,6 +22,8 @@ func formedWithServices(t *testing.T, seed uint64, edit func(string) string) *cl
 
 func unchanged(config string) string { return config }
 
+// This test checks that node3 still knows that it runs r1 after its controller has restarted. Before the restart,
+// an administrator refreshes r1 while r1 is starting.
 func TestStartDuringRefreshSurvivesControllerRestart(t *testing.T) {
 	c := formedCluster(t, 5, withFastMonitors(preferNode(fencedConfig(), "node3", "r1")))
 	n := c.nodes[2]

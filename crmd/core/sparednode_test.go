@@ -10,9 +10,9 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// This test checks that a DC without quorum does not fence a node that returns. Four of five nodes crash, and any
-// attempt to fence the DC's own node fails. One of the crashed nodes then boots, and must not be fenced, even
-// though the fence device's resource moves to that node.
+// This test checks that a DC without quorum does not fence a node that returns after a crash. Four of five nodes
+// crash, and only the DC keeps running. The test makes every attempt to fence the DC fail. One of the crashed
+// nodes then boots. That node must not be fenced, even though the resource of the fence device moves to it.
 func TestInquorateDCDoesNotFenceReturningNode(t *testing.T) {
 	for _, policy := range []string{"stop", "suicide"} {
 		t.Run(policy, func(t *testing.T) {

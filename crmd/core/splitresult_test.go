@@ -13,9 +13,10 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// This test checks that a node reacts to its own fencing even if it has already recorded that fencing as failed.
-// The node is isolated while it is being fenced from storage, and therefore records a failure. The node rejoins,
-// and the fence device then reports success. The node must stop its resources and leave the cluster.
+// This test checks that a node reacts to being fenced even if it has already recorded the fencing operation as
+// failed. The node is isolated while it is being fenced from storage, and therefore assumes that the operation has
+// failed. The node rejoins, and the fence device then reports success. The node must stop its resources and leave
+// the cluster.
 func TestTargetReactsToLateFencingSuccess(t *testing.T) {
 	c, dc, _, host := idleDCCluster(t)
 	c.modify("constraints", `<rsc_location id="runner" rsc="fence" node="`+dc.name+`" score="1000"/>`)
@@ -35,9 +36,9 @@ func TestTargetReactsToLateFencingSuccess(t *testing.T) {
 }
 
 // This test checks that a DC that returns from isolation does not apply an outdated fencing result to a member.
-// The DC is isolated while it waits for a slow fence device. The other nodes complete the fencing, and the target
-// reboots and runs r0 again. The partition then heals, and only afterward does the DC receive the answer of its
-// fence device.
+// The DC is isolated while it waits for a slow fence device to answer. The other nodes complete the fencing, and
+// the target reboots and runs r0 again. The partition then heals. Only after that does the fence device answer the
+// DC's original request.
 func TestReturningDCDoesNotApplyOldFencingToMember(t *testing.T) {
 	c, dc, _, host := idleDCCluster(t)
 	c.modify("constraints", `<rsc_location id="runner" rsc="fence" node="`+dc.name+`" score="1000"/>`)
@@ -77,9 +78,10 @@ func TestResentFencingResultDoesNotApplyToRebootedNode(t *testing.T) {
 			c.modify("constraints", `<rsc_location id="idle" rsc-pattern="r[0-9]" node="`+client.name+`" score="-INFINITY"/>`)
 			c.prefer(host)
 			c.runFor(5 * time.Second)
-			// The oldest controller wins an election. Restart controllers so that the DC's controller is the
-			// oldest, and the controller on the client's node is the second oldest. The DC then keeps its role
-			// when the client's node returns, and the client's node becomes the next DC.
+			// The controller with the longest uptime wins an election. Restart controllers so that the DC has the
+			// longest uptime and the client's node has the second longest. As a result, the DC keeps its role when
+			// the client's node returns from isolation. When the DC later shuts down, the client's node becomes
+			// the DC.
 			c.killCRM(client.i, 100*time.Millisecond)
 			c.runFor(5 * time.Second)
 			for _, n := range c.nodes {
