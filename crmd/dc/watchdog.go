@@ -10,11 +10,13 @@ import (
 	"github.com/quorate/quorate/crmd/peer"
 )
 
-// A controller records in its node_state that it has armed a watchdog, and the other nodes rely
-// on that record to fence the node by waiting. The record must be cleared once the watchdog is
-// disarmed. The DC clears it on behalf of nodes that cannot do so themselves.
+// A controller records in its node_state that it has armed a watchdog. The other nodes rely on this record when
+// they use watchdog fencing, in which they only wait for the watchdog to reset the node. The record must therefore
+// be cleared once the watchdog is disarmed. If a node cannot clear its own record, the DC clears the record for
+// that node.
 
-// clearWatchdogs clears the record of every watchdog that is known not to be armed.
+// clearWatchdogs updates the node_state of each node that is recorded as having an armed watchdog, if the DC knows
+// that the watchdog is not armed.
 func (s *nodeStates) clearWatchdogs() {
 	for _, n := range s.Peers.All() {
 		why := s.whyDisarmed(n)

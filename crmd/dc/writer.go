@@ -12,7 +12,8 @@ import (
 	"github.com/quorate/quorate/crmd/view"
 )
 
-// A writer makes the DC's writes to the CIB, and tracks whether the local copy shows them yet.
+// A writer sends the DC's changes to the CIB. It also tracks whether those changes have appeared in the local copy
+// of the CIB.
 type writer struct {
 	*view.Cluster
 
@@ -43,7 +44,8 @@ func newWriter(c *view.Cluster, onEraseFailed func(why string)) *writer {
 // isWriting reports whether any write is waiting for its answer.
 func (w *writer) isWriting() bool { return len(w.inFlight) > 0 }
 
-// hasRefusals reports whether the CIB may lack a node state or the quorum flag because a write has failed.
+// hasRefusals reports whether a status write has failed. In that case, a node_state element or the quorum flag
+// might be missing from the CIB.
 func (w *writer) hasRefusals() bool { return w.refused }
 
 // forgetRefusals resets the result of hasRefusals. Call it when retrying the failed writes.

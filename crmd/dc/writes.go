@@ -22,15 +22,16 @@ import (
 const (
 	// rewriteAfter is the minimum delay before a refused write is retried.
 	rewriteAfter = time.Second
-	// versionTimeout limits the wait for the CIB to show a write. A write to a CIB that has since been
-	// replaced never appears.
+	// versionTimeout is how long the DC waits for a completed write to appear in the local copy of the CIB. A
+	// limit is needed because the write never appears if the whole CIB was replaced after the write.
 	versionTimeout = 10 * time.Second
 )
 
 // write changes the CIB. No scheduler run begins until the local copy shows the change.
 func (w *writer) write(what string, req cib.Request) { w.writeThen(what, req, nil) }
 
-// writeThen is like write, and passes the answer to a callback. A missing target is not an error.
+// writeThen is like the write method, but also passes the CIB's answer to a callback. The write counts as
+// successful if the element that it addresses does not exist.
 func (w *writer) writeThen(what string, req cib.Request, then func(v cib.Version, err error)) {
 	w.inFlight[w.emitWrite(req)] = func(v cib.Version, err error) {
 		if view.NoSuch(err) {
@@ -144,8 +145,8 @@ func (w *writer) runCallbacks(replaced bool) {
 	}
 }
 
-// writeDone handles the answer to a CIB write. It also receives the answers to writes that this node makes outside
-// its DC role, so that the scheduler's input includes those writes too.
+// writeDone handles the answer to a CIB write. It is called not only for the DC's writes, but also for the writes
+// that this node makes as an ordinary member. The next scheduler run therefore sees both kinds of write.
 func (w *writer) writeDone(token step.Token, v cib.Version, err error) {
 	if err == nil {
 		w.requireVersion(v)

@@ -9,10 +9,10 @@
 // votes at the same point of the message order. An existing DC keeps its role. If there are two DCs or none, the
 // best candidate wins.
 //
-// When members leave and none join, the votes of the round remain valid. All members therefore know the successor
-// of a lost DC without exchanging a message. The exception is a round that [Election.Force] decided while a vote
-// was missing. In that case, either the member whose vote is missing has to vote, or the decision has to be forced
-// again.
+// When members leave and none join, the votes of the round remain valid. If the DC leaves, all members can
+// therefore compute its successor without exchanging a message. This does not work if a vote is missing because
+// [Election.Force] decided the round. The successor is then chosen only when the missing vote arrives, or when
+// Force is called again.
 //
 // Candidates are ranked by the lowest feature set, then the longest uptime, then the name that sorts first
 // (ignoring case), and finally the lowest node ID.

@@ -51,9 +51,9 @@ const (
 // lastWrite records when the previous write began and ended.
 type lastWrite struct{ began, ended time.Duration }
 
-// batchDelay returns how long to delay the record of a pending operation. The delay lets the record
-// share a batch with other records or with the operation's result. The delay is as long as the
-// last write took, which is negligible on a quiet cluster.
+// batchDelay returns how long to delay writing the record of a pending operation. The delay allows the record to
+// be batched with other records, or with the operation's result. The delay equals the duration of the previous
+// write, up to maxBatchDelay, so it is negligible on a quiet cluster.
 func (l lastWrite) batchDelay(next step.Action, now time.Duration) time.Duration {
 	if w, ok := next.(step.Write); !ok || !w.Pending || now-l.ended > busyWindow {
 		return 0

@@ -160,10 +160,14 @@ func (e *Engine) watchCIB(ctx context.Context) {
 	}
 }
 
-// openCIBWatch starts watching the CIB. If the controller already has a copy of the CIB, the method first sends a
-// query. A restarted CIB daemon answers that query only after it has synchronized with the other nodes. Without
-// this wait, the daemon's empty status section would replace the status section in the controller's copy. A
-// controller that has no copy skips the query, because it needs the configuration at once to feed its watchdog.
+// openCIBWatch starts watching the CIB.
+//
+// If the controller already has a copy of the CIB, the method first sends a query and waits for the answer. A
+// restarted CIB daemon answers only after it has synchronized with the other nodes. Until then, the daemon's
+// status section is empty, and a watch would overwrite the controller's copy with that empty section.
+//
+// A controller without a copy skips the query, because it needs the configuration at once in order to feed its
+// watchdog.
 func (e *Engine) openCIBWatch(ctx context.Context, hasCopy bool) (cib.Watch, error) {
 	if hasCopy {
 		if _, err := e.cfg.Store.Do(ctx, cib.Request{Op: cib.OpQuery, NoChildren: true}); err != nil {

@@ -21,8 +21,9 @@ func (memoryOnlyStore) Do(context.Context, cib.Request) (cib.Result, error) {
 	return cib.Result{}, &cib.Error{Code: cib.CodeError, What: cib.OutcomeMade, Msg: "Change is in effect, but too few nodes could store it"}
 }
 
-// A durable write must fail unless it has reached the disks. For example, a node uses a durable write to tell the
-// other nodes to stop relying on its watchdog, and disarms the watchdog as soon as that write succeeds.
+// This test checks that a write marked as durable fails unless the CIB has stored the write on disk. Callers
+// depend on that guarantee. For example, a node uses a durable write to announce that it will disarm its watchdog,
+// and disarms the watchdog as soon as the write succeeds.
 func TestDurableWriteFailsUnlessStoredOnDisk(t *testing.T) {
 	e := &Engine{
 		cfg: Config{Store: memoryOnlyStore{}, Clock: clock.Runtime(), Log: slog.New(slog.DiscardHandler)}, ctx: t.Context(),

@@ -36,8 +36,8 @@ const (
 	stopTimeout = 5 * time.Second
 )
 
-// errOverflow is the error with which the controller exits when another daemon has been unresponsive for so long
-// that the queue of requests for that daemon is full. The supervisor then restarts the controller.
+// errOverflow means that the queue of requests for another daemon is full, because that daemon has not answered
+// for a long time. The controller exits with this error, and the supervisor then restarts the controller.
 var errOverflow = errors.New("crmd: too many requests are queued for a daemon that does not answer")
 
 // A Fencer runs fence devices. The action "status" only checks that the device could fence the target.
@@ -411,8 +411,9 @@ func (e *Engine) sleep(ctx context.Context, d time.Duration) bool {
 	}
 }
 
-// awaitWrites waits until the queued CIB writes are done, before the node leaves. One of them may be the result of a
-// stop. Without that result, the other nodes would consider the resource active and fence this node.
+// awaitWrites waits until the queued CIB writes are done. It is called before this node leaves the cluster,
+// because one of the writes might hold the result of a stop operation. If that result were lost, the other nodes
+// would consider the resource active and would fence this node.
 func (e *Engine) awaitWrites() {
 	limit := e.cfg.Clock.NewTimer(stopTimeout)
 	defer limit.Stop()

@@ -10,9 +10,10 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// newRequestNumberer returns a function that gives each CIB write a unique request ID, so that the write can be resent
-// safely. Unless a write must be durable, the function also sets its HeldOnly flag. The CIB then acknowledges the write
-// from memory, so recovery does not wait for a disk.
+// newRequestNumberer returns a function that gives each CIB write a unique request ID, so that the write can be
+// resent safely. The function also sets the flag HeldOnly on each write that does not have to be durable. With
+// that flag, the CIB acknowledges the write as soon as the change is in memory, so slow disks do not delay the
+// recovery of resources.
 func newRequestNumberer() func(step.Action) step.Action {
 	run, n := rand.Text(), 0
 	return func(a step.Action) step.Action {

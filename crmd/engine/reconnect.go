@@ -18,8 +18,8 @@ const (
 // awaitMessaging sleeps before the given attempt to reach the messaging daemon. It returns false if ctx is done first.
 //
 // The first attempts use a short, fixed interval. With exponential backoff, reconnecting could take twice as long
-// as the outage itself. The delay matters if fencing is disabled, because the node then stops its resources unless
-// it reconnects quickly.
+// as the outage itself. A quick reconnection matters most if fencing is disabled, because a node that stays
+// disconnected then stops its resources.
 func (e *Engine) awaitMessaging(ctx context.Context, attempt int) bool {
 	if attempt < messagingPolls {
 		return e.sleep(ctx, messagingPoll)

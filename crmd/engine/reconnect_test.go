@@ -17,8 +17,8 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// An absentBus is a fake messaging bus that refuses all calls. It uses the channel "called" to report when it was
-// first called after the time "back".
+// An absentBus is a fake messaging bus that refuses all calls. The field back is the time at which the simulated
+// outage ends. When the first call after that time arrives, the bus sends the current time on its channel.
 type absentBus struct {
 	messaging.Bus
 	back   time.Time
@@ -65,8 +65,8 @@ func TestControllerReconnectsPromptlyAfterMessagingRestarts(t *testing.T) {
 	}
 }
 
-// An absentExecutor is a fake executor that refuses all calls of Watch, and reports their time in the same way as
-// an absentBus.
+// An absentExecutor is a fake executor that refuses all calls of Watch. It uses an absentBus to report the time of
+// the first call after the simulated outage.
 type absentExecutor struct {
 	lrmd.Executor
 	absence *absentBus

@@ -16,15 +16,16 @@ import (
 // Remotes creates a client for a remote node from the parameters of its connection resource.
 type Remotes func(node string, params map[string]string) (Remote, error)
 
-// A Remote is the executor of a remote node. It answers only during a session.
+// A Remote is a client for the executor of a remote node. Its executor methods work only while the Session method
+// has a connection to that node.
 type Remote interface {
 	lrmd.Executor
-	// Session keeps trying to connect. Once connected, it calls the "use" callback with a
-	// context that ends with the session. It calls the "leaves" callback whenever the
-	// remote node asks to shut down.
+	// Session tries to connect to the remote node until it succeeds, and then maintains the connection. Once
+	// connected, it calls the callback "use" with a context that is canceled when the connection ends. It calls
+	// the callback "leaves" whenever the remote node asks to shut down.
 	//
-	// Session returns how long the remote node had been silent when the session ended. The
-	// caller must not retry after an error.
+	// When the connection ends, Session returns the time that has passed since it last heard from the remote node.
+	// An error is permanent, so the caller must not call Session again after an error.
 	Session(ctx context.Context, leaves func(), use func(context.Context)) (time.Duration, error)
 }
 

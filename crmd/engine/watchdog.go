@@ -32,9 +32,9 @@ func (e *Engine) feed(x step.Feed) {
 	ctx, cancel := context.WithTimeout(e.ctx, left)
 	defer cancel()
 	if x.IfQuorate {
-		// A messaging daemon that has not formed a ring yet does not count as quorate, even if this node's
-		// watchdog lease is still valid. The DC might run an older release, which does not wait for a lease to
-		// expire.
+		// Treat the node as having no quorum while its messaging daemon has not formed a ring yet. A valid
+		// watchdog lease makes no difference here. The DC might run an older release, and older releases do not
+		// wait for a lease to expire.
 		if st, err := e.cfg.Bus.Status(ctx); err != nil || !st.View.Quorate {
 			e.cfg.Log.Error("not feeding the watchdog because this node may be running resources without quorum",
 				"resets_within", x.Timeout)
@@ -95,8 +95,9 @@ func (e *Engine) vouch(x step.Vouch) {
 	e.post(step.Vouched{Watcher: watcher, Err: err})
 }
 
-// releaseSBDWatcher notifies the executor's SBD watcher that this node is leaving. The executor may then disarm the
-// watchdog when it stops. The detached argument is true if the node may leave resources running.
+// releaseSBDWatcher notifies the executor's SBD watcher that this node is leaving the cluster. After this call,
+// the executor is allowed to disarm the watchdog when the executor exits. The argument detached is true if
+// resources might keep running on the node after it has left.
 func (e *Engine) releaseSBDWatcher(detached bool) {
 	e.vouching.Lock()
 	defer e.vouching.Unlock()

@@ -28,9 +28,10 @@ type executorConn struct {
 	lrmd.Executor
 	ctx context.Context //nolint:containedctx // ends when the remote node is detached
 	end context.CancelFunc
-	// The turn channel is used as a lock. The lock is held while a snapshot of the executor is fetched and passed
-	// to the core. Without the lock, the core could first receive the answer to a request, and then receive an
-	// older snapshot in which the request has not taken effect.
+	// The field turn is a channel that serves as a lock. The engine holds the lock while it fetches a snapshot
+	// from the executor and passes the snapshot to the state machine. Without the lock, the answer to a request
+	// could overtake an older snapshot. The state machine would then receive a snapshot in which the answered
+	// request has not taken effect.
 	turn chan struct{}
 }
 
@@ -128,9 +129,9 @@ type targetChecker interface {
 
 var _ targetChecker = (*fencer.Fencer)(nil)
 
-// queryFenceTarget asks a fence device during a fencing delay whether the device controls the target, and tells
-// the core if the answer is no. All other errors are ignored, because the device is asked again when the delay
-// ends.
+// queryFenceTarget asks a fence device whether the device controls the target. The query runs while the fencing
+// delay is elapsing. If the device does not control the target, the method tells the state machine. If the query
+// fails for any other reason, the error is ignored, because the device is asked again when the delay ends.
 func (e *Engine) queryFenceTarget(x step.QueryFenceTarget) {
 	checker, ok := e.cfg.Fencer.(targetChecker)
 	if !ok {
@@ -143,8 +144,8 @@ func (e *Engine) queryFenceTarget(x step.QueryFenceTarget) {
 	}
 }
 
-// recheckFence asks the state machine whether an order to run a fence device is still valid. If it returns an error,
-// the caller must not start the fence agent.
+// recheckFence asks the state machine whether an order to run a fence device is still valid. If recheckFence
+// returns an error, the caller must not start the fence agent.
 func (e *Engine) recheckFence(x step.RunFence) error {
 	withdrawn, err := queryLoop(e.ctx, e, func() error { return e.core.RecheckFence(x) })
 	if withdrawn == nil {

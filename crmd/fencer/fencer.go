@@ -29,8 +29,8 @@ type Agents interface {
 type Fencer struct {
 	Class Agents
 	Clock clock.Clock
-	// Node is the name of this node. It is used to refuse actions that only the target itself may run. If Node is
-	// empty, that check is skipped.
+	// Node is the name of the local node. Some actions must run on the target itself, and the Fencer refuses those
+	// actions if Node is not the target. If Node is empty, that check is skipped.
 	Node string
 
 	mu    sync.Mutex
@@ -98,8 +98,9 @@ func (f *Fencer) Fence(ctx context.Context, d fencing.Device, action, target str
 	return resultError(res, "device %s: %s of %s: %s", d.ID, action, target, describeResult(res))
 }
 
-// remap translates a requested action into the one that the agent runs. For a device that only cuts off a node's
-// access, "reboot" becomes "off". A reboot would restore the access while the machine is still running.
+// remap translates a requested action into the action that the agent runs. If the device only revokes a node's
+// access to storage or the network, "reboot" becomes "off". On such a device, "reboot" would revoke the access and
+// then restore it, although the machine is still running.
 func (j *job) remap(action string) string {
 	if action == "reboot" && j.device.Options.Verb(action) == action && (j.device.Unfences || j.info.OnAutomatic) {
 		return "off"
@@ -109,8 +110,8 @@ func (j *job) remap(action string) string {
 
 // prepare checks that this node can use the device to run the action against the target.
 func (f *Fencer) prepare(ctx context.Context, d fencing.Device, action, target string, timeout time.Duration) (*job, error) {
-	// The agent must not act after the timeout. By then, another device may have fenced the node, and the node may
-	// have rejoined.
+	// The agent must not act after the timeout has expired. By that time, another device might have fenced the
+	// target, and the target might have rejoined the cluster.
 	deadline := f.Clock.Now() + timeout
 	info, err := f.Class.Info(ctx, d.Agent)
 	if errors.Is(err, fence.ErrNotFound) {
@@ -132,9 +133,9 @@ func (f *Fencer) prepare(ctx context.Context, d fencing.Device, action, target s
 		}
 	}
 	if action == "on" && info.OnAutomatic && !info.OnTarget && !d.Unfences {
-		// The agent provides unfencing, but the controller has not read the agent's metadata and therefore treats
-		// the device as a power switch. This "on" might be the last step of a reboot instead of an intended
-		// unfencing.
+		// Refuse this "on", because it might be the last step of a reboot and would then unfence the target by
+		// accident. The agent's metadata says that the agent provides unfencing. However, the controller has not
+		// read that metadata yet, so the controller treats the device as a power switch.
 		return nil, fmt.Errorf("device %s: refusing to unfence %s before the controller has read the metadata of %s; "+
 			"set the meta-attribute provides=unfencing on the device", d.ID, target, d.Agent)
 	}

@@ -13,7 +13,8 @@ import (
 	"github.com/quorate/quorate/crmd/fencing"
 )
 
-// ErrCutOff is wrapped in the error of the action "status" if an unfencing device reports that the target is cut off.
+// ErrCutOff means that an unfencing device reports the target as cut off from storage or the network. The action
+// "status" returns an error that wraps ErrCutOff in that case.
 var ErrCutOff = errors.New("cut off")
 
 // Describe returns the metadata of a fence agent.
@@ -30,19 +31,20 @@ func (f *Fencer) Monitor(ctx context.Context, d fencing.Device, timeout time.Dur
 	return nil
 }
 
-// Knows checks that the device knows the target and can be used to fence it. It returns
-// the error with which [Fencer.Fence] would refuse the device.
+// Knows returns nil if the device recognizes the target and can be used to fence the target. Otherwise it returns
+// the same error that [Fencer.Fence] would return before starting the action.
 func (f *Fencer) Knows(ctx context.Context, d fencing.Device, target string, timeout time.Duration) error {
-	// Bypass the cache of host lists. This query runs during a fencing delay, whose purpose is to give the peer
-	// node a head start. If the query filled the cache, the delayed node could later skip a slow list action,
-	// which would shorten that head start.
+	// Bypass the cache of host lists. This query runs while this node waits out a fencing delay. The delay is
+	// meant to let the peer node fence first. If the query filled the cache, this node could skip a slow list
+	// action after the delay, and the peer's lead would be shorter.
 	uncached := &Fencer{Class: f.Class, Clock: f.Clock, Node: f.Node}
 	_, err := uncached.prepare(ctx, d, "off", target, timeout)
 	return err
 }
 
-// checkPoweredOn checks that a device reports a running node as switched on. If the agent has no
-// status action, it can only check that the device answers.
+// checkPoweredOn asks the device for the status of a target that is known to be running. It returns an error
+// unless the device reports that the target is on. If the agent has no status action, checkPoweredOn runs the
+// monitor action instead, which only shows that the device answers.
 func (f *Fencer) checkPoweredOn(ctx context.Context, j *job) error {
 	action, target := "status", j.call.Target
 	if !j.info.Supports(action) {

@@ -14,9 +14,9 @@ import (
 	"github.com/quorate/quorate/internal/clock"
 )
 
-// This test checks that a device that controls a single machine does not fence if its "list" action fails. Such a
-// device always switches the same machine, whichever target it is given, and only the "list" action tells which
-// machine that is.
+// This test checks that a single-host fence device is not used if its "list" action fails. A single-host device
+// ignores the requested target and always switches the same machine. Only the "list" action can confirm that this
+// machine is the target.
 func TestFailedListActionBlocksSingleHostDevice(t *testing.T) {
 	all := []string{"list", "status", "off", "reboot"}
 	for name, c := range map[string]struct {

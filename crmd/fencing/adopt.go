@@ -9,25 +9,27 @@ import (
 	"time"
 )
 
-// inheritedOpTimeout is how long a new DC keeps a fencing operation open that the former DC accepted but did not
-// start. The requester can repeat the request during that time.
+// inheritedOpTimeout applies to a fencing operation that the former DC accepted but did not start. It is how long
+// a new DC waits for the requester to repeat the request before the new DC fails the operation.
 const inheritedOpTimeout = 5 * time.Second
 
-// unknownLag is subtracted from the start time of a fence device run if the real start time is unknown. The run
-// then appears to be older than any boot of the target. As a result, only a matching boot ID can prove that the
-// target has not rebooted after the run began.
+// unknownLag is a very long duration that is used when it is unknown when a fence device was started. Subtracting
+// unknownLag from the recorded start time makes the device appear to have started before any boot of the target. A
+// comparison of times can then never prove that the target is still in the same boot. Only a matching boot ID can
+// prove that.
 const unknownLag = 100 * 365 * 24 * time.Hour
 
-// An inheritedOp is a former DC's unfinished fencing operation for which no device is running.
+// An inheritedOp is a fencing operation that a former DC did not finish. No fence device is running for the
+// operation.
 type inheritedOp struct {
 	req   Request
 	until time.Duration
 }
 
-// Adopt takes over the unfinished fencing operations of a former DC. If a device has already been
-// started, the operation continues: the coordinator skips the successful steps and waits for the
-// running device. Any other operation is closed unless the requester asks again. The timeout
-// argument is the default timeout of a device's action.
+// Adopt takes over the unfinished fencing operations of a former DC. If the former DC has already started a device
+// for an operation, the operation continues. The coordinator then skips the steps that have succeeded, and waits
+// for the device that is running. If no device was started, the operation fails unless the requester repeats the
+// request. The argument timeout is the default timeout of a device's action.
 func (c *Coordinator) Adopt(
 	now time.Duration, wall time.Time, levels func(action, target string) [][]Device, timeout time.Duration, runners []Runner,
 ) Output {
@@ -45,9 +47,9 @@ func (c *Coordinator) Adopt(
 			req.joinedAt = now
 		}
 		if o := c.findEquivalent(m, req); o != nil {
-			// The reason for this request was known only to the former DC. The request shares operation o, so it
-			// takes over the conditions under which o is withdrawn. If these conditions withdraw the request
-			// wrongly, the next scheduler run requests the fencing again.
+			// Only the former DC knew why this fencing was requested, so this DC cannot tell when to withdraw the
+			// request. The request will share operation o, so copy the withdrawal conditions of o. If the request
+			// is withdrawn too early as a result, the next scheduler run requests the fencing again.
 			req.IfAbsent = req.isFromCluster() && !req.isForOutage() && o.longestCondition() != always
 			req.IfNoQuorum = req.isFromCluster() && !req.isForOutage() && o.endsWithQuorum()
 			o.join(m, req)
@@ -69,10 +71,10 @@ func (c *Coordinator) Adopt(
 	return out
 }
 
-// awaitAbandoned waits for the last known device run of an abandoned operation. An operation is abandoned if the
-// DC that was executing it steps down because two partitions merge. This method covers the runs that adoptReported
-// does not handle, namely those that no node has reported with a boot ID. It skips operations that a client
-// requested, because clients repeat their requests.
+// awaitAbandoned makes the coordinator wait for the last known device run of an abandoned operation. An operation
+// is abandoned when two partitions merge and the DC that was executing the operation steps down. The method is
+// needed for runs that no node has reported with a boot ID; adoptReported handles the reported runs. The method
+// skips operations that a client requested, because clients repeat their requests.
 func (c *Coordinator) awaitAbandoned(m callContext, e Event, levels func(action, target string) [][]Device, timeout time.Duration) {
 	req := requestOf(e, timeout)
 	tries := c.log.attemptsOf(e.ID)
@@ -84,14 +86,17 @@ func (c *Coordinator) awaitAbandoned(m callContext, e Event, levels func(action,
 	}
 }
 
-// awaitRun takes over a fencing operation for which another DC has already started a device. It waits for that
-// device's result, so that the target is not fenced twice. If the device fails, no other device is tried unless a new
-// request for the same fencing has arrived meanwhile. If the device has already succeeded, that result is used,
-// unless the target may have been alive after the success.
+// awaitRun takes over a fencing operation after another DC has already started a device for the operation. The
+// coordinator waits for the result of that device, so that the target is not fenced twice.
 //
-// The method does nothing unless three conditions hold. The device is the only one in its fencing level. The target is
-// known not to have rebooted. The device powers off or resets the target; cutting off storage is not enough, because
-// the other DC may have restored the access.
+// If the device fails, the coordinator tries other devices only if the same fencing has been requested again in
+// the meantime. If the device has already succeeded, the coordinator uses that result. However, it ignores the
+// result if the target might have been alive after the device succeeded.
+//
+// The method takes over the operation only if three conditions hold. First, the device must be the only one in its
+// fencing level. Second, the DC must know that the target has not rebooted. Third, the device must power off or
+// reset the target. Revoking storage access is not enough, because the DC that started the device might have
+// restored the access.
 func (c *Coordinator) awaitRun(m callContext, req Request, run attempt, levels func(action, target string) [][]Device) {
 	if req.Action == "on" || run.Action != req.Action || m.now >= run.overdue {
 		return
@@ -123,8 +128,8 @@ func requestOf(e Event, timeout time.Duration) Request {
 	}
 }
 
-// resume rebuilds an operation's progress from the logged device runs and their results. If no
-// device is still running, the operation waits for the caller to advance it.
+// resume rebuilds an operation's progress from the logged device runs and their results. If all of the runs have
+// ended, resume marks the operation as waiting, and the caller has to start the next step.
 func (o *op) resume(tries []attempt) {
 	o.began, o.bootIDSetAt = tries[0].began, tries[0].earliest()
 	if tries[0].Action == "on" && o.req.Action != "on" {
@@ -148,7 +153,8 @@ func (o *op) resume(tries []attempt) {
 	o.waits = o.runID == ""
 }
 
-// expireInheritedOps fails the operations of a former DC that were not requested again in time.
+// expireInheritedOps fails each [inheritedOp] whose requester has not repeated the request within
+// inheritedOpTimeout.
 func (c *Coordinator) expireInheritedOps(m callContext) {
 	for _, id := range slices.Sorted(maps.Keys(c.left)) {
 		if l := c.left[id]; l.until <= m.now {

@@ -25,8 +25,8 @@ func parseLevels(text string) [][]Device {
 func TestNewDCCompletesInterruptedFencingLevel(t *testing.T) {
 	for _, row := range []struct {
 		name, action, levels string
-		// seen lists the device runs that the new DC knows of. A trailing "!"
-		// marks a failure. The last run is still in progress.
+		// The field seen lists the device runs that are in the new DC's log. A trailing "!" marks a run that
+		// failed. The last run in the list is still in progress.
 		seen, want string
 	}{
 		{"level continues", "off", "a,b", "a:off", "b:off"},

@@ -8,9 +8,9 @@ import (
 	"time"
 )
 
-// This test checks that a new DC stops retrying a fencing when the reason for the fencing has ended. The new DC
-// takes over an operation that was requested only because quorum was lost. The fence device then fails on n2. If
-// quorum has returned by then, the DC must not retry the device on n3.
+// This test checks that a new DC stops retrying a fencing once the fencing is no longer needed. The fencing of n1
+// was requested only because quorum was lost. A new DC takes over the operation, and the fence device then fails
+// on n2. If quorum has returned by that time, the DC must not retry the device on n3.
 func TestNewDCStopsRetryingFencingWhenQuorumReturns(t *testing.T) {
 	for _, quorate := range []bool{false, true} {
 		log := NewLog()

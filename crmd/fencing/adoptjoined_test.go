@@ -22,7 +22,7 @@ func TestFencingSuccessDuringElectionCompletesAllRequests(t *testing.T) {
 
 			s.c = log.Coordinator(ids("new"))
 			s.show(s.c.Adopt(time.Second, wall, levels, time.Minute, runners))
-			// The node of the second client repeats the client's request to the new DC.
+			// Send the second request again, as the client's node does after a change of the DC.
 			if out := s.c.Start(time.Second, wall, req, levels("", ""), runners); len(out.Runs) > 0 {
 				t.Errorf("the target is rebooted a second time: %+v", out.Runs)
 			}

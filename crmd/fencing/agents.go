@@ -19,8 +19,8 @@ type Agents struct {
 	info map[string]*fence.Info // an entry is nil while its metadata is being fetched
 }
 
-// Track removes the agents that are no longer configured from the cache. It returns the names of the agents whose
-// metadata has to be fetched.
+// Track updates the cache for the given CIB, and drops each agent that is no longer configured. It returns the
+// names of the agents whose metadata has to be fetched.
 func (a *Agents) Track(root *etree.Element) (ask []string) {
 	info := map[string]*fence.Info{}
 	for e := range document.All(document.Section(root, "resources"), "") {
@@ -67,9 +67,9 @@ func (a *Agents) Devices(root *etree.Element, now time.Time, on string) []Device
 	return list
 }
 
-// Problems warns about each device whose agent requires unfencing but whose configuration
-// does not request it. The scheduler reads only the configuration, so it would not unfence
-// nodes.
+// Problems returns a warning for each device that is not configured for unfencing although its agent requires
+// unfencing. The scheduler reads only the configuration and not the agent's metadata, so the scheduler would never
+// unfence nodes with such a device.
 func (a *Agents) Problems(root *etree.Element, now time.Time) (list []string) {
 	automatic := func(i *fence.Info) bool { return i != nil && i.OnAutomatic }
 	if !slices.ContainsFunc(slices.Collect(maps.Values(a.info)), automatic) {

@@ -8,8 +8,8 @@ import "errors"
 // A Cause classifies the failure of a device, in order to decide what to try next.
 type Cause string
 
-// These are the causes of a failure. A failure that has none of these causes might be the fault of the node that
-// ran the device, so the same device is then tried on another node.
+// These constants are the known causes of a device failure. If a failure has no known cause, the node that ran the
+// device might be at fault. The coordinator therefore tries the same device on another node.
 const (
 	// TimedOut means that the device did not answer in time. The next level is tried first.
 	TimedOut Cause = "timeout"

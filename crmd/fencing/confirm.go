@@ -8,10 +8,10 @@ import (
 	"strings"
 )
 
-// An administrator's confirmation that a node is down is true only at the moment when it is given. The DC turns
-// the confirmation into a fencing result, but a DC that was paused might do so much later. Every node therefore
-// records the confirmation as soon as the administrator's message arrives. The node accepts the DC's result only
-// if the target cannot have returned in the meantime; see [Log.Outdate].
+// An administrator can confirm that a node is down, but the confirmation becomes outdated if that node returns.
+// The DC converts the confirmation into a fencing result, and a DC that was paused might send this result much
+// later. Every controller therefore records the confirmation as soon as the administrator's message arrives. A
+// controller accepts the DC's result only if the target cannot have returned in the meantime; see [Log.Outdate].
 
 // NoteConfirmation records that an administrator has just confirmed that a node is down.
 func (l *Log) NoteConfirmation(target string) {
@@ -25,8 +25,9 @@ func (l *Log) dropConfirmations(target string) {
 	l.confirmed = slices.DeleteFunc(l.confirmed, func(name string) bool { return target == "" || strings.EqualFold(name, target) })
 }
 
-// IsLapsed reports whether e is the success of a manual confirmation that is outdated, because the target may have
-// returned since the administrator confirmed that it was down.
+// IsLapsed reports whether the event e is a successful manual confirmation that has become outdated. A
+// confirmation is outdated if the target might have returned after the administrator confirmed that the target was
+// down.
 func (l *Log) IsLapsed(e Event) bool {
 	return e.Manual() && e.State == StateSuccess && !slices.Contains(l.confirmed, strings.ToLower(e.Target))
 }

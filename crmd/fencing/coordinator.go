@@ -36,19 +36,20 @@ type Request struct {
 	// IfNoQuorum is set if a partition without quorum made the request. Such a request is
 	// withdrawn when quorum returns.
 	IfNoQuorum bool
-	// Epoch is the value that [Log.Epoch] had when the caller checked that the request was safe. If Epoch is zero,
-	// the value at the start of the operation is used. A change of the epoch means that another partition might
-	// have fenced the target, so an unfencing then starts no more devices. As an exception, a client's request may
-	// still switch the power on.
+	// Epoch is the value of [Log.Epoch] at the time when the caller checked that the request was safe. If Epoch is
+	// zero, the value at the start of the operation is used. If the log's epoch changes later, another partition
+	// might have fenced the target. An unfencing then starts no more devices. A client's "on" request may still
+	// run power switches, but not unfencing devices.
 	Epoch int
 
-	// The dropped field says why the requester has stopped waiting, or is "" while it still waits. Once a request is
-	// dropped, the current fencing level still runs to its end, but no further level is tried.
+	// The field dropped is "" while the requester is waiting for the result. Otherwise it holds the reason why the
+	// requester has stopped waiting. For a dropped request, the coordinator completes the current fencing level,
+	// but tries no further level.
 	dropped string
 	// joinedAt is when the request began to share another request's operation, or 0.
 	joinedAt time.Duration
-	// planDeadline is set if the request comes from a plan of a former DC. The request is withdrawn if this DC has no
-	// plan of its own by that time.
+	// planDeadline is set if the request comes from a transition of a former DC. The request is withdrawn if this
+	// DC has not computed its own first transition by this deadline.
 	planDeadline time.Duration
 }
 
@@ -71,8 +72,8 @@ type Runner struct {
 	// Born is the time when the node's latest reboot was noticed, or 0. The field is used only if
 	// [Coordinator.Observe] is nil.
 	Born time.Duration
-	// SkipsRecords is set if the node might run an older release. Older releases do not check the self-fencing
-	// records, which show whether a target is able to reset itself.
+	// SkipsRecords is set if the node might run an older release. The CIB records whether each target is able to
+	// reset itself, but older releases do not check those records before they run a device.
 	SkipsRecords bool
 }
 
@@ -84,8 +85,9 @@ type Run struct {
 	Target, Action        string
 	Timeout               time.Duration
 	DelayBase, DelayLimit time.Duration
-	// BootID and IfAbsent restrict when the device may act: only against this boot of the target,
-	// and only while the target is absent. See [Request].
+	// BootID and IfAbsent restrict when the device may act. If BootID is set, the device may act only while the
+	// target has that boot ID. If IfAbsent is set, the device may act only while the target is absent. See
+	// [Request].
 	BootID   string
 	IfAbsent bool
 	// IfUnusable is set if the device must not act once the target has recovered from a daemon outage.
@@ -113,7 +115,8 @@ type Coordinator struct {
 	DevicesOn func(node string) []Device
 	// LevelsOf, if set, returns the levels that are now configured for a target, and whether the configuration is known.
 	LevelsOf func(target string) (levels [][]Device, known bool)
-	// IsOutdated, if set, reports whether the devices or levels have changed in a way that LevelsOf does not show yet.
+	// IsOutdated is an optional function. It reports whether LevelsOf returns outdated data, because the
+	// configuration of the devices or levels has changed.
 	IsOutdated func() bool
 
 	log   *Log
@@ -146,8 +149,9 @@ func (c *Coordinator) Start(now time.Duration, wall time.Time, req Request, leve
 	m := callContext{now, wall, runners, &out}
 	delete(c.left, req.ID)
 	if e, ended := c.log.endOf(req.ID); ended {
-		// The requester has missed the result of this operation, so send the result again. The result might be
-		// old, so set Back to prevent the nodes from treating the target as fenced.
+		// The operation has already ended, but the requester has missed the result, so send the result again. The
+		// target might have returned after the operation ended. Set the field Back, so that the nodes do not treat
+		// the target as fenced.
 		e.Back = e.State == StateSuccess
 		m.event(e)
 		return out
@@ -190,9 +194,10 @@ func Refuse(req Request, why string, wall time.Time) Output {
 	return Output{Events: []Event{failure(req, why, wall)}}
 }
 
-// unknownEpoch is a value that [Log.Epoch] never returns. It is assigned to an unfencing that a client requested
-// and a former DC began, and it prevents any further unfencing device from running. The target might have been
-// fenced after the client decided that the unfencing was safe.
+// unknownEpoch is a value that [Log.Epoch] never returns. A new DC uses it as the epoch of a client's unfencing
+// request if the former DC had already begun the unfencing. The epochs then never match, so the request runs no
+// more unfencing devices. Continuing would be unsafe, because the target might have been fenced after the client
+// made the request.
 const unknownEpoch = -1
 
 func (c *Coordinator) begin(m callContext, req Request, levels [][]Device) *op {
@@ -225,9 +230,9 @@ func (c *Coordinator) findRequest(id string) *Request {
 	return nil
 }
 
-// recentSuccess returns a successful result for a request whose target has just been fenced. The cluster can
-// request the same fencing again while the process group has not yet delivered the first result. A request from a
-// client never reuses an earlier result.
+// recentSuccess returns a successful result for the request if this DC has just fenced the same target. This case
+// arises because the cluster can request a fencing a second time before the process group has delivered the first
+// result. Only the cluster's own requests reuse a result in this way; a client's request never does.
 func (c *Coordinator) recentSuccess(req Request) (Event, bool) {
 	if !req.isFromCluster() || req.Action == "on" {
 		return Event{}, false
@@ -242,8 +247,9 @@ func (c *Coordinator) recentSuccess(req Request) (Event, bool) {
 	return Event{}, false
 }
 
-// advance takes the next step in an operation. It does one of four things: it runs the current step on the best node
-// that has not tried it, waits for another agent, moves to the next level, or finishes the operation.
+// advance moves an operation forward. Normally it runs the current step on the most preferred node that has not
+// tried the step yet. Depending on the operation's state, it can instead wait for another fence agent to finish,
+// move to the next level, or finish the operation.
 func (c *Coordinator) advance(m callContext, o *op) {
 	o.waits, o.recheckAt = false, 0
 	for len(o.levels) > 0 {
@@ -315,7 +321,7 @@ func (c *Coordinator) isDeviceBusy(d Device) bool {
 	return d.Options.ActionLimit >= 0 && running >= max(1, d.Options.ActionLimit)
 }
 
-// resumeWaiting resumes the operations that were waiting for another agent.
+// resumeWaiting tries to advance each operation that is waiting, for example for a busy fence device.
 func (c *Coordinator) resumeWaiting(m callContext) {
 	for _, o := range c.sortedOps() {
 		if o.waits {
@@ -338,8 +344,9 @@ func (c *Coordinator) run(m callContext, o *op, st *step, node string) {
 	}
 	o.recordRun(node, r.ID, m.now+r.DelayLimit+r.Timeout+AnswerGrace)
 	if r.Action == "on" {
-		// Record the "on" in the log at once, because a fencing might be requested before the process group
-		// delivers the message about this run.
+		// Record the "on" action in the log now, instead of waiting for the process group to deliver the message
+		// about this run. A fencing might be requested before that message arrives, and the fencing must wait for
+		// the "on" action.
 		c.log.noteOpenRun(m.now, openRun{r.ID, r.Device.ID, r.Target, true, o.deadline - m.now, o.deadline})
 	}
 	if r.Action != "off" {
@@ -408,8 +415,8 @@ func (c *Coordinator) Tick(now time.Duration, wall time.Time, runners []Runner) 
 	return out
 }
 
-// Lost handles the departure of a node. It drops the requests of the clients on that node. It also fails the devices
-// that the node was running, unless the node is expected to return; see [Log.Interrupted].
+// Lost handles the departure of a node. It drops the requests that came from clients on that node. It also marks
+// the node's unanswered device runs as failed, unless the node is expected to return; see [Log.Interrupted].
 func (c *Coordinator) Lost(now time.Duration, wall time.Time, node string, runners []Runner) Output {
 	var out Output
 	m := callContext{now, wall, runners, &out}

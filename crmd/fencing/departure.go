@@ -5,8 +5,9 @@ package fencing
 
 import "strings"
 
-// NoteShutdown records that a node's controller has exited cleanly. A clean exit proves that the node had returned to
-// the cluster. Its earlier absence is therefore no longer a reason for any pending fencing.
+// NoteShutdown records that a node's controller has exited cleanly. If a fencing is pending because the node was
+// absent, the clean exit proves that the node came back in the meantime. The absence is then no longer a reason to
+// fence the node.
 func (l *Log) NoteShutdown(target string) {
 	marked := map[string]bool{}
 	for _, e := range l.pendingOps() {

@@ -92,9 +92,9 @@ func (d *Device) Targets(target string) (can, sure bool) {
 // IsHeuristic reports whether the device only checks a condition and switches nothing.
 func (d *Device) IsHeuristic() bool { return strings.HasPrefix(d.Agent, "fence_heuristics_") }
 
-// MayName reports whether the device with the given ID can be the one that is named in the result of a fencing
-// level. A result normally names the first device of the level that is not a heuristic. A result from an older
-// release names the first device even if that device is a heuristic.
+// MayName reports whether a successful result of the given fencing level could name the device with the given ID.
+// A result normally names the level's first device, skipping any heuristics (devices that only check a condition).
+// Older releases do not skip heuristics.
 func MayName(level []Device, id string) bool {
 	at := slices.IndexFunc(level, func(d Device) bool { return d.ID == id || !d.IsHeuristic() })
 	return at >= 0 && level[at].ID == id

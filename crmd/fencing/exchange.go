@@ -53,8 +53,8 @@ func combine(a, b []Event) []Event {
 	return list[:min(len(list), MaxHistory)]
 }
 
-// bestRecords returns the most authoritative record of each operation. There can be several,
-// because both sides of a partition may have ended the operation.
+// bestRecords returns the most authoritative record of each operation. An operation can have several records,
+// because two partitions might each have recorded their own result for the operation.
 func bestRecords(list []Event) map[string]Event {
 	byID := make(map[string]Event, len(list))
 	for _, e := range list {

@@ -8,16 +8,19 @@ import (
 	"time"
 )
 
-// The cause of a fencing can end while a device is running, for example because an administrator cleans up the
-// failure. Only the DC's plan shows that, and a new DC does not receive the plan of the former DC. A new DC therefore
-// starts no device for an adopted request of the cluster until it has computed its own first plan.
+// A fencing can become unnecessary while a device is running, for example because an administrator cleans up the
+// failure that caused the fencing. The DC learns this only from its plan, which is the latest transition that the
+// scheduler has computed. A new DC does not receive the former DC's plan. When a new DC takes over a fencing that
+// the cluster requested, the new DC therefore computes its own first plan before it starts another device.
 
-// maxPlanWait limits how long an adopted fencing waits for the new DC's first plan. The fencing is withdrawn after that
-// time. If it is still needed, the first plan requests it again.
+// maxPlanWait applies to a fencing that a new DC has taken over from the former DC. It is how long the fencing
+// waits for the new DC to compute its first transition. After that time, the fencing is withdrawn. If the fencing
+// is still needed, the first transition requests it again.
 const maxPlanWait = time.Minute
 
-// awaitsPlan reports whether an operation must wait for this DC's first plan before it starts a device. An operation
-// does not wait if it is partway through a level, or if one of its requests does not come from a former DC's plan.
+// awaitsPlan reports whether an operation must wait for this DC's first transition before starting a device. An
+// operation waits only if all of its requests come from a transition of a former DC. An operation that is partway
+// through a fencing level never waits.
 func (c *Coordinator) awaitsPlan(m callContext, o *op) bool {
 	requests := o.requests()
 	return len(requests) > 0 && c.target(m, o.req.Target).NoPlanYet && !o.levels[0].hasActed() &&

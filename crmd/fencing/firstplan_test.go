@@ -8,8 +8,9 @@ import (
 	"time"
 )
 
-// This test checks what a new DC does after the device of an adopted fencing has answered. A request from the former
-// DC's plan must wait for the new DC's first plan. Other requests, and levels that are half done, must continue at once.
+// This test checks how a new DC continues a fencing that it has taken over, once the running device has answered.
+// If the former DC's scheduler requested the fencing, the new DC must wait for its own first transition. The new
+// DC must continue at once if the request has another origin, or if the fencing level is half done.
 func TestAdoptedFencingWaitsForFirstPlan(t *testing.T) {
 	const plan = Controller + ".1"
 	noPlan := Target{NoPlanYet: true}

@@ -45,9 +45,10 @@ func warnPowerAfterStorage(levels [][]Device) []string {
 	return nil
 }
 
-// missingLevelProblems warns about each node that seems to be missing from fencing-topology. Such a node has
-// no fencing levels, but two of its devices form one level for another node. Without a level, either device alone
-// counts as fencing the node, although it may cut only one of two power supplies.
+// missingLevelProblems warns about each node that seems to have been left out of fencing-topology by mistake. The
+// warning is given if the node has no fencing level, but two devices that can fence the node share a level for
+// another node. Without a level, the node counts as fenced as soon as one of the two devices succeeds. That device
+// might control only one of the node's two power supplies.
 func missingLevelProblems(c *status.Cluster, devices []Device) []string {
 	var list []string
 	for _, n := range c.Nodes {
@@ -98,8 +99,9 @@ func ignoredLevelProblems(c *status.Cluster, devices []Device) []string {
 	return slices.Compact(list)
 }
 
-// rebootInLevelProblems warns about each device that switches its outlet on again before the later devices of the
-// same level have switched their outlets off.
+// rebootInLevelProblems warns about each power switch that has pcmk_off_action=reboot and is not the last switch
+// in its level. Such a device restores the power before the next device cuts the power, so the outlets are never
+// all off at the same time.
 func rebootInLevelProblems(c *status.Cluster, devices []Device) []string {
 	var list []string
 	for _, n := range c.Nodes {

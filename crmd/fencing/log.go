@@ -39,9 +39,9 @@ type Event struct {
 	//
 	// Joined is set if the request shares the operation of an earlier request.
 	//
-	// Back is set if the operation succeeded, but the target rebooted and returned before the device answered. The
-	// target might therefore be running. Back is also set if the DC sends an earlier success again because the
-	// requester missed it. In that case the target might have returned in the meantime.
+	// Back is set on a successful result if the target might be running again. That is possible in two cases. In
+	// the first case, the target rebooted and returned before the device answered. In the second case, the DC is
+	// resending an old result that the requester has missed.
 	Abandoned, Joined, Back bool
 	// Cause is the [Cause] of a failure: TimedOut, NoDevice, Withdrawn or none.
 	Cause string
@@ -57,11 +57,11 @@ type Attempt struct {
 	Timeout, Delay               time.Duration
 	IfAbsent, IfUnusable         bool // see [Run]
 	IfNoQuorum                   bool // see [Run]
-	// Lag is an upper bound on the time for which the DC's message about this run was queued before this node read
-	// the message.
+	// Lag is an upper bound on the delay with which this node read the DC's command for this run. The delay is the
+	// time that the command spent waiting in a queue.
 	Lag time.Duration
-	// Outsider is set if this node was not a member of a partition with quorum when it read that message.
-	// [Log.NoteTargetAlive] can clear it.
+	// Outsider is set if this node did not belong to a quorate partition when the node read the DC's command for
+	// this run. [Log.NoteTargetAlive] can clear the flag.
 	Outsider bool
 }
 
@@ -82,19 +82,20 @@ type attempt struct {
 	answer  *Answer
 	// isLost is set if the run was recorded as failed because its node left without answering.
 	isLost bool
-	// doubtUntil is set when the controller of the node that runs the device leaves, and is otherwise 0. By this
-	// time, a controller of that node must have returned and reported the run; see [Log.Interrupted].
+	// doubtUntil is normally 0. It is set if the controller that was running the device leaves the process group.
+	// It is then the deadline for a controller of the same node to return and report the run; see
+	// [Log.Interrupted].
 	doubtUntil time.Duration
-	// isOutdated is set if the target may have been alive since the device
-	// answered.
+	// isOutdated is set if the target might have been alive at some time after the device answered.
 	isOutdated bool
-	// predatesGap is set if other nodes may have had quorum without this node at some time after the run was ordered.
+	// predatesGap is set if other nodes might have formed a quorate partition without this node after the DC
+	// ordered the run.
 	predatesGap bool
 	// isUndone is set if this is an "off", and a later run of the same device may have switched the target on again.
 	isUndone bool
 }
 
-// earliest returns a time before which the device cannot have acted.
+// earliest returns the earliest time at which the device could have acted.
 func (a attempt) earliest() time.Duration { return a.began - a.Lag }
 
 // A backoffKey identifies a backoff by its target and by whether it applies to fencing or unfencing. The two are
@@ -130,11 +131,13 @@ type Log struct {
 	inTransit []Event
 	// announcing is like inTransit, but holds the announcements of new operations.
 	announcing []Event
-	// own holds this node's device runs. reported holds the runs that the members have listed in their election votes.
+	// The field own holds this node's device runs. The field reported holds the device runs that the members have
+	// listed in their election votes.
 	own, reported []reportedRun
 	// openRuns holds the device runs whose agents may still be running.
 	openRuns []openRun
-	// results holds the latest results, so that a repeated request is answered and not executed again.
+	// The field results holds the results of the latest operations. If a request is repeated, the DC answers with
+	// the stored result instead of fencing again.
 	results []Event
 	// confirmed holds the lowercase names of the nodes that an administrator has confirmed to be down.
 	confirmed []string
@@ -214,9 +217,9 @@ func (l *Log) OrderedAt(op string) (at time.Duration, known bool) {
 	return tries[0].began, true
 }
 
-// SwitchedOffAt returns the time by which all devices of a pending fencing had switched the target off. Call it when
-// the result arrives. For a reboot that runs as separate "off" and "on" steps, it returns the start of the first
-// "on". Otherwise it returns now.
+// SwitchedOffAt returns a time at which all devices of a fencing operation had already switched the target off.
+// Call it when the operation's result arrives. If the operation is a reboot with separate "off" and "on" steps,
+// the method returns the start time of the first "on" step. Otherwise it returns the argument now.
 func (l *Log) SwitchedOffAt(now time.Duration, op string) time.Duration {
 	for _, a := range l.attemptsOf(op) {
 		if a.Action == "on" {
@@ -272,7 +275,8 @@ func (l *Log) Record(now time.Duration, e Event) bool {
 			delete(l.failures, backoffKeyOf("on", e.Target))
 		}
 	case !strings.HasPrefix(e.Client, Controller):
-		// An administrator's failed test of a device must not delay the cluster's own first attempt.
+		// Do not count the failure of a client's request. If an administrator tests a device and the test fails,
+		// the backoff must not delay the cluster's own first attempt.
 	case !e.Abandoned && !e.Joined && !e.Manual() && !e.Withdrawn():
 		l.countFailure(now, key)
 	}
@@ -342,8 +346,9 @@ func (l *Log) resultOf(id string) (Event, bool) {
 	return Event{}, false
 }
 
-// endOf is like resultOf, but also returns an operation that the history shows as abandoned. The requester regards
-// an abandoned operation as failed, so the DC must not execute the operation later.
+// endOf is like resultOf, but also finds an operation that is marked as abandoned in the history. Such an
+// operation counts as ended because its requester regards it as failed. The DC must therefore not execute the
+// operation later.
 func (l *Log) endOf(id string) (Event, bool) {
 	if e, ok := l.resultOf(id); ok {
 		return e, true
@@ -414,9 +419,10 @@ func (l *Log) History(target string) []Event {
 	return list
 }
 
-// Announced is like [Log.History] for all nodes, but also includes the operations whose announcement the process
-// group has not delivered yet. The DC must use this list when it sends its history, because the members receive
-// those announcements before they receive the history; see [Log.Merge].
+// Announced returns the history of all nodes, like [Log.History]. It adds the operations that this DC has
+// announced, but whose announcements the process group has not delivered yet. The DC must use this list when it
+// sends its history to the members. The members receive the announcements first, and [Log.Merge] would close each
+// announced operation that is missing from the DC's history.
 func (l *Log) Announced() []Event { return slices.Concat(l.announcing, l.History("")) }
 
 // Clear deletes the finished operations against a target from the history.

@@ -12,9 +12,9 @@ import (
 // this node. A node that was fenced earlier might have rejoined that partition without this node's knowledge. All
 // device runs that have been ordered so far are therefore marked as unreliable.
 //
-// The runs that members have reported in their election votes stay valid, because a [RunReport] relies only on
-// what the reporting node has seen. After two rings merge, it therefore does not matter whether a vote or the new
-// quorum view arrives first.
+// The call does not affect the device runs that members have reported in their election votes. Those reports stay
+// valid, because a [RunReport] relies only on what the reporting node has seen. After two rings merge, the outcome
+// is therefore the same whether a vote arrives before or after the new quorum view.
 func (l *Log) NoteMissedQuorum() {
 	l.outdateObserved("")
 	for i := range l.attempts {
@@ -24,20 +24,23 @@ func (l *Log) NoteMissedQuorum() {
 
 // PredatesMissedQuorum reports whether a successful fencing was ordered before the last call of [Log.NoteMissedQuorum].
 //
-// Call this method for every result, in order, before passing the result to [Log.Record]. The order matters if
-// several requests share one operation. Only the first request has device runs, so for the later requests the
-// method returns the same value as for the first.
+// Call this method for every result, in the order of arrival, before passing the result to [Log.Record]. The order
+// matters if several requests share one operation, because the log has device runs only for the first of those
+// requests. The method remembers its answer for the first request, and returns the same answer for the later
+// requests.
 func (l *Log) PredatesMissedQuorum(e Event) bool { return l.firstRunOf(e).predatesGap }
 
 // OrderedAsOutsider reports whether a successful fencing was ordered while this node was not a member of a partition
 // with quorum. Call it after [Log.PredatesMissedQuorum].
 func (l *Log) OrderedAsOutsider(e Event) bool { return l.firstRunOf(e).Outsider }
 
-// NoteTargetAlive records that the target has sent a message while the target and this node were both members of a
-// partition with quorum. From then on, this node knows the target's current boot, and no other partition can start
-// resources without first fencing this node. The unanswered device runs against the target are therefore as
-// reliable as if this node had been a member when the runs were ordered. Whether the target has rebooted after a
-// run was ordered is a separate question; see [Event.Back].
+// NoteTargetAlive clears the flag [Attempt.Outsider] of each unanswered device run against the target. Call it
+// when a message arrives from the target while the target and this node both belong to a quorate partition.
+//
+// After such a message, this node knows the target's current boot. In addition, no other partition can start
+// resources without first fencing this node. The unanswered runs are therefore as reliable as runs that were
+// ordered while this node had quorum. A separate check detects whether the target has rebooted after a run was
+// ordered; see [Event.Back].
 func (l *Log) NoteTargetAlive(target string) {
 	for i := range l.attempts {
 		if a := &l.attempts[i]; a.answer == nil && strings.EqualFold(a.Target, target) {
@@ -46,9 +49,9 @@ func (l *Log) NoteTargetAlive(target string) {
 	}
 }
 
-// firstRunOf returns the first device run that a successful fencing relies on, or the zero value if it is unknown. A
-// run is skipped if the same device later repeated the action successfully, as happens when a new DC restarts the
-// operation.
+// firstRunOf returns the earliest device run that a successful fencing depends on. It returns the zero value if
+// that run is unknown. The fencing does not depend on a run if the same device later repeated the action
+// successfully. Such a repetition happens when a new DC restarts the operation.
 func (l *Log) firstRunOf(e Event) attempt {
 	if e.State != StateSuccess || e.Action == "on" {
 		return attempt{}

@@ -5,9 +5,9 @@ package fencing
 
 import "testing"
 
-// This test checks which fencing results [Log.NoteMissedQuorum] makes unreliable. A result is unreliable if, after
-// the fencing began, other nodes might have had quorum without this node. This applies to all requests that share
-// the result. A fencing that begins after the call is not affected.
+// This test checks the effect of [Log.NoteMissedQuorum], which records that other nodes might have had quorum
+// without this node. The result of a fencing that began before the call must count as unreliable, for every
+// request that shares the result. A fencing that begins after the call must not be affected.
 func TestQuorumLossMakesEarlierFencingsUnreliable(t *testing.T) {
 	log := NewLog()
 	log.Began(0, Attempt{ID: "run 1", Op: "old", Target: "n1", Action: "off"})

@@ -16,7 +16,9 @@ type step struct {
 	action   string
 	lenient  bool // a failure is ignored, as for the "on" that follows an "off"
 	onTarget bool // only the target can run the step
-	// The node and digest fields describe the latest run of the step. Rules can give each node its own parameters.
+	// The field node names the node that last ran the step, and the field digest is the [Device.Digest] that was
+	// used on that node. The digest depends on the node, because rules can give each node its own device
+	// parameters.
 	node, digest string
 	// delayStart is when the device's delay begins. It is 0 until this DC has ordered a run of the step.
 	delayStart time.Duration
@@ -33,8 +35,9 @@ type level struct {
 	at     int             // the index of the current step
 	tried  map[string]bool // the nodes that have tried the current step
 	worked bool            // a step has succeeded
-	// incomplete is set if the configured level might have more steps than are listed here, or if the level has
-	// been replaced in the configuration. The operation then continues even if all of the listed steps succeed.
+	// The flag incomplete is set if the success of the listed steps is not enough to fence the target. The
+	// configured level might have additional steps, or the level might have been replaced in the configuration. If
+	// the flag is set, the operation continues even after all of the listed steps have succeeded.
 	incomplete bool
 	// undone is set if an outlet that this level has switched off might have been switched on again. The level
 	// must then restart from its first step.
@@ -49,17 +52,18 @@ type op struct {
 	number      int // orders the operations by age
 	began       time.Duration
 	bootIDSetAt time.Duration // when req.BootID was last set
-	// runCondition is the condition under which the command for the current device run stays valid, for example while
-	// the target is absent.
+	// runCondition says how long the DC's command for the current device run stays valid. For example, the command
+	// might be valid only while the target is absent.
 	runCondition condition
 	// runIfNoQuorum is set if the command for the current device run is withdrawn when quorum returns.
 	runIfNoQuorum bool
 	// runRecalled is set if the current device run has been recalled.
 	runRecalled bool
-	// wasRefused is set if the node that was ordered to perform the last device run refused because the order had
-	// become obsolete.
+	// wasRefused is set if a node refused to perform the last device run because the DC's command had become
+	// obsolete.
 	wasRefused bool
-	// delayEnd is when the request's own delay ends. It is set by the first device run.
+	// delayEnd is the time at which the delay in [Request.Delay] ends. The field is set when the first device run
+	// is ordered.
 	delayEnd time.Duration
 	// The superseded flag is set if this is an unfencing operation that overlaps with a fencing of the same target. Its
 	// remaining steps must not run, because they would undo the fencing.
@@ -96,7 +100,8 @@ func newOp(number int, req Request, levels [][]Device, runners []Runner) *op {
 	return o
 }
 
-// requests returns the operation's requests, except for those that nobody waits for.
+// requests returns the operation's requests. It omits each request whose requester has stopped waiting for the
+// result.
 func (o *op) requests() []Request {
 	return slices.DeleteFunc(append([]Request{o.req}, o.joined...), func(r Request) bool { return r.dropped != "" })
 }
@@ -125,10 +130,10 @@ func unfencingLevel(levels [][]Device) [][]Device {
 	return [][]Device{all}
 }
 
-// planSteps returns the steps of a level. A reboot with several devices becomes "off" on all of
-// them, followed by "on". The "on" is omitted for devices that are configured to leave the node
-// off. It is also omitted for devices that only cut the node off from storage: the machine may
-// still be running, and is unfenced after it has rejoined.
+// planSteps returns the steps of a level. If a level has several devices, a reboot is split into an "off" step for
+// each device, followed by an "on" step for each device. A device gets no "on" step if it is configured to leave
+// the node off. A device that only revokes storage access gets no "on" step either, because the machine might
+// still be running. Such a node is unfenced later, after it has rejoined the cluster.
 func planSteps(devices []Device, action string) []step {
 	var steps []step
 	first := action
@@ -156,8 +161,9 @@ func (l *level) currentStep() *step {
 	return nil
 }
 
-// hasActed reports whether a device of the level has switched something. From then on, the level is normally completed;
-// see [Coordinator.whyObsolete] for the exceptions. Heuristics are ignored, because they only check a condition.
+// hasActed reports whether the level is past the step of at least one device that is not a heuristic. Heuristics
+// are ignored, because they only check a condition and switch nothing. Once a device has acted, the coordinator
+// normally runs the level to its end; see [Coordinator.whyObsolete] for the exceptions.
 func (l *level) hasActed() bool {
 	return slices.ContainsFunc(l.steps[:l.at], func(st step) bool { return !st.device.IsHeuristic() })
 }
@@ -202,11 +208,13 @@ func (l *level) pickRunner(st *step, target string, runners []Runner) (string, b
 	return "", false
 }
 
-// delayOf returns the minimum and the maximum delay before a device runs. The delay has two consecutive parts. The
-// first part is the delay of the request, which applies once per operation: if a device is rejected during that
-// delay, the next device waits only for the remaining time. The second part is the delay of the device, which
-// applies once per step, even if several nodes try the step. There is no delay if the device is not configured for
-// the target.
+// delayOf returns the minimum and the maximum delay before a device runs. The delay is the sum of two parts.
+//
+// The first part is the delay that the request specifies. This part applies once per operation. If a device turns
+// out to be unusable during this part, the next device waits only for the remaining time. The second part is the
+// delay that is configured for the device. This part applies once per step, even if several nodes try the step.
+//
+// There is no delay at all if the device is not configured for the target.
 func (o *op) delayOf(now time.Duration, d Device, st *step) (base, limit time.Duration) {
 	o.delayEnd, o.req.Delay = max(o.delayEnd, now+o.req.Delay), 0
 	if st.delayStart == 0 || len(o.levels[0].tried) == 0 {
@@ -281,8 +289,8 @@ func (o *op) postponeLevel() {
 	o.levels = append(o.levels[1:], l)
 }
 
-// skipStep abandons a step that none of the remaining nodes can try. The whole level then fails, unless the step
-// is optional.
+// skipStep abandons the current step. It is called when there are no more nodes that could try the step. If the
+// step is optional, the level continues with its next step. Otherwise the whole level fails.
 func (o *op) skipStep() {
 	if l := o.levels[0]; l.currentStep().lenient {
 		l.advance()
@@ -291,9 +299,9 @@ func (o *op) skipStep() {
 	o.levels = o.levels[1:]
 }
 
-// seekStep advances the operation to a step that a former DC tried. It never skips a required step, because the
-// former DC might not have completed the skipped step. The same device can appear in several levels, so the former
-// DC might have been running a different level.
+// seekStep advances the operation to the step with the given device and action, which a former DC has tried. The
+// method never skips a required step of a level, because the former DC might not have completed that step. For
+// example, the former DC might have run the given device as part of a different level.
 func (o *op) seekStep(device, action string) {
 	// The "on" steps of a reboot begin only after all devices of a level have switched the target off.
 	restores := action == "on" && o.req.Action != "on"
@@ -309,17 +317,18 @@ func (o *op) seekStep(device, action string) {
 			return
 		}
 	}
-	// No level has this step, because the configuration has changed or this node missed earlier device runs. Create a
-	// level with just this step. Mark it as incomplete if the real level may have required further steps. A "reboot"
-	// step is always alone in its level, and a final "on" comes after all required steps.
+	// The step was not found in any level. Either the configuration has changed, or this node has missed earlier
+	// device runs. Create a level that holds only this step, and mark the level as incomplete, because the real
+	// level might require more steps. There are two exceptions. A "reboot" step is always alone in its level, and
+	// the final "on" of a reboot runs only after all required steps.
 	l := newLevel([]step{{device: Device{ID: device}, action: action}})
 	l.incomplete = action != "reboot" && !restores
 	o.levels = slices.Insert(o.levels, 0, l)
 }
 
-// decisiveDevice returns the ID of the device to name in the result of a level. The kind of that device determines
-// whether the target has to leave the ring. It is the first device of the level that is not a heuristic, because a
-// heuristic only checks a condition and switches nothing.
+// decisiveDevice returns the ID of the device that is reported in the result of the level. The method returns the
+// level's first device, but skips heuristics, which only check a condition and switch nothing. The choice matters
+// because the kind of the reported device determines whether the target is expected to leave the ring.
 func (l *level) decisiveDevice() string {
 	at := slices.IndexFunc(l.steps, func(st step) bool { return !st.device.IsHeuristic() })
 	return l.steps[max(at, 0)].device.ID

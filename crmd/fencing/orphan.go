@@ -12,11 +12,13 @@ import (
 // When a ring splits, each partition has a copy of the fencing operations in progress. This file decides which
 // partition continues an operation:
 //
-//   - The requester's partition continues it, but needs quorum to cut an absent node off from storage or the network.
-//     Such a node keeps running, and its own partition would not know that it has to be unfenced.
-//   - A partition with quorum continues it if the cluster itself requested it. It drops a client's request, because the
-//     client's own partition may already have reported a failure to the client.
-//   - Any other partition must not run a device, because the target may already have been fenced and be back in
+//   - The requester's partition continues the operation. However, that partition needs quorum in order to cut an
+//     absent node off from storage or the network. The absent node keeps running in another partition, which would
+//     not know that the node has to be unfenced.
+//   - A partition with quorum continues the operation if the cluster itself requested the fencing. The partition
+//     drops a request from a client in another partition, because that client might already have been told that the
+//     request failed.
+//   - Any other partition must not run a device, because the target might already have been fenced and be back in
 //     service.
 
 // A Standing describes whether a partition may act for the whole cluster.
@@ -26,7 +28,8 @@ type Standing int
 const (
 	// Entitled means that the partition has quorum, or is configured to ignore quorum.
 	Entitled Standing = iota
-	// Undecided means that the quorum view has not caught up with the membership yet, or that quorum is awaited.
+	// Undecided means that the operation has to wait. Either the quorum view does not reflect the current
+	// membership yet, or the partition is waiting for quorum to return; see quorumWait.
 	Undecided
 	// Minority means that the partition has no quorum.
 	Minority
@@ -67,24 +70,27 @@ func (l *Log) ClientAsks(target string, isHere func(node string) bool) bool {
 	})
 }
 
-// AwaitsFirstDevice reports whether an operation is pending and none of its devices has succeeded yet. The success
-// of a heuristic is ignored. The result is false if the operation has not been announced. That can happen under a
-// DC of an older release, which starts the first device before it announces the operation.
+// AwaitsFirstDevice reports whether an operation is pending and none of its devices has succeeded yet. Heuristic
+// devices are ignored. The method returns false if the DC has not announced the operation yet. That case arises if
+// the DC runs an older release, because older releases start the first device before they announce the operation.
 func (l *Log) AwaitsFirstDevice(op string, isHeuristic func(device string) bool) bool {
 	return slices.ContainsFunc(l.pendingOps(), func(e Event) bool { return e.ID == op }) &&
 		!slices.ContainsFunc(l.attemptsOf(op), func(a attempt) bool { return a.answer != nil && a.answer.OK && !isHeuristic(a.Device) })
 }
 
-// quorumWait is how long a partition without quorum waits before it fails a client's request to revoke the storage
-// access of an absent node. The partition with quorum might be completing the same request. If the partitions
-// merge within this time, the client receives that partition's result.
+// quorumWait is how long a partition without quorum waits for quorum before it fails a client's request. The wait
+// applies only to a request to revoke the storage access of an absent node. The partition with quorum might be
+// executing the same request. If the two partitions merge during the wait, the client receives the result from the
+// partition with quorum.
 const quorumWait = 30 * time.Second
 
-// standingFor decides whether this partition may continue a fencing operation; see [Standing]. In general, the
-// partition needs quorum. It needs no quorum if it is partway through a fencing level, or if one of its own nodes
-// made the request. However, a request from a client in this partition does need quorum to begin revoking the
-// storage or network access of an absent node. The cluster's own requests are further limited by
-// [Target.OutOfReach].
+// standingFor decides whether this partition may continue a fencing operation; see [Standing]. The first of the
+// following rules that applies gives the answer.
+//
+// An operation that is partway through a fencing level may always continue. An operation may also continue if a
+// controller in this partition requested it, although [Target.OutOfReach] restricts such requests separately. If a
+// client in this partition requested the operation, quorum is needed only to revoke an absent node's access to
+// storage or the network. All other operations need quorum.
 func (c *Coordinator) standingFor(m callContext, o *op) Standing {
 	here := slices.DeleteFunc(o.requests(), func(req Request) bool { return !m.hasRunner(req.Origin) })
 	switch {

@@ -70,10 +70,11 @@ func failsOn(device string) func(Run) Answer {
 	return func(r Run) Answer { return Answer{OK: r.Device.ID != device, Why: "no route"} }
 }
 
-// This test checks that a postponed fencing level does not rely on an outlet that was switched on again meanwhile.
-// A client requests a power-off. Outlet a is switched off, but outlet b times out, so the level is postponed. A
-// client's reboot then switches outlet a on again. Finally the cluster requests a fencing of the rebooted node,
-// which can share the pending power-off. The cluster's request must not succeed unless both outlets are off.
+// This test checks that a postponed fencing level notices if one of its outlets was switched on again. The target
+// has two power outlets, A and B. A client requests a power-off. Outlet A is switched off, but the device for
+// outlet B times out, so the level is postponed. A client then requests a reboot, which switches outlet A on
+// again. Finally, the cluster requests a fencing of the rebooted node, and this request can share the pending
+// power-off. The cluster's request must succeed only if both outlets are off.
 func TestRebootDuringPostponedPowerOff(t *testing.T) {
 	for name, isRebootedByClient := range map[string]bool{"control": false, "reboot by a client": true} {
 		t.Run(name, func(t *testing.T) {
@@ -99,10 +100,12 @@ func TestRebootDuringPostponedPowerOff(t *testing.T) {
 	}
 }
 
-// This test checks that a power-off does not succeed with one outlet on, even if the coordinator notices a reboot
-// late. A client requests a power-off. Outlet a is switched off, but outlet b times out, so the level is postponed
-// and ipmi is tried. A reboot then switches outlet a on again. The coordinator notices the new boot while the last
-// node is trying ipmi. In the control case, the coordinator notices the new boot before that last attempt begins.
+// This test checks that a power-off succeeds only if both outlets, A and B, are off, even if the coordinator is
+// late to notice a reboot. A client requests a power-off. Outlet A is switched off, but the device for outlet B
+// times out. The coordinator postpones that level and tries the fallback device ipmi, which fails on one node
+// after another. Meanwhile, a reboot switches outlet A on again. The coordinator notices the new boot only during
+// the final attempt with ipmi. In the control case, the coordinator notices the new boot before that attempt
+// begins.
 func TestRebootDetectedDuringFallbackFencingLevel(t *testing.T) {
 	for name, failuresBefore := range map[string]int{"control": 1, "noticed during the last attempt": 2} {
 		t.Run(name, func(t *testing.T) {
@@ -127,11 +130,11 @@ func TestRebootDetectedDuringFallbackFencingLevel(t *testing.T) {
 	}
 }
 
-// This test checks that a power-off does not succeed with one outlet on, even if the coordinator notices a reboot
-// only during the last step. A client requests a power-off. Outlet a is switched off, but outlet b times out, so
-// the level is postponed. A reboot then switches outlet a on again. After ipmi has failed on all nodes, the
-// power-off retries outlet b, and the coordinator notices the new boot during that retry. In the control case, the
-// coordinator notices the new boot before the retry begins.
+// This test checks that a power-off succeeds only if both outlets, A and B, are off, even if the coordinator
+// notices a reboot only during the last step. A client requests a power-off. Outlet A is switched off, but the
+// device for outlet B times out, so the level is postponed. A reboot then switches outlet A on again. The fallback
+// device ipmi fails on all nodes, so the coordinator retries outlet B. The coordinator notices the new boot during
+// that retry. In the control case, the coordinator notices the new boot before the retry begins.
 func TestRebootDetectedDuringLastPowerOffStep(t *testing.T) {
 	for name, failuresBefore := range map[string]int{"control": 1, "noticed during the last step": 3} {
 		t.Run(name, func(t *testing.T) {
@@ -156,9 +159,10 @@ func TestRebootDetectedDuringLastPowerOffStep(t *testing.T) {
 	}
 }
 
-// This test checks that a power-off does not restart its level forever. Device a resets the target instead of
-// switching it off, as with pcmk_off_action=reboot. All other devices keep failing, and the target boots again
-// before each failure is reported. In the control case, the target does not boot again.
+// This test checks that a power-off operation ends even if the target keeps rebooting. The first device of the
+// level resets the target instead of switching it off, as with pcmk_off_action=reboot. All other devices always
+// fail, and the target has booted again by the time that each failure is reported. The coordinator must not
+// restart the level forever. In the control case, the target stays down after the reset.
 func TestPowerOffTerminatesIfTargetKeepsRebooting(t *testing.T) {
 	const maxRuns = 200
 	for name, boots := range map[string]bool{"control": false, "target boots": true} {
@@ -186,10 +190,10 @@ func TestPowerOffTerminatesIfTargetKeepsRebooting(t *testing.T) {
 	}
 }
 
-// This test checks that a power-off does not succeed while a concurrent reboot has left an outlet on. The agent of
-// the power-off switches outlet a off, but answers late. The devices allow concurrent actions, so a reboot
-// switches outlet a on again before that answer arrives. In the control case, each device runs only one action at
-// a time.
+// This test checks that a power-off does not succeed if a concurrent reboot has switched one of the two outlets on
+// again. The power-off switches the first outlet off, but the fence agent answers late. The devices allow
+// concurrent actions, so a reboot switches the same outlet on again before that answer arrives. In the control
+// case, each device runs only one action at a time.
 func TestPowerOffWithConcurrentReboot(t *testing.T) {
 	for name, limit := range map[string]int{"control": 1, "concurrent actions": -1} {
 		t.Run(name, func(t *testing.T) {

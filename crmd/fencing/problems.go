@@ -64,8 +64,8 @@ func (d *Device) problems(c *status.Cluster) []string {
 	return list
 }
 
-// warnIgnoredHosts returns a warning if the nodes for which a device is used differ from the nodes in its host
-// list.
+// warnIgnoredHosts returns a warning if the cluster would not follow the device's configured host list. For
+// example, another parameter might cause the device to be used for nodes that are not in the list.
 func (d *Device) warnIgnoredHosts(c *status.Cluster) []string {
 	if check := d.Options.HostCheck; len(d.Options.HostList) > 0 && (check == fence.NoCheck || check == fence.DynamicList) {
 		return []string{fmt.Sprintf("%s: pcmk_host_list is ignored with pcmk_host_check=%s, so the device may be used for "+

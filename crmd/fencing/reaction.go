@@ -8,8 +8,9 @@ import "strings"
 // A Reaction is a node's response to a fencing result.
 type Reaction int
 
-// The reactions. A node that receives the result of its own fencing is still running, because the device only cut
-// off its storage or network, or reported a false success. Other nodes may already be running its resources.
+// These are the possible reactions. A node can receive the result of its own fencing only if the node is still
+// running. That happens if the device only revoked the node's access to storage or the network, or if the device
+// wrongly reported success. Other nodes might already have taken over the node's resources.
 const (
 	GoOn  Reaction = iota
 	Stop           // the node's cluster daemons stop and stay stopped

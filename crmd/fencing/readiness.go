@@ -17,7 +17,8 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// A Proof is the result of one node's latest check of a device for one target.
+// A Proof is the result of a fence device check. It records whether the device could fence one particular target
+// when a node last checked the device.
 type Proof struct {
 	At  int64  `json:"at"`            // the Unix time of the check
 	Why string `json:"why,omitempty"` // the reason if the check failed

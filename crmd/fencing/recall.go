@@ -13,9 +13,12 @@ type Recall struct{ ID, Why string }
 // RecallUnplanned returns a [Recall] for each fence device run that should no longer start. Call it after each
 // scheduler run.
 //
-// A device run is recalled in four cases. First, the scheduler no longer requires the fencing. Second, a client has
-// asked to fence an absent node from storage or the network, and this partition has lost quorum. Third, the target
-// has rebooted partway through a fencing level. Fourth, the device was removed from the target's levels.
+// A device run is recalled in any of these cases:
+//
+//   - The scheduler no longer requires the fencing.
+//   - A client has asked to cut an absent node off from storage or the network, and this partition has lost quorum.
+//   - The target has rebooted partway through a fencing level.
+//   - The device was removed from the target's levels.
 func (c *Coordinator) RecallUnplanned(runners []Runner) []Recall {
 	m := callContext{runners: runners}
 	var list []Recall
@@ -35,8 +38,9 @@ func (c *Coordinator) RecallUnplanned(runners []Runner) []Recall {
 func (c *Coordinator) whyRecall(m callContext, o *op) string {
 	switch t := c.target(m, o.req.Target); {
 	case o.levels[0].hasActed():
-		// The DC has to check whether the target has rebooted during the device's delay. The node that runs the
-		// device cannot check that, because the target's boot ID is sent only for the first device of a level.
+		// The target might reboot while a later device of the level is waiting out its delay. Only the DC can
+		// detect that reboot. The node that runs the device lacks the target's boot ID, because the DC sends the
+		// boot ID only with the first device of a level.
 		return c.whyObsolete(m, o)
 	case c.isDeviceUnlisted(o):
 		return reconfiguredWhy(o.req.Target)

@@ -21,9 +21,10 @@ import (
 // DC with a hung CIB daemon to hand over the DC role, or for the hung daemon to be restarted.
 const maxConfigWait = 20 * time.Second
 
-// holdIfOutdated suspends a fencing operation while the DC's configuration is known to be outdated, and reports
-// whether the operation must not proceed. A suspended operation neither runs a device nor succeeds, and it fails
-// after maxConfigWait. Steps that restore the power are never suspended.
+// holdIfOutdated suspends a fencing operation if the DC knows that its copy of the configuration is outdated. It
+// returns true if the caller must not advance the operation. While an operation is suspended, it cannot run a
+// device and cannot succeed. The operation fails if it is still suspended after maxConfigWait. Steps that restore
+// the power are never suspended.
 func (c *Coordinator) holdIfOutdated(m callContext, o *op) bool {
 	st := o.levels[0].currentStep()
 	if c.IsOutdated == nil || !c.IsOutdated() || o.req.Action == "on" || st != nil && st.lenient {
@@ -39,11 +40,13 @@ func (c *Coordinator) holdIfOutdated(m callContext, o *op) bool {
 	return true
 }
 
-// updateLevel compares the current level of a fencing operation with the configuration, and reports whether it had
-// to change the operation. If devices were added to the configured level, the level restarts with all of its
-// devices. If the level was removed from the configuration before any of its devices acted, the level is dropped.
-// If the level was replaced or disabled after a device had acted, the level runs to its end in order to restore
-// the power, but its success is ignored.
+// updateLevel adapts the current level of a fencing operation to the latest configuration, and reports whether it
+// changed the operation.
+//
+// If devices were added to the configured level, the level restarts with the full list of devices. If the level is
+// no longer configured and none of its devices has acted yet, the level is dropped. If the level is no longer
+// configured but a device has already acted, the level runs to its end in order to restore the power. In that last
+// case, completing the level does not count as a successful fencing.
 func (c *Coordinator) updateLevel(o *op) bool {
 	l := o.levels[0]
 	devices := l.requiredDevices()
@@ -116,9 +119,10 @@ func (c *Coordinator) updateDevices(o *op) bool {
 	return false
 }
 
-// withParameters returns the required devices of the level, without duplicates. Each device that also appears in
-// the list named changed is replaced with the version from that list. Devices that are missing from that list are
-// kept, because the level might have to switch their outlets on again.
+// withParameters returns the required devices of the level with their latest parameters, and without duplicates.
+// The argument holds the devices as they are configured now. If a required device is missing from the argument,
+// the device is returned with its old parameters. Such a device is kept because the level might have to switch the
+// device's outlet on again.
 func (l *level) withParameters(changed []Device) (devices []Device) {
 	for _, d := range slices.Concat(l.requiredDevices(), changed) {
 		if at := slices.IndexFunc(devices, func(o Device) bool { return o.ID == d.ID }); at >= 0 {
@@ -136,8 +140,9 @@ func (l *level) isRestoringPower() bool {
 	return l.at > 0 && l.steps[l.at-1].lenient || st != nil && st.lenient && len(l.tried) > 0
 }
 
-// restartWith replaces the remaining steps of the level with the given steps. A level that is partly done keeps
-// its completed steps. Otherwise the operation could be withdrawn before the level has restored the power.
+// restartWith replaces the remaining steps of the level with the given steps. If the level is partly done, the
+// completed steps stay in the list. If they were removed, the level would look as if it had not begun. The
+// operation could then be withdrawn before the level had restored the power.
 func (l *level) restartWith(steps []step) {
 	if l.currentStep() == nil {
 		l.at = 0

@@ -9,21 +9,22 @@ import (
 	"time"
 )
 
-// A fence agent keeps running when its node loses contact with the DC, so only that node knows the outcome. Each node
-// therefore lists its device runs in its election votes. The DC that wins the election waits for those runs instead of
-// fencing their targets again. A success is listed only until the run's timeout expires. The DC can therefore treat it
-// as if the agent had only just answered.
+// A fence agent keeps running when its node loses contact with the DC, so only that node knows the outcome. Each
+// node therefore lists its device runs in its election votes. The DC that wins the election waits for those runs
+// instead of fencing their targets again. A node lists a successful run only until the run's timeout expires. The
+// DC can therefore treat a listed success like an answer that has just arrived from the agent.
 
 // A RunReport is a node's statement about one of its own device runs.
 type RunReport struct {
 	ID, Op                 string // the IDs of the run and of its operation
 	Device, Target, Action string
-	// Client, Origin and Requested are the client, the origin and the action of the operation. They are empty if the
-	// DC started the device before it announced the operation.
+	// Client, Origin and Requested describe the request that led to this run: the client's name, the requester's
+	// node, and the requested action. The fields are empty if the DC started the device before announcing the
+	// operation.
 	Client, Origin, Requested string
-	// BootID identifies a boot of the target that began before the run was ordered. The reporting node sets BootID
-	// only if the target cannot have started resources in a later boot. A report with an empty BootID shows only
-	// that the device is still running. It never proves that the target is fenced.
+	// BootID is the ID of a boot of the target. That boot began before the DC ordered the run. The reporting node
+	// leaves BootID empty if the target might have rebooted and started resources afterward. A report with an
+	// empty BootID can show that the device is still running, but can never prove that the target is fenced.
 	BootID    string
 	Left      time.Duration // the time until the run's timeout
 	Succeeded bool
@@ -88,8 +89,9 @@ func withoutSuccesses(runs []reportedRun, target string) []reportedRun {
 }
 
 // Interrupted records that a node's controller has left the process group while the node is still in the ring. The
-// controller may return, so the node's unanswered device runs do not fail yet. They fail unless the node reports or
-// answers them before the given time.
+// controller might return, so the node's unanswered device runs are not marked as failed yet. The node has until
+// the given time to answer each run, or to list the run in an election vote. After that time, the remaining runs
+// fail.
 func (l *Log) Interrupted(node string, until time.Duration) {
 	l.dropReports(node)
 	for i := range l.attempts {
@@ -103,8 +105,9 @@ func (l *Log) dropReports(node string) {
 	l.reported = slices.DeleteFunc(l.reported, func(r reportedRun) bool { return strings.EqualFold(r.node, node) })
 }
 
-// Reported records the device runs that a node lists in its election vote. If the node had been absent, its unanswered
-// runs are now either resumed or failed; see [Log.Interrupted].
+// Reported records the device runs that a node lists in its election vote. If the node's controller has just
+// returned from an absence, the vote also decides the state of the node's unanswered runs. Each such run either
+// counts as valid again or is marked as failed; see [Log.Interrupted].
 func (l *Log) Reported(now time.Duration, node string, runs []RunReport) {
 	l.dropReports(node)
 	for _, r := range runs {
@@ -140,7 +143,8 @@ func (a *attempt) lose() {
 	a.answer, a.isLost = &Answer{ID: a.ID, Op: a.Op, Why: lostWhy(a.Node)}, true
 }
 
-// The restore method replaces the assumed outcome of a run with the state that its node has reported.
+// The restore method sets the state of a device run from the report of the node that ran the device. The report
+// overrides anything that the log had assumed about the run, such as a failure.
 func (a *attempt) restore(r RunReport) {
 	a.answer, a.isLost, a.isOutdated, a.doubtUntil = nil, false, false, 0
 	if r.Succeeded {
@@ -172,12 +176,13 @@ func (c *Coordinator) Reconcile(
 	return out
 }
 
-// adoptReported makes the coordinator wait for each device run that a node has reported, unless one of the
-// coordinator's operations is already waiting for that run. The reporting node need not be among the runners,
-// because the node's vote can arrive before the quorum view that lists the node.
+// adoptReported makes the coordinator wait for each device run that a node has reported in its election vote. It
+// skips a run if one of the coordinator's operations is already waiting for that run. The reporting node does not
+// have to be in the list of runners, because its vote can arrive before the node appears in the quorum view.
 //
-// A run is adopted even if this coordinator is fencing the same target. The coordinator's own run may have been ordered
-// without quorum, and then only the reported run can prove that the target is down.
+// The method adopts a run even if this coordinator is already fencing the same target. This coordinator might have
+// ordered its own device run without quorum. In that case, only the reported run can prove that the target is
+// down.
 func (c *Coordinator) adoptReported(m callContext, levels func(action, target string) [][]Device, timeout time.Duration) {
 	for _, r := range c.log.reported {
 		if !c.mayAdopt(r.RunReport) {
@@ -188,7 +193,8 @@ func (c *Coordinator) adoptReported(m callContext, levels func(action, target st
 			Timeout: timeout, BootID: r.BootID,
 		}
 		if !c.log.awaitsResult(r.Op) || c.findRequest(r.Op) != nil {
-			// The operation has ended or continued without waiting for this run, so create a new operation for the run.
+			// The run's original operation is not waiting for this run: the operation has either ended or moved
+			// on. Create a new operation for the run.
 			req.ID = r.ID
 		}
 		if !c.log.awaitsResult(req.ID) || r.Succeeded && (m.hasRunner(r.Target) || c.log.hasSuccessInTransit(r.Op)) {
@@ -205,15 +211,16 @@ func (c *Coordinator) adoptReported(m callContext, levels func(action, target st
 	}
 }
 
-// mayAdopt reports whether the coordinator may take over a reported device run in addition to the operations in
-// progress. It may not if one of those operations already covers the run, or is switching the run's target on.
+// mayAdopt reports whether the coordinator may take over a device run that a node has reported. It returns false
+// if an operation in progress already covers the run, or if an operation is switching the run's target on.
 func (c *Coordinator) mayAdopt(r RunReport) bool {
 	return c.findRequest(r.ID) == nil && !slices.ContainsFunc(c.sortedOps(), func(o *op) bool {
 		return o.runID == r.ID || o.req.Action == "on" && strings.EqualFold(o.req.Target, r.Target)
 	})
 }
 
-// awaitsResult reports whether an operation still has no final result, so that the log would accept one.
+// awaitsResult reports whether the log would still accept a result for an operation. That is the case as long as
+// the operation has no final result.
 func (l *Log) awaitsResult(op string) bool {
 	_, ended := l.endOf(op)
 	return (!ended || l.assumed[op]) && !l.isInTransit(op)

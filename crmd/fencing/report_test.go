@@ -104,9 +104,10 @@ func TestDCAcceptsOnlyConclusiveFencingReports(t *testing.T) {
 	}
 }
 
-// This test checks that the DC accepts the success of a device run that n2 has reported, even while the DC is
-// waiting for its own device run against the same target. The DC must not accept the success if the reported run
-// applies to an earlier boot of the target, or if the DC is switching the target on.
+// This test checks how the DC handles two concurrent device runs against the same target. The DC is waiting for a
+// run that it ordered itself, and node n2 reports a second run, which succeeds. Normally the DC must accept that
+// success. The DC must reject the success if the run on n2 applies to an earlier boot of the target, or if the DC
+// is switching the target on.
 func TestFencingReportDuringAnotherFencingOperation(t *testing.T) {
 	for _, tt := range []struct {
 		name, id, action string // the ID and the action belong to the DC's operation
@@ -163,9 +164,10 @@ func TestFenceDeviceIsRetriedOnlyIfStillRequested(t *testing.T) {
 	}
 }
 
-// This test checks what the DC does if the controller of n2 leaves while n2 is running a fence device. The DC
-// first waits for a grace period. It runs the device again unless n2 returns and reports either that the agent is
-// still running or that the agent has conclusively succeeded.
+// This test checks what the DC does if the controller of n2 leaves while n2 is running a fence device. The DC must
+// first wait for a grace period, and then run the device again. The second run is unnecessary only if n2 returns
+// with one of two reports. Either the agent is still running, or the agent has succeeded and the report includes
+// the target's boot ID.
 func TestControllerRestartWhileFenceAgentIsRunning(t *testing.T) {
 	const grace = 3 * time.Second
 	for _, tt := range []struct {

@@ -50,9 +50,9 @@ func (d *Device) warnNoUnfencing() string {
 	return d.ID + ": " + d.Agent + " has to unfence each node before the node runs resources: add meta provides=unfencing"
 }
 
-// findOtherDisk returns a device that protects a disk to which the target would still have access after the given
-// level has succeeded. It returns false if there is no such device, or if the level does more than revoke disk
-// reservations.
+// findOtherDisk looks for a disk that the target could still access after the given level has succeeded. It
+// returns the fence device that is configured for that disk. It returns false if there is no such disk. It also
+// returns false if the level contains a device that fences by other means than disk reservations.
 func findOtherDisk(level, devices []Device) (Device, bool) {
 	var revoked []string
 	for _, d := range level {

@@ -8,8 +8,9 @@ import (
 	"time"
 )
 
-// This test checks that a reboot restores the power of node2 even if the same power strip has just timed out while
-// switching the outlet of node3.
+// This test checks that a reboot restores the power of its target even after the fence device has timed out in
+// another operation. Node2 and node3 share a power strip. The power strip switches node2 off, and then times out
+// while switching node3 off. The reboot must still use the power strip to switch node2 on again.
 func TestRebootRestoresPowerDespiteSharedDeviceTimeout(t *testing.T) {
 	runners := []Runner{{Name: "node1"}}
 	c := NewLog().Coordinator(ids("run"))
@@ -25,8 +26,9 @@ func TestRebootRestoresPowerDespiteSharedDeviceTimeout(t *testing.T) {
 	}
 }
 
-// This test checks that a client's request does not share a reboot that is already switching the power on again.
-// The machine might boot as soon as its power returns, and the client's request then applies to the new boot.
+// This test checks that a client's fencing request is not merged into a reboot that has reached its "on" step. The
+// machine might boot as soon as its power returns. The client's request would then apply to the new boot, which
+// the reboot in progress does not fence.
 func TestClientRequestDuringPowerOnStepIsNotMerged(t *testing.T) {
 	runners := []Runner{{Name: "node1"}}
 	c := NewLog().Coordinator(ids("run"))

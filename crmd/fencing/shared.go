@@ -34,9 +34,9 @@ func (c *Coordinator) findEquivalent(m callContext, req Request) (found *op) {
 	return found
 }
 
-// satisfies reports whether executing r also fulfills another request for the same target. A client's "on" request
-// does not fulfill the cluster's request to unfence a node, because the client's request might only switch the
-// power on.
+// satisfies reports whether executing the request r also fulfills a second request for the same target. For
+// example, an "on" request from a client does not fulfill an unfencing request from the cluster. The client's
+// request might only switch the power on, without unfencing the node.
 func (r Request) satisfies(other Request) bool {
 	switch {
 	case !other.isFromCluster():
@@ -47,14 +47,14 @@ func (r Request) satisfies(other Request) bool {
 	return r.Action != "on"
 }
 
-// isTooLateToShare reports whether a client's request must not share operation o, because the target might already
-// have booted again. The request would then apply to the new boot, whereas the operation fences the previous boot.
-// A machine can boot before the fence agent answers, and the new boot ID is unknown until the machine's controller
-// has started.
+// isTooLateToShare reports whether a client's request arrives too late to share operation o. It is too late if the
+// target might already have booted again. The client would then want the new boot to be fenced, but the operation
+// fences only the previous boot. Boot IDs cannot detect this case: a machine can boot before the fence agent
+// answers, and its new boot ID is unknown until its controller has started.
 //
-// The restriction does not apply to two kinds of request. The first kind is the cluster's own requests, whose
-// purpose is to stop resources; a machine cannot start resources without a controller. The second kind is requests
-// that were already sharing the operation under a former DC.
+// The method returns false for the cluster's own requests. Those requests only have to ensure that no resources
+// are running, and a machine cannot start resources until its controller has started. The method also returns
+// false for a request that was already sharing the operation under a former DC.
 func (c *Coordinator) isTooLateToShare(m callContext, o *op, req Request) bool {
 	if req.isFromCluster() || req.joinedAt > 0 || o.spansBoots() || len(o.levels) == 0 {
 		return false

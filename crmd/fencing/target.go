@@ -17,8 +17,8 @@ type Target struct {
 	BootedAt time.Duration
 	// EnteredAt is when the node last entered the ring, or 0.
 	EnteredAt time.Duration
-	// UpSince is a time since which the node is known to have been up without rebooting. The node may have booted
-	// earlier than that. UpSince is valid only if HasUpSince is set.
+	// The node is known to have been running continuously, without a reboot, from the time UpSince until now. The
+	// actual boot might have been earlier than UpSince. The field is valid only if HasUpSince is set.
 	UpSince    time.Duration
 	HasUpSince bool
 	// Excused says why a node that was absent no longer needs fencing. It is "" if the node
@@ -35,8 +35,8 @@ type Target struct {
 	// NoPlanYet is set until the scheduler has computed its first transition for this DC. Planned and Unplanned are
 	// both false until then.
 	NoPlanYet bool
-	// OutOfReach says why this partition must not fence the node on its own initiative. It is "" if
-	// the partition may.
+	// OutOfReach is the reason why the DC of this partition is not allowed to initiate a fencing of the node. It
+	// is "" if there is no such restriction. The restriction does not apply to requests from clients.
 	OutOfReach string
 	// Planned is set if the scheduler's latest transition fences the node. A pending unfencing of the node then
 	// starts no more devices, because those devices would delay the fencing. As an exception, a client's request
@@ -62,9 +62,9 @@ func (c *Coordinator) target(m callContext, name string) Target {
 	return Target{}
 }
 
-// spansBoots reports whether the effect of the operation lasts through a reboot of the target. The effects of
-// unfencing and of storage fencing do, but the effect of power fencing does not. The result says nothing about
-// whether the fencing is still needed; a fencing is never needed after the target has rebooted.
+// spansBoots reports whether the effect of the operation persists after a reboot of the target. It returns true
+// for unfencing and for storage fencing, and false for power fencing. A result of true does not mean that the
+// fencing is still needed after a reboot; see [Coordinator.whyObsolete].
 func (o *op) spansBoots() bool {
 	if o.req.Action == "on" {
 		return true
@@ -89,9 +89,9 @@ func (c *Coordinator) requestedBoot(m callContext, o *op) string {
 	return o.req.BootID
 }
 
-// A condition says how long a command to run a fence device stays valid. The smaller the value, the longer the
-// command stays valid. For example, whileUnusable is smaller than whileAbsent, because an absent node first has to
-// return, and only later can its daemons count as usable again.
+// A condition says how long a command to run a fence device stays valid. The constants are ordered from the
+// longest validity to the shortest. For example, whileUnusable lasts longer than whileAbsent. A node stops being
+// absent as soon as it returns, but its daemons count as usable only some time after that.
 type condition int
 
 const (
@@ -150,8 +150,8 @@ func (o *op) isClientPowerOff() bool {
 	return slices.ContainsFunc(o.requests(), Request.isClientPowerOff)
 }
 
-// hasEscaped reports whether the target has rebooted since the request and is therefore no longer affected by the
-// operation.
+// hasEscaped reports whether a reboot of the target has made the operation ineffective. That is the case if the
+// target rebooted after the request was made, and the operation's effect does not persist across reboots.
 func (c *Coordinator) hasEscaped(m callContext, o *op) bool {
 	return !o.spansBoots() && c.hasRebooted(m, o)
 }

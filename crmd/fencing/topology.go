@@ -16,14 +16,15 @@ import (
 	"github.com/quorate/quorate/cib/rule"
 )
 
-// Levels returns the devices to try for a target, level by level. If the target has no topology, each device that
-// may be able to fence it forms its own level. Devices whose parameters list the target then come first.
+// Levels returns the devices to try for a target, level by level. If fencing-topology has no levels for the
+// target, each device that might be able to fence the target forms its own level. In that case, a device comes
+// first if its parameters explicitly list the target.
 func Levels(root *etree.Element, devices []Device, target string) [][]Device {
 	if levels, found := topologyLevels(root, devices, target); found {
 		return levels
 	}
-	// A level with an invalid target-pattern may be meant for this target. The devices of
-	// such a level must therefore not be used individually.
+	// If the target-pattern of a level is invalid, the administrator might have intended the level to apply to
+	// this target. Keep the devices of that level together, instead of making each device a level of its own.
 	var sure, maybe [][]Device
 	grouped := map[string]bool{}
 	for _, ids := range levelsWithInvalidPatterns(root) {
@@ -114,9 +115,10 @@ func levelsWithInvalidPatterns(root *etree.Element) [][]string {
 	return levels
 }
 
-// levelsFor returns the device IDs of each level for a target, keyed by the level's index. Levels that name the
-// target take precedence over those that match a pattern or an attribute. Among the latter, only the first
-// matching pattern or attribute is used. Elements with the same index form one level.
+// levelsFor returns the device IDs of each fencing level of a target, keyed by the level's index. A level can
+// select its targets by name, by pattern or by node attribute. If any level selects the target by name, only such
+// levels are used. Otherwise the first pattern or attribute that matches is chosen, and only the levels with that
+// pattern or attribute are used. XML elements with the same index form one level.
 func levelsFor(root *etree.Element, target string) map[int][]string {
 	found := map[int][]string{}
 	kind := ""

@@ -12,8 +12,8 @@ import (
 // same time. The code in this file restarts a level if another request might have switched one of the outlets on
 // in the meantime.
 
-// notePowerOn marks the levels whose "off" steps might be undone by run r, which switches the target on or reboots
-// the target.
+// notePowerOn records that the device run r is about to switch the target on or reboot it. The run might undo an
+// earlier "off" step of the same device, so the method marks each level that has such a step as undone.
 func (c *Coordinator) notePowerOn(r Run) {
 	for _, o := range c.ops { // The order does not matter.
 		if strings.EqualFold(o.req.Target, r.Target) {
@@ -32,8 +32,9 @@ func (l *Log) notePowerOn(on Attempt) {
 	}
 }
 
-// notePowerOn marks a level as undone if the level has already ordered the given device to switch the target off.
-// It skips levels that are already restoring the power.
+// notePowerOn records that the given device is about to switch the target on. If a level of this operation has
+// already used that device for an "off" step, the method marks the level as undone. It skips levels that are
+// already restoring the power.
 func (o *op) notePowerOn(device string) {
 	for _, l := range o.levels {
 		if st := l.currentStep(); st != nil && st.lenient {

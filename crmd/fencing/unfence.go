@@ -9,11 +9,13 @@ import (
 	"time"
 )
 
-// An "on" action that takes effect after an "off" undoes a fencing that the cluster relies on. The two actions
-// therefore never overlap. No "on" begins while its target is being fenced, and an "off" waits for the agents that may
-// still be running an "on". Those agents cannot be killed, because they usually run on the lost node. Likewise, an
-// unfencing waits for the agents that may still be running an "off", because a late "off" would revoke a member's
-// access to its disks.
+// This file ensures that the actions "on" and "off" never overlap for the same target. If an "on" took effect
+// after an "off", it would undo a fencing that the cluster relies on.
+//
+// An "on" therefore never begins while its target is being fenced. An "off" waits for any agent that might still
+// be running an "on". Such an agent cannot be killed instead, because it usually runs on the node that was lost.
+// Likewise, an unfencing waits for any agent that might still be running an "off". A late "off" would revoke the
+// disk access of a node that is a cluster member again.
 
 // recheckInterval is how often an operation that waits for another agent or for a quorum view is checked again.
 const recheckInterval = time.Second
@@ -34,9 +36,12 @@ func (l *Log) noteOpenRun(now time.Duration, s openRun) {
 }
 
 // Acknowledged restarts the timeout that this log keeps for an "on" action. It is called when a controller
-// acknowledges the action. The node that runs the agent starts the agent's timeout only when it reads the DC's
-// command, and it might read the command much later than the local node. At that moment it also asks the
-// controllers for their acknowledgments, so an acknowledgment shows when the agent's timeout really started.
+// acknowledges the action.
+//
+// The log first starts the timeout when the local node reads the DC's command. However, the node that runs the
+// agent might read the command much later, and the agent's real timeout starts only then. That node asks the
+// controllers for their acknowledgments as soon as it has read the command. An acknowledgment therefore shows when
+// the real timeout started.
 func (l *Log) Acknowledged(now time.Duration, id string) {
 	for i := range l.openRuns {
 		if s := &l.openRuns[i]; s.id == id {
@@ -52,8 +57,9 @@ func (l *Log) endOpenRun(id string) {
 
 // mayBeUndone reports whether an agent that is still running could undo the step st.
 //
-// A fencing can be undone by an "on" of the same device. If st uses an unfencing device, an "on" of any device
-// counts, because several devices may control the same disk. An unfencing can be undone by a fencing with the same device.
+// If the step is a fencing, an "on" action of the same device could undo the step. If the step fences with an
+// unfencing device, an "on" action of any device could undo the step, because several devices might control the
+// same disk. If the step is an unfencing, a fencing with the same device could undo the step.
 func (l *Log) mayBeUndone(now time.Duration, st *step, target string) bool {
 	return slices.ContainsFunc(l.openRuns, func(s openRun) bool {
 		switch {
@@ -66,7 +72,7 @@ func (l *Log) mayBeUndone(now time.Duration, st *step, target string) bool {
 	})
 }
 
-// MayStillCutOff reports whether an agent of a device may still be running a fencing of the target.
+// MayStillCutOff reports whether the agent of the given device might still be in the middle of fencing the target.
 func (l *Log) MayStillCutOff(now time.Duration, device, target string) bool {
 	return l.mayBeUndone(now, &step{device: Device{ID: device, Unfences: true}, action: "on"}, target)
 }
@@ -134,16 +140,17 @@ func Postpone(req Request, why string, wall time.Time) Output {
 	return Output{Events: []Event{e}}
 }
 
-// IsReboot reports whether an operation is a pending reboot. Its "on" actions only restore the power.
+// IsReboot reports whether an operation is a pending reboot. In a reboot, the "on" actions only restore the power
+// and are not an unfencing.
 func (l *Log) IsReboot(op string) bool {
 	return slices.ContainsFunc(l.pendingOps(), func(e Event) bool { return e.ID == op && e.Action == "reboot" })
 }
 
-// NeedsQuorum reports whether a device's "on" action needs quorum. It does if the cluster
-// itself requested the unfencing.
+// NeedsQuorum reports whether quorum is required to run the action "on" of a device for the given operation.
+// Quorum is required if the operation is an unfencing that the cluster itself requested.
 //
-// A DC of an older release starts the device before announcing the operation, so the requester is
-// unknown. In that case, "on" needs quorum if the device is an unfencing device.
+// If the DC runs an older release, the requester is unknown, because older releases start the device before they
+// announce the operation. In that case, quorum is required if the device is an unfencing device.
 func (l *Log) NeedsQuorum(op string, device Device) bool {
 	for _, e := range l.pendingOps() {
 		if e.ID == op {
@@ -153,8 +160,9 @@ func (l *Log) NeedsQuorum(op string, device Device) bool {
 	return device.Unfences
 }
 
-// Reconnects reports whether an operation is a pending unfencing, and the device restores access to storage or the
-// network.
+// Reconnects reports whether running the device for the given operation would restore a node's access to storage
+// or the network. That is the case if the operation is a pending "on" request and the device is an unfencing
+// device.
 func (l *Log) Reconnects(op string, device Device) bool {
 	return device.Unfences && slices.ContainsFunc(l.pendingOps(), func(e Event) bool { return e.ID == op && e.Action == "on" })
 }

@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// When the scheduler no longer plans to fence a node, the cluster's own fencing request must be withdrawn. An
-// administrator's request and an unfencing must continue.
+// This test checks that the cluster's own fencing request is withdrawn when the scheduler no longer plans to fence
+// the node. Two kinds of request must not be withdrawn: a request from an administrator, and an unfencing request.
 func TestFencingIsWithdrawnWhenNoLongerScheduled(t *testing.T) {
 	for _, tc := range []struct {
 		name, client, action string

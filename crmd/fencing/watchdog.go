@@ -58,8 +58,8 @@ func withWatchdog(list []Device, wait time.Duration) []Device {
 	return append(list, WatchdogFor(d, wait, 0))
 }
 
-// WatchdogFor returns a copy of the watchdog device d whose action timeouts are long enough for a watchdog
-// fencing. The reform argument is how long the ring might need to install a new membership.
+// WatchdogFor returns a copy of the watchdog device d, with action timeouts that are long enough for a watchdog
+// fencing. The argument "reform" is how long the ring might need to form a new membership.
 //
 // The timeouts cover two phases. First the target stops feeding its watchdog, is reset and
 // leaves the ring. Then the cluster waits for the target's [WatchdogLease] and watchdog

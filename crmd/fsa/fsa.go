@@ -51,7 +51,8 @@ const (
 
 type row map[Input]State
 
-// defaultRow holds the transitions that apply in every state whose own row does not list the input.
+// defaultRow holds the default state transitions. A default applies if the current state has no transition of its
+// own for the input.
 var defaultRow = row{
 	InStop:      Stopping,
 	InTerminate: Terminate,

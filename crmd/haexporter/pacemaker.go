@@ -73,8 +73,9 @@ func (s *scrape) addNode(n *status.Node) {
 	}
 }
 
-// isHidden reports whether a node attribute is omitted. That is the case if the configuration
-// hides it, or if crm_mon does not list it, because ha_cluster_exporter reads crm_mon's output.
+// isHidden reports whether a node attribute is omitted from the metrics. An attribute is omitted if the
+// configuration hides it. The internal attributes that crm_mon does not list are omitted too. This matches
+// ha_cluster_exporter, which gets its data from crm_mon.
 func (s *scrape) isHidden(name string) bool {
 	for _, pattern := range s.hide {
 		if ok, _ := path.Match(pattern, name); ok {
@@ -136,8 +137,8 @@ func (s *scrape) addPrimitive(r *status.Resource, group, clone string) {
 	}
 }
 
-// addFailCounts adds the fail count and migration threshold of every resource on each node that
-// has history for it.
+// addFailCounts adds the metrics for fail counts and migration thresholds. It adds them for each pair of node and
+// resource that has operation history in the CIB.
 func (s *scrape) addFailCounts(c *status.Cluster) {
 	for state := range document.Children(document.Child(c.Root, "status"), "node_state") {
 		n := c.FindNodeID(document.Get(state, "id"))

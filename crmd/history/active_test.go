@@ -11,8 +11,9 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// This test checks that the record of a failed stop gets the attribute known-active=false if the resource was
-// never seen active. That is the case if the probe was inconclusive and no start was attempted.
+// This test checks when the record of a failed stop gets the attribute known-active=false. The attribute means
+// that the resource was never seen active on the node. It must be set only if the probe was inconclusive and no
+// start was attempted.
 func TestKnownActiveAttributeOfFailedStop(t *testing.T) {
 	probe, start, stop := op("monitor", 0, "1:1:7:"+uuid), op("start", 0, "2:1:0:"+uuid), op("stop", 0, "3:1:0:"+uuid)
 	monitor := op("monitor", 10*time.Second, "4:1:0:"+uuid)
@@ -45,8 +46,8 @@ func TestKnownActiveAttributeOfFailedStop(t *testing.T) {
 	}
 }
 
-// This test checks that a resource that was started still counts as active after a refresh, even if the probe and
-// the stop that follow the refresh both fail.
+// This test checks that a refresh does not hide the fact that a resource was started. The resource is started and
+// then refreshed. After the refresh, both the probe and the stop fail. The resource must still count as active.
 func TestStartedResourceCountsAsActiveAfterRefresh(t *testing.T) {
 	n := NewNode("1", "node1")
 	n.Add(result(op("start", 0, "1:1:0:"+uuid), 1, 0, 0), OriginUpdate, nil)

@@ -13,9 +13,10 @@ import (
 )
 
 // This test checks that the annotations of an operation record are ignored after an older release has updated the
-// record. Annotations are extra attributes that older releases do not know. An older release leaves them
-// unchanged, so they then describe an earlier operation. If the scheduler trusted such annotations, it would see
-// changed parameters and would restart the instance forever.
+// record. Annotations are extra XML attributes that older releases do not know. When an older release records a
+// new operation, the annotations of the previous operation therefore remain in the record. If the scheduler
+// trusted those stale annotations, it would conclude that the parameters had changed, and would restart the
+// instance again and again.
 func TestStaleAnnotationsAreIgnored(t *testing.T) {
 	n := NewNode("1", "node1")
 	result := func(call int, action string) lrmd.Result {

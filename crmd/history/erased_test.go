@@ -11,9 +11,10 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// This test checks that an instance counts as promoted until an operation shows that it is not, even if its
-// history is erased. The instance is started and promoted. Then a demotion, a stop, a probe and a second stop all
-// fail. The test repeats this sequence, and erases the history at a different step each time.
+// This test checks that erasing the operation history does not clear the promoted role of an instance. The
+// instance is started and promoted. Then a demotion, a stop, a probe and a second stop all fail. The test repeats
+// this sequence, and erases the history at a different step each time. The instance must still count as promoted,
+// because no operation has shown that its role has changed.
 func TestErasingHistoryKeepsPromotedRole(t *testing.T) {
 	var results []lrmd.Result
 	for i, action := range []string{"start", "promote", "demote", "stop", "monitor", "stop"} {
@@ -71,9 +72,9 @@ func TestNewControllerLearnsPromotedRoleFromExecutor(t *testing.T) {
 	}
 }
 
-// This test checks that a managed service is probed with the agent that started it, even if another agent has been
-// configured in the meantime. If a probe with the new agent found the service running, the old agent's stop action
-// would never run.
+// This test checks which agent probes a managed service after the resource's agent was changed in the
+// configuration. The probe must use the old agent, which started the service. If the probe used the new agent and
+// found the service running, the old agent's stop action would never run.
 func TestProbeOfManagedServiceUsesOriginalAgent(t *testing.T) {
 	before, after := lrmd.Agent{Class: "lsb", Type: "before"}, lrmd.Agent{Class: "lsb", Type: "after"}
 	for isManaged, want := range map[bool]lrmd.Agent{true: before, false: after} {

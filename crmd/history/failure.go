@@ -21,9 +21,9 @@ func (r *Resource) failureID() string { return r.ID + "_last_failure_0" }
 // displacedBy preserves a monitor failure that the given record is about to overwrite. It returns the extra record to
 // write, if any.
 //
-// A resource has only one last_failure record, so a new failure can overwrite the failure of another monitor. If that
-// monitor is still failing, its failure is copied to the monitor's regular record. Otherwise the scheduler might
-// never see the failure, because the executor does not report the same result twice.
+// A resource has only one last_failure record, so a new failure can overwrite the failure of another monitor. If
+// that monitor is still failing, its failure is copied to the monitor's regular record. Without the copy, the
+// scheduler might never see the failure, because the executor does not report the same result twice.
 func (r *Resource) displacedBy(record *etree.Element) []*etree.Element {
 	key := document.Get(r.Records[r.failureID()], "operation_key")
 	if document.ID(record) != r.failureID() || document.Get(record, "operation_key") == key {
@@ -76,8 +76,9 @@ func (r *Resource) ClearFailures() (written []*etree.Element, deleted []string) 
 	return written, deleted
 }
 
-// DisplacedFailures returns the sorted IDs of the regular records of recurring operations that show a failure. The
-// last_failure record is not included. It returns nil if r is nil.
+// DisplacedFailures returns the sorted IDs of the records in which a recurring operation has failed. It considers
+// only each operation's regular record (such as RSC_monitor_10000), and not the last_failure record. It returns
+// nil if r is nil.
 func (r *Resource) DisplacedFailures() []string {
 	if r == nil {
 		return nil
@@ -97,10 +98,12 @@ func isSuccess(record *etree.Element) bool {
 	return document.Get(record, "op-status") == "0" && document.Get(record, "rc-code") == strconv.Itoa(status.TargetRC(record))
 }
 
-// EndMonitor notes that the recurring operation with the given operation key was canceled or replaced. Call it before
-// the operation's regular record is deleted or overwritten. If the resource's last failure comes from that operation,
-// and no one-shot operation has followed, the method marks the last_failure record as canceled and returns it.
-// Otherwise, or if r is nil, it returns nil.
+// EndMonitor records that a recurring operation was canceled or replaced. The argument is the operation key. Call
+// the method before the operation's regular record is deleted or overwritten.
+//
+// If the last_failure record belongs to that operation, the method marks the record as canceled and returns the
+// record. However, it leaves the record unchanged if a one-shot operation has completed after the failure. The
+// method returns nil if it has marked no record, or if r is nil.
 func (r *Resource) EndMonitor(key string) *etree.Element {
 	if r == nil {
 		return nil
@@ -113,10 +116,10 @@ func (r *Resource) EndMonitor(key string) *etree.Element {
 	return failure
 }
 
-// DropClearedFailures removes from the history each failure of a one-shot operation that has already been cleared
-// from the CIB. [Node.Restore] brings such failures back, because the executor keeps the last result of each
-// action. A failure counts as cleared if the given node_state element lacks the failure but has a later operation
-// of the same resource.
+// DropClearedFailures removes failures from the history if they have already been cleared from the CIB. It
+// considers only failures of one-shot operations. The method is needed because [Node.Restore] rebuilds the history
+// from the executor, and the executor still has the last result of each action. A failure counts as cleared if the
+// given node_state element lacks the failure but contains a later operation of the same resource.
 func (n *Node) DropClearedFailures(state *etree.Element) {
 	recorded := n.recorded(state)
 	for _, r := range n.resources {
@@ -134,10 +137,10 @@ func (n *Node) DropClearedFailures(state *etree.Element) {
 	}
 }
 
-// KeepMonitorFailures copies monitor failures from a node_state element into the history. It does so for each
-// resource that was stopped after the failure and is still stopped. The executor does not have those failures,
-// because it drops a monitor's result when a stop cancels the monitor. The scheduler still needs the failures for
-// policies such as on-fail=stop.
+// KeepMonitorFailures copies monitor failures from a node_state element into the history. It copies a failure only
+// if the resource was stopped after the failure and has not been started again. Such a failure cannot be restored
+// from the executor, because the executor discards a monitor's result when a stop cancels the monitor. The
+// scheduler still needs the failure in order to apply policies such as on-fail=stop.
 func (n *Node) KeepMonitorFailures(state *etree.Element) {
 	recorded := n.recorded(state)
 	for _, r := range n.resources {
@@ -169,13 +172,13 @@ func (r *Resource) FailedAction() string {
 	return action
 }
 
-// UnrecoveredFailures returns the results of the failed operations that a restarted executor has dropped from its
-// journal. A failure is included only if it is the latest result of its resource. A new probe cannot take the
-// place of such a result, because the probe might not detect what the failed operation has left behind.
+// UnrecoveredFailures returns the results of failed operations that the executor lost when it restarted. A failure
+// is included only if it is the latest result of its resource. Probing the resource again would not make up for
+// the lost result. The failed operation might have left something behind that a probe does not detect.
 //
-// The method considers only the resources that the executor still lists as possibly active. The presence of a
-// resource in that list also proves that the executor's journal has survived, so later operations get higher call
-// IDs than the failed operation.
+// The method considers only the resources in [lrmd.Snapshot.Strays], which the executor still lists as possibly
+// active. If that list has an entry, the executor's journal must have survived the restart. Later operations
+// therefore get higher call IDs than the failed operation.
 func (n *Node) UnrecoveredFailures(snap lrmd.Snapshot) []lrmd.Result {
 	var failures []lrmd.Result
 	for _, id := range snap.Strays {

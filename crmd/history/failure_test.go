@@ -14,9 +14,9 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// This test checks that a reload that fails with "not installed" or "invalid parameter" is not recorded as a
-// probe. From a probe with either result, the scheduler would conclude that the resource is stopped, although the
-// resource is running.
+// This test checks how a reload is recorded if it fails with "not installed" or "invalid parameter". The reload
+// must not be recorded as a probe. The scheduler takes a probe with either result to mean that the resource is
+// stopped, but the resource is still running.
 func TestRejectedReloadDoesNotMarkResourceAsStopped(t *testing.T) {
 	for _, res := range []lrmd.Result{
 		{ExitCode: outcome.NotInstalled, Status: lrmd.StatusNotInstalled},

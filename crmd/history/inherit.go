@@ -28,9 +28,9 @@ func (r *Resource) ContinueAfter(recorded *etree.Element) {
 // annotate adds information for the scheduler to new records, such as the sequence number.
 // Call it before the new records replace the old ones.
 //
-// The erased argument holds the resource's old history if that history was erased and res is the first result
-// after the erasure. Otherwise erased is nil. The wasPromoted argument is the value that [lrmd.Instance.Promoted]
-// had before res arrived. Erasing the history does not change that value.
+// The argument "erased" is normally nil. If the resource's history was erased and res is the first result after
+// the erasure, that argument holds the old history. The argument wasPromoted is the value that
+// [lrmd.Instance.Promoted] had before res arrived. Erasing the history does not change that value.
 func (r *Resource) annotate(res lrmd.Result, records []*etree.Element, erased *Resource, wasPromoted bool) {
 	sequence := r.sequenceFloor
 	for _, e := range r.Records { // any order: only the maximum matters
@@ -45,8 +45,8 @@ func (r *Resource) annotate(res lrmd.Result, records []*etree.Element, erased *R
 		}
 		document.Set(e, status.SequenceAttr, strconv.Itoa(sequence+1))
 		status.BindAnnotations(e)
-		// Clear the old role explicitly. The CIB merges the new record into the old one, so omitting the attribute
-		// would keep it.
+		// Set the role attribute to "" explicitly. The CIB merges the new record into the old record, so the old
+		// role would remain if the new record merely omitted the attribute.
 		if document.Get(r.Records[document.ID(e)], status.RoleAttr) != "" {
 			document.Set(e, status.RoleAttr, "")
 		}
@@ -61,17 +61,19 @@ func (r *Resource) annotate(res lrmd.Result, records []*etree.Element, erased *R
 	}
 }
 
-// outdatesProbe reports whether the record of the probe res must keep the digests of the resource's start. That is
-// the case if the probe found the service running, and the service might still be using other parameters than
-// those of the probe. It requires that the cluster was managing the resource, so that nobody else can have
-// restarted the service. The receiver is the erased history, or nil.
+// outdatesProbe reports whether the record of a probe must keep the parameter digests from the resource's start
+// operation. The argument is the probe's result, and the receiver is the resource's erased history, or nil.
+//
+// The digests must be kept if the probe found the service running, but the service might have been started with
+// different parameters. This rule applies only if the cluster was managing the resource, because an administrator
+// could have restarted an unmanaged service with the new parameters.
 func (r *Resource) outdatesProbe(res lrmd.Result) bool {
 	isProbe := res.Op.Action == "monitor" && res.Op.Interval == 0
 	if r == nil || !r.managed || !isProbe || !res.ShowsActive() {
 		return false
 	}
-	// If the last record already holds the digests of the start, the probe's record always takes them over,
-	// because those digests might show that a restart is needed.
+	// The last record might already carry the digests from the start operation. In that case, always copy those
+	// digests to the probe's record, because they might show that a restart is needed.
 	return status.StartedWith(r.lastRecord()) != nil || !maps.Equal(r.Started, InstanceParams(res.Op.Params))
 }
 
@@ -97,10 +99,10 @@ func sequenceOf(record *etree.Element) int {
 	return n
 }
 
-// staysPromoted reports whether the promoted role must be copied from a resource's previous operation record into
-// the record for res. The copy is necessary if the instance might be promoted and res does not show the instance's
-// role. The new record replaces the previous record, so the role would otherwise be lost. The wasPromoted argument
-// supplies the role if the previous record does not show it, for example because the history was erased.
+// staysPromoted reports whether the record for the result res must be marked with the promoted role. The mark is
+// needed if the instance might be promoted and the result itself does not show the role. The new record replaces
+// the previous record, so the role would be lost without the mark. The argument wasPromoted supplies the role if
+// the previous record does not show the role, for example because the history was erased.
 func staysPromoted(res lrmd.Result, previous *etree.Element, wasPromoted bool) bool {
 	switch res.Op.Action {
 	case "start", "promote", "demote", "notify", "migrate_to", "migrate_from":
@@ -119,9 +121,10 @@ func isInconclusive(probe lrmd.Result) bool {
 	return probe.Status != lrmd.StatusPending && !probe.ShowsActive() && !slices.Contains(stoppedExitCodes, probe.ExitCode)
 }
 
-// WouldInherit reports whether merging a record into the stored one would leave stale attributes that change its
-// meaning. The caller must then replace the stored record instead. For example, a stale restart digest never matches
-// the new parameters, so the scheduler would restart the resource again and again. The stored record may be nil.
+// WouldInherit reports whether a new record must replace the stored record instead of being merged into it. A
+// merge keeps each stored attribute that the new record lacks, and some of those stale attributes would change the
+// meaning of the new record. For example, a stale restart digest never matches the new parameters, so the
+// scheduler would restart the resource again and again. The stored record may be nil.
 func WouldInherit(record, stored *etree.Element) bool {
 	inherits := func(name string) bool { return document.Get(record, name) == "" && document.Get(stored, name) != "" }
 	task := document.Get(record, "operation")

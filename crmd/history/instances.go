@@ -18,22 +18,22 @@ import (
 
 // This file tracks which resources are active, even after their operation history has been deleted.
 
-// Instance returns the agent and parameters that a resource may be running with. It returns
-// false if the resource is not known to have been started or found on this node.
+// Instance returns the agent and the parameters with which a resource might be running. It returns false unless
+// the resource is known to have been started on this node, or was found running on this node.
 func (n *Node) Instance(id string) (lrmd.Instance, bool) {
 	i := n.instances[id]
 	return i, i.Known()
 }
 
-// ObserveInstance applies a result to the resource's entry in the list of instances, without adding the result to
-// the history. This keeps the list consistent with the executor's own list, to which the executor has applied the
-// same result.
+// ObserveInstance updates this node's list of possibly active resources with an operation result. It does not add
+// the result to the history. The executor has updated its own list with the same result, so the call keeps the two
+// lists consistent.
 func (n *Node) ObserveInstance(res lrmd.Result) { n.instances.Observe(res) }
 
-// ExpectArrival notes that a live migration to this node has been ordered. After this call, [Node.ActiveList]
-// includes the resource, although the resource has not been seen active on this node yet. Until the resource has
-// been seen active, even a stop does not remove it from the list, because the migration can complete after the
-// stop.
+// ExpectArrival records that a live migration to this node has been ordered. After this call, [Node.ActiveList]
+// includes the resource, although the resource has not been seen active on this node yet. A stop on this node does
+// not remove the resource from that list, because the migration could still complete after the stop. The normal
+// rules apply again once the resource has been seen active.
 func (n *Node) ExpectArrival(migrateTo lrmd.Op) {
 	id := migrateTo.Resource
 	n.arriving[id] = lrmd.Instance{Resource: id, Agent: migrateTo.Agent, Params: InstanceParams(migrateTo.Params)}
@@ -103,8 +103,8 @@ func (n *Node) InheritRole(id string, state *etree.Element) {
 	isListed := slices.ContainsFunc(activelist.Parse(document.Get(lrm, activelist.Attr)), func(e activelist.Entry) bool {
 		return e.ID == id && e.Role == activelist.Promoted
 	})
-	// The list of active resources in the CIB is not updated when results arrive, so use that list only if the
-	// resource has no completed operation.
+	// The CIB's list of active resources can be outdated, because the list is not updated when a result arrives.
+	// Use the list only if the resource has no completed operation.
 	last := Last(document.ChildWith(document.Child(lrm, "lrm_resources"), "lrm_resource", "id", id))
 	if MayBePromoted(last) || isListed && (last == nil || IsPending(last)) {
 		n.instances[id] = lrmd.Instance{Resource: id, Promoted: true}
@@ -118,8 +118,8 @@ func (n *Node) copyInstance(r *Resource) {
 }
 
 // Forget deletes the operation history of a resource. If the last operation was a failed stop, the resource counts
-// as inactive from then on. The promoted role is kept, however: a promoted instance still counts as promoted if
-// its next probe or stop fails too.
+// as inactive after the call. The method does not delete the knowledge that an instance was promoted. If the next
+// probe or stop of such an instance fails, the instance counts as promoted.
 func (n *Node) Forget(id string) {
 	if r := n.resources[id]; r != nil && r.Active() {
 		if last := r.Last(); document.Get(last, "operation") != "stop" || IsPending(last) && n.instances[id].Known() {
@@ -129,11 +129,13 @@ func (n *Node) Forget(id string) {
 	delete(n.resources, id)
 }
 
-// SetManaged records whether the cluster manages a resource whose history is about to be erased. For a managed
-// resource, the record of the next probe keeps the digests of the start, so a parameter change still causes a
-// restart or reload. An unmanaged resource might have been restarted by an administrator, so it is assumed to run
-// with the parameters of the probe. A resource with an unrecovered failure is treated as unmanaged, because an
-// administrator might have repaired it by hand.
+// SetManaged records whether the cluster manages a resource. Call it before the resource's history is erased. The
+// setting determines which parameters the resource is assumed to be running with after the next probe.
+//
+// A managed resource is assumed to have the parameters with which it was started, so a parameter change still
+// causes a restart or reload. An unmanaged resource is assumed to have the parameters of the probe, because an
+// administrator might have restarted it. A resource with an unrecovered failure is treated as unmanaged, because
+// an administrator might have repaired it by hand.
 func (n *Node) SetManaged(id string, managed bool) {
 	for _, r := range []*Resource{n.resources[id], n.unconfirmed[id]} {
 		if r != nil {
@@ -142,14 +144,17 @@ func (n *Node) SetManaged(id string, managed bool) {
 	}
 }
 
-// PrepareProbe returns the probe to submit, adjusted if the service was started with a different configuration. If
-// the cluster has managed the service ever since the start, there are two cases. If the parameters have changed,
-// the probe is marked so that the executor keeps the old parameters for the stop. If the agent has changed, the
-// probe uses the old agent, and the probe's record then makes the scheduler restart the service.
+// PrepareProbe returns the probe to submit to the executor. It adjusts the given probe if the resource's
+// configuration has changed after the service was started.
 //
-// The history can also be missing because it was lost with the previous controller, and not because of a refresh.
-// In that case nothing shows that the service runs with the new parameters, so the probe prefers the parameters
-// that the executor has recorded; see [lrmd.Op.PreferringRecordedParams].
+// After a refresh, the probe is adjusted only if the cluster has managed the service continuously from its start.
+// If the agent has changed, the probe uses the old agent, and the probe's record then makes the scheduler restart
+// the service. If only the parameters have changed, the probe gets a flag that makes the executor keep the old
+// parameters for the later stop.
+//
+// The history can also be missing without a refresh, because the controller has restarted. It is then unknown
+// which parameters the service is running with. In that case, the probe gets a flag that gives preference to the
+// parameters that the executor has recorded; see [lrmd.Op.PreferringRecordedParams].
 func (n *Node) PrepareProbe(probe lrmd.Op) lrmd.Op {
 	erased, i := n.unconfirmed[probe.Resource], n.instances[probe.Resource]
 	switch {
@@ -177,7 +182,8 @@ func (n *Node) hasUnrecoveredFault(r *Resource) bool {
 	})
 }
 
-// showsFault is like [IsFailure], but ignores a probe that has found a working service, and a degraded result.
+// showsFault is like [IsFailure], but returns false in two more cases: the record is a probe that found a working
+// service, or the record has a "degraded" result.
 func showsFault(record *etree.Element) bool {
 	isProbe := document.Get(record, "operation") == "monitor" && status.HistoryInterval(record) == 0
 	isWorking := isProbe && status.ExitCodeOf(record).ShowsWorking() || status.IsDegraded(record)

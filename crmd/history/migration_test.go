@@ -26,8 +26,8 @@ func TestMigrateFromRecordStoresMigrateToKey(t *testing.T) {
 		t.Fatalf("the restored record does not name its migrate_to: %v", stored.Attr)
 	}
 
-	// Simulate an older release, which records a later migration without the transition key of its migrate_to. The
-	// CIB merges that record into the stored record.
+	// Simulate a second migration that an older release records. Older releases do not store the transition key of
+	// the migrate_to action in the migrate_from record. The CIB merges the new record into the stored record.
 	later := n.Add(result("2:9:0:"+dc, nil), OriginUpdate, nil)[0]
 	if document.Get(later, "op-digest") != document.Get(stored, "op-digest") {
 		t.Error("the key of the migrate_to changes the digest")

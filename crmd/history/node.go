@@ -38,12 +38,14 @@ type Resource struct {
 	// Recurring holds the recurring operations that the executor is running, by operation
 	// key.
 	Recurring map[string]lrmd.Op
-	// probeInconclusive is true if the last probe could not tell whether the resource is active, and no operation other
-	// than a stop has been attempted since.
+	// probeInconclusive is true if the last probe failed in a way that suggests that the agent cannot work on this
+	// node; see cannotRun. It is never set for a resource that is known to have been started. The flag is cleared
+	// as soon as any operation other than a stop is attempted.
 	probeInconclusive bool
 	// The probed field is true once any result has shown whether the resource is active.
 	probed bool
-	// The failed field holds the result of the last one-shot operation if that was a failed change of state.
+	// The field failed holds the result of the last one-shot operation, if that operation tried to change the
+	// resource's state and did not succeed.
 	failed *lrmd.Result
 	// The managed field is set if the cluster was in control of the resource when its history was erased.
 	managed bool
@@ -61,8 +63,8 @@ func (r *Resource) Active() bool { return mayRun(r.Agent, r.Last()) }
 // MayRun is like [Resource.Active] for an <lrm_resource> element. It returns false if rsc is nil.
 func MayRun(rsc *etree.Element) bool { return mayRun(AgentOf(rsc), Last(rsc)) }
 
-// mayRun is like [Runs], except for remote connection resources. Such a resource is no longer active on the source of a
-// migration once its migrate_to has succeeded.
+// mayRun is like [Runs], but has a special case for remote connection resources. After a successful migrate_to, a
+// connection resource counts as inactive on the node that it is migrating from.
 func mayRun(agent lrmd.Agent, last *etree.Element) bool {
 	return Runs(last) && (!agent.IsConnection() || !IsHandover(last))
 }
@@ -124,8 +126,9 @@ var stoppedExitCodes = []lrmd.ExitCode{outcome.NotRunning, outcome.NotInstalled,
 
 // A Node is the operation history of this node.
 type Node struct {
-	// Policy decides which of two monitors keeps the last_failure record, and which failures are ignored. If it is nil, the
-	// later failure gets the record, and no failure is ignored.
+	// Policy returns the on-fail policy of an operation. If two monitors fail, their policies determine which
+	// failure is stored in the last_failure record. The policies also determine which failures are ignored. If
+	// Policy is nil, the later failure is stored, and no failure is ignored.
 	Policy PolicyFunc
 
 	uuid, name string
@@ -288,8 +291,8 @@ func (n *Node) Restore(snap lrmd.Snapshot, state *etree.Element) {
 	}
 	snap.Instances = slices.Clone(snap.Instances)
 	for at, i := range snap.Instances {
-		// If an older release has left a service running, the executor does not know the role of that service, so
-		// take the role from the CIB.
+		// The executor does not know the role of a service that was started under an older release. Take the role
+		// of such a service from the CIB.
 		if !i.Known() && MayBePromoted(old[i.Resource+"_last_0"]) {
 			snap.Instances[at].Promoted = true
 		}
@@ -324,10 +327,11 @@ func (n *Node) Restore(snap lrmd.Snapshot, state *etree.Element) {
 	n.KeepMonitorFailures(state)
 }
 
-// restoreResult adds an operation result to the history. If a record in the map named old describes the same
-// execution, restoreResult normally keeps the old record and discards the newly built one. It keeps the new record
-// instead if only the new record shows the promoted role or the parameters of the start. Older releases omit that
-// information from their records.
+// restoreResult adds an operation result to the history. The argument "old" holds the records that are already in
+// the CIB. If one of those records describes the same execution, the method normally keeps that record and
+// discards the newly built record. The exception is an old record that lacks the promoted role or the start
+// parameters, as records from older releases do. If the new record has the missing information, the method keeps
+// the new record.
 func (n *Node) restoreResult(res lrmd.Result, old map[string]*etree.Element) {
 	if res.Status == lrmd.StatusCancelled {
 		return

@@ -11,9 +11,9 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// This test checks that an instance still counts as promoted after a failed probe, if an older release has left
-// the instance running. The executor does not know the role of such an instance, so only the CIB shows the role.
-// In the "restart" case, the history is also erased and the executor restarts before the probe.
+// This test checks that a promoted instance keeps its role after a failed probe, even if the instance was started
+// under an older release. The executor does not know the role of such an instance, so only the CIB shows the role.
+// In the "restart" case, the history is erased and the executor restarts before the probe runs.
 func TestPromotedRoleFromOlderReleaseSurvivesExecutorRestart(t *testing.T) {
 	for title, restarts := range map[string]bool{"control": false, "restart": true} {
 		t.Run(title, func(t *testing.T) {

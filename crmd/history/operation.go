@@ -46,13 +46,15 @@ func Operation(a *graph.Action, key string) lrmd.Op {
 // result, so the lock is recorded even if the controller has restarted meanwhile.
 const lockParam = "CRM_meta_shutdown_lock"
 
-// MigrateToKeyParam is the parameter of a migrate_from that carries the transition key of the migration's migrate_to.
-// The executor returns it with the result, so it survives a restart of the controller. It is a meta-attribute, so it
-// does not affect any digest. See [status.SetMigrateToKey] for the format.
+// MigrateToKeyParam is the name of a parameter of the migrate_from action. Its value is the transition key of the
+// corresponding migrate_to action. The executor returns the parameter with the result, so the value survives a
+// restart of the controller. The parameter is a meta-attribute, so it does not affect any digest. See
+// [status.SetMigrateToKey] for the format.
 const MigrateToKeyParam = "CRM_meta_migrate_to_key"
 
-// TargetLastKeyParam is the parameter of a migrate_to that carries the transition key of the last operation on the
-// migration's target. It is handled like [MigrateToKeyParam]. See [status.SetTargetLastKey].
+// TargetLastKeyParam is the name of a parameter of the migrate_to action. Its value is the transition key of the
+// resource's last operation on the destination node. The parameter is handled like [MigrateToKeyParam]. See
+// [status.SetTargetLastKey].
 const TargetLastKeyParam = "CRM_meta_target_last_key"
 
 // FencedParam is a parameter of the start action of a remote connection resource. The DC sets the parameter if the
@@ -70,9 +72,9 @@ func Millis(v string) time.Duration {
 	return time.Duration(n) * time.Millisecond
 }
 
-// Same reports whether two <lrm> elements record the same operations and results. The
-// sequence numbers must match too: a restarted controller may number its records
-// differently, and its next result must not look older than those in the CIB.
+// Same reports whether two <lrm> elements record the same operations and results, with the same sequence numbers.
+// The sequence numbers are compared because a restarted controller might number its records differently. If the
+// CIB kept the old numbers, the controller's next result could appear to be older than the records in the CIB.
 func Same(a, b *etree.Element) bool { return slices.Equal(Lines(a), Lines(b)) }
 
 // Lines returns one line of text for each operation in an <lrm> element, and for each active resource

@@ -29,10 +29,10 @@ func (n *Node) keepWorseFailure(r *Resource, record *etree.Element) {
 	}
 }
 
-// outranks reports whether the failure in the record old takes precedence over a new failure of a different
-// monitor. It does if the old failure still requires a stop, a standby or a fencing, and the on-fail policy of the
-// new failure is no more severe. Unlike the milder policies, these three policies apply even if the monitor
-// succeeds again.
+// outranks reports whether an existing monitor failure takes precedence over a new failure of a different monitor.
+// Two conditions must hold. First, the existing failure must still require a stop, a standby or a fencing. Unlike
+// the milder on-fail policies, these three policies stay in force even if the monitor succeeds again. Second, the
+// policy of the new failure must not be more severe than the policy of the existing failure.
 func (n *Node) outranks(r *Resource, old, record *etree.Element) bool {
 	isOtherMonitor := status.HistoryInterval(old) > 0 && document.Get(old, "operation_key") != document.Get(record, "operation_key")
 	if last := r.Last(); n.Policy == nil || !isOtherMonitor || last != nil && follows(last, old) {

@@ -24,8 +24,8 @@ const Unknown = outcome.NoExitCode
 // Origin is the crm-debug-origin of a record.
 type Origin string
 
-// These origins have Pacemaker's names. The DC does not count a failure again if a join or
-// a refresh merely rewrites its record.
+// These values of crm-debug-origin are the same as in Pacemaker. A join or a refresh can rewrite the record of an
+// old failure. The origin lets the DC recognize such a record, so that each failure is counted only once.
 const (
 	OriginUpdate  Origin = "do_update_resource"
 	OriginRefresh Origin = "build_active_RAs"
@@ -49,8 +49,9 @@ func Failed(res lrmd.Result, targetRC int) bool {
 	return true
 }
 
-// IsFailure reports whether a cleanup should remove a record. That is true of a resource's
-// last_failure record, and of a failed migration, which has no last_failure record.
+// IsFailure reports whether a record describes a failure that a cleanup should remove. It returns true for a
+// resource's last_failure record. It also returns true for the record of a failed migration, because migration
+// failures are not copied to the last_failure record.
 func IsFailure(record *etree.Element) bool {
 	if strings.HasPrefix(document.Get(record, "operation"), "migrate_") {
 		return document.Get(record, "rc-code") != "0" && document.Get(record, "op-status") != "-1"
@@ -98,8 +99,9 @@ func Records(res lrmd.Result, node string, origin Origin, meta *Metadata) []*etr
 	return list
 }
 
-// recordedTask returns the operation name to record. Only reloads are renamed: a reload that completed is recorded as a
-// start with new parameters, and any other reload as a monitor.
+// recordedTask returns the operation name to write in the record. The name differs from the action only for a
+// reload. If the agent completed the reload, the reload is recorded as a start with the new parameters. Otherwise
+// the reload is recorded as a monitor.
 //
 // The exception is a reload that failed with "not installed" or "invalid parameter". It is recorded as a failed start,
 // because the scheduler would read a monitor with that result as "stopped".

@@ -41,10 +41,9 @@ func TestPendingRecordKeepsPromotedRoleFromMonitor(t *testing.T) {
 	}
 }
 
-// This test checks that the scheduler distinguishes two cases in which a monitor's record shows the promoted role.
-// In the first case, the record is outdated, because later operations have demoted or stopped the instance. In the
-// second case, the record holds the latest result, although its call ID is lower than the call IDs of other
-// records.
+// This test checks that the scheduler trusts the promoted role in a monitor's record only if the record is up to
+// date. The scheduler must ignore the role if later operations have demoted or stopped the instance. The scheduler
+// must use the role if the record holds the latest result, even if other records have higher call IDs.
 func TestSchedulerReadsLatestRole(t *testing.T) {
 	const config = `<cib><configuration><crm_config/><nodes><node id="1" uname="node1"/></nodes><resources>
 <clone id="all"><meta_attributes id="m"><nvpair id="p" name="promotable" value="true"/></meta_attributes>
@@ -86,7 +85,8 @@ func TestSchedulerReadsLatestRole(t *testing.T) {
 	}
 }
 
-// resultOf returns the successful result of the action with the given index. A monitor finds the instance promoted.
+// resultOf returns a successful result for an action. The call ID and the transition key are derived from the
+// index. If the action is "monitor", the result reports that the instance is promoted.
 func resultOf(index int, action string) lrmd.Result {
 	res := lrmd.Result{Op: lrmd.Op{Resource: "db", Action: action}, CallID: index + 1}
 	if action == "monitor" {

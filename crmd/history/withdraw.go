@@ -28,9 +28,9 @@ func (r *Resource) store(record *etree.Element) {
 	r.Records[id] = record
 }
 
-// Withdraw removes the pending record of an operation that did not run, and restores the
-// record that the pending one replaced. It also removes the records of monitors that were
-// canceled for the operation.
+// Withdraw removes the pending record of an operation that never ran. If the pending record had replaced an
+// earlier record, the method restores the earlier record. It also removes the records of the monitors that were
+// canceled in preparation for the operation.
 func (r *Resource) Withdraw(op lrmd.Op) {
 	for _, id := range slices.Collect(maps.Keys(r.Records)) {
 		versions := append(r.overwrittenRecords[id], r.Records[id])

@@ -3,10 +3,11 @@
 
 // Package diskkeys tracks the keys with which nodes have registered on shared disks.
 //
-// The agents fence_scsi and fence_mpath derive a node's key from the current configuration, and report success if
-// that key is not on the disk. If the derived key has changed after the node was unfenced, a fencing therefore
-// succeeds although the node keeps its disk access. The fencing might even revoke the access of another node. Each
-// node records its registered keys in the CIB, so that the cluster can refuse such a fencing.
+// The agents fence_scsi and fence_mpath derive a node's key from the current configuration. They consider a
+// fencing successful if the derived key is absent from the disk. A configuration change can alter the derived key
+// after the node has registered its old key. A fencing would then report success although the node keeps its disk
+// access, and might even revoke the access of another node. Each node therefore records its registered keys in the
+// CIB, so that the cluster can refuse such a fencing.
 package diskkeys
 
 import (
@@ -40,8 +41,9 @@ const (
 	// yet.
 	unknown Key = "unknown"
 	// unknownPosition is recorded in place of a node's key if the node was unfenced after its position in the
-	// nodelist had changed. The node's new key previously belonged to another node, and fence_scsi silently skips
-	// the registration if that key holds the reservation.
+	// nodelist had changed. Such an unfencing might not have registered the node's new key. The new key previously
+	// belonged to another node, and fence_scsi silently skips the registration of a key that already holds the
+	// reservation.
 	unknownPosition = positionPrefix + unknown
 )
 
@@ -53,8 +55,9 @@ type Use struct {
 	Disks []string
 }
 
-// UseOf returns what a device would register or revoke for a node. It returns the zero value if the device uses no
-// keys, or if the key depends on a position in the nodelist that is unknown.
+// UseOf returns the key and the disks that a device would use to fence or unfence a node. It returns the zero
+// value if the device uses no keys. It also returns the zero value if the key depends on the node's position in
+// the nodelist and that position is unknown.
 func UseOf(d fencing.Device, node string, positions map[string]int) Use {
 	disks := d.ReservedDisks()
 	if len(disks) == 0 {
@@ -74,7 +77,7 @@ func UseOf(d fencing.Device, node string, positions map[string]int) Use {
 
 // arguments returns the arguments that a device's agent would receive for a node.
 func arguments(d fencing.Device, node string) map[string]string {
-	// If there is an error, the agent cannot run at all.
+	// The error can be ignored here, because the same error would prevent the agent from running at all.
 	input, _ := fence.Input(fence.Call{Params: d.Params, Target: node}, d.Options, fence.Info{Undescribed: true})
 	args := map[string]string{}
 	for line := range strings.Lines(string(input)) {
@@ -140,8 +143,9 @@ func (r Record) Complete(u Use, configured []Use) {
 	}
 }
 
-// NeedsUnfencing reports whether the node must be unfenced again. That is the case if none of the configured
-// devices would revoke one of the node's registered keys, and an unfencing would replace that key.
+// NeedsUnfencing reports whether the node must be unfenced again in order to replace an outdated key. A registered
+// key is outdated if none of the configured devices would revoke that key in a fencing. The method returns true
+// only if an unfencing would actually replace the key.
 func (r Record) NeedsUnfencing(configured []Use) bool {
 	for _, u := range configured {
 		for _, disk := range u.Disks {
@@ -154,9 +158,10 @@ func (r Record) NeedsUnfencing(configured []Use) bool {
 	return false
 }
 
-// Check returns an error if a fencing would revoke a key that the node has not registered. A disk that is missing
-// from the record might be another path to a recorded disk, so any recorded key is accepted for such a disk. An
-// empty record accepts all keys.
+// Check returns an error if a fencing would try to revoke the wrong key, that is, a key that the node has not
+// registered. If the record does not list a disk, the disk's name might be another path to a listed disk. Check
+// therefore accepts any of the node's recorded keys for such a disk. If the record is empty, Check accepts every
+// key.
 func (r Record) Check(u Use) error {
 	for _, disk := range u.Disks {
 		registered := slices.Sorted(maps.Values(r))

@@ -24,8 +24,8 @@ type crashHistory struct {
 	unjoined  int             // the number of deaths since a controller last completed a join
 	grace     Mark            // when the grace period began
 	startedAt time.Duration   // when the current controller entered the group
-	// evacuation is set while the DC moves all resources off the node (see [Record.Evacuating]). It holds the time
-	// at which the DC began to move them, or the last time that it made progress.
+	// The field evacuation is set while the DC moves all resources off the node; see [Record.Evacuating]. It holds
+	// the time at which the evacuation began, and is updated whenever the evacuation makes progress.
 	evacuation Mark
 	operations string // see [Record.NoteOperations]
 }
@@ -37,9 +37,8 @@ func (c *crashHistory) died(now time.Duration) {
 	c.recent = slices.Delete(c.recent, 0, max(len(c.recent)-crashLimit, 0))
 }
 
-// beginGrace starts the grace period during which the DC waits for the node's controller to be restarted. It does
-// nothing if another controller of the node has already died after the node's last completed join. Repeated
-// crashes therefore cannot extend the period.
+// beginGrace starts the grace period during which the DC waits for the node's controller to be restarted. Only the
+// first crash after a completed join starts a grace period. Repeated crashes therefore cannot extend the period.
 func (c *crashHistory) beginGrace(now time.Duration) {
 	if c.unjoined == 0 {
 		c.grace = MarkAt(now)
@@ -48,9 +47,9 @@ func (c *crashHistory) beginGrace(now time.Duration) {
 
 func (c *crashHistory) joined() { c.unjoined, c.grace = 0, Mark{} }
 
-// GrantGrace starts a grace period for a node whose controller has not been seen. A new DC
-// calls it, because that controller may have died just before the DC's own controller
-// started.
+// GrantGrace starts a grace period for a node that is in the ring, but whose controller has not been seen. A new
+// DC calls this method because it might have missed a recent crash. The node's controller might have died just
+// before the DC's own controller started.
 func (r *Record) GrantGrace(now time.Duration) {
 	if r.Is(Pending, Booting) && r.inRing {
 		r.crashes.beginGrace(now)
@@ -75,9 +74,9 @@ func (r *Record) GraceExpired(now, grace time.Duration) bool {
 	return true
 }
 
-// Evacuating reports whether the DC must move all resources away from the node, because the node's controller
-// keeps dying and fencing is disabled. If the DC ignored that controller at once, it would start the resources on
-// other nodes while they are still running on this one.
+// Evacuating reports whether the DC must move all resources away from the node. An evacuation is needed if the
+// node's controller keeps crashing and fencing is disabled. The DC cannot simply treat the node as offline. It
+// would then start the resources on other nodes while the resources were still running on the affected node.
 func (r *Record) Evacuating() bool { return r.crashes.evacuation.Set }
 
 // ExtendEvacuation restarts the timeout of the node's evacuation, if there is one.
@@ -94,11 +93,13 @@ func (r *Record) NoteOperations(summary string) (changed bool) {
 // CheckCrashLoop updates whether the node is in a crash loop or is being evacuated. It returns the time at which it
 // must be called again. Call it also whenever the node's controller dies or sends an [Introduction].
 //
-// A crash loop begins when the node's controller dies again after the grace period, without having joined in
-// between. A crash loop also begins when the controller has died crashLimit times within crashWindow. If fencing
-// is disabled, such frequent deaths begin an evacuation instead, and the crash loop begins only when the
-// evacuation stops making progress. No evacuation begins if the most recent controller process ran for longer than
-// the grace period, because the DC can then manage the node between the crashes.
+// A crash loop begins in two cases. In the first case, the controller has died at least twice without completing a
+// join in between, and the grace period has expired. In the second case, the controller has died crashLimit times
+// within crashWindow.
+//
+// If fencing is disabled, the second case begins an evacuation instead, and the crash loop begins only when the
+// evacuation stops making progress. However, no evacuation begins if the latest controller process ran for longer
+// than the grace period. The DC then has enough time to manage the node between the crashes.
 func (r *Record) CheckCrashLoop(now, grace time.Duration, fencing bool) (next Mark) {
 	c := &r.crashes
 	switch {

@@ -9,9 +9,10 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// This test checks that a node stays marked as cut off from storage after a second fencing has failed. The second
-// fence device reports success, but the DC rejects that report. If the mark were lost, the node would be unfenced
-// while it still runs services that were started before the first fencing.
+// This test checks that a failed fencing does not clear the effect of an earlier storage fencing. The first
+// fencing cuts the node off from storage. In the second fencing, the device reports success, but the DC rejects
+// that report. The node must still be marked as cut off. If the mark were lost, the node would be unfenced while
+// it was still running services from before the first fencing.
 func TestNodeStaysCutOffAfterRejectedFencingReport(t *testing.T) {
 	var g Registry
 	r := g.Get("1")

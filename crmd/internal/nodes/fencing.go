@@ -14,11 +14,11 @@ import (
 // possible causes: the ring is slow to notice the loss, the device switched off the wrong
 // machine, or the device only cuts nodes off from storage or the network.
 //
-// Such a report is therefore confirmed in only two cases. Either the node leaves the ring
-// in time, or the node's controller exits and the CIB shows that it has stopped all resources.
-// The exit alone proves nothing, because the controller may have been leaving in maintenance
-// mode before it received the report. The exceptions are a wait for a watchdog and a poison
-// pill; see [Report.ProvesIdle] and [Report.CoversReturn].
+// Such a report is therefore confirmed in only two cases. In the first case, the node leaves the ring in time. In
+// the second case, the node's controller exits, and the CIB shows that all resources on the node have stopped. The
+// exit alone proves nothing, because the controller might already have been shutting down in maintenance mode,
+// which leaves resources running. Watchdog fencing and SBD fencing have additional rules; see [Report.ProvesIdle]
+// and [Report.CoversReturn].
 
 // A Report is a successful fencing result together with the deadlines for confirming that
 // the target is down.
@@ -29,16 +29,17 @@ type Report struct {
 	// NeedsUnfencing is set if any device of the fencing level only revokes access, so the machine may still be
 	// running.
 	NeedsUnfencing bool
-	// ProvesIdle is set if the result proves that nothing runs on the node, even if the machine was not reset. If the
-	// node has no controller, its fencing is then confirmed although the node stays in the ring.
+	// ProvesIdle is set if the fencing result proves that no resources are running on the node, even if the
+	// machine was not reset. With such a result, the fencing can be confirmed while the node stays in the ring,
+	// provided that the node has no controller.
 	ProvesIdle bool
-	// CoversReturn is set if the node returned to the ring while a poison pill was in its SBD slot. A node that boots
-	// with a pill starts no controller until the fence agent that sent the pill has finished. If the node has no
-	// controller, the result therefore counts as if the node had stayed away.
+	// CoversReturn is set if the node returned to the ring while a poison pill was in its SBD slot. If a node
+	// finds a pill when it boots, the node does not start its controller until the fence agent has finished. Such
+	// a node cannot have started resources. As long as the node has no controller, the fencing result is therefore
+	// treated as if the node had never returned.
 	CoversReturn bool
-	// LeaveBy is the latest time at which the ring would notice that the machine was
-	// switched off. A node that leaves the ring after this time survived the fencing and
-	// may still be running.
+	// LeaveBy is the time by which the node must have left the ring if the device really switched the machine off.
+	// If the node leaves the ring later, the node has survived the fencing and might still be running.
 	LeaveBy time.Duration
 	// Deadline is the time by which a node that survived the fencing must have stopped its
 	// resources or reset itself.
@@ -74,14 +75,15 @@ func (r *Record) Fence(report Report, now time.Duration) {
 	r.isUnverified = false
 }
 
-// hasLaterController reports whether the node has a controller that did not receive the fencing report.
+// hasLaterController reports whether the node's current controller started after the fencing report, and therefore
+// never received the report.
 func (r *Record) hasLaterController() bool {
 	return r.hasController() && r.controller != r.report.controller
 }
 
-// endReport stops treating the node as fenced if the node's controller started after the fence device had reported
-// success. Call it when a DC might have allowed that controller to join. A DC that did not know of the fencing
-// might have unfenced the node and started resources there.
+// endReport stops treating the node as fenced if the node has a controller that started after the fencing report.
+// Call it whenever a DC might have allowed that controller to join. The DC might not have known of the fencing, so
+// it might have unfenced the node and started resources on the node.
 func (r *Record) endReport(now time.Duration) {
 	if r.hasLaterController() {
 		r.Apply(readmitted, now)
@@ -118,8 +120,9 @@ func (r *Record) Depart(in Input, now time.Duration) {
 	}
 }
 
-// confirmReport confirms an earlier fencing report. An unverified record stays unverified, because the node might
-// have joined another partition after the report, and that partition might then have lost the node.
+// confirmReport confirms an earlier fencing report. If the node's record is marked as unverified, the mark is
+// kept. The node might have joined another partition after the report and then dropped out of that partition, and
+// the old report would not cover that loss.
 func (r *Record) confirmReport(in Input, now time.Duration) {
 	unverified, outdated := r.isUnverified, r.isOutdated
 	r.Apply(in, now)
@@ -176,8 +179,9 @@ func (r *Record) Review(now time.Duration) (v Verdict, next Mark) {
 	return v, next
 }
 
-// RefutedDevice returns the fence device whose last report of success was wrong, because the node stayed in the ring. It
-// returns "" if there is none, or if the node has been fenced or has joined since.
+// RefutedDevice returns the ID of the fence device that last reported a false success for the node. A success is
+// false if the node stayed in the ring. The method returns "" if no device has reported a false success. It also
+// returns "" if the node was fenced or joined the cluster after that report.
 func (r *Record) RefutedDevice() string { return r.refutedDevice }
 
 // SetAnnounced records whether this DC has announced the [Verdict] on the node's latest fencing.
