@@ -13,9 +13,8 @@ import (
 // 2³²−1, and 0 means no node.
 type NodeID uint32
 
-// A RingID identifies one configuration of the ring. It consists of an increasing sequence
-// number and the ID of the representative, which is the member with the lowest node ID and
-// the one that formed the ring.
+// A RingID identifies one configuration of the ring. It consists of an increasing sequence number and the node ID
+// of the ring's representative. The representative is the member with the lowest node ID, and it forms the ring.
 type RingID struct {
 	Rep NodeID
 	Seq uint64
@@ -92,8 +91,8 @@ const (
 // A Bus is the interface of a node's messaging daemon for local clients. It is safe for
 // concurrent use.
 type Bus interface {
-	// Join makes the caller a member of the group. The first event that it receives is
-	// the ConfigChange that adds it.
+	// Join makes the caller a member of the group. The new member's first event is the ConfigChange that announces
+	// its own join.
 	Join(ctx context.Context, group string) (Group, error)
 	// WatchQuorum returns a watch that yields the current view and then each change.
 	// Changes are not queued, so a slow reader sees only the latest view.
@@ -217,18 +216,18 @@ type CmapWatch interface {
 type Admin interface {
 	// Groups lists all process groups with their members, sorted by name.
 	Groups(ctx context.Context) ([]GroupInfo, error)
-	// SetVotes changes the votes of one node on all nodes.
+	// SetVotes changes the number of votes that the given node has. The change applies throughout the cluster.
 	SetVotes(ctx context.Context, node NodeID, votes uint32) error
-	// SetCmap sets a key in this node's cmap, or deletes it if the entry has no type.
-	// Setting some keys triggers an action, as with quorum.cancel_wait_for_all. Keys that
-	// reflect corosync.conf or the cluster state are read-only.
+	// SetCmap sets a key in this node's cmap. If the entry has no type, SetCmap deletes the key instead. Some
+	// keys, such as quorum.cancel_wait_for_all, trigger an action when they are set. Keys that reflect
+	// corosync.conf or the cluster state are read-only.
 	SetCmap(ctx context.Context, entry CmapEntry) error
 	// Reload makes all nodes in the ring apply their current configuration files, at the same point in the message
 	// order. If any node rejects its file, all nodes keep their old configuration. The error is then [ErrRefused],
 	// and the error text lists each node's reasons.
 	Reload(ctx context.Context) (ReloadReport, error)
-	// WatchCmap returns a watch that yields the keys that start with prefix and then each
-	// change to them. Statistics are computed on demand and cannot be watched.
+	// WatchCmap subscribes to the cmap keys that start with the given prefix. The returned watch first yields the
+	// existing keys, and then each change. Statistics are computed on demand and cannot be watched.
 	WatchCmap(ctx context.Context, prefix string) (CmapWatch, error)
 	// ClearStats resets the counters of one part of the statistics: totem, knet, ipc,
 	// schedmiss or all.

@@ -14,8 +14,9 @@ type Tuning struct {
 	// Interval and Limit override the fields of [Config] that have the same names. A Limit
 	// above Config.NodeLimit has no effect.
 	Interval, Limit time.Duration
-	// Beats is the number of heartbeats that must be observed, with almost none of them lost, before the link counts
-	// as good. Samples is the number of probe replies over which the link's latency is averaged.
+	// The field Beats sets how many heartbeats the link monitor must observe before it considers the link good.
+	// Almost all of those heartbeats must arrive. The field Samples sets how many probe replies are used to
+	// compute the link's average latency.
 	Beats, Samples int
 }
 

@@ -18,9 +18,9 @@ import (
 	"github.com/quorate/quorate/messaging/conf"
 )
 
-// These are the prefixes of the cmap keys that name the users and groups that may use the
-// daemon. The keys under accessConfig come from the configuration files. Administrators
-// can add more keys under accessPrefix, but those are lost when the daemon exits.
+// These constants are prefixes of cmap keys. Each key with such a prefix gives one user or group access to the
+// daemon. The keys under accessConfig come from the configuration files. Administrators can add more keys under
+// accessPrefix at run time, but the added keys are lost when the daemon exits.
 const (
 	accessPrefix = "uidgid."
 	accessConfig = accessPrefix + "config."

@@ -19,8 +19,8 @@ import (
 	"github.com/quorate/quorate/messaging/server"
 )
 
-// BenchmarkOrder measures ordered messages through three engines on loopback, as
-// seen by a member of node 1.
+// BenchmarkOrder measures the throughput of totally ordered multicast. Three messaging engines communicate over
+// the loopback interface, and a group member on node 1 receives the messages.
 func BenchmarkOrder(b *testing.B) {
 	for _, senders := range []int{1, 3} {
 		for _, size := range []int{64, 1024, 8192, 65536} {

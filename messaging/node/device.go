@@ -86,9 +86,10 @@ func configureArbitration(s Source, c *conf.Config, cfg *engine.Config, dir stri
 	return err
 }
 
-// defaultSyncTimeout returns the default for quorum.device.sync_timeout. A quorum device may be unable to vote until
-// every partition has formed its ring, so the timeout must cover the slowest partition. If a link fails in only one
-// direction, one partition takes much longer to form its ring than the other.
+// defaultSyncTimeout returns the default for quorum.device.sync_timeout, which limits how long a new ring waits
+// for the quorum device's vote. After a network split, the device might not vote until every partition has formed
+// its ring. The timeout must therefore be long enough for the slowest partition. A partition can be especially
+// slow if a link has failed in only one direction.
 func defaultSyncTimeout(cfg *engine.Config) time.Duration {
 	t := cfg.Totem
 	t.Derive()

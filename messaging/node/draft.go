@@ -136,9 +136,9 @@ func hasAddress(m conf.Machine, a netip.Addr) bool {
 	return len(m.Prefixes) == 0 || a.IsLoopback() || m.Has(a)
 }
 
-// Stranded reports whether the machine's addresses have changed while the daemon was running. It returns true if
-// two conditions hold: the machine has none of the addresses that the engine uses, and it does have the addresses
-// that corosync.conf currently lists for this node.
+// Stranded reports whether the messaging engine is stuck on outdated IP addresses and a reload would fix the
+// problem. This is the case if both of these conditions hold. First, the machine has lost all addresses that the
+// engine uses. Second, corosync.conf lists new addresses for this node, and the machine has those addresses.
 func (r *Reader) Stranded(ctx context.Context) bool {
 	s, err := r.refreshSource(ctx)
 	r.mu.Lock()

@@ -14,8 +14,9 @@ import (
 	"github.com/quorate/quorate/messaging/link"
 )
 
-// This test checks how the host names in the nodelist are resolved. All names must resolve to the same IP version:
-// the most preferred version for which every node has an address. A link-local address must never be chosen.
+// This test checks that all host names in the nodelist resolve to addresses of the same IP version. An IP version
+// is usable only if every node has an address of that version. If both versions are usable, the preferred version
+// must be chosen. A link-local address must never be chosen.
 func TestHostNamesResolveToSameIPVersion(t *testing.T) {
 	hosts := map[string]string{
 		"both1": "fe80::1 2001:db8::1 192.0.2.1", "both2": "192.0.2.2 2001:db8::2", "four": "192.0.2.3", "six": "2001:db8::3", "local": "fe80::4 169.254.0.4",

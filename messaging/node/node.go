@@ -41,8 +41,8 @@ type Source struct {
 	Clock    clock.Clock
 	Log      *slog.Logger
 	Announce func(engine.Announcement)
-	// Refresh returns a new description of the machine for a reload, because the machine's
-	// addresses may have changed. If Refresh is nil, the Machine field is used again.
+	// The Refresh function is called during a reload to look up the machine's names and addresses again, because
+	// the addresses might have changed. If Refresh is nil, the reload uses the Machine field.
 	Refresh func(context.Context) (conf.Machine, error)
 	// Logging receives the logging section at startup and after each reload. It may be
 	// nil.
@@ -343,9 +343,9 @@ func totemConfig(c *conf.Config, self messaging.NodeID) totem.Config {
 	return t
 }
 
-// knetFrame is the size of a knet frame in bytes. With the knet transport, corosync counts
-// window_size and max_messages in frames of this size. Quorate's packets fit the network MTU and
-// are smaller, so Quorate scales both settings up. The scaled values never exceed Quorate's
+// knetFrame is the size of a knet frame in bytes. With the knet transport, corosync interprets window_size and
+// max_messages as numbers of knet frames. Quorate counts packets instead, and its packets are smaller because they
+// must fit the network MTU. Quorate therefore increases both settings in proportion, but never beyond its own
 // defaults, which are safe on any network.
 const knetFrame = 64 << 10
 

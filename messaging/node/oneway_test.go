@@ -12,9 +12,10 @@ import (
 	"github.com/quorate/quorate/messaging/totem"
 )
 
-// These tests check the timeouts for a node that can send but cannot receive. Removing such a node is slow,
-// because its heartbeats make it look alive. Its peers form a ring without it only after three waits: the token
-// timeout, the extra time that they allow while all members still send heartbeats, and the consensus timeout.
+// The tests in this file check the timeouts that apply when a faulty node can send packets but cannot receive any.
+// The faulty node's heartbeats make it look alive, so the healthy nodes are slow to remove it from the ring. They
+// first wait for the token timeout. Because heartbeats still arrive, they then wait for an extra period (see
+// tokenPatience). Finally, they wait for the consensus timeout.
 
 // forEachToken calls the test function once for each of several token timeouts. Each call receives the settings of
 // a two-node cluster that has an arbitration server.
@@ -47,10 +48,10 @@ func TestWatchdogLeaseCoversOneWayLinkFailure(t *testing.T) {
 	})
 }
 
-// This test checks that the quorum device's sync timeout is long enough for a link that fails in one direction.
-// The node that cannot receive forms its new ring sooner than its peer does. The arbitration server votes only
-// after both nodes have formed their rings, so the sync timeout must exceed the time by which the peer lags
-// behind.
+// This test checks that quorum.device.sync_timeout is long enough when a link fails in one direction. Suppose that
+// node 1 of a two-node cluster can send packets but cannot receive any. Node 1 then forms its new ring sooner than
+// node 2 does. The arbitration server votes only after both nodes have formed their rings, so the timeout must
+// allow node 1 to wait for node 2.
 func TestDeviceSyncTimeoutCoversOneWayLinkFailure(t *testing.T) {
 	forEachToken(t, func(t *testing.T, ring totem.Config, device engine.DeviceConfig) {
 		if lag := ring.Patience + ring.Consensus; lag >= device.SyncTimeout {

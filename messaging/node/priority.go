@@ -18,9 +18,9 @@ const autogroup = "/proc/self/autogroup"
 // value. The daemon needs a high priority, because the token times out if any member is
 // not scheduled in time.
 //
-// A kernel with autogroup scheduling compares nice values only between the processes of one session. If the daemon
-// has its own session, RaisePriority therefore raises the priority of that session too. Otherwise any other
-// session that runs a busy loop would get as much CPU time as the daemon.
+// If the daemon runs in its own session, RaisePriority also raises the priority of that session. This step is
+// needed with autogroup scheduling, where the kernel compares nice values only within a session. Without the step,
+// a busy loop in another session would get as much CPU time as the daemon.
 func RaisePriority(log *slog.Logger, niceness int) {
 	tasks, err := os.ReadDir("/proc/self/task")
 	if err != nil {

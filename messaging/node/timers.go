@@ -27,9 +27,9 @@ func linkConfig(c *conf.Config, t totem.Config) link.Config {
 		l.Tuned[n] = linkTuning(f, &l)
 	}
 	l.NodeLimit = max(c.Timers.NodeDown.Millis(link.NodeLimit(t.Token, l)), l.Limit)
-	// Path MTU discovery runs even if knet_mtu is set. Without discovery, the network could drop one node's large
-	// packets unnoticed. The healthy nodes would then leave the ring, because they would fail to receive those
-	// packets.
+	// Run path MTU discovery even if knet_mtu is set. Without discovery, one node might keep sending packets that
+	// are too large for the network. The other nodes would fail to receive those packets and would leave the ring,
+	// although they are healthy.
 	l.MTU = min(cmp.Or(c.KnetMTU, c.NetMTU), link.MaxMTU)
 	l.ProbeEvery = time.Duration(c.ProbeEvery.Or(uint64(link.DefaultProbeEvery/time.Second))) * time.Second
 	return l
@@ -48,21 +48,21 @@ func linkTuning(f conf.Interface, l *link.Config) link.Tuning {
 	return t
 }
 
-// tokenPatience returns the extra time that a node waits after the token timeout if all members are still sending
-// heartbeats. By default, the extra time is twice the token timeout, which brings the total close to corosync's
-// default token timeout.
+// tokenPatience returns how much longer a node waits for the token after the token timeout has passed. This extra
+// time applies only while all members are still sending heartbeats. By default, the extra time is twice the token
+// timeout. The total wait is then close to corosync's default token timeout.
 //
-// The extra time is capped at the consensus timeout or two seconds, whichever is longer. The cap is needed for a
-// member that can send heartbeats but cannot receive. The ring stalls for the whole extra time before it removes
-// such a member. The watchdogs of the other members must not fire during the stall, and they tolerate an
-// additional delay of only about one consensus timeout.
+// The extra time is capped at the consensus timeout or two seconds, whichever is longer. The cap matters when a
+// faulty member sends heartbeats but cannot receive packets. In that case, the ring stalls for the whole extra
+// time before the faulty member is removed. If the stall grew by much more than one consensus timeout, the
+// watchdogs of the healthy members would fire.
 func tokenPatience(t totem.Config) time.Duration {
 	t.Derive()
 	return min(2*t.Token, max(t.Consensus, 2*time.Second))
 }
 
-// defaultTokenWarning is the percentage of the token timeout after which a missing
-// token is logged.
+// defaultTokenWarning is the default time that a node waits for the token before it logs a warning. The value is a
+// percentage of the token timeout.
 const defaultTokenWarning = 75
 
 // defaultNetworkDelay is the default of max_network_delay, in milliseconds. It is used

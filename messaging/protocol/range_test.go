@@ -14,8 +14,9 @@ func genRange(t *rapid.T) Range {
 	return Range{Version(oldest), Version(rapid.Uint8Range(oldest, oldest+6).Draw(t, "newest"))}
 }
 
-// This test checks that if every pair of nodes has a protocol version in common, then some version is common to
-// all nodes. The intersection of all version ranges must end at the highest common version.
+// This test checks two properties of protocol version ranges. First, if every pair of nodes has a version in
+// common, then all nodes have a version in common. Second, the upper bound of the ranges' intersection is the
+// highest version that all nodes support.
 func TestPairwiseCompatibleNodesHaveCommonVersion(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		nodes := rapid.SliceOfN(rapid.Custom(genRange), 1, 6).Draw(t, "nodes")

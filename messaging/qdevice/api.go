@@ -9,8 +9,9 @@ import (
 	"github.com/quorate/quorate/messaging/qnet"
 )
 
-// LeaseFactor is the number of heartbeat intervals for which the server's vote stays valid. Each reply from the
-// server restarts this period, which is measured from the time at which the node sent the corresponding request.
+// LeaseFactor sets how long the arbitration server's vote stays valid, as a number of heartbeat intervals. The
+// vote is renewed whenever the server answers a request. The new validity period counts from when the node sent
+// the request, not from when the answer arrived.
 const LeaseFactor = 1.25
 
 // Limits and defaults.

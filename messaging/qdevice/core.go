@@ -112,8 +112,8 @@ func (c *Core) VoteExpiry() time.Duration {
 	return c.leaseExpiry()
 }
 
-// Deadline returns the time at which the caller must send the next [Ticked] event. The
-// result ok is false if no such event is needed.
+// Deadline returns the time at which the caller must send the next [Ticked] event. The boolean result is false if
+// no Ticked event is needed.
 func (c *Core) Deadline() (at time.Duration, ok bool) {
 	switch c.phase {
 	case idle:
@@ -183,9 +183,9 @@ func (c *Core) onDisconnected(why string) {
 		text = "lost the connection to the server"
 	}
 	c.emit(&Notice{Warn: true, Text: text, Args: []any{"reason", why}})
-	// Always drop the vote, because the server might give it to another partition once the connection is gone.
-	// This differs from corosync-qdevice. With the lms algorithm and wait_for_all, corosync-qdevice keeps the vote
-	// after a disconnect, and the server does not know that.
+	// Always drop the vote, because the server might give the vote to another partition once the connection is
+	// gone. In contrast, corosync-qdevice keeps the vote after a disconnect if it uses the lms algorithm with
+	// wait_for_all. The server then does not know that the vote is still in use.
 	c.setVote(false)
 }
 

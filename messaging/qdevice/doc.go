@@ -7,10 +7,10 @@
 // [Core] is a pure state machine. Its inputs are connection events, messages, time and heuristics
 // results. Its outputs are messages and votes.
 //
-// The server's vote is valid for one ring. The node drops the vote when the ring changes, when the
-// server withdraws the vote, or when the connection ends. The vote also expires [LeaseFactor]
-// heartbeat intervals after the node sent its last answered request. The server can therefore
-// safely reassign the vote of a node that has been silent for 1.5 intervals.
+// The server's vote is valid for one ring. The node drops the vote when the ring changes, when the server
+// withdraws the vote, or when the connection ends. The vote also expires if the server stops answering. It lasts
+// for [LeaseFactor] heartbeat intervals, counted from when the node sent the last request that got an answer. If a
+// node has been silent for 1.5 intervals, the server can therefore safely give the vote to another partition.
 //
 // If the server is unreachable, the cluster continues with the votes of its nodes alone.
 //

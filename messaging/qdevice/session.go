@@ -51,9 +51,9 @@ func (c *Core) receiveConnected(m *qnet.Message) {
 	}
 }
 
-// applyServerVote applies the vote that a message from the server carries. A grant (ACK) takes effect only if it
-// names the current ring. A withdrawal (NACK) takes effect even if it names an earlier ring, because the node
-// keeps the earlier ring's quorum until the server has answered for the current ring.
+// applyServerVote applies the vote in a message from the arbitration server. A grant (ACK) takes effect only if it
+// refers to the current ring. A withdrawal (NACK) can take effect even if it refers to an earlier ring. The reason
+// is that the node keeps using the earlier ring's quorum until the server has voted on the current ring.
 func (c *Core) applyServerVote(m *qnet.Message) {
 	isCurrent := c.ringReported && m.Ring.Value == c.ring
 	switch {

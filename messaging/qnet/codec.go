@@ -71,8 +71,8 @@ type Opt[T any] struct {
 // Some returns an Opt that is set to v.
 func Some[T any](v T) Opt[T] { return Opt[T]{true, v} }
 
-// A Message is one protocol message with its options. Options for which zero is a valid value have
-// the type [Opt]. Any other numeric option is omitted if it is zero.
+// A Message is one protocol message with its options. If zero is a valid value for an option, the option's field
+// has the type [Opt]. In the other numeric fields, zero means that the option is absent.
 type Message struct {
 	Type         Type
 	Seq          Opt[uint32]
@@ -264,7 +264,7 @@ func forEachOption(b []byte, take func(opt uint16, v []byte) bool) error {
 	return nil
 }
 
-// setOption stores one option. ok is false if its value is invalid.
+// setOption decodes one option and stores it in the message. It returns false if the option's value is invalid.
 func (m *Message) setOption(opt uint16, v []byte) (ok bool) {
 	switch opt {
 	case optSeq:

@@ -28,8 +28,8 @@ const (
 type Config struct {
 	TLS          qnet.TLS
 	CertRequired bool
-	// KeepActive is the default of the "keep active partition" tie breaker, for clients that do not set that
-	// option themselves. If the option is enabled, the partition that already has the vote wins a tie.
+	// KeepActive enables the "keep active partition" tie breaker by default. With that tie breaker, the partition
+	// that already has the vote wins a tie. Each client can override the default.
 	KeepActive bool
 	// MaxClients limits the number of connections. Zero selects the default, which is the package's
 	// constant [MaxClients].
@@ -88,7 +88,8 @@ type Send struct {
 	Message *qnet.Message
 }
 
-// StartTLS starts the TLS handshake with the next byte on the connection.
+// A StartTLS action starts the TLS handshake on a client's connection. The next byte on the connection is part of
+// the handshake.
 type StartTLS struct{ Client Client }
 
 // A Close action closes a connection. The caller must not send a [Closed] event for that

@@ -113,9 +113,10 @@ func (c *Core) open(ev *Opened) {
 	c.clients[ev.Client] = &client{id: ev.Client, addr: ev.Addr, opened: c.now, heard: c.now}
 }
 
-// makeRoom frees a connection slot by closing a connection that has not completed the init exchange. It picks the
-// host that has the most such connections, and closes that host's oldest one. A single host therefore cannot lock
-// out the other hosts by opening idle connections.
+// makeRoom closes one connection to make room for a new one. It considers only pending connections, which are
+// those that have not completed the init exchange. It finds the host with the most pending connections, and closes
+// that host's oldest pending connection. A single host therefore cannot lock out the other hosts by opening idle
+// connections.
 func (c *Core) makeRoom() bool {
 	silent := map[string][]*client{}
 	for _, cl := range c.clients {
@@ -157,8 +158,8 @@ func (cl *client) maxSilence() time.Duration {
 	return time.Duration(SilentFactor * float64(cl.heartbeat))
 }
 
-// Deadline returns the time at which the caller must send the next [Ticked] event. The
-// result ok is false if no such event is needed.
+// Deadline returns the time at which the caller must send the next [Ticked] event. The boolean result is false if
+// no Ticked event is needed.
 func (c *Core) Deadline() (at time.Duration, ok bool) {
 	take := func(t time.Duration) {
 		if !ok || t < at {

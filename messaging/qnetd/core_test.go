@@ -96,7 +96,8 @@ func (b *testServer) send(s *strings.Builder, node uint32, m *qnet.Message) {
 	b.step(s, &Received{Client: b.conn[node], Message: m})
 }
 
-// join connects a node to the server. Of the messages that are exchanged, only the init exchange is written to s.
+// join connects a node to the server. It writes the server's response to the init message to the transcript s, and
+// omits the earlier steps.
 func (b *testServer) join(s *strings.Builder, node uint32) {
 	b.last++
 	b.conn[node] = b.last

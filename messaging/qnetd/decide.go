@@ -35,8 +35,8 @@ func (k *cluster) byNode(id uint32) *client {
 }
 
 // earliestGrant returns the earliest time at which the server may grant its vote. Before that time, a disconnected
-// node might still be using a vote that it received earlier. This includes a vote that the node received before
-// the server restarted.
+// node might still be using an earlier grant. The result also allows for grants that were made before the server
+// restarted.
 func (k *cluster) earliestGrant(c *Core) (until time.Duration) {
 	for _, cl := range k.clients {
 		until = max(until, c.start+cl.maxSilence())
@@ -135,11 +135,12 @@ func (r *clientReports) matches(other *clientReports) bool {
 
 // contenders returns the partitions that compete for the vote. They all have the same nodelist.
 //
-// If a node that was last granted the vote is connected, a partition may compete only if it has the same nodelist
-// as that node. A node with an outdated nodelist, such as a node that was removed from the cluster, can therefore
-// neither get the vote nor keep other nodes from getting it. With the ffsplit algorithm, a partition must also
-// contain at least half of the configured nodes. The result ok is false if the partitions that meet these
-// conditions still have different nodelists.
+// If any node that received the most recent grant is still connected, that node's nodelist serves as the
+// reference. Partitions with a different nodelist are excluded. As a result, a node that was removed from the
+// cluster and still has the old nodelist can neither get the vote nor block other nodes.
+//
+// The ffsplit algorithm also excludes partitions that have fewer than half of the configured nodes. The boolean
+// result is false if the remaining partitions do not all have the same nodelist.
 func contenders(k *cluster) (parts []*partition, ok bool) {
 	parts = partitions(k)
 	active := slices.DeleteFunc(slices.Clone(parts), func(p *partition) bool { return !p.overlaps(k.granted) })

@@ -11,10 +11,12 @@
 // as [qnet.FFSplit] or [qnet.LMS]) picks the winning partition.
 //
 // The vote moves in two steps. First, the server withdraws the vote from every node outside the winning partition.
-// It waits until each node that had the vote has either acknowledged the withdrawal or been silent for so long
-// that its vote has expired. Second, the server grants the vote to the winning partition. Two partitions therefore
-// never have the vote at once. This guarantee depends on the clients: a client must stop using the vote at most
-// [SilentFactor] heartbeat intervals after it sent the last request that the server answered.
+// The server waits until each of those nodes has acknowledged the withdrawal or has timed out. Second, the server
+// grants the vote to the winning partition. Two partitions therefore never have the vote at once.
+//
+// This guarantee requires that a client stop using the vote in time when the server does not answer. The time
+// limit is [SilentFactor] heartbeat intervals, counted from when the client sent the last request that got an
+// answer.
 //
 // Subpackage serve provides the sockets and TLS.
 package qnetd

@@ -14,8 +14,9 @@ import (
 	"github.com/quorate/quorate/messaging/qnet"
 )
 
-// A modelClient is a model of a correct client. It drops the vote in four cases: its ring changes, the server
-// withdraws the vote, its connection ends, or its last answered request is more than 1.25 heartbeat intervals old.
+// A modelClient simulates a correct arbitration client. It drops the vote when its ring changes, when the server
+// withdraws the vote, or when its connection ends. It also drops the vote if the server has not answered any
+// request that was sent in the last 1.25 heartbeat intervals.
 type modelClient struct {
 	id      uint32
 	conn    Client

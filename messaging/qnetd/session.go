@@ -264,9 +264,9 @@ func (c *Core) warnIfNodelistDiffers(cl *client) {
 	}
 }
 
-// reconsider decides again which partition gets the vote, after a client has sent a
-// report. It returns the vote to put in the reply to that report. The decision itself is
-// sent in a separate "vote info" message.
+// The reconsider method decides again which partition gets the vote, after a client has sent a report. The
+// decision goes to the clients in separate "vote info" messages. The return value is only a status for the direct
+// reply to the report: AskLater, WaitForReply or NoChange.
 func (c *Core) reconsider(cl *client) qnet.Vote {
 	switch {
 	case !cl.hasReported():

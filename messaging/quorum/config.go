@@ -55,16 +55,18 @@ type Config struct {
 	// AllowDownscale lowers the expected votes when a node leaves cleanly, but not below
 	// the configured value. It implies the option Tracking.
 	AllowDownscale bool
-	// The Tracking field enables expected_votes_tracking, which remembers the highest value of the expected votes
-	// across restarts. The caller saves that value whenever it gets a [Track] action, and passes it back in the
-	// Tracked field at the next start.
+	// The Tracking field enables expected_votes_tracking. With that option, a node remembers across restarts the
+	// highest value that the expected votes have had. The caller must save the value whenever it gets a [Track]
+	// action. At the next start, the caller passes the saved value in the Tracked field.
 	Tracking bool
 	Tracked  uint32
 	// Device is the quorum device. An empty name means that there is none.
 	Device Device
-	// DeviceID identifies the configured quorum device. A configuration without a device has an ID too. If
-	// DeviceID is 0, changes of the device are not tracked. AgreedDevice describes the device that the cluster was
-	// using before this node started. The caller takes it from the last [Agreed] action that it saved, if any.
+	// DeviceID identifies the quorum device in this configuration. "No quorum device" has its own ID, so that
+	// adding or removing a device counts as a change. A DeviceID of 0 disables the tracking of device changes.
+	//
+	// AgreedDevice describes the device that the cluster was using before this node started. The caller sets the
+	// field to the value that it saved from the last [Agreed] action, if there was one.
 	DeviceID     uint64
 	AgreedDevice DeviceTerms
 	// The Off field disables vote counting. Every partition is then quorate, as in corosync without
@@ -81,9 +83,9 @@ type Device struct {
 	MasterWins bool
 }
 
-// Normalize applies implied options and disables conflicting ones. The returned strings
-// describe the changes. Combinations that corosync refuses to start with are rejected
-// earlier, when the file is parsed.
+// Normalize enables the options that other options imply, and disables options that conflict. The returned strings
+// describe the changes. Normalize does not handle the combinations that corosync treats as fatal errors, because
+// the configuration parser has already rejected them.
 func (c Config) Normalize() (Config, []string) {
 	var notes []string
 	if c.TwoNode && c.AutoTieBreaker {
@@ -145,16 +147,21 @@ type Info struct {
 	Votes    uint32
 	Expected uint32
 	Flags    Flags
-	// The Epoch field is the number of the last ring in which the sender had quorum, or 0 if the sender has not
-	// had quorum since it started. Ring numbers increase even across restarts, so the node with the highest Epoch
-	// had quorum most recently. The Tie field is the tie breaker node of the ring that Epoch names, or 0 if that
-	// ring had none.
+	// The Epoch field is the sequence number of the last ring in which the sending node had quorum. Epoch is 0 if
+	// the node has not had quorum since it started. Sequence numbers increase even across restarts, so the node
+	// with the highest Epoch had quorum most recently.
+	//
+	// The Tie field identifies the node that was the tie breaker in that same ring. Tie is 0 if the ring had no
+	// tie breaker.
 	Tie   messaging.NodeID
 	Epoch uint64
-	// The Base field is the number of the last ring that either lowered the expected votes or admitted a new voter
-	// while the expected votes were below the full total. Base is 0 if no ring has done either. The expected votes
-	// do not include a node that was absent from the Base ring, so that node's votes are ignored until it has
-	// rejoined a quorate ring.
+	// The Base field tells which nodes may vote after the expected votes have been lowered. It holds the sequence
+	// number of the last ring that changed the set of voting nodes, or 0 if the set has never changed. A ring
+	// changes the set when it lowers the expected votes. A ring also changes the set when it admits another voter
+	// while the expected votes are still lowered.
+	//
+	// If a node was absent from that ring, its votes are not part of the expected votes. They are therefore
+	// ignored until the node has rejoined a quorate ring.
 	Base uint64
 	// The Memory field tells the other members which tie breaker and expected votes the sender has agreed to (see
 	// [Rule]). It is nil if the sender runs a Quorate release that predates the Rule type. Receivers then read the

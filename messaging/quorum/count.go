@@ -31,9 +31,10 @@ func (c *Core) totalVotes() (votes, nodes uint32) {
 	return votes, nodes
 }
 
-// orderedTotal returns this partition's total votes. Unlike totalVotes, it gives the same result on all members,
-// because it uses only what the members have announced. It counts the quorum device if any member has announced
-// that it has the device's vote. In contrast, totalVotes counts the device only if the local node has that vote.
+// orderedTotal returns this partition's total votes, and gives the same result on all members. It uses only
+// information that the members have announced, and counts the quorum device if any member has announced that it
+// has the device's vote. In contrast, the result of totalVotes can differ between members, because totalVotes
+// counts the device only if the local node has the device's vote.
 func (c *Core) orderedTotal() uint32 {
 	votes, _ := c.nodeVotes()
 	for _, n := range c.nodes {
@@ -180,9 +181,9 @@ func (c *Core) Result() Result {
 	return r
 }
 
-// KeepsQuorum reports whether this partition has quorum and would keep it if only the given members remained. The
-// quorum device's votes are included if the device has voted for this node in the newest ring. The caller must
-// leave out any member that has restarted since the votes were last counted.
+// KeepsQuorum reports whether this partition is quorate and would stay quorate if it shrank to the given members.
+// The quorum device's votes count if the device has voted for this node in the newest ring. The list of members
+// must not include a node that has restarted since the votes were last counted.
 func (c *Core) KeepsQuorum(stayed []messaging.NodeID) bool {
 	if !c.quorate || !slices.Contains(stayed, c.cfg.Self) {
 		return false
@@ -195,8 +196,8 @@ func (c *Core) KeepsQuorum(stayed []messaging.NodeID) bool {
 		}
 		n := *c.nodes[id]
 		if n.info.Memory != nil && c.informed && !c.round.uninformed {
-			// The stored copy of this member's Informed flag may be out of date, because it dates from when the ring
-			// was formed. All members have confirmed a quorum rule by now, so treat the flag as set.
+			// Treat this member as informed (see Memory.Informed), whatever it announced when the ring was formed.
+			// Since that announcement, every uninformed member has become informed by confirming a quorum rule.
 			memory := *n.info.Memory
 			memory.Informed = true
 			n.info.Memory = &memory

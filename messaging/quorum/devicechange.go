@@ -10,21 +10,22 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// If two nodes use different quorum devices, each node can get the vote of its own device, and two partitions can
-// be quorate at once. To prevent that, a node whose device was added, replaced or removed keeps a list of
-// "unconfirmed" nodes, which might still use the former device. While an unconfirmed node is absent, this node's
-// partition must meet an extra condition for quorum: it must have so many votes that the absent nodes cannot reach
-// quorum with the former device.
+// This file keeps quorum safe while the quorum device is being added, replaced or removed. If two nodes use
+// different devices, each node can get the vote of its own device, and two partitions can be quorate at once.
+//
+// To prevent that, a node with a changed device keeps a list of "unconfirmed" nodes, which might still use the
+// former device. While an unconfirmed node is absent, the local partition might need more votes than usual. It is
+// quorate only if the absent nodes could not reach quorum even with the former device's votes.
 
 // DeviceTerms describes the quorum device that a node uses. The zero value means that the device is unknown, for
 // example because the node runs an older Quorate release that does not announce its device.
 type DeviceTerms struct {
-	// ID identifies the arbitration server or quorum disk, together with the configured votes and algorithm. A
-	// configuration without a quorum device has an ID too.
+	// ID identifies the quorum device's configuration: the arbitration server or quorum disk, the number of votes
+	// and the algorithm. "No quorum device" has its own ID.
 	ID uint64
-	// Votes is normally the number of votes that the device has. It is MaxVotes if last_man_standing or
-	// allow_downscale is enabled, because those options let a single node have quorum. The large value keeps any
-	// partition from assuming that it outvotes an absent node that still uses this configuration.
+	// Votes is normally the number of votes that the device has. Other nodes use this number to judge whether the
+	// node could be quorate in another partition. With last_man_standing or allow_downscale, a node can be quorate
+	// even when it is alone. In that case Votes is set to MaxVotes, which makes the other nodes assume the worst.
 	Votes uint32
 }
 
@@ -53,9 +54,9 @@ func (c *Config) deviceTerms() DeviceTerms {
 	return DeviceTerms{ID: c.DeviceID, Votes: c.Device.Votes}
 }
 
-// newDeviceChange returns the deviceChange of a node that has just started. If the node's quorum device was
-// changed while the node was down, the node cannot know which other nodes have made the same change. All other
-// nodes then start out as unconfirmed.
+// newDeviceChange returns the initial deviceChange for a node that has just started. The node's quorum device
+// might have been changed while the node was down. In that case, the node cannot know which other nodes have
+// switched to the new device, so it marks all of them as unconfirmed.
 func newDeviceChange(cfg Config) deviceChange {
 	d := deviceChange{agreed: cfg.AgreedDevice}
 	if d.agreed.ID != 0 && d.agreed.ID != cfg.DeviceID {
@@ -107,10 +108,12 @@ func (c *Core) usesOtherDevice(id messaging.NodeID) bool {
 // compareDevices updates the list of unconfirmed nodes after the given members have announced their quorum
 // devices.
 //
-// If a member reports that the whole cluster has adopted the local node's device, the list is cleared. A member
-// that uses the same device as the local node is removed from the list. A member that uses a different device is
-// normally added to the list. However, once the cluster has adopted the local node's device, such a member is
-// added only if it claims that the cluster has adopted the member's device.
+// A member that uses the local node's device is removed from the list. If that member also reports that the whole
+// cluster has adopted the device, the entire list is cleared.
+//
+// A member that uses a different device is added to the list, with one exception. If the cluster has already
+// adopted the local node's device, such a member is assumed to be merely out of date, and is not added. The
+// exception does not apply if the member claims that the cluster has adopted the different device.
 func (c *Core) compareDevices(announcers []messaging.NodeID) {
 	d, isAgreed := &c.deviceChange, c.isDeviceAgreed()
 	for _, id := range announcers {
@@ -135,9 +138,9 @@ func (c *Core) confirmAbsentNodes() {
 	d.unconfirmed = slices.DeleteFunc(d.unconfirmed, func(id messaging.NodeID) bool { return !slices.Contains(c.members, id) })
 }
 
-// saveAgreedDevice appends an [Agreed] action and a [Tell] action once all nodes have confirmed that they use this
-// node's quorum device. If this node has never saved a device before, the method also waits until the node has
-// quorum or is no longer alone in its ring.
+// saveAgreedDevice asks the caller to save and announce that the cluster has adopted this node's quorum device. It
+// appends an [Agreed] action and a [Tell] action, but only once no node remains unconfirmed. The first time that a
+// node saves a device, the node must also have quorum or have at least one peer in its ring.
 func (c *Core) saveAgreedDevice(out []Action) []Action {
 	d, terms := &c.deviceChange, c.cfg.deviceTerms()
 	if terms.ID == 0 || d.agreed == terms || len(d.unconfirmed) > 0 || d.agreed.ID == 0 && len(c.members) == 1 && !c.quorate {
@@ -155,8 +158,9 @@ func (c *Core) isDeviceAgreed() bool {
 	return c.deviceChange.agreed.ID == c.cfg.DeviceID && !c.IsDeviceUnconfirmed()
 }
 
-// mayLoseToFormerDevice reports whether the nodes that are not among the given members could reach quorum by using
-// the quorum device of an earlier configuration.
+// mayLoseToFormerDevice reports whether a second partition could be quorate with the help of a previously
+// configured quorum device. The argument lists the members of the local partition, and the second partition would
+// consist of all other nodes.
 func (c *Core) mayLoseToFormerDevice(members []messaging.NodeID) bool {
 	d := &c.deviceChange
 	if !slices.ContainsFunc(d.unconfirmed, func(id messaging.NodeID) bool { return !slices.Contains(members, id) }) {

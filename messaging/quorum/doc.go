@@ -10,10 +10,11 @@
 // expected_votes and its tracking, two_node, wait_for_all, auto_tie_breaker,
 // last_man_standing, allow_downscale and a quorum device.
 //
-// Unlike corosync, Quorate keeps the tie breaker and any lowered expected votes in a [Rule]. A new
-// rule takes effect only after all members of a quorate partition have confirmed it. To be quorate,
-// a partition must satisfy the most recent rule that any of its members remembers. It must also
-// satisfy any proposed rule whose confirmation was interrupted.
+// Unlike corosync, Quorate makes the nodes agree explicitly on the tie breaker and on any reduction of the
+// expected votes. Such an agreement is called a [Rule]. A new rule takes effect only after all members of a
+// quorate partition have confirmed it. To be quorate, a partition must have enough votes under the newest rule
+// that is known to any of its members. If a ring change interrupted the confirmation of a proposed rule, the
+// partition needs enough votes under the proposed rule too.
 //
 // After a network split, a node keeps its old quorum view until it detects the split. Two partitions can therefore
 // both report quorum for a short time. Fencing makes this overlap safe. A [Lease] makes the overlap safe for

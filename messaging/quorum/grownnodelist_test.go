@@ -19,10 +19,10 @@ func configWithNodes(self, size messaging.NodeID) Config {
 	return cfg
 }
 
-// This test checks that at most one partition has quorum when new nodes are added to the nodelist of a three-node
-// cluster. First, some of the three members restart with the longer nodelist. Next, the cluster optionally reloads
-// its configuration. Finally, the network splits in two, and the new nodes start. The test tries every set of
-// restarted members and every split.
+// This test checks that at most one partition has quorum while a three-node cluster is being extended. New nodes
+// are added to the nodelist in the configuration file, and some of the three original nodes restart and read that
+// file. In half of the cases, the cluster then reloads its configuration. Finally, the network splits in two, and
+// the new nodes start. The test tries every combination of restarted nodes and every split.
 func TestNoSplitBrainAfterRestartWithLongerNodelist(t *testing.T) {
 	for size := messaging.NodeID(4); size <= 5; size++ {
 		for restarted := range 1 << 3 {

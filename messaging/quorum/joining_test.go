@@ -5,10 +5,10 @@ package quorum
 
 import "testing"
 
-// This test checks that a reload enables auto_tie_breaker when the total number of votes becomes even. The option
-// is configured in a three-node cluster, but is disabled because the total is odd. A reload then adds node 4,
-// which starts with the option enabled. Nodes 1 to 3 must enable the option too, so that all four nodes count
-// votes in the same way.
+// This test checks that a reload activates auto_tie_breaker when the total number of votes becomes even. A
+// three-node cluster has auto_tie_breaker in its configuration, but the option is inactive because the total is
+// odd. A reload then adds node 4, which starts with the option active. Nodes 1 to 3 must activate the option too,
+// so that all four nodes count votes in the same way.
 func TestReloadToEvenNodeCountEnablesTieBreaker(t *testing.T) {
 	b, first := newTestCluster(), nodeIDs{1, 2, 3}
 	odd, _ := Config{Votes: 1, ExpectedVotes: 3, AutoTieBreaker: true}.Normalize()

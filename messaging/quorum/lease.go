@@ -9,28 +9,28 @@ import "time"
 // can wait for the lease to expire, and can then safely act without that node. The zero value is a disabled lease,
 // which is always valid.
 //
-// The token renews the lease, but with a delay of one rotation. If a node receives the token at time t1 and again
-// at time t2, the node's lease runs from t1. The arrival at t2 proves only that every other member received the
-// token at some time after t1.
+// Each arrival of the token renews the lease, but the renewed lease counts from the previous arrival. For example,
+// if a node receives the token at time t1 and again at time t2, its lease then counts from t1. The reason is that
+// the second arrival shows only that the other members were in the ring at some time after t1.
 //
-// As a result, if a node last received the token at time t, no other member's lease can have started after t. All
-// their leases therefore expire by t plus the lease length. The node waits a little longer ([Lease.Margin]) to allow
-// for clock drift.
+// A node can therefore compute when the other members' leases expire. If the node last received the token at time
+// t, every other member's lease started at t or earlier. All of those leases expire no later than t plus the lease
+// length. The node waits a little longer ([Lease.Margin]) to allow for clock drift.
 type Lease struct {
 	length time.Duration
 	// These fields hold the arrival times of the current ring's last two tokens.
 	before, last time.Duration
-	// After a node leaves a ring, it keeps using the old ring's quorum result until the next ring has counted its
-	// votes. The field named parted is true during this period. The field named started then holds the start time
-	// of the node's lease in the old ring. The field named ended holds the time at which the node last received a
-	// token before it left.
+	// These fields describe the transition from one ring to the next. During the transition, a node keeps using
+	// the old ring's quorum result, because the next ring has not counted its votes yet. The field "parted" is
+	// true during the transition. The field "started" is the time at which the node's lease in the old ring began.
+	// The field "ended" is the time at which the node last received a token before it left the ring.
 	parted          bool
 	started, ended  time.Duration
 	alone, wasAlone bool // whether this node is alone in its ring, and whether it was alone in the old ring
-	// A ring's quorum result can arrive after the node has already left that ring. These fields hold what is
-	// needed to compute the lease in that case. The field named gone is true if the node has left the ring that it
-	// installed last. The field lateAlone is true if the node was the only member of that ring, and the field
-	// named late is the start time of the node's lease in that ring.
+	// These fields describe the most recently installed ring after the node has left it. They are needed because
+	// that ring's quorum result might still arrive. The field "gone" is true once the node has left the ring. The
+	// field "lateAlone" is true if the node was the ring's only member. The field "late" is the time at which the
+	// node's lease in that ring began.
 	gone, lateAlone bool
 	late            time.Duration
 	// The field named act is the earliest time at which this node may use a new ring's quorum. Before that time, a
@@ -78,9 +78,9 @@ func (l *Lease) Token(now time.Duration) { l.before, l.last = l.last, now }
 // The Part method records that the node has left its ring to form a new one. Later tokens belong to
 // the next ring.
 //
-// The method also saves the arrival time of the old ring's last token. If some members are missing from the next
-// ring, the saved time determines when their leases expire. The time is saved even if this node never saw the old
-// ring become quorate, because other members might have seen the ring become quorate.
+// The method also saves the time at which the old ring's last token arrived. If the next ring lacks some of the
+// old members, that time determines when their leases expire. The method saves the time even if the old ring never
+// became quorate on this node, because the ring might have become quorate on other members.
 func (l *Lease) Part() {
 	if l.gone {
 		return
@@ -118,9 +118,11 @@ func (l *Lease) Install(now time.Duration, lost, alone bool) (actFrom time.Durat
 }
 
 // The View method records that the most recently installed ring has finished counting its votes. From then on, the
-// lease applies to that ring's quorum. The count can finish after the ring has already ended, because a ring's
-// last messages are delivered while the next ring forms. In that case, the lease is measured from the tokens of
-// the ring that ended, and the next ring's tokens do not renew the lease.
+// lease limits how long the node may use that ring's quorum.
+//
+// The vote count can finish after the ring has ended, because a ring's last messages are delivered while the next
+// ring forms. In that case, the lease counts from the tokens of the ring that ended. Tokens of the next ring do
+// not renew the lease.
 func (l *Lease) View() {
 	if l.gone {
 		l.started, l.wasAlone = l.late, l.lateAlone
@@ -133,15 +135,17 @@ func (l *Lease) View() {
 // may call [Lease.Extend]. By then, every other member has installed that ring too.
 const SettledTokens = 2
 
-// Extend lets the surviving nodes keep quorum after a member has failed. The survivors' new ring postpones
-// counting its votes until the failed member's lease has expired. During that wait, each survivor relies on its
-// own lease from the old ring, and that lease would expire at about the same time as the failed member's lease.
-// Extend prevents the expiry by renewing the survivor's old lease with the tokens of the new ring.
+// Extend renews this node's lease from the old ring by using the tokens of the new ring. This renewal lets the
+// surviving nodes stay quorate after a member has failed.
+//
+// The survivors postpone the new ring's vote count until the failed member's lease has expired. In the meantime,
+// they rely on the old ring's quorum. Without Extend, they would lose that quorum, because their own leases expire
+// at about the same time as the failed member's lease.
 //
 // Extending the lease is safe only if the survivors have enough votes for quorum, so the caller must check
-// [Core.KeepsQuorum] first. Another partition can then reach quorum only if one of the survivors joins it. Before
-// that survivor uses the other partition's quorum, it waits for all leases of the ring that it left to expire,
-// including the extended lease.
+// [Core.KeepsQuorum] first. If the survivors do have enough votes, a rival partition can become quorate only if a
+// survivor moves to it. A node that leaves a ring waits for all leases of that ring to expire, including extended
+// leases. The rival partition therefore cannot use its quorum while an extended lease is valid.
 //
 // Extend does nothing once the lease has expired, because another partition may have taken over by then.
 func (l *Lease) Extend(now time.Duration) {
@@ -150,8 +154,8 @@ func (l *Lease) Extend(now time.Duration) {
 	}
 }
 
-// The Until method returns the time at which the lease on the current quorum view expires. The
-// result ok is false if the lease never expires.
+// The Until method returns the time at which the lease expires. After that time, the node must not rely on its
+// current quorum view. The boolean result is false if the lease never expires.
 func (l *Lease) Until() (at time.Duration, ok bool) {
 	switch {
 	case !l.On() || l.parted && l.wasAlone || !l.parted && l.alone:

@@ -20,9 +20,10 @@ func (n *leaseNode) clock(at time.Duration) time.Duration { return time.Duration
 
 func (n *leaseNode) world(at time.Duration) time.Duration { return time.Duration(float64(at) / n.rate) }
 
-// This test checks that, after a network split, the quorum leases of the disconnected nodes have expired by the
-// time the last surviving node ends its wait for those leases. The test varies the speed of the token. After the
-// split, it lets the disconnected nodes pass the token among themselves for a while.
+// This test checks that the lost nodes' quorum leases expire before the surviving nodes use their new quorum. The
+// token circulates at a random speed, and then the network splits. The lost nodes might pass the token among
+// themselves a few more times. Each survivor computes how long it must wait. When the longest of those waits ends,
+// no lost node may have a valid lease.
 func TestLostNodeLeaseExpiresBeforeSurvivorsUseQuorum(t *testing.T) {
 	const length = 900 * time.Millisecond
 	rapid.Check(t, func(t *rapid.T) {
@@ -81,7 +82,8 @@ func TestLeaseStaysValidWhileRingIsIdle(t *testing.T) {
 	l := NewLease(600*time.Millisecond, 0)
 	l.Install(0, false, false)
 	l.View()
-	// Pass the token at the longest interval for which an idle ring may hold it.
+	// Deliver a token every 200 ms. With this lease length, that is the longest interval between tokens that an
+	// idle ring may have.
 	for now := time.Duration(0); now < 10*time.Second; now += 200 * time.Millisecond {
 		if !l.Valid(now) {
 			t.Fatalf("lapsed at %v", now)
@@ -181,9 +183,10 @@ func TestLeaseExpiryAfterLateVoteCount(t *testing.T) {
 	}
 }
 
-// This test checks that a node waits for a lost member's quorum lease to expire, even if the ring that they shared
-// ended before the node had counted that ring's votes. The wait is needed because the lost member might have
-// finished its own count, and might consider itself quorate.
+// This test checks that a node waits for a lost member's quorum lease to expire, even after an unfinished vote
+// count. The node and a peer form a ring, but the ring breaks before the node has counted the votes. The peer is
+// missing from the next ring. The node must wait for the peer's lease, because the peer might have finished
+// counting and might consider itself quorate.
 func TestLeaseWaitAfterUnfinishedVoteCount(t *testing.T) {
 	l := NewLease(time.Second, -time.Hour)
 	l.Install(0, false, false)

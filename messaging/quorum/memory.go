@@ -20,8 +20,8 @@ type Memory struct {
 	Target uint32
 	// The Full field is the total number of votes in the cluster, including those of absent nodes.
 	Full uint32
-	// The Mixed flag marks a rolling upgrade. It describes the last ring in which this node had quorum, and is
-	// true if a member of that ring ran a Quorate release that predates [Rule].
+	// The Mixed flag indicates a rolling upgrade. It is true if this node's last quorate ring included a node with
+	// an older Quorate release that does not support quorum rules (see [Rule]).
 	Mixed bool
 }
 
@@ -111,11 +111,13 @@ func (c *Core) adoptLatestRules(latest Info) {
 	}
 }
 
-// restrictVoters creates the cluster's first quorum [Rule], which limits the nodes that may vote. It does so if
-// this partition is quorate and its expected votes are lower than the total votes in some member's nodelist. This
-// situation arises when nodes are added to the configuration file and a member restarts before the cluster has
-// reloaded the file. Without a rule, two partitions could reach quorum under the old expected votes: the restarted
-// member together with the added nodes, and the remaining members.
+// restrictVoters creates a quorum [Rule] that keeps newly configured nodes from voting. It acts only if the
+// cluster has no rule yet, this partition is quorate, and some member's nodelist has more votes than the partition
+// expects.
+//
+// This situation arises when an administrator adds nodes to the configuration file, and one member restarts before
+// the cluster reloads the file. Without a rule, the restarted member and the added nodes could form a quorate
+// partition under the old expected votes. The remaining members could form a second quorate partition.
 func (c *Core) restrictVoters() {
 	expected := c.nodes[c.cfg.Self].info.Expected
 	if !c.quorate || !c.usesRules() || c.rule.exists() || expected >= c.highestFullVotes() {

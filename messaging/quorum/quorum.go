@@ -40,10 +40,10 @@ type Core struct {
 	target     uint32
 	mixed      bool
 
-	// olderTie is the tie breaker that was chosen by members that run an older Quorate release. It is tracked
-	// separately because those releases do not record their choice in a [Rule]. The value comes from the most
-	// recent quorate ring, and is 0 if no member of that ring ran an older release. The field is reset to 0 once
-	// the current ring has quorum.
+	// olderTie is used during a rolling upgrade. It identifies the tie breaker node that the members with an older
+	// Quorate release have chosen. Older releases do not record their choice in a [Rule], so the choice needs its
+	// own field. The value is taken from the most recent quorate ring, and is 0 if all members of that ring were
+	// upgraded. The field is reset to 0 once the current ring has quorum.
 	olderTie messaging.NodeID
 
 	accepted bool // this partition satisfies the quorum rules, or an administrator has overridden them
@@ -111,9 +111,9 @@ func (c *Core) Info() Info {
 	return in
 }
 
-// The Synced method installs a new membership, given the ring's sequence number and the Info that
-// each member announced. If another member's Info is missing, that member has no votes. If this
-// node's own Info is missing, the node uses its stored Info instead.
+// The Synced method installs a new membership. Its arguments are the ring's sequence number, the members, and the
+// [Info] that each member announced. A remote member that has announced no Info counts as having no votes. If the
+// local node's Info is missing, the method uses the copy that it stored earlier.
 func (c *Core) Synced(seq uint64, members []messaging.NodeID, infos map[messaging.NodeID]Info) []Action {
 	lost := false
 	for id, n := range c.nodes {
@@ -161,19 +161,19 @@ func (c *Core) countNewMembership() []Action {
 	latest := c.latestQuorateInfo()
 	c.adoptLatestView(latest)
 	c.adoptLatestRules(latest)
-	// With last_man_standing or allow_downscale, ignore the votes of members that have just restarted. Before its
-	// restart, such a member might have helped another partition to lower the expected votes. The other partition
-	// can then stay quorate without the member, so counting the member's votes here could make two partitions
-	// quorate.
+	// With last_man_standing or allow_downscale, ignore the votes of members that have just restarted. Such a
+	// member might have belonged to another partition before the restart, and might have agreed to lower that
+	// partition's expected votes. That partition might still be quorate without the member. If the member's votes
+	// counted in the local partition, both partitions could be quorate.
 	//
 	// This precaution applies only with wait_for_all. Without that option, a majority of freshly started nodes must
 	// be able to reach quorum.
 	c.accepted = c.isAccepted(c.canShrink() && c.cfg.WaitForAll)
 	out := c.recalculate(nil)
 	c.restrictVoters()
-	// With wait_for_all, a node that loses quorum must wait for all nodes again. Make an exception if other
-	// members of this ring are already quorate because they have the quorum device's vote. This node then only has
-	// to wait until it gets the device's vote too.
+	// With wait_for_all, an inquorate node normally has to wait until all nodes are present again. Make an
+	// exception if this node lacks only the quorum device's vote, and other members of its ring already have that
+	// vote. This node then becomes quorate as soon as the device votes for it too.
 	c.wfa = c.cfg.WaitForAll && !c.quorate && (c.wfa || !c.accepted || c.orderedTotal() < c.quorum)
 	if c.quorate {
 		c.base = max(c.base, latest.Base)
@@ -212,10 +212,12 @@ func (c *Core) Update(from messaging.NodeID, in Info) []Action {
 	c.compareDevices([]messaging.NodeID{from})
 	out := c.saveAgreedDevice(nil)
 	if in.Memory != nil && c.usesRules() && !c.rule.exists() {
-		// This node has no quorum rule, so copy the sender's rule. The sender can have a rule if it reloaded its
-		// configuration later than the other members, because the reload saves the sender's old votes as a rule.
-		// That rule is outdated and must be replaced. Only the member with the lowest ID can propose a replacement
-		// (see proposeIfNeeded), so that member needs a copy of the rule.
+		// This node has no quorum rule, so adopt the sender's rule, if there is one.
+		//
+		// The sender can be the only member with a rule if it reloaded its configuration later than the other
+		// members. The reload created a rule that contains the sender's old votes, and that outdated rule must be
+		// replaced. Only the member with the lowest ID proposes replacements (see proposeIfNeeded), and it cannot
+		// replace a rule that it does not know about.
 		c.rule = in.Memory.Rule
 	}
 	if c.settling && c.shouldRestoreExpected() {
@@ -225,9 +227,9 @@ func (c *Core) Update(from messaging.NodeID, in Info) []Action {
 	return c.recalculate(out)
 }
 
-// shouldRestoreExpected reports whether to reset the expected votes to the configured value after a reload. The
-// reset is needed if an administrator gave a node extra votes at run time, because doing so also raised the
-// expected votes. The reload removes the extra votes, so the expected votes can return to the configured value.
+// shouldRestoreExpected reports whether the expected votes should be reset to the configured value after a reload.
+// They can be higher than configured if an administrator has given a node extra votes at run time. The reload
+// removes those extra votes, so the higher value is not needed afterwards.
 func (c *Core) shouldRestoreExpected() bool {
 	votes, _ := c.nodeVotes()
 	if c.device&FlagDeviceRegistered != 0 {
@@ -328,9 +330,9 @@ func (c *Core) Hopeless(members []messaging.NodeID) bool {
 	return 2*(c.votesOf(members)+c.cfg.Device.Votes) < c.expected
 }
 
-// votesOf sums the votes of the given nodes. If one of these nodes has never been a member, its votes are taken
-// from the nodelist. If the nodelist does not have that node, it is assumed to have as many votes as the local
-// node, but at least one vote.
+// votesOf returns the total votes of the given nodes. For a node that has never been a member, the method looks up
+// the votes in the nodelist. For a node that is not in the nodelist either, the method assumes the same number of
+// votes as the local node has, with a minimum of one.
 func (c *Core) votesOf(members []messaging.NodeID) (votes uint32) {
 	for _, id := range members {
 		if n := c.nodes[id]; n != nil {

@@ -54,8 +54,8 @@ func (b *testCluster) finishRounds(ids []messaging.NodeID, actions map[messaging
 	return b.runRounds(ids, actions, func() []messaging.NodeID { return ids })
 }
 
-// runRounds is like finishRounds, but delivers each message only to the nodes that the receivers
-// function returns.
+// runRounds delivers the proposals and confirmations of quorum rules, as finishRounds does, but it can drop
+// messages. For each message, it calls the function "receivers" to find out which nodes get the message.
 func (b *testCluster) runRounds(ids []messaging.NodeID, actions map[messaging.NodeID][]Action, receivers func() []messaging.NodeID) map[messaging.NodeID][]Action {
 	type message struct {
 		from   messaging.NodeID
@@ -453,10 +453,10 @@ func TestOldRingIgnoresDeviceVoteForNewRing(t *testing.T) {
 	}
 }
 
-// This test checks that a node does not announce a vote that the quorum device has already withdrawn. During one
-// ring change, the device grants its vote and then withdraws it. Both can happen before the node makes its
-// announcement to the new ring, because the announcement can be delayed, for example until another node's lease
-// has expired.
+// This test checks that a node does not announce a vote that the quorum device has already withdrawn. During a
+// ring change, the device first grants its vote and then withdraws it. Only afterwards does the node announce its
+// state to the new ring. Such a late announcement can occur in practice, for example when the node waits for
+// another node's lease to expire.
 func TestRingChangeUsesLatestDeviceVote(t *testing.T) {
 	core, err := New(Config{Self: 1, Votes: 1, ExpectedVotes: 3, Device: Device{Name: "Qdevice", Votes: 1}})
 	if err != nil {

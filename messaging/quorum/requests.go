@@ -45,10 +45,10 @@ func (c *Core) SetExpected(v uint32) []Action {
 	return c.saveAgreedDevice(c.setExpected(nil, v))
 }
 
-// setExpected applies the expected votes that an administrator has chosen. If the new value is lower than the old
-// one, or equals the total votes of the current members, the request counts as the administrator's assertion that
-// the absent nodes are down. This partition is then exempt from the quorum [Rule], which normally prevents a
-// second quorate partition.
+// setExpected applies the expected votes that an administrator has chosen. In two cases, the method assumes that
+// the administrator knows the absent nodes to be down: the new value is lower than the old value, or it equals the
+// total votes of the current members. In those cases, this partition does not have to satisfy the quorum [Rule],
+// which normally prevents a second quorate partition.
 func (c *Core) setExpected(out []Action, v uint32) []Action {
 	before := c.nodes[c.cfg.Self].info.Expected
 	c.cfg.ExpectedVotes, c.barrier, c.target = v, v, 0
@@ -107,9 +107,9 @@ func (c *Core) SetVotes(id messaging.NodeID, votes uint32) []Action {
 // votes, the quorum device and two_node. A change of two_node also changes the wait_for_all setting
 // that two_node implies. All members must call Reconfigure at the same point in the message order.
 //
-// Reconfigure also resets each node's votes to the configured value, which undoes any [Core.SetVotes] call. If
-// such a call raised the expected votes, the expected votes are reset too. That second reset happens once the
-// members have announced their new votes.
+// Reconfigure also resets each node's votes to the configured value, which undoes any [Core.SetVotes] call. If a
+// SetVotes call raised the expected votes, they return to the configured value too, but only after the members
+// have announced their new votes.
 func (c *Core) Reconfigure(cfg Config) []Action {
 	cfg, _ = cfg.Normalize()
 	if cfg.validate() != nil || cfg.ExpectedVotes == 0 {
@@ -123,20 +123,21 @@ func (c *Core) Reconfigure(cfg Config) []Action {
 		c.cfg.TwoNode = cfg.TwoNode
 	}
 	c.reloadDevice(cfg)
-	// A reload can turn last_man_standing off, for example by giving a node two votes. Apply that change at once,
-	// because keeping the option would be unsafe. The option implies wait_for_all and is safe only together with
-	// it, but a node that restarts with the new configuration would run without wait_for_all.
+	// If the reload turns last_man_standing off, apply that change at once. This happens, for example, when the
+	// new configuration gives a node two votes. Keeping last_man_standing would be unsafe, because the option is
+	// safe only if the nodes also use wait_for_all. The new configuration does not imply wait_for_all, so a node
+	// that restarts would run without it.
 	c.cfg.LastManStanding = c.cfg.LastManStanding && cfg.LastManStanding
-	// A reload can turn auto_tie_breaker on. For example, [Config.Normalize] may have disabled the option because the
-	// total number of votes was odd, and a new node now makes the total even.
+	// If the reload turns auto_tie_breaker on, apply that change. For example, [Config.Normalize] disables the
+	// option while the total number of votes is odd, and a reload that adds a node can make the total even.
 	c.cfg.AutoTieBreaker = c.cfg.AutoTieBreaker || cfg.AutoTieBreaker
 	c.full = cfg.ExpectedVotes
 	c.accepted = c.accepted || !c.usesRules()
 	c.applyNodeVotes(cfg)
 	self := c.nodes[c.cfg.Self]
-	// Do not compare only the configured values. If this node restarted after the configuration file was edited,
-	// it has already read the new expected votes, but it still uses the old value that it adopted from the other
-	// members.
+	// The expected votes have changed if the configured value differs, but also if the value in use is lower than
+	// the configured value. The second case arises if this node restarted after the configuration file was edited.
+	// The node read the new value at startup, but then adopted the old value from the other members.
 	changed := c.cfg.ExpectedVotes != cfg.ExpectedVotes || self.info.Expected < cfg.ExpectedVotes && !c.canShrink()
 	c.cfg.Votes, self.info.Votes = cfg.Votes, cfg.Votes
 	c.settling = true
@@ -152,9 +153,9 @@ func (c *Core) Reconfigure(cfg Config) []Action {
 // on both nodes.
 //
 // A node that misses the reload keeps counting with the old votes, which could lead to two quorate partitions. To
-// prevent that, the method saves the old votes in a [Rule]. Until all members have confirmed the change, any new
-// ring needs quorum under both the old and the new votes. The same condition applies to the current ring if it had
-// no quorum before the reload.
+// prevent that, the method saves the old votes in a [Rule]. Until all members have confirmed the change, a new
+// ring is quorate only if it has enough votes under both the old and the new nodelist. The current ring must meet
+// this requirement only if it was inquorate before the reload.
 //
 // The method also saves the old votes if the reload adds nodes. Otherwise, if only a minority of the members
 // applied the reload, that minority could reach quorum together with the added nodes.

@@ -17,9 +17,9 @@ import (
 // confirms it. A node puts the new rule into effect once it has seen all confirmations.
 //
 // Nodes that missed a rule change cannot form a second quorate partition under the old rule. The partition that
-// made the change had quorum under the old rule, and any two quorums under one rule have a node in common. A
-// second quorate partition would therefore include a node that recorded the new rule. That node would announce the
-// new rule, and its partition would have to satisfy the new rule too.
+// changed the rule had quorum under the old rule, and any two quorate partitions under one rule share a node. The
+// second partition would therefore contain a node that has recorded the new rule. That node would announce the new
+// rule, so the second partition would need enough votes under the new rule too.
 type round struct {
 	step        uint32             // how many proposals this node has made
 	proposing   bool               // this node's last proposal has not taken effect yet
@@ -98,10 +98,12 @@ func (c *Core) wantedVoters(expected uint32) map[messaging.NodeID]uint32 {
 	return c.withMemberVotes(nil)
 }
 
-// mayReplaceVoter reports whether the next quorum [Rule] might replace an absent voter with a member that is not a
-// voter yet. If so, the caller must announce the replacement in [Info.Base], because older Quorate releases do not
-// read the Rule. Those releases treat a member as a voter as soon as the member has been in a quorate ring. Base
-// must therefore change immediately, without waiting for the new rule to be confirmed.
+// mayReplaceVoter reports whether the next quorum [Rule] might change the set of voting nodes, by admitting a
+// current member in place of an absent node.
+//
+// If so, the caller must update [Info.Base] immediately, without waiting for the new rule to be confirmed. The
+// update is for nodes with an older Quorate release, which read Base instead of the Rule. Those nodes count a
+// member's votes as soon as the member has been in a quorate ring.
 func (c *Core) mayReplaceVoter() bool {
 	isNew := func(id messaging.NodeID) bool {
 		_, isVoter := c.rule.Voters[id]

@@ -178,10 +178,10 @@ func TestNoSplitBrainAfterMissedExpectedVotesChange(t *testing.T) {
 	}
 }
 
-// This test checks that a tie breaker node cannot give quorum to a second partition after the node restarts. Node
-// 1, the tie breaker, decides a tie in favor of {1, 2, 6}. That partition then lowers the expected votes, so nodes
-// 2 and 6 are quorate even without node 1. Node 1 restarts and joins nodes 3 and 5, which lost the tie. The
-// partition {1, 3, 5} must not become quorate.
+// This test checks that a restarted tie breaker node cannot give quorum to a second partition. The cluster has six
+// nodes, and node 1 is the tie breaker. The partition {1, 2, 6} has exactly half of the votes, and is quorate
+// because it contains node 1. That partition lowers the expected votes, after which nodes 2 and 6 are quorate on
+// their own. Node 1 then restarts and joins nodes 3 and 5. The partition {1, 3, 5} must not become quorate.
 func TestRestartedNodeCannotBreakTie(t *testing.T) {
 	b, all := newTestCluster(), nodeIDs{1, 2, 3, 4, 5, 6}
 	cfg := Config{Votes: 1, ExpectedVotes: 6, LastManStanding: true, WaitForAll: true, AutoTieBreaker: true}
@@ -216,9 +216,10 @@ func TestAdministratorCanMakeRestartedNodesQuorate(t *testing.T) {
 	}
 }
 
-// This test checks that an upgraded node accepts expected votes that a node with an older Quorate release has
-// lowered. While node 2 is down for the upgrade, node 1 lowers the expected votes to one. Node 1's release does
-// not record the change in a quorum [Rule]. Node 2 must nevertheless accept the change when it rejoins.
+// This test checks that, during a rolling upgrade, an upgraded node accepts a change that an older Quorate release
+// has made to the expected votes. While node 2 is down for the upgrade, node 1 lowers the expected votes to one.
+// Node 1 runs the older release, which does not record the change in a quorum [Rule]. Node 2 must nevertheless
+// accept the change when it rejoins.
 func TestUpgradedNodeAcceptsExpectedVotesLoweredByOlderRelease(t *testing.T) {
 	b := newTestCluster()
 	b.start(t, Config{Votes: 1, ExpectedVotes: 4, LastManStanding: true, WaitForAll: true, AutoTieBreaker: true}, 2)
@@ -235,10 +236,12 @@ func TestUpgradedNodeAcceptsExpectedVotesLoweredByOlderRelease(t *testing.T) {
 	}
 }
 
-// This test checks that [Info.Base] advances when one node replaces another as a voter. Nodes 1, 2 and 3 lower the
-// expected votes to three, and then node 4 takes the place of node 3. Older Quorate releases (such as 70c3bf3)
-// treat a node as a voter if its Epoch is at least Base. The Base that node 4 announces must therefore exceed node
-// 3's Epoch. Otherwise, if node 3 ran such a release, it would count its own vote in a ring with node 4.
+// This test checks that older Quorate releases can tell when one voting node replaces another. Nodes 1, 2 and 3
+// lower the expected votes from four to three, and then node 4 replaces node 3 in the ring.
+//
+// Older releases (such as 70c3bf3) count a node's votes if the node's [Info.Epoch] is at least [Info.Base]. Node 4
+// must therefore announce a Base that is higher than node 3's Epoch. Otherwise an older release on node 3 would
+// count node 3's vote in a ring with node 4.
 func TestVoterReplacementIsVisibleToOlderReleases(t *testing.T) {
 	b := newTestCluster()
 	all, first, second := nodeIDs{1, 2, 3, 4}, nodeIDs{1, 2, 3}, nodeIDs{1, 2, 4}

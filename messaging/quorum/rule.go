@@ -63,10 +63,12 @@ func (c *Core) usesRules() bool { return !c.cfg.Off && !c.cfg.TwoNode && c.cfg.D
 // automatically.
 func (c *Core) canShrink() bool { return c.cfg.LastManStanding || c.cfg.AllowDownscale }
 
-// needsRule reports whether the cluster needs a [Rule] from the start, because auto_tie_breaker, last_man_standing
-// or allow_downscale is enabled. Any other cluster creates its first rule only when one of these events occurs: an
-// administrator lowers the expected votes; a reload adds a node or changes a node's votes; or a node starts with a
-// longer nodelist than the other members have.
+// needsRule reports whether the cluster needs a quorum [Rule] from the start. This is the case if
+// auto_tie_breaker, last_man_standing or allow_downscale is enabled.
+//
+// Without those options, a cluster creates its first rule on demand. That happens when an administrator lowers the
+// expected votes, or when a reload adds a node or changes a node's votes. It also happens when a node starts with
+// a longer nodelist than the other members have.
 func (c *Core) needsRule() bool { return c.cfg.AutoTieBreaker || c.canShrink() }
 
 // isAccepted reports whether this partition has enough votes under the current quorum [Rule]. If a new rule has been
@@ -85,12 +87,13 @@ func (c *Core) isAccepted(informedOnly bool) bool {
 	return c.satisfies(c.rule, informedOnly) && c.satisfies(c.next, informedOnly)
 }
 
-// The satisfies method reports whether the current members have enough votes under a quorum rule. They need either a
-// majority of the rule's expected votes, or exactly half of them plus the tie breaker node.
+// The satisfies method reports whether the current members have enough votes under a quorum rule. A majority of
+// the rule's expected votes is enough. Exactly half of the expected votes is also enough if the tie breaker node
+// is one of the members.
 //
-// A freshly restarted node might have agreed to a newer rule and then forgotten it (see Memory.Informed). The
-// votes of such a node therefore never count toward exactly half of the votes. If informedOnly is true, they do
-// not count toward a majority either.
+// A node that has just restarted might have agreed to a newer rule and then forgotten it (see Memory.Informed).
+// The tie breaker check therefore always ignores the votes of such a node. The majority check ignores them only if
+// the argument informedOnly is true.
 func (c *Core) satisfies(r Rule, informedOnly bool) bool {
 	if !r.exists() {
 		return true

@@ -9,8 +9,8 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// This test checks that nodes that a reload has added count toward quorum. A reload adds nodes 5 and 6 to a
-// four-node cluster. Node 1 fails, and then nodes 5 and 6 start. The five running nodes must be quorate. The
+// This test checks that new nodes count toward quorum once a reload has added them. A reload adds nodes 5 and 6 to
+// a four-node cluster. Node 1 fails, and then nodes 5 and 6 start. The five running nodes must be quorate. The
 // subtest "fault" uses auto_tie_breaker, and the subtest "control" does not.
 func TestNodesAddedByReloadCountTowardQuorum(t *testing.T) {
 	for name, tieBreaker := range map[string]bool{"control": false, "fault": true} {
@@ -37,13 +37,13 @@ func TestNodesAddedByReloadCountTowardQuorum(t *testing.T) {
 	}
 }
 
-// This test checks that, during a rolling upgrade, an upgraded node respects the tie breaker that the nodes with
-// the older release have chosen.
+// This test checks the tie breaker during a rolling upgrade. Nodes that still run an older Quorate release choose
+// a new tie breaker, and an upgraded node must respect their choice.
 //
-// Only node 4 is upgraded. Node 1, the original tie breaker, is isolated, so nodes 2 and 3 choose node 2 as the
-// new tie breaker. The cluster then splits into {1, 4} and {2, 3}, and {1, 4} must not be quorate. In the subtest
-// "fault", the split happens before node 4 has recorded the new tie breaker in a quorum rule. In the subtest
-// "control", it happens afterwards.
+// Only node 4 is upgraded. First, node 1, the original tie breaker, becomes isolated, and nodes 2 and 3 make node
+// 2 the new tie breaker. The cluster then splits into {1, 4} and {2, 3}. The partition {1, 4} must not be quorate.
+// The subtest "fault" splits the cluster before node 4 has recorded the new tie breaker in a quorum rule. The
+// subtest "control" splits the cluster afterwards.
 func TestUpgradedNodeIgnoresOutdatedTieBreaker(t *testing.T) {
 	for name, interrupted := range map[string]bool{"control": false, "fault": true} {
 		t.Run(name, func(t *testing.T) {
@@ -111,9 +111,9 @@ func TestNoSplitBrainWhileReloadChangesVotes(t *testing.T) {
 	}
 }
 
-// This test checks that a node that reloads its configuration later than the other nodes ends up counting votes in
-// the same way as they do. Node 3 starts with outdated votes in its nodelist. After node 3 has reloaded, its
-// quorum rule must contain the new votes.
+// This test checks that all nodes count votes in the same way even if one node reloads its configuration late.
+// Node 3 starts with an outdated nodelist, which assigns different votes than the nodelist of nodes 1 and 2. Node
+// 3 then reloads, and its quorum rule must contain the new votes.
 func TestLateReloadReplacesOldVotesInQuorumRule(t *testing.T) {
 	b := newTestCluster()
 	b.start(t, weighted(1, 3, 1, 1), 1)
@@ -126,8 +126,8 @@ func TestLateReloadReplacesOldVotesInQuorumRule(t *testing.T) {
 	}
 }
 
-// This test checks that nodes that a reload has added to the nodelist count toward quorum as soon as they start. A
-// reload adds nodes 5 and 6 to a four-node cluster. The partition {3, 4, 5, 6} must then be quorate.
+// This test checks that new nodes count toward quorum as soon as they start. A reload adds nodes 5 and 6 to the
+// nodelist of a four-node cluster, and the two nodes start. The partition {3, 4, 5, 6} must then be quorate.
 func TestNodesAddedToNodelistCountTowardQuorum(t *testing.T) {
 	b, first := newTestCluster(), nodeIDs{1, 2, 3, 4}
 	config := func(id messaging.NodeID, count int) Config {

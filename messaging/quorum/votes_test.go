@@ -9,9 +9,9 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// This test checks that a member counts as having no votes if it fails to announce its votes after a ring change.
-// If the missing announcement is the local node's own, the local node must still remember its votes, so that it
-// can announce them to the next ring.
+// This test checks what happens if a member's announcement of its votes is missing after a ring change. That
+// member must count as having no votes. The test also omits the announcement of the local node. The local node
+// must not forget its own votes in that case, because it has to announce them to the next ring.
 func TestMemberWithoutVoteAnnouncementHasNoVotes(t *testing.T) {
 	ids := []messaging.NodeID{1, 2}
 	c, err := New(Config{Self: 1, Votes: 1, ExpectedVotes: 3})

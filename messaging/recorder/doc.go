@@ -7,12 +7,12 @@
 //
 // # Model
 //
-// A core is a function of its state, an event and the time. A [Recorder] holds two
-// segments in memory. A segment is a snapshot of the core's state, followed by every
-// later event with its time and a checksum of the core's output. When the newer segment
-// is full, the older one is dropped and a new one starts. The recorder therefore always
-// has between one and two segments of history, and each segment can be replayed on its
-// own.
+// A core is deterministic: its output depends only on its state, the current event and the time. A [Recorder]
+// stores a core's history in segments, and keeps two segments in memory. Each segment starts with a snapshot of
+// the core's state. The events that follow are stored with their time and a checksum of the core's output.
+//
+// When the newer segment is full, the recorder drops the older segment and starts a new one. The recorder
+// therefore always has between one and two segments of history. Each segment can be replayed on its own.
 //
 // The history is limited by size, not by time. The default of 4 MiB per segment covers
 // hours on an idle ring and seconds under full load.

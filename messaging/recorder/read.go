@@ -54,7 +54,7 @@ func Read(from io.Reader) (*Recording, error) {
 	return Parse(b)
 }
 
-// Parse parses the content of a file. The recording aliases b.
+// Parse parses the content of a recording file. The returned Recording shares memory with the argument b.
 func Parse(b []byte) (*Recording, error) {
 	start := len(magic) + len(version)
 	switch {

@@ -68,11 +68,12 @@ func New(size int) *Recorder {
 	return &Recorder{size: max(size, MinSegment)}
 }
 
-// These constants let a segment grow beyond the configured size if its state snapshot is large, for example
-// because queues are full. Without the growth, segments would fill quickly, and each new segment would copy the
-// large state again. A segment may grow to snapshotFactor times the size of its snapshot, but to no more than
-// maxGrowth times the configured size. The maxGrowth limit prevents a burst of large messages from staying in
-// memory for hours.
+// These constants let a segment hold more events than configured when its state snapshot is large, for example
+// because queues are full. Otherwise the recorder would start new segments often, and would copy the large state
+// each time.
+//
+// The segment's size limit is raised to snapshotFactor times the size of the snapshot, but at most to maxGrowth
+// times the configured size. The upper bound keeps a burst of large messages from staying in memory for hours.
 const (
 	snapshotFactor = 4
 	maxGrowth      = 2
@@ -99,8 +100,9 @@ func (r *Recorder) Begin(now time.Duration, appendState func([]byte) []byte) {
 	s.bodies = s.bodies[:0]
 }
 
-// A buffer is reused only if its capacity is at most maxSlack times the segment size. That way, the
-// memory of one huge message is eventually freed.
+// maxSlack limits the size of the buffers that the recorder reuses. A buffer is discarded if its capacity exceeds
+// maxSlack times the segment size. Without this limit, a buffer that grew to hold one huge message would never be
+// freed.
 const maxSlack = 4
 
 func (r *Recorder) reuse(b []byte) []byte {
@@ -110,9 +112,10 @@ func (r *Recorder) reuse(b []byte) []byte {
 	return b[:0]
 }
 
-// Event records an event that the state machine has processed. The appendEvent function encodes the
-// event in two parts. It appends the event's head to its argument, and returns the event's body
-// separately. The recorder may retain the body, so the caller must not modify the body afterwards.
+// Event records an event that the state machine has processed. The argument appendEvent is a callback that encodes
+// the event in two parts, a head and a body. The callback must append the head to the given slice, and return the
+// body separately. The recorder might keep a reference to the body, so the caller must not modify the body
+// afterwards.
 func (r *Recorder) Event(now time.Duration, appendEvent func([]byte) (head, body []byte), sum uint32) {
 	if r == nil || !r.began {
 		return

@@ -83,10 +83,9 @@ type Result struct {
 // An Action is one output of the reload state machine.
 type Action interface{ action() }
 
-// A Read action asks the caller to read this node's configuration file and to pass the result to [Core.Read]. The
-// field named Theirs holds the settings of the origin, which is the node that started the reload. Theirs is empty
-// if this node is the origin. If this node's settings differ from the origin's, the caller should describe the
-// differences in Result.Faults.
+// A Read action asks the caller to read this node's configuration file and to pass the result to [Core.Read]. If
+// another node started the reload, the field "Theirs" holds that node's settings. Otherwise the field is empty. If
+// the local settings differ from those in "Theirs", the caller should describe the differences in Result.Faults.
 type Read struct {
 	Round  Round
 	Theirs []byte
@@ -169,9 +168,8 @@ func (c *Core) Ask() []Action {
 	return []Action{&Read{Round: *c.asked}}
 }
 
-// Wants reports whether reload attempt r is still waiting for this node to read its configuration
-// file. If the result is false, the caller must neither stage the configuration nor call
-// [Core.Read].
+// Wants reports whether the reload attempt r is still waiting for this node to read its configuration file. If the
+// result is false, the caller must not prepare to use the new configuration, and must not call [Core.Read].
 func (c *Core) Wants(r Round) bool {
 	return c.open != nil && *c.open == r && !c.hasVoted(c.self) || c.open == nil && c.asked != nil && *c.asked == r
 }
@@ -339,8 +337,8 @@ func (c *Core) Changing(ring messaging.RingID) []Action {
 	return c.abort(ErrRing, nil)
 }
 
-// Synced records that the ring is synchronized, and which configuration
-// each member is running.
+// The Synced method records that a new ring has finished synchronizing. The argument "stamps" tells which
+// configuration each member is running.
 func (c *Core) Synced(ring messaging.RingID, members []messaging.NodeID, stamps map[messaging.NodeID]Stamp) []Action {
 	c.ring, c.members = ring, slices.Sorted(slices.Values(members))
 	best, at := c.stamp, c.self
@@ -365,8 +363,8 @@ func (c *Core) Synced(ring messaging.RingID, members []messaging.NodeID, stamps 
 	return nil
 }
 
-// The Catching method reports whether this node still has to catch up with the configuration that a [Behind]
-// action names. If so, the caller must reread the node's configuration file.
+// The Catching method reports whether the given [Behind] action is still pending, which means that this node has
+// yet to apply the newer configuration. If so, the caller must reread the node's configuration file.
 func (c *Core) Catching(b Behind) bool {
 	return c.catch != nil && c.catch.Number == b.Stamp.Number && bytes.Equal(c.catch.Digest, b.Stamp.Digest)
 }

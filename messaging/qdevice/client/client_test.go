@@ -256,8 +256,8 @@ func TestOneNodeKeepsQuorumAfterSplit(t *testing.T) {
 	l.Await(1, false, 1)
 	l.Await(2, false, 2)
 
-	// After the server has restarted, exactly one node must become quorate. It can be either node: the one that
-	// connects first, or the tie breaker.
+	// Restart the arbitration server. Exactly one of the two nodes must then become quorate. The test accepts
+	// either node, because the vote can go to the node that connects first or to the tie breaker node.
 	s.start(s.addr)
 	awaitAnyQuorate(t, l)
 	if quorate(1) == quorate(2) {

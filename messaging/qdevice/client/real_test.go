@@ -86,8 +86,8 @@ certutil -L -d db -n 'QNet CA' > ca.crt; certutil -L -d db -n 'QNet CA' -a >> ca
 	return s
 }
 
-// The client must work with corosync-qnetd, because many clusters already run that server
-// at their third site.
+// This test checks that Quorate's client works with corosync-qnetd under the ffsplit algorithm. Compatibility
+// matters because many clusters already use corosync-qnetd as their arbitration server.
 func TestFFSplitWithCorosyncQnetd(t *testing.T) {
 	s := startCorosyncQnetd(t)
 	l := s.startCluster(2, qnet.FFSplit, 1, false)

@@ -146,11 +146,11 @@ func (c *Core) Step(now time.Duration, ev Event) []Action {
 
 func (c *Core) emit(a Action) { c.out = append(c.out, a) }
 
-// Deadline returns the time at which the caller must send the next [Ticked] event. The
-// result ok is false if no such event is needed.
+// Deadline returns the time at which the caller must send the next [Ticked] event. The boolean result is false if
+// no Ticked event is needed.
 func (c *Core) Deadline() (at time.Duration, ok bool) {
-	// A node that is still waiting for the disk's vote after a ring change needs a deadline too,
-	// because it keeps the previous ring's quorum during that wait.
+	// After a ring change, a node keeps the previous ring's quorum while it waits for the disk's vote. That wait
+	// must be limited, so a waiting node gets a deadline even though it does not have the vote.
 	waits := c.known && !c.decided && c.reads > 0
 	switch {
 	case !c.cast && !waits:
@@ -164,8 +164,9 @@ func (c *Core) Deadline() (at time.Duration, ok bool) {
 }
 
 // earliestTakeover returns the earliest time at which a node of another partition can become the quorum disk's
-// leader. To take over, a node must write a claim to the leader block and then wait for 2 × maxIOTime. The result
-// is therefore 2 × maxIOTime after this node's last read that showed no claim from another partition.
+// leader. To take over, a node must write a claim to the disk's leader block and then wait for 2 × maxIOTime. Such
+// a claim can only have been written after the local node last saw the block without one. The result is therefore
+// the time of that read plus 2 × maxIOTime.
 func (c *Core) earliestTakeover() time.Duration {
 	unclaimedAt, r := c.lastRead, &c.leader.rec
 	isClaim := c.leader.ok && !r.Lead && r.Node != 0
@@ -272,12 +273,14 @@ func (c *Core) updateBlock(s *blockState, ev *Read, block int, kind uint8) {
 	}
 	rec, ok, _ := decode(data, kind, c.cfg.Cluster)
 	*s = blockState{raw: raw, rec: rec, ok: ok, since: c.now, trusted: c.lastRead, changed: c.reads > 0}
-	// After a long gap between reads, this node might have missed a change of the block. Do not treat the current
-	// content as fresh, because it could come from an old write that reached the disk late.
+	// A changed block normally shows that its writer is alive. That conclusion is unsafe if too much time has
+	// passed since the previous read. This node might then have missed a newer write, and the content that it sees
+	// could come from an old write that reached the disk late.
 	maxGap := 2 * c.cfg.maxIOTime()
 	if kind == kindSlot {
-		// Allow a longer gap for slots, so that one slow read does not make the leader evict healthy nodes. The
-		// longer gap is safe, because a node never gets the vote from the content of a slot.
+		// For a node's slot on the disk, allow more time between two reads than for the leader block. Otherwise a
+		// single slow read would make the leader evict healthy nodes. The longer limit is safe, because only the
+		// leader block can give a node the vote.
 		maxGap = c.cfg.leaseDuration()
 	}
 	if c.reads == 0 || c.now-c.lastRead >= maxGap {
@@ -374,11 +377,12 @@ func (c *Core) isOutnumbered() bool {
 	return false
 }
 
-// mayBeOutnumberedSoon reports whether the nodes that have not yet noticed a network split could form a larger
-// partition than this node's partition. If so, the quorum disk's leader waits before it uses the disk's vote.
-// Without the wait, the leader could become quorate and fence those nodes, and then resign a moment later because
-// their partition is larger. The wait is short enough that the leader still uses the vote within
-// [Config.Failover].
+// mayBeOutnumberedSoon reports whether a larger partition than this node's partition might still form after a
+// network split. The method considers nodes on the other side that have not noticed the split yet.
+//
+// While the result is true, the quorum disk's leader does not use the disk's vote for its new ring. Without this
+// wait, the leader could become quorate and fence the other side, only to resign a moment later because the other
+// side is larger. The wait always ends within [Config.Failover].
 func (c *Core) mayBeOutnumberedSoon() bool {
 	if c.now-c.ringAt >= c.cfg.Failover()-2*c.cfg.Interval {
 		return false
@@ -428,18 +432,21 @@ func (c *Core) abandonClaim() {
 	}
 }
 
-// yield lets the other members claim the leadership ahead of this node, for the duration of Config.Failover.
-// During that time, this node clears the Pass flag in its slot, just as it does when its heuristics fail. Without
-// yielding, the other members could wait forever for a node that has a lower ID but whose claims are always too
-// slow.
+// The yield method lets the other ring members become the quorum disk's leader in preference to this node. The
+// effect lasts for Config.Failover. During that time, this node clears the Pass flag in its disk slot, as if its
+// heuristics had failed.
+//
+// The members normally leave the leadership to the node with the lowest ID. If that node's disk access were always
+// too slow and the node did not yield, no leader would ever be elected.
 func (c *Core) yield() { c.yieldsUntil = c.now + c.cfg.Failover() }
 
 func (c *Core) yields() bool { return c.now < c.yieldsUntil }
 
 // onWriteDone handles the completion of a write.
 func (c *Core) onWriteDone(ev *Wrote) {
-	// Keep yielding as long as a single write takes more than a third of maxIOTime. A claim would fail at that
-	// speed, because it must complete one read and two writes within maxIOTime.
+	// If this node is leaving the leadership to other nodes, extend that period whenever a write takes more than a
+	// third of maxIOTime. At that speed the node could not become the leader anyway, because a claim requires one
+	// read and two writes within maxIOTime.
 	if c.yields() && c.now-ev.Start > c.cfg.maxIOTime()/3 {
 		c.yield()
 	}
@@ -491,9 +498,9 @@ func (c *Core) decideVote() {
 			Args: []any{"node", l.rec.Node},
 		})
 	}
-	// If this node has just joined the leader's partition, the leader block still lists only the members of the
-	// leader's previous ring. This node's absence from that outdated list does not mean that it has been denied
-	// the vote.
+	// Detect the case in which this node has just joined the partition of the quorum disk's leader. The member
+	// list in the leader block then still describes the leader's previous ring, so this node is missing from the
+	// list. Do not treat that as a refusal of the vote.
 	merging := l.rec.RingSeq < c.ring.Seq && slices.Contains(c.ring.Members, l.rec.Node)
 	switch {
 	case c.evicted || !l.rec.Members.has(c.index) && !merging:

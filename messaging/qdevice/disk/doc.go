@@ -29,10 +29,12 @@
 // (torn) block fails its checksum, and does not count as a write by any node. A node gets no vote from a disk that
 // hangs or fails. Every node other than the leader notices such a failure within 2D.
 //
-// A leader steps down if its heuristics fail or if the disk shows a larger partition than its own.
-// After a network split, the leader withholds the vote from its own new ring until two conditions
-// hold: the other nodes can no longer form a larger partition, and the leader's heuristics have
-// passed in the new ring. The leader also evicts nodes that have stopped writing their slots, by
-// listing them in the leader block. An evicted node has no vote until the leader sees it write
-// again.
+// A leader steps down if its heuristics fail, or if the slots on the disk show that another partition is larger
+// than the leader's partition.
+//
+// After a network split, the leader does not give the vote to its own new ring at once. It waits until its
+// heuristics have passed in the new ring, and until the other nodes cannot form a larger partition.
+//
+// If a node stops writing its slot, the leader lists that node as evicted in the leader block. An evicted node
+// does not get the vote until it writes its slot again and the leader has seen the write.
 package disk

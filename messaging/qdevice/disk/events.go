@@ -13,9 +13,9 @@ type Ring struct {
 	Rep     uint32
 	Seq     uint64
 	Members []uint32
-	// Checking is set if the heuristics are still running for this ring. In that case, the node does not try to
-	// become the quorum disk's leader until the next [Checked] event. If the node already is the leader, it
-	// withholds the disk's vote from this ring until that event.
+	// The field Checking is true if the heuristics for this ring have not finished yet. Until a [Checked] event
+	// delivers their result, the node does not try to become the quorum disk's leader. A node that is already the
+	// leader waits for the result before it gives the disk's vote to this ring.
 	Checking bool
 }
 

@@ -38,8 +38,9 @@ func FuzzDecode(f *testing.F) {
 	})
 }
 
-// FuzzRead feeds a node arbitrary blocks that carry its cluster's name. Each entry of the
-// input consists of the time since the last read, a block number, a length and a record.
+// FuzzRead makes a node read arbitrary disk blocks. Every block carries the correct cluster name. The fuzz input
+// is a list of entries, and each entry has four parts: the time since the last read, a block number, a length and
+// a record.
 func FuzzRead(f *testing.F) {
 	put := func(b []byte, block byte, r *record) []byte {
 		says := encodeTrimmed(r, "c")[recordAt:]

@@ -8,9 +8,9 @@ import (
 	"time"
 )
 
-// This test checks that an isolated node whose disk access hangs quickly concludes that it does not have the
-// disk's vote. Speed matters because, until it reaches that conclusion, the node keeps the quorum of its old ring
-// and keeps feeding its watchdog.
+// This test checks that a node gives up the quorum disk's vote promptly when the node is isolated and its disk
+// access hangs. A delay would be dangerous, because the node keeps the quorum of its old ring and keeps feeding
+// its watchdog until it gives up the vote.
 func TestIsolatedNodeLosesVoteWhenDiskHangs(t *testing.T) {
 	runSeeds(t, 20, func(w *simulation) {
 		w.calm = true

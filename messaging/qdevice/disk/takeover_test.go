@@ -37,10 +37,12 @@ func (w *simulation) runUntil(done func() bool) {
 	}
 }
 
-// This test checks that a node learns that it has lost the disk's vote before another partition gets the vote. The
-// order matters because, after a ring change, a node keeps the quorum of its previous ring until it learns whether
-// the new ring has the vote. In the test, the leader (node 1) dies, node 2 forms a ring alone, and node 3 takes
-// over in another partition.
+// This test checks that a node notices the loss of the quorum disk's vote before another partition gets the vote.
+// The cluster is split into {1, 2} and {3, 4}. Node 1, the leader, dies, and node 2 forms a ring alone. Node 3
+// then becomes the leader.
+//
+// Node 2 must give up the vote before node 3 gets it. The order matters because node 2 keeps the quorum of its
+// previous ring while it waits for the disk's vote.
 func TestNodeInNewRingLosesDiskVoteBeforeTakeover(t *testing.T) {
 	runSeeds(t, 20, func(w *simulation) {
 		w.killLeaderOfHalf()
@@ -54,10 +56,11 @@ func TestNodeInNewRingLosesDiskVoteBeforeTakeover(t *testing.T) {
 	})
 }
 
-// This test checks that a follower whose disk access hangs loses the vote before another partition gets the vote.
-// The cluster is split into {1, 2} and {3, 4}, and node 1, the quorum disk's leader, dies during a lease renewal.
-// The renewal reaches the disk just as node 3 claims the leadership. Node 2 reads the renewal, and then its disk
-// access hangs, so it never sees node 3's claim.
+// This test checks that a node with hanging disk access loses the quorum disk's vote before another partition gets
+// the vote. The cluster is split into {1, 2} and {3, 4}. Node 1, the leader, dies while it is writing a lease
+// renewal. That write reaches the disk just as node 3 claims the leadership. Node 2 reads the renewal, but never
+// sees node 3's claim, because node 2's next disk access hangs. Node 2 must still lose the vote before node 3 gets
+// it.
 func TestFollowerWithHangingDiskLosesVoteBeforeTakeover(t *testing.T) {
 	runSeeds(t, 20, func(w *simulation) {
 		late := w.killLeaderOfHalf()

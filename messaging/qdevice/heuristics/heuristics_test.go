@@ -122,8 +122,8 @@ func TestLoopbackAddressAnswersEchoRequest(t *testing.T) {
 }
 
 func TestPingFailsForUnreachableAddress(t *testing.T) {
-	// Leave the goroutine locked to its thread. Go then destroys the thread when the test ends, and the thread's
-	// network namespace is removed with it.
+	// Lock this goroutine to its thread, and deliberately never unlock it. Go then destroys the thread when the
+	// test ends, which also removes the network namespace that the test creates.
 	runtime.LockOSThread()
 	if err := syscall.Unshare(syscall.CLONE_NEWNET); err != nil {
 		t.Skipf("cannot create a network namespace: %v", err)

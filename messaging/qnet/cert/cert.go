@@ -174,9 +174,9 @@ func NewRequest(dir, cluster string) (path string, err error) {
 	return path, errors.Join(writeKey(dir, nodeKey, key), writeFile(path, req, certMode))
 }
 
-// Import installs the signed certificate for this node's request. It also bundles the
-// certificate and its key for the cluster's other nodes, and returns the path of the
-// bundle.
+// Import installs the certificate that the server has signed in response to this node's request. Import also
+// writes a bundle, which is a file that contains the certificate and its private key. The cluster's other nodes
+// install that bundle. Import returns the path of the bundle.
 func Import(dir string, signed []byte) (bundle string, err error) {
 	c, err := parseCert(signed)
 	if err != nil {

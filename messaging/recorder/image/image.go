@@ -158,8 +158,8 @@ func (r *reader) varint() int64 {
 	return v
 }
 
-// len decodes the length of a list. The boolean result is true for a nil list. Each entry takes at
-// least one byte, so len rejects a length that exceeds the remaining input.
+// The len method decodes the length of a slice or map. The boolean result is true if the slice or map is nil. Each
+// entry takes at least one byte, so the method rejects a length that exceeds the size of the remaining input.
 func (r *reader) len() (n int, null bool) {
 	v := r.uvarint()
 	if v == 0 {

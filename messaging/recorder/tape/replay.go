@@ -110,9 +110,9 @@ func (p *Player) Replay(rec *recorder.Recording) (rep Report, err error) {
 	return rep, nil
 }
 
-// play replays one event. The last parameter is the checksum of the process group output since the
-// last ring event. If a state machine panics, play returns an error, because the state comes from a
-// file and may be invalid.
+// play replays one event. The last parameter is a checksum of everything that the process group state machine has
+// output since the previous ring event. If a state machine panics, play recovers and returns an error. Such a
+// panic is possible because the state was read from a file and might be invalid.
 func (p *Player) play(c *Cores, r *recorder.Record, heard uint32) (_ uint32, err error) {
 	defer func() {
 		if x := recover(); x != nil {

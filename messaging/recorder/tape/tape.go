@@ -114,8 +114,9 @@ func (t *Tape) Step(now time.Duration, ev totem.Event) (actions []totem.Action) 
 	return t.cores.Ring.Step(now, ev)
 }
 
-// Groups wraps a [cpg.Core]. The caller must pass it everything that the ring delivers, in
-// order, and nothing else.
+// Groups wraps a [cpg.Core], the process group state machine. Its inputs are not recorded, because a replay
+// derives them from the ring's output. The caller must therefore pass on exactly what the ring delivers, in the
+// same order.
 type Groups struct {
 	*cpg.Core
 	t *Tape
@@ -143,7 +144,8 @@ func (g *Groups) Transitional(members []messaging.NodeID) {
 	g.Core.Transitional(members)
 }
 
-// Regular calls [cpg.Core.Regular], with nil as the extra data to include in this node's sync message.
+// Regular calls [cpg.Core.Regular]. It passes nil for the last argument, so this node's synchronization message
+// carries no extra data.
 func (g *Groups) Regular(ring messaging.RingID, members []messaging.NodeID) []cpg.Action {
 	g.t.groups = nil
 	return g.addToChecksum(g.Core.Regular(ring, members, nil))

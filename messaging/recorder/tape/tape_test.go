@@ -218,8 +218,9 @@ func TestOnlyNewestSegmentsAreKept(t *testing.T) {
 	}
 }
 
-// This test checks that each call in the table named methods is recorded under its own name. Any method of a state
-// machine that is not in that table must be listed in this test as read-only.
+// This test checks that every call that changes a state machine is recorded. Each entry of the package variable
+// "methods" must appear in a recording under the correct name. The test has a list of read-only methods, and all
+// remaining methods of the state machines must be on that list.
 func TestAllMutatingCallsAreRecorded(t *testing.T) {
 	texts := map[string]bool{}
 	for _, r := range parse(t, dump(makeRecording(t, 0, 1))).Segments[0].Records {

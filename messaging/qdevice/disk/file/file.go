@@ -30,9 +30,9 @@ type fileStore struct {
 	direct bool
 }
 
-// Open opens the shared file or block device, which must already exist and be large
-// enough. Open never creates the file. Otherwise, if the shared file system were not
-// mounted, each node would create its own file and become the leader.
+// Open opens the shared file or block device, which must already exist and be large enough. Open deliberately does
+// not create a missing file, because the file might be missing only because the shared file system is not mounted.
+// Each node would then create a separate local file and become the leader of that file.
 func Open(path string) (s Store, direct bool, err error) {
 	f, err := os.OpenFile(path, os.O_RDWR|unix.O_DSYNC|unix.O_DIRECT, 0)
 	direct = err == nil

@@ -154,8 +154,8 @@ func TestOnlyPartitionWithLeaderGetsDiskVote(t *testing.T) {
 	b.cut()
 	b.Await(other, false, other)
 	b.Await(leader, true, leader)
-	// When the leader loses access to the disk, the leader must lose the vote, and only then may the other node
-	// get the vote.
+	// Make disk access fail on the leader. The leader must lose the disk's vote, and then the other node must get
+	// the vote.
 	b.fails[leader].Store(true)
 	b.Await(leader, false, leader)
 	b.Await(other, true, other)
