@@ -72,7 +72,7 @@ func (r *Round) Refuse(m messaging.MemberID) bool {
 	return x != nil && r.step(m, x.round, Integrated, Nacked)
 }
 
-// Confirm records a member's confirmation. It reports whether the confirmation was expected.
+// Confirm records that a member has confirmed its join. It reports whether the confirmation was expected.
 func (r *Round) Confirm(from messaging.MemberID, id int) bool {
 	return r.step(from, id, Finalized, Confirmed)
 }

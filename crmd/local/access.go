@@ -41,8 +41,8 @@ type accessCheck struct {
 	isLost      bool // a device has answered "off", and the node has not been unfenced since
 	isNews      bool // a device answered "off" before the CIB showed the node as cut off
 	hasJoined   bool // this controller has confirmed a join
-	// The unfencing field holds this node's latest unfencing as seen in the CIB. It is nil if the CIB has since shown
-	// that the node must be unfenced again.
+	// The field "unfencing" describes this node's latest unfencing, as read from the CIB. The field is reset to
+	// nil when the CIB shows that the node must be unfenced again.
 	unfencing *wire.Unfencing
 	nextAt    time.Duration // the earliest time for the next check
 
@@ -53,11 +53,12 @@ type accessCheck struct {
 	joinAt      time.Duration // when the first join stops waiting
 }
 
-// DoubtAccess makes this node ask the unfencing devices whether it still has its disks. Call it if another partition
-// may have fenced this node.
+// DoubtAccess makes this node ask the fence devices that provide unfencing whether the node still has access to
+// its disks. Call it if another partition might have fenced this node.
 //
-// If this node has been unfenced, it checks a second time after stonith-timeout. A fence agent in the other partition
-// may still be running, unknown to any controller, and may cut the node off after the first check.
+// If this node has been unfenced, it repeats the check after stonith-timeout. The reason is that a fence agent
+// might still be running in the other partition without the knowledge of any controller. That agent could revoke
+// this node's access after the first check.
 func (l *Node) DoubtAccess() {
 	l.access.inDoubt = true
 	if l.access.hasJoined && l.access.unfencing != nil {
@@ -95,7 +96,8 @@ func (l *Node) checkAccess() {
 	a.holdsStarts = isUrgent || a.isLost
 	a.inDoubt, a.isRepeatDue, a.isLost = false, false, false
 	if a.isDeferred = a.unfencing == nil && !l.anyActive(); a.isDeferred {
-		// No check is needed yet: nothing starts here until an unfencing or a CIB merge marks the node as unfenced.
+		// No check is needed yet. No resource can start on this node until the CIB shows the node as unfenced,
+		// which takes an unfencing or a CIB merge.
 		return
 	}
 	a.round, a.joinAt = l.NextToken(), l.Now.Mono+maxJoinWait
@@ -200,7 +202,8 @@ func (l *Node) joinAwaitsAccess() bool {
 	return !a.hasJoined && a.awaited > 0 && l.Now.Mono < a.joinAt && (l.hasStrays() || !l.isShownUnfenced())
 }
 
-// whyNoAccess returns why a resource must not start on this node because it may lack its disks, or "" if it may start.
+// whyNoAccess checks whether a resource needs disks to which this node might have lost access. If so, it returns
+// the reason why the resource must not start here. Otherwise it returns "".
 func (l *Node) whyNoAccess(rsc string) string {
 	var why string
 	switch a := &l.access; {

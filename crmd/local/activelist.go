@@ -13,10 +13,10 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// unconfigured returns the IDs in ids whose resources have been deleted from the configuration. A cleanup of a
-// deleted resource, usually in maintenance mode, means that the cluster should stop tracking the resource and
-// leave it running. By contrast, if a deleted resource loses its history in any other way, it still counts as
-// active, and the cluster stops it.
+// unconfigured returns those of the given resources that have been deleted from the configuration. The cleanup
+// command needs this distinction. When an administrator cleans up a deleted resource, usually in maintenance mode,
+// the cluster stops tracking the resource and leaves it running. If a deleted resource loses its history in any
+// other way, the resource still counts as active, and the cluster stops it.
 func (l *machine) unconfigured(ids []string) []string {
 	if l.Root == nil {
 		return nil

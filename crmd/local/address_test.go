@@ -11,8 +11,8 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// This test checks that a different machine at the new address of a remote node is refused while the machine at
-// the old address might still be running resources.
+// This test checks what happens when the address of a remote node changes while resources might still be running
+// at the old address. If the new address leads to a different machine, the controller must refuse the connection.
 func TestRemoteAddressChangeWithActiveResources(t *testing.T) {
 	const canceledProbe = `<node_state id="far" address="old 3121" absent="false" unprobed="fs">
 		<lrm><lrm_resources><lrm_resource id="fs"/></lrm_resources></lrm></node_state>`

@@ -17,9 +17,9 @@ import (
 
 // If live migration is enabled, a node can never be sure that it runs no resources. A migration can bring a
 // resource to the node before the node has run any action, and the node's CIB might be too old to show the
-// migration. The node must therefore always treat its watchdog as if resources were running, and let the watchdog
-// reset the machine in the same situations. The other nodes consider the node fenced once they have waited for the
-// watchdog's timeout.
+// migration. Even a node that seems idle must therefore let its watchdog reset the machine whenever a node with
+// running resources would. The reset is needed because the other nodes consider the node fenced once they have
+// waited for the watchdog's timeout.
 
 // noteMigratableResources sets the resourcesMigrate flag if any resource has allow-migrate enabled. The flag is
 // never cleared, because a resource can still arrive after allow-migrate was removed. A migration might already be
@@ -68,10 +68,10 @@ func (l *Node) mayMissArrival() bool {
 	return l.watchdog.resourcesMigrate && (l.wantedTimeout() > 0 || l.watchdog.armed > 0) && !l.isQuorumDown()
 }
 
-// isQuorumDown reports whether quorum is lost only because the absent nodes have all shut down or been fenced. In
-// that case there is no other partition that expects this node's watchdog to fire. Without this check, the last nodes
-// would be reset when a cluster is stopped one node at a time. An absent node counts only if it is in the nodelist or
-// is known to have joined the cluster.
+// isQuorumDown reports whether quorum is lost only because all absent nodes have shut down or been fenced. In that
+// case there is no other partition that expects this node's watchdog to fire. Without this check, stopping a
+// cluster one node at a time would reset the nodes that are stopped last. The check ignores an absent node that is
+// not in the nodelist, unless that node is known to have joined the cluster.
 func (l *Node) isQuorumDown() bool {
 	counts := func(n *peer.Node) bool { return n.Configured || l.hasJoined(n) }
 	return l.isConnected() && !l.Quorum.Quorate && !slices.ContainsFunc(l.possibleRivals(), counts)

@@ -24,10 +24,10 @@ const attachmentAttr = "attachment"
 // newAttachmentID returns a value for [attachmentAttr]. All values of one controller process have the same prefix.
 func (l *machine) newAttachmentID() string { return l.Boot + "/" + l.Cfg.NewID() }
 
-// unlessTakenOver adds a condition to a CIB request that modifies the status of the named remote node. The request
-// then has no effect if another controller has connected to the remote node, and this controller's copy of the CIB
-// does not show that connection yet. The request must have either no XPath or an XPath that begins with
-// "/cib/status".
+// unlessTakenOver adds a condition to a CIB request that modifies the status of the named remote node. The
+// condition makes the request do nothing if another controller has taken over the remote node. It detects only a
+// takeover that this controller's copy of the CIB does not show yet. If the request has an XPath, the XPath must
+// begin with "/cib/status".
 func (l *machine) unlessTakenOver(name string, req cib.Request) cib.Request {
 	const section = "/cib/status"
 	recorded := fmt.Sprintf("string(node_state[@id=%s]/@%s)", xpath.Literal(name), attachmentAttr)

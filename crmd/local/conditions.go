@@ -48,17 +48,19 @@ func (l *Node) whyTargetEscaped(d delayedRun) string {
 // to vote in the DC election.
 const voteWait = time.Second
 
-// mayHaveReturned reports whether a fencing order may be obsolete because its target is rejoining. That is the case
-// if the target's controller is back but has not voted in the DC election yet. Only the vote shows whether the target has
-// rebooted. If this node was paused, it can receive the order and the target's return at the same time.
+// mayHaveReturned reports whether a fencing order might be obsolete because its target is rejoining. That is the
+// case if the target's controller is back but has not voted in the DC election yet. Only the vote shows whether
+// the target has rebooted. This situation can arise after this node was paused, when the order and the news of the
+// target's return arrive together.
 func (l *Node) mayHaveReturned(run *wire.FenceRun) bool {
 	n := l.Peers.ByName(run.Target)
 	return run.Action != "on" && n != nil && l.Record(n).Is(nodes.Member) && !l.Record(n).Working()
 }
 
-// whyOutOfReach returns the reason why the cluster must not run a fence device on its own initiative, or "" if the
-// device may run. A fencing level that has begun may always be completed. A fencing that a client in this
-// partition has requested may run too, unless the order was sent before two partitions merged.
+// whyOutOfReach returns the reason why this partition is not allowed to fence the target, or "" if the fence
+// device may run. There are two exceptions to the usual restrictions. First, a fencing level that has begun may
+// always be completed. Second, a fencing may run if a client in this partition has requested it. The second
+// exception does not apply to an order that was sent before two partitions merged.
 func (l *Node) whyOutOfReach(run *wire.FenceRun) string {
 	isHere := func(name string) bool {
 		n := l.Peers.ByName(name)

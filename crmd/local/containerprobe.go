@@ -13,9 +13,10 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// probeUnmanagedContainers probes each refreshed resource that is the unmanaged container of a connected guest node.
-// The probe is needed because an administrator may have moved the container by hand. The scheduler will not order
-// that probe on this node, because a refresh does not erase the container's history; see [machine.keepsRemoteOnline].
+// probeUnmanagedContainers probes the containers of guest nodes after a refresh. It probes a refreshed container
+// only if the container is unmanaged and its guest node is connected. The probe is needed because an administrator
+// might have moved the container by hand. The scheduler will not order the probe on this node, because a refresh
+// does not erase the container's history; see [machine.keepsRemoteOnline].
 func (l *machine) probeUnmanagedContainers(refreshed []string) {
 	containers := slices.DeleteFunc(slices.Clone(refreshed), func(rsc string) bool {
 		r := l.history.Resource(rsc)
@@ -36,8 +37,9 @@ func (l *machine) probeUnmanagedContainers(refreshed []string) {
 	}
 }
 
-// probeOf returns a probe with the parameters that an instance is running with. The probe expects success, so the
-// instance still counts as active while the probe is pending.
+// probeOf returns a probe operation for a running resource instance. The probe uses the parameters with which the
+// instance was started. Its expected result is success, so the instance still counts as active while the probe is
+// pending.
 func (l *machine) probeOf(i lrmd.Instance) lrmd.Op {
 	params := maps.Clone(l.history.Resource(i.Resource).Given)
 	delete(params, "CRM_meta_interval")

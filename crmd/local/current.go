@@ -14,10 +14,11 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// Having quorum does not prove that this node's CIB has every acknowledged write. The quorum may include a node whose
-// CIB daemon is not running. That node may have the only copy of a change, such as maintenance mode, a revoked ticket
-// or a retracted self-fencing record. After each change of the ring, the DC therefore asks its CIB daemon whether the
-// CIB is current. So does every controller that relies on self-fencing records (see selffence.go).
+// Having quorum does not prove that this node's CIB has every acknowledged write. The quorum can include a node
+// whose CIB daemon is not running. That node might have the only copy of a change, such as maintenance mode, a
+// revoked ticket or a retracted self-fencing record. After each change of the ring, the DC therefore asks its CIB
+// daemon whether the CIB is current. Every controller that relies on self-fencing records (see selffence.go) asks
+// its own CIB daemon the same question.
 
 // whyOutdated is the error text for a fencing that fails because this node's CIB may be out of date. See
 // [Node.mayLackWrites].

@@ -22,9 +22,9 @@ import (
 
 const (
 	timerProve = "prove"
-	// minCheckDelay is the minimum time from a join or a device change to the next device check.
-	// Many devices accept only one session at a time, so each node adds its own offset of up to
-	// minCheckDelay.
+	// minCheckDelay is the minimum time between a join or a change of a fence device and the next check of the
+	// devices. Each node adds its own offset of up to minCheckDelay. The offsets keep the nodes from checking at
+	// the same time, because many devices accept only one session at once.
 	minCheckDelay = time.Minute
 	maxWhy        = 200
 )

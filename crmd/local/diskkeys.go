@@ -42,8 +42,8 @@ func (l *Node) SetNodeList(list step.NodeList) {
 	l.keys.positions, l.keys.configured = list.Positions, nil
 }
 
-// checkKey returns an error if the key that a device would revoke differs from the key that the target has
-// registered.
+// checkKey returns an error if a fence device would revoke the wrong disk reservation key. The right key is the
+// one that the target has registered.
 func (l *Node) checkKey(d fencing.Device, target string) error {
 	if n := l.Peers.ByName(target); n != nil {
 		if err := diskkeys.Read(l.NodeState(n.UUID())).Check(diskkeys.UseOf(d, target, l.keys.positions)); err != nil {
@@ -68,7 +68,8 @@ func (l *Node) checkKeyOfRun(a step.RunFence) error {
 	return nil
 }
 
-// beginRegistration notes the key that an agent is about to register for this node, if there is one.
+// beginRegistration is called before a fence agent starts. If the agent is about to register a disk reservation
+// key for this node, the method records that key.
 func (l *Node) beginRegistration(a step.RunFence) {
 	use := diskkeys.UseOf(a.Device, a.Run.Target, l.keys.positions)
 	if use.Key != "" && a.Run.Action == "on" && strings.EqualFold(a.Run.Target, l.name) {
@@ -109,9 +110,9 @@ func (l *Node) configuredKeys() []diskkeys.Use {
 	return l.keys.configured
 }
 
-// syncKeys writes this node's registered keys to the CIB again if the CIB has lost them. If the keys do not match
-// the configuration of the devices, it requests an unfencing. It does not repeat that request, because each
-// unfencing restarts resources.
+// syncKeys writes this node's registered reservation keys to the CIB again if the CIB has lost them. If the keys
+// do not match the configuration of the fence devices, syncKeys requests an unfencing of this node. It makes the
+// request only once, because each unfencing restarts resources.
 func (l *Node) syncKeys() {
 	if !l.Joined() || l.Root == nil || l.leaving || l.fenced || len(l.registeredKeys()) == 0 {
 		return

@@ -117,9 +117,10 @@ func (l *Node) evidence(m method, uuid string) string {
 // evidence is the node's self-fencing record. The record is not trusted if the node_state element contradicts it,
 // because the record might come from an old backup.
 //
-// The record is also not trusted in two cases in which its retraction might still be missing. In the first case,
-// the node has shut down cleanly and left resources running. In the second case, the node has been absent ever
-// since the cluster started, and the cluster was in maintenance mode for part of that time.
+// There are two more cases in which the record is not trusted, because the record might still be set although the
+// node no longer resets itself. In the first case, the node has shut down cleanly without stopping its resources.
+// In the second case, the node has been absent ever since the cluster started, and the cluster was in maintenance
+// mode for part of that time.
 func (l *Node) checkSelfFencing(m method, n *peer.Node) error {
 	if m == byWatchdog && !n.Configured && n.ID != l.Cfg.Self {
 		// A node that was removed from the nodelist may still compute its quorum from the old nodelist, and so may
@@ -152,8 +153,9 @@ func (l *Node) checkSelfFencing(m method, n *peer.Node) error {
 }
 
 // checkClientTarget returns an error if a client has asked to fence a node that has stopped its cluster stack.
-// Such a node runs no resources, so its self-fencing records stay set, but the node does not reset itself. The
-// client might need a real reset, for example to end a program that runs outside the cluster.
+// Such a node does not reset itself, although its self-fencing records are still set. The records promise a reset
+// only while the node runs resources. The client, however, might need a real reset, for example to end a program
+// that runs outside the cluster.
 func (l *Node) checkClientTarget(n *peer.Node) error {
 	isStopped := !n.Ring && l.Record(n).Is(nodes.Stopped, nodes.Detached) && !l.wasFenced(n)
 	if !isStopped || !l.Fences.ClientAsks(n.Name, func(string) bool { return true }) {
@@ -191,8 +193,9 @@ func (l *Node) hasLeftResourcesBehind(n *peer.Node) bool {
 	return detached && l.Runs(n.UUID()) || (detached || r.ExpectedDown() && !r.IsFenced()) && l.IsMigrationTarget(n.UUID())
 }
 
-// hasCurrentRecords reports whether this node's CIB is recent enough to tell whether the target of fencing order f
-// resets itself. The target may have retracted its self-fencing record while this node's CIB daemon was down or hung.
+// hasCurrentRecords reports whether the self-fencing records in this node's CIB are recent enough for the fencing
+// order f. The records can be out of date if this node's CIB daemon was down or hung. The target of the order
+// might have retracted its record during that time.
 func (l *Node) hasCurrentRecords(f *wire.FenceRun) bool {
 	return !l.Stale && l.hasConfigurationOf(f) && !l.mayLackWrites()
 }
@@ -207,9 +210,9 @@ func (l *Node) timeoutOf(uuid string) time.Duration {
 	return max(fencing.WatchdogWait(l.Options)/2, fencing.Armed(l.NodeState(uuid)))
 }
 
-// waitWith returns how long a node must wait for the target's watchdog to reset the target. The
-// ownLease argument is the lease length of the waiting node. The target's lease length may differ
-// while the timeouts are being changed, so the longer lease counts.
+// waitWith returns how long a node must wait until it can assume that the target's watchdog has reset the target.
+// The argument ownLease is the length of the waiting node's watchdog lease. While the ring timeouts are being
+// changed, the target's lease can have a different length. The method uses the longer of the two leases.
 func (l *Node) waitWith(target string, ownLease time.Duration) time.Duration {
 	recorded, _ := time.ParseDuration(l.storedRecord(byWatchdog, target)) // a value that is not a duration counts as 0
 	return max(recorded, resetTime(l.timeoutOf(target), max(ownLease, fencing.Lease(l.NodeState(target)))))
@@ -220,7 +223,7 @@ func resetTime(timeout, lease time.Duration) time.Duration {
 	return max(2*timeout, lease+feedDelay+timeout)
 }
 
-// notInNodelist returns the reason why a watchdog cannot fence a node that the nodelist lacks.
+// notInNodelist returns the error for an attempt to use watchdog fencing on a node that is not in the nodelist.
 func notInNodelist(name string) error {
 	return fmt.Errorf("a watchdog only resets cluster nodes, and %s is not in the nodelist of corosync.conf: "+
 		"if that node is down, run stonith_admin --confirm %[1]s", name)

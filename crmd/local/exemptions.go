@@ -116,9 +116,9 @@ func (l *Node) needsQuorum(rsc string) bool {
 	return conf != nil && !runsWithoutQuorum(conf)
 }
 
-// findPrerequisites returns the operation keys of the actions that ordering constraints place before the stops that
-// this node must run. For example, a resource that needs no quorum must still be stopped first if it depends on a
-// resource that is being stopped.
+// findPrerequisites returns the operation keys of the actions that must finish before this node runs its required
+// stops. Ordering constraints determine these actions. For example, suppose that resource A needs no quorum but
+// depends on resource B, and that B must be stopped. The stop of A is then a prerequisite.
 func (l *Node) findPrerequisites(host selfstop.Node) map[string]bool {
 	needsNoQuorum := func(r selfstop.Resource) bool { return l.exemptions[r.ID] == exemptUntilShutdown && !l.mustStop(r.ID) }
 	if !slices.ContainsFunc(host.Active, needsNoQuorum) {

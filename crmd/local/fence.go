@@ -64,9 +64,10 @@ func (l *Node) OnFenceRun(from messaging.MemberID, f *wire.FenceRun) {
 	l.runDelayed()
 }
 
-// FenceTargetRejected ends a delayed device run early, because the device does not control the target. A device's
-// delay is meant to protect only the nodes that the device controls. If the delay also applied to other targets,
-// it would hold up both halves of a split cluster equally.
+// FenceTargetRejected handles the answer that a fence device does not control the target. If the device run is
+// still waiting for its delay, the run fails at once. A device's delay is meant to protect only the nodes that the
+// device controls. If the delay also applied to other targets, both halves of a split cluster would wait equally
+// long.
 func (l *Node) FenceTargetRejected(ev step.FenceTargetRejected) {
 	if at := slices.IndexFunc(l.delayed, func(d delayedRun) bool { return d.action.Run.ID == ev.ID }); at >= 0 {
 		l.delayed = slices.Delete(l.delayed, at, at+1)
@@ -82,9 +83,9 @@ func (l *Node) OnFenceRecall(from messaging.MemberID, r *wire.FenceRecall) {
 	}
 }
 
-// bootToReport returns the boot ID of the target that this node will report with the result of a fence agent that
-// starts now; see [fencing.RunReport]. It returns "" unless this node has joined a partition with quorum. If this
-// node is outside such a partition, another partition could start resources on the target without fencing this
+// bootToReport returns the target's boot ID for a fence agent that is about to start. This node later reports that
+// ID together with the agent's result; see [fencing.RunReport]. The method returns "" unless this node has joined
+// a partition with quorum. Otherwise another partition could start resources on the target without fencing this
 // node first.
 func (l *Node) bootToReport(target string) string {
 	n := l.Peers.ByName(target)
@@ -115,8 +116,8 @@ const (
 	maxLateness = 500 * time.Millisecond
 	// catchUpTime is how long a controller that was paused reads its queued events before it starts a fence agent.
 	catchUpTime = 2 * time.Second
-	// spareTime is the longest time by which the start of an agent can be late without shortening the agent's
-	// timeout. The value leaves one second for the answer to reach the DC.
+	// spareTime is how late a fence agent may start and still get its full timeout. If the agent starts later, its
+	// timeout is shortened. The value leaves one second for the agent's result to reach the DC.
 	spareTime = fencing.AnswerGrace - time.Second
 )
 
@@ -231,9 +232,9 @@ func (l *Node) whyObsolete(run *wire.FenceRun, device fencing.Device) string {
 	return cmp.Or(l.whyUnneeded(run), l.Fences.WhyRecalled(run.ID))
 }
 
-// unfencingNeedsQuorum reports whether an "on" action requires the certainty that no other partition has fenced
-// the target. Two kinds of client request never require that certainty: switching the power on, and restoring the
-// access of a node that runs no resources.
+// unfencingNeedsQuorum reports whether an "on" action needs quorum. Such an action may run only if this node is
+// certain that no other partition has fenced the target. The result is false if a client has asked to switch the
+// power on. It is also false if a client has asked to restore the access of a node that runs no resources.
 func (l *Node) unfencingNeedsQuorum(run *wire.FenceRun, device fencing.Device) bool {
 	return l.Fences.NeedsQuorum(run.Op, device) || l.Fences.Reconnects(run.Op, device) && l.mayRunResources(run.Target)
 }
@@ -278,8 +279,8 @@ const maxDeferredRuns = 256
 // deferUntilConfigured queues an unfencing order if it needs a newer CIB than this node has. It
 // reports whether the order must wait. If the device never starts, the DC times the order out.
 //
-// The "on" that completes a reboot does not wait, because recovery depends on it. Like an "off", it is refused if its
-// digest shows that the device has changed.
+// The "on" action that completes a reboot is not queued, because recovery depends on it. Instead it is treated
+// like an "off" action: the node refuses the order if the digest in the order shows that the device has changed.
 func (l *Node) deferUntilConfigured(from messaging.MemberID, f *wire.FenceRun) bool {
 	if f.Action != "on" || f.To != l.Cfg.Self || l.hasConfigurationOf(f) || f.Digest != "" && l.Fences.IsReboot(f.Op) {
 		return false
@@ -290,8 +291,8 @@ func (l *Node) deferUntilConfigured(from messaging.MemberID, f *wire.FenceRun) b
 	return true
 }
 
-// hasConfigurationOf reports whether this node's configuration is at least as new as the one from which the DC ordered
-// the device run f.
+// hasConfigurationOf reports whether this node's configuration is at least as new as the DC's configuration was
+// when the DC sent the fencing order f.
 func (l *Node) hasConfigurationOf(f *wire.FenceRun) bool {
 	return cmp.Or(cmp.Compare(l.Version.AdminEpoch, f.AdminEpoch), cmp.Compare(l.Version.Epoch, f.Epoch)) >= 0
 }
@@ -365,9 +366,10 @@ const straysWhy = "the cluster stack was restarted while resources kept running,
 // OnListedAsCutOff handles a peer's report that this node was cut off from its disks. It normally calls
 // [Node.OnCutOff], which may reset the machine.
 //
-// It ignores the report if the peer only repeats what this node has found out by querying a fence device. A status of
-// "off" does not prove that the node was fenced, because an administrator may have cleared the disk reservations. In
-// that case the DC probes the node's resources, and does not unfence the node while they are active.
+// The method ignores the report if this node itself was the source of the information, which happens when a fence
+// device has answered "off" to this node's status query. That answer does not prove that the node was fenced,
+// because an administrator might have cleared the disk reservations. When the report is ignored, the DC probes the
+// node's resources, and does not unfence the node while they are active.
 func (l *Node) OnListedAsCutOff() {
 	if !l.access.isNews {
 		l.OnCutOff()
@@ -394,8 +396,9 @@ func (l *Node) usesUnfencing() bool {
 	return err != nil || c.EnableUnfencing
 }
 
-// OnFenceHistory calls [Node.OnCutOff] if a fencing history suggests that this node was fenced from its storage or
-// network. It is needed for peers of earlier releases, which send nothing but their history.
+// OnFenceHistory calls [Node.OnCutOff] if the fencing history suggests that this node was fenced from its storage
+// or network. The method is needed for peers that run earlier releases of Quorate. The fencing history is the only
+// evidence of a fencing that those peers send.
 func (l *Node) OnFenceHistory() {
 	if l.WasLastCutOff(l.name) {
 		l.OnCutOff()

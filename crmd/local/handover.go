@@ -12,14 +12,15 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// When the connection to a remote node migrates between cluster nodes, the source node does not update the remote
-// node's state in the CIB, because the target node will. If the DC abandons the migration, the connection is
-// stopped on the source node. That stop releases the remote node's daemon, which might then shut down. The source
-// node must record the disconnection. Otherwise the remote node would be fenced as soon as an attempt to reconnect
-// fails.
+// The connection resource of a remote node can migrate between cluster nodes. The source node then leaves the
+// remote node's state in the CIB unchanged, because the target node is going to update it. If the DC abandons the
+// migration, however, the DC stops the connection resource on the source node. After that stop, the daemon on the
+// remote node is free to shut down. The source node must therefore record the disconnection. Otherwise the remote
+// node would be fenced as soon as an attempt to reconnect failed.
 
-// A handover describes the connection of an idle remote node that is migrating away from this node. The handover
-// lasts until a cluster node is told to connect to the remote node.
+// A handover describes a remote node's connection resource while that resource is migrating away from this node.
+// Only remote nodes that run no resources get a handover. The handover lasts until a cluster node is told to
+// connect to the remote node.
 type handover struct {
 	remote *remote
 

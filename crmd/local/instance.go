@@ -14,9 +14,10 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// underRunningName returns action a, changed if necessary to use the resource ID under which the clone instance is
-// running. An instance that was started while its clone was globally unique runs under its long ID, such as "ip:0". An
-// action that needs a certificate is not changed, because the certificate contains the resource ID.
+// underRunningName returns the given action, with the resource ID replaced by the ID under which the clone
+// instance is actually running. The two IDs can differ if the instance was started while its clone was globally
+// unique. Such an instance runs under its long ID, for example "ip:0". Starts, promotions and migrations are
+// returned unchanged, because they need a certificate that contains the resource ID.
 func (l *machine) underRunningName(a *graph.Action) *graph.Action {
 	certified := []string{"start", "promote", "migrate_to", "migrate_from"}
 	if a.Primitive == nil || a.Primitive.LongID == "" || slices.Contains(certified, a.Operation) {
@@ -34,10 +35,10 @@ func (l *machine) underRunningName(a *graph.Action) *graph.Action {
 	return &renamed
 }
 
-// addressInstance returns op with the agent and parameters that the running instance was started with. The
-// configuration might have changed after the start, and with the new parameters the agent might not find the
-// instance. The replacement applies to stops, demotions and notifications. A probe is adjusted by
-// [history.Node.PrepareProbe], and all other operations are returned unchanged.
+// addressInstance adjusts a stop, demotion or notification to use the agent and parameters with which the resource
+// instance was started. The configuration might have changed after the start, and an agent that got the new
+// parameters might not find the running instance. A probe is adjusted by [history.Node.PrepareProbe] instead. All
+// other operations are returned unchanged.
 func (l *machine) addressInstance(op lrmd.Op) lrmd.Op {
 	i, known := l.history.Instance(op.Resource)
 	if arrival, ok := l.history.Arrival(op.Resource); ok && !known && arrival.Agent != op.Agent {
@@ -63,8 +64,9 @@ func (l *machine) addressInstance(op lrmd.Op) lrmd.Op {
 	own := l.operationParams(op)
 	maps.DeleteFunc(addressed.Params, func(_, value string) bool { return secret.IsPlaceholder(value) })
 	for name, value := range op.Params {
-		// If a parameter referred to a secret when the resource was started, use the currently configured value
-		// instead. The secret may have been deleted since, and only a stop can run with a missing secret.
+		// If a parameter referred to a secret when the resource was started, use the parameter's currently
+		// configured value. The secret might have been deleted in the meantime, and every operation except a stop
+		// fails if a secret is missing.
 		if _, isOwn := own[name]; isOwn || secret.IsPlaceholder(i.Params[name]) {
 			addressed.Params[name] = value
 		}

@@ -70,10 +70,11 @@ func (l *machine) invokeNow(m *wire.Invoke) {
 	}
 }
 
-// runsUnseenOp reports whether a remote node is still running an operation for rsc that began before this node
-// connected. If so, the caller must not submit another action for the resource, because the DC might have planned
-// the new action without knowing of the running operation. The new action would time out in the executor's queue,
-// and its pending record would hide the running operation from the scheduler.
+// runsUnseenOp reports whether a remote node is still running an operation that began before this node connected
+// to the remote node. It considers only operations of the given resource. If the result is true, the caller must
+// not submit another action for the resource, because the DC might have planned the new action without knowing of
+// the running operation. The new action would time out in the executor's queue. Its pending record would also hide
+// the running operation from the scheduler.
 func (l *machine) runsUnseenOp(rsc string) bool {
 	return l.on != 0 && l.lastRequested[rsc] == "" && len(l.runningOps(rsc)) > 0
 }
@@ -158,8 +159,8 @@ func (l *machine) erase(forget step.ForgetRsc, then func(cib.Version, error)) {
 			delete(l.lastRequested, rsc)
 		}
 		req := cib.Request{Op: cib.OpDelete, XPath: view.HistoryPath(l.uuid, rsc)}
-		// Erasing the history does not stop a running agent. Keep its pending record in the CIB at all times, or the DC
-		// could plan conflicting actions.
+		// Erasing the history does not stop an agent that is still running. The pending record of the agent's
+		// operation must stay in the CIB at all times. Otherwise the DC could plan conflicting actions.
 		for _, op := range running {
 			l.history.Know(rsc, op.Agent).ContinueAfter(l.HistoryOf(l.uuid, rsc))
 			l.history.Add(history.Pending(op, l.Now.Wall), history.OriginUpdate, nil)
@@ -171,10 +172,11 @@ func (l *machine) erase(forget step.ForgetRsc, then func(cib.Version, error)) {
 	l.Emit(forget)
 }
 
-// withErasureNotice wraps the callback of a write that erases a resource's history. The wrapper also tells the DC that
-// the resource's last operation has ended. Without this notice, a DC whose CIB daemon is down would never see the
-// result. That DC would record a timeout, and a stop that times out gets the node fenced. A DC that has already seen
-// the result ignores the notice.
+// withErasureNotice wraps the callback of a CIB write that erases a resource's history. The wrapper also tells the
+// DC that the resource's last operation has ended. The notice is needed if the DC's CIB daemon is down, because
+// the DC then does not see the operation's result before the result is erased. The DC would record a timeout, and
+// if the operation was a stop, this node would be fenced. A DC that has already seen the result ignores the
+// notice.
 //
 // The DC is not notified if the last operation was a migrate_to. In that case a recorded timeout is useful, because
 // it makes the scheduler check the migration's target node.
@@ -212,9 +214,9 @@ func (l *machine) migratesToRemote(op lrmd.Op) bool {
 	return op.Action == "migrate_to" && l.Remote(op.Params["CRM_meta_migrate_target"]) != ""
 }
 
-// checkRecordIsShared returns an error if another partition might take over the resources without seeing this node's
-// latest CIB writes. That is possible if this partition lacks quorum, or if a lost node may be active and is not fenced
-// yet.
+// checkRecordIsShared returns an error if another partition might take over the resources without seeing this
+// node's latest CIB writes. That can happen in two cases: this partition lacks quorum, or a lost node might still
+// be active and has not been fenced yet.
 func (l *machine) checkRecordIsShared() error {
 	if !l.Quorum.Quorate && l.Options.Text("no-quorum-policy") != "ignore" {
 		return errors.New("cannot activate resources on a remote node, because this partition has no quorum")
@@ -253,9 +255,10 @@ func (l *machine) recordThenExecute(op lrmd.Op) {
 	})
 }
 
-// recordPending records an operation as pending. A new DC learns of running operations from their pending records, so
-// record-pending=false applies to monitors only. A monitor with a start delay is always recorded, because transitions
-// do not wait for its result. Without the record, each new transition would request the monitor again.
+// recordPending records an operation as pending in the CIB. The setting record-pending=false is honored only for
+// monitors, because a new DC learns of running operations from their pending records. Even with that setting, a
+// monitor is recorded if it has a start delay. Transitions do not wait for the result of such a monitor, so
+// without the record each new transition would request the monitor again.
 func (l *machine) recordPending(op lrmd.Op) {
 	l.prepare(op)
 	record, said := value.Bool(op.Params["CRM_meta_record_pending"])

@@ -20,7 +20,7 @@ import (
 // has not answered. A member that knows the DC but has not joined sends an announcement. A retry keeps the
 // original join ID, so a late answer is accepted whether it answers the original message or the retry.
 
-// Timing of the join protocol.
+// These constants control the timing of the join protocol.
 const (
 	joinRetryInterval = time.Second            // the interval between retries
 	announceAfter     = 500 * time.Millisecond // how long a node waits for an offer before it announces itself

@@ -32,11 +32,11 @@ type lease struct {
 	echoedAt time.Duration // when that earlier request was sent
 	from     time.Duration // when the lease began
 	until    time.Duration // when the lease expires
-	// sentLimit, echoedLimit and limit are three snapshots of the lease length that the CIB records for this node
-	// (see recordedLease). They were taken when the latest echo request was sent, when the previous request was
-	// sent, and when the lease began, respectively. A new length moves from sentLimit to echoedLimit and then to
-	// limit. The new length therefore takes effect only after echoes have proved that the other members have
-	// received the CIB change too.
+	// The fields sentLimit, echoedLimit and limit hold copies of this node's lease length, read from the CIB at
+	// different times (see recordedLease). sentLimit is the length at the time of the latest echo request, and
+	// echoedLimit is the length at the time of the request before that. The field limit is the length at the
+	// beginning of the lease. A new length moves through the three fields in that order. It therefore takes effect
+	// only after echoes have proved that the other members have received the CIB change too.
 	sentLimit, echoedLimit, limit time.Duration
 }
 

@@ -127,8 +127,9 @@ func (l *Node) continueDeparture() {
 	disarm := !needsWatchdog && l.releaseWatchdog()
 	l.departure = nil
 	l.Input(fsa.InStop, d.why)
-	// If resources were unmanaged recently, an administrator might have started a service here by hand. In that
-	// case, a poison pill that this node never reads must not count as a successful fencing.
+	// If resources were unmanaged recently, an administrator might have started a service on this node by hand.
+	// After leaving, the node does not read SBD poison pills. The other nodes must then not assume that a poison
+	// pill has fenced this node.
 	detached := l.leavesResources() || l.unmanaged.recent && l.mayExitUnseen()
 	l.Emit(step.LeaveGroup{Why: d.why, Err: d.err, Disarm: disarm, KeepSBD: needsSBD, Detached: detached})
 	for _, t := range l.shutdown {
@@ -153,10 +154,10 @@ func (l *Node) mayExitUnseen() bool {
 	return !l.hasQuorum() || l.mayHaveSBDRival() && slices.ContainsFunc(l.possibleRivals(), l.hasJoined)
 }
 
-// hasOutlastedPeers reports whether this node is one of the last nodes of a cluster that is being stopped cleanly,
-// one node at a time. Such a node might be unable to retract its self-fencing records, for one of two reasons. The
-// node might have lost quorum. Or the CIB might refuse changes, because the stopped nodes still vote in the ring
-// but do not run CIB replicas.
+// hasOutlastedPeers reports whether the cluster is being stopped cleanly, one node at a time, and this node is
+// among the last to stop. Such a node might be unable to retract its self-fencing records, for one of two reasons.
+// First, the node might have lost quorum. Second, the CIB might refuse changes, because the stopped nodes still
+// vote in the ring but do not run CIB replicas.
 //
 // The result is false if any node was lost rather than stopped cleanly. A node might have been lost before this
 // controller started, so the method also checks the node states in the CIB.

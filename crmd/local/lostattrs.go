@@ -48,10 +48,11 @@ func (l *Node) restoreRemoteAttrs(r *remote) {
 	l.writeStateUnless("@in_ccm", update)
 }
 
-// writeStateUnless updates a node_state element, unless the relative XPath in path matches something in that
-// element. The condition is part of the request, so the CIB daemon evaluates it against the cluster's CIB. This
-// controller cannot tell from its own copy whether the status section was really lost, because a restarted CIB
-// daemon has no status section until the daemon has synchronized with its peers.
+// writeStateUnless updates a node_state element, unless the given relative XPath matches something in that
+// element. The XPath is sent as part of the request, so the CIB daemon evaluates it against the cluster's CIB.
+// This controller cannot use its own copy of the CIB to tell whether the status section was really lost. That copy
+// comes from the local CIB daemon, which has no status section after a restart until it has synchronized with its
+// peers.
 func (l *Node) writeStateUnless(path string, update *etree.Element) {
 	req := statusUpdate(update)
 	req.Section, req.CanCreate = "", false
@@ -66,8 +67,8 @@ func (l *Node) writeStateUnless(path string, update *etree.Element) {
 func (l *Node) RestoreOwnAttrs(former *etree.Element) {
 	sets := document.Child(document.ChildWith(document.Child(former, "status"), "node_state", "id", l.uuid), "transient_attributes")
 	state := l.NodeState(l.uuid)
-	// Detect the loss by the missing boot ID, because queued writes may already have recreated the node_state
-	// element.
+	// Use the absence of the boot ID attribute to detect that the status section was lost. The node_state element
+	// itself might exist, because queued writes might already have recreated it.
 	wasLost := l.Seen.Attr(l.uuid, cib.AttrBootID) == ""
 	if !isFromBoot(sets, l.Cfg.BootID) || !wasLost || l.leaving || l.fenced {
 		return
@@ -87,9 +88,9 @@ func isFromBoot(sets *etree.Element, boot string) bool {
 	return false
 }
 
-// missingAttrs removes the attributes that must not be restored from the saved transient_attributes element lost,
-// and returns that element. An attribute is removed if the node_state element state already has it, or if the
-// cluster itself sets it.
+// missingAttrs filters a saved transient_attributes element (the first argument), and returns the element with
+// only the attributes that should be restored. It removes an attribute if the current node_state element (the
+// second argument) already has that attribute. It also removes the attributes that the cluster itself sets.
 func missingAttrs(lost, state *etree.Element) *etree.Element {
 	present := map[string]bool{}
 	for nv := range document.All(document.Child(state, "transient_attributes"), "nvpair") {

@@ -32,8 +32,8 @@ func needsRollback(op lrmd.Op) bool {
 	return op.Action == "start" && op.Agent.Class != "stonith" && !op.Agent.IsConnection()
 }
 
-// rollBackStart stops a resource whose start was interrupted, and reports whether it did so. If it did not, the caller
-// must record the start as failed, which leaves the recovery to the scheduler.
+// rollBackStart stops a resource whose start was interrupted. It returns true if it has submitted the stop. If it
+// returns false, the caller must record the start as failed, which leaves the recovery to the scheduler.
 func (l *machine) rollBackStart(res lrmd.Result) bool {
 	start := res.Op
 	stop, allowed := l.stopFor(start)
@@ -85,8 +85,9 @@ func (l *machine) stopFor(start lrmd.Op) (stop lrmd.Op, allowed bool) {
 // metaParam returns the name of the parameter that passes a meta-attribute to an agent.
 func metaParam(name string) string { return "CRM_meta_" + strings.ReplaceAll(name, "-", "_") }
 
-// isRolledBack reports whether res is the result of a start that is being or has been rolled back. That is the
-// case if this node has requested a later stop of the resource without an order from the DC.
+// isRolledBack reports whether res is the result of a start operation that this node has rolled back or is rolling
+// back. The sign of a rollback is a later stop of the resource that this node requested without an order from the
+// DC.
 func (l *machine) isRolledBack(snap lrmd.Snapshot, res lrmd.Result) bool {
 	later := slices.AppendSeq(slices.Clone(snap.InFlight), maps.Values(l.unfinishedOps)) // any order
 	for _, r := range snap.Results {

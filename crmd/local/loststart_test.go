@@ -95,10 +95,10 @@ func TestRestartedControllerTracksPendingStartRollback(t *testing.T) {
 	}
 }
 
-// This test checks that only the later of two interrupted stops is repeated. The node is running the first stop to
-// roll back an interrupted start. The DC orders a second stop, and then the executor dies and loses both stops.
-// Only the second stop must be repeated. The first stop must count as failed only if the two stops have different
-// parameters.
+// This test checks that only the later of two interrupted stops is repeated. The node submits the first stop to
+// roll back an interrupted start. The DC then orders a second stop. The executor dies and loses both stops. The
+// node must repeat the second stop and not the first. If the two stops have different parameters, the node must
+// also record the first stop as failed.
 func TestLaterStopReplacesInterruptedStop(t *testing.T) {
 	for port, want := range map[string]string{"80": "", "81": "stop"} {
 		for _, order := range [][2]int{{0, 1}, {1, 0}} {

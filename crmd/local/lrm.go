@@ -70,12 +70,13 @@ func (l *machine) adoptRunning(snap lrmd.Snapshot) {
 	}
 }
 
-// recordMissedResults records the results that arrived while the controller was not watching the executor. It finds
-// them by comparing the executor's snapshot with lastResults. The history is not suitable for that comparison, because
-// it does not keep every result. For example, a start replaces the record of the preceding probe.
+// recordMissedResults records the results that arrived while the controller was not watching the executor. It
+// finds those results by comparing the executor's snapshot with the field lastResults. The operation history is
+// not suitable for that comparison, because the history does not keep every result. For example, a start replaces
+// the record of the preceding probe.
 //
-// A refresh does not clear lastResults either. The executor may still have a result that the refresh erased from the
-// history, and that result must not be mistaken for a new one.
+// Another advantage of lastResults is that a refresh does not clear it. The executor might still have a result
+// that a refresh has erased from the history, and that result must not be mistaken for a new one.
 func (l *machine) recordMissedResults(snap lrmd.Snapshot) {
 	for _, res := range sortedResults(snap) {
 		if _, waited := l.accepted[res.Op.UserData]; l.storeResult(res) || waited {

@@ -52,8 +52,8 @@ type machine struct {
 	writes  map[step.Token]func(v cib.Version, err error)
 	agents  map[lrmd.Agent]*agent
 	reloads map[string]heldReload // by resource
-	// newFailures holds the resources that have a failure of which the DC might be unaware, because the failure
-	// was not the result of an action that the DC was waiting for.
+	// newFailures holds the resources that have failed, possibly without the DC's knowledge. A failure is included
+	// if the DC was not waiting for the result of the failed operation.
 	newFailures map[string]bool
 
 	leaving bool

@@ -20,8 +20,9 @@ import (
 // stays if all the resources that might be active on it are unmanaged. Without a CIB, the node cannot see
 // maintenance begin or end, so the DC tells the node which resources are managed.
 
-// ReportManagement tells node n which of the resources in held are managed, and whether the DC is waiting for the
-// result of an action on n. Call it only on the DC, and only if the DC's own CIB is current.
+// ReportManagement tells node n which of its possibly active resources are managed. The argument "held" lists
+// those resources. The message also has a flag that is set if the DC is waiting for the result of an action on n.
+// Call this method only on the DC, and only if the DC's own CIB is current.
 func (l *Node) ReportManagement(n *peer.Node, held []wire.HeldResource, isAwaited bool) {
 	c, err := status.Unpack(l.Root, status.Settings{Now: l.Now.Wall, LocationOnly: true})
 	if err != nil {
@@ -41,9 +42,9 @@ func (l *Node) ReportManagement(n *peer.Node, held []wire.HeldResource, isAwaite
 	l.SendSince(wire.OutageSince, &wire.Message{Management: m})
 }
 
-// withShownResources returns held, which lists the resources that a node has reported as possibly active, plus the
-// resources that the node's node_state element shows as active. The two lists differ if the node was unable to
-// record a stop in the CIB.
+// withShownResources merges two lists of a node's resources. The argument "held" lists the resources that the node
+// has reported as possibly active. The function adds the resources that the node's node_state element shows as
+// active. The two lists differ if the node was unable to record a stop in the CIB.
 func withShownResources(held []wire.HeldResource, state *etree.Element) []wire.HeldResource {
 	held = slices.Clone(held)
 	for r := range document.All(state, "lrm_resource") {
@@ -55,9 +56,9 @@ func withShownResources(held []wire.HeldResource, state *etree.Element) []wire.H
 	return held
 }
 
-// OnManagement stores the DC's report that says which of this node's resources are managed. Once the node has
-// begun to stop its resources, it ignores further reports, because the node is about to leave and the other nodes
-// will then start those resources.
+// OnManagement stores a report in which the DC lists this node's managed and unmanaged resources. The method
+// ignores the report if the node has already begun to stop its resources. By then the node is about to leave, and
+// the other nodes are going to start those resources.
 func (l *Node) OnManagement(from messaging.MemberID, m *wire.Management) {
 	if from == l.DC && m.To == l.Member && !l.withdrawing {
 		l.management = m
@@ -112,9 +113,9 @@ func (l *machine) isInMaintenance(c *status.Cluster, uuid, name string) bool {
 	return l.Options.Bool("maintenance-mode") || l.hasMaintenanceAttr(c, uuid, name)
 }
 
-// inheritsMaintenance reports whether the scheduler treats this machine as being in maintenance. The scheduler
-// also does so for a remote or guest node whose connection resource is unmanaged. Whether the connection resource
-// is unmanaged can depend on the cluster node that runs it.
+// inheritsMaintenance reports whether the scheduler treats this machine as being in maintenance. A remote or guest
+// node also counts as being in maintenance if its connection resource is unmanaged. Whether the connection
+// resource is unmanaged can depend on the cluster node that runs it.
 func (l *machine) inheritsMaintenance() bool {
 	c, err := status.Unpack(l.Root, status.Settings{Now: l.Now.Wall})
 	if err != nil {

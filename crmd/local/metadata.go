@@ -16,8 +16,8 @@ import (
 // the new parameters would not find the service. Agents can be upgraded at any time, so the node reads the
 // metadata again before each reload and checks that a reload is sufficient.
 
-// metadataInterval is the minimum time before a start or probe causes an agent's metadata to be read again.
-// Without this limit, a burst of starts or probes would run the meta-data action once for each operation.
+// metadataInterval limits how often starts and probes make the controller read an agent's metadata again. Without
+// this minimum interval, a burst of starts or probes would run the meta-data action once for each operation.
 const metadataInterval = 10 * time.Second
 
 // requestMetadata requests the metadata of an operation's agent if it is unknown, or if the operation starts or probes

@@ -22,9 +22,9 @@ import (
 const machineRecordsSince = 3
 
 // recordMachineForOlderHolder updates the address and container that the CIB records for an idle remote or guest
-// node. It does so when the DC orders a cluster node with an older release to start the connection. The older
-// release would leave the previous address and container in the CIB, and the scheduler could then fence a guest
-// node by stopping the wrong container.
+// node. The update is needed when the DC orders the connection to start on a cluster node that runs an older
+// release of Quorate. That cluster node would leave the previous address and container in the CIB. The scheduler
+// could then try to fence a guest node by stopping the wrong container.
 //
 // Every upgraded controller makes these writes, because the DC might run an older release too. Each write takes
 // effect only if the CIB still has the previous value, so a delayed write changes nothing.
@@ -59,11 +59,12 @@ func (l *Node) recordMachineForOlderHolder(from messaging.MemberID, m *wire.Invo
 	}
 }
 
-// recordContainersOfOlderHolders corrects the container that the CIB records for a guest node, if the guest's
-// connection runs on a cluster node with an older release. The guest might have been given another container while
-// no upgraded controller was present. The operation history of the cluster node shows the right container, but
-// that history is erased when the node is upgraded. The scheduler would then consider the guest to be down,
-// because the guest's previous container is stopped.
+// recordContainersOfOlderHolders corrects the name of a guest node's container in the CIB. It applies to each
+// guest whose connection resource runs on a cluster node with an older release of Quorate. The guest's container
+// might have been replaced while no upgraded controller was present. The operation history of the cluster node
+// names the right container, but that history is erased when the cluster node is upgraded. Without the correction,
+// the scheduler would then see that the previous container is not running, and would consider the guest to be
+// down.
 func (l *Node) recordContainersOfOlderHolders() {
 	for _, name := range l.Remotes() {
 		holders := l.Holders(name)
@@ -83,7 +84,8 @@ func (l *Node) recordContainersOfOlderHolders() {
 	}
 }
 
-// isOlderHolder reports whether a node is known to run a release that does not record the machine of a remote node.
+// isOlderHolder reports whether cluster node n is known to run a release older than [machineRecordsSince]. Such a
+// release does not record the address and container of a remote node in the CIB.
 func (l *Node) isOlderHolder(n *peer.Node) bool {
 	version := l.Speakers.NewestOf(n.Member)
 	return version > 0 && version < machineRecordsSince

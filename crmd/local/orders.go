@@ -60,8 +60,8 @@ func (l *Node) OnInvoke(from messaging.MemberID, m *wire.Invoke) {
 	}
 }
 
-// whyNotActivate returns the reason why this node must not run action a now, if a starts or promotes a resource.
-// It returns "" if the action is allowed, or if the action is of another kind.
+// whyNotActivate returns the reason why this node must not run a start, promote or migrate_from action now. It
+// returns "" if the given action is allowed, or if the action is of any other kind.
 func (l *Node) whyNotActivate(a *graph.Action) string {
 	if !isActivating(a.Operation) || a.Primitive == nil {
 		return ""
@@ -164,17 +164,18 @@ func (l *Node) OnFail(f *wire.Fail) {
 	l.Send(&wire.Message{Forgotten: &wire.Forgotten{ID: f.ID}})
 }
 
-// keepsGuestKnown reports whether the history of rsc must be kept, because the scheduler would otherwise lose
-// track of a guest node that still runs resources. A resource that has been removed from the configuration is
-// never probed, so its history cannot be rebuilt once it is deleted. The result is therefore true for:
+// keepsGuestKnown reports whether a resource's history must be kept for the sake of a guest node that still runs
+// resources. Without that history, the scheduler would lose track of the guest node. Normally a probe rebuilds a
+// deleted history, but a resource that has been removed from the configuration is never probed. The result is
+// therefore true for:
 //
 //   - the guest's container, if it has been removed from the configuration;
 //   - the guest's connection, even if it is still configured, because it may be removed before the next probe.
 //
-// The result is false for a connection that is configured and has failed, because the history that would remain
-// would show a dead guest as connected. Such a connection is probed again. If the connection is removed from the
-// configuration before the probe, the guest is still fenced, because the connection is on this node's list of
-// active resources.
+// As an exception, the result is false for a connection resource that has failed and is still configured. Keeping
+// its history would make a dead guest appear to be connected. Such a connection is probed again. If it is removed
+// from the configuration before the probe, the guest is fenced anyway, because the connection is on this node's
+// list of active resources.
 //
 // The result is false after a failed stop, because an administrator confirms that rsc is down by deleting that
 // failure.

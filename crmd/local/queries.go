@@ -54,17 +54,18 @@ func (l *Node) hasDC() bool { return l.DC != (messaging.MemberID{}) && l.joined 
 // mayLeaveBeforeFirstPlan reports whether this node may shut down before the first scheduler run. That run is
 // delayed until all nodes have joined or dc-deadtime has passed.
 //
-// If any member runs resources, the node normally waits for the run. Only the DC can order stops across nodes, and
-// even the departure of an idle node can make the other nodes lose quorum. There are two exceptions. The node does
-// not wait in maintenance mode. It also does not wait if it has no quorum, because a node with active resources
-// would be reset or fenced during the wait.
+// If any member runs resources, the node normally waits for that scheduler run. One reason is that only the DC can
+// keep stops on different nodes in the right order. Another is that the other nodes can lose quorum when this node
+// leaves, even if this node is idle. There are two exceptions. The node does not wait in maintenance mode. It also
+// does not wait if it has no quorum, because a node with active resources would be reset or fenced during the
+// wait.
 func (l *Node) mayLeaveBeforeFirstPlan() bool {
 	if l.Settled || !l.hasDC() {
 		return false
 	}
 	isBusy := func(n *peer.Node) bool {
-		// Before the first probes, the history does not show the resources that stayed active when a node left.
-		// Only the node's list of active resources shows them.
+		// A node might have left the cluster earlier without stopping its resources. Its operation history does
+		// not show those resources until they have been probed, so also check the node's list of active resources.
 		listed := document.Get(document.Child(l.NodeState(n.UUID()), "lrm"), activelist.Attr)
 		return n.Online() && (listed != "" || l.Runs(n.UUID()))
 	}
@@ -138,10 +139,10 @@ func (l *Node) unprobedResources() []string {
 	return slices.Compact(names)
 }
 
-// arrivedResources lists the configured resources that have migrated to this node, as shown by a successful
-// migrate_to on another node. It omits a resource that this node has already tried to stop without a DC. It also
-// omits a resource whose migrate_to has not finished, because the migration could still bring the resource here
-// after this node has run the stop.
+// arrivedResources lists the configured resources that have migrated to this node. The evidence for an arrival is
+// a successful migrate_to in the history of another node. An unfinished migrate_to is ignored, because stopping
+// the resource would be premature: the migration could still deliver the resource after the stop. The list also
+// omits a resource that this node has already tried to stop without a DC.
 func (l *Node) arrivedResources() []string {
 	var ids []string
 	for source := range document.Children(document.Section(l.Root, "status"), "node_state") {

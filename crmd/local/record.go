@@ -140,10 +140,10 @@ func (l *machine) withdrawRecord(r *history.Resource, op lrmd.Op, then func(cib.
 	l.ownWrite(cib.Request{Op: cib.OpReplace, XPath: path, Data: document.Compact(r.Element())}, then)
 }
 
-// forgetDisplacedFailures deletes each monitor record of a resource that shows a failure. The scheduler then
-// starts the monitors again if they are still needed. A monitor's failure is normally stored in the resource's
-// last_failure record. When a later failure overwrites the last_failure record, the earlier failure is moved to
-// the record of the monitor that failed.
+// forgetDisplacedFailures deletes those operation records of a resource's recurring monitors that contain a
+// failure. The scheduler then starts the monitors again if they are still needed. A monitor's failure is normally
+// stored in the resource's last_failure record. When a later failure overwrites that record, the earlier failure
+// is "displaced": it moves to the monitor's own record.
 func (l *machine) forgetDisplacedFailures(rsc string) {
 	for _, id := range l.history.Resource(rsc).DisplacedFailures() {
 		l.history.ForgetRecord(rsc, id)
@@ -151,8 +151,9 @@ func (l *machine) forgetDisplacedFailures(rsc string) {
 	}
 }
 
-// policyOf returns the configured on-fail policy of the operation that a record describes. The parameters of a running monitor
-// may be outdated, because a change of the policy does not restart the monitor.
+// policyOf looks up the on-fail policy for an operation record in the current configuration. It does not use the
+// operation's parameters. The parameters of a running monitor can be outdated, because a change of the policy does
+// not restart the monitor.
 func (l *machine) policyOf(rsc string, record *etree.Element) status.OnFail {
 	if l.Root == nil {
 		return status.OnFailRestart
@@ -184,7 +185,8 @@ func (l *machine) amendRecord(rsc string, record *etree.Element) {
 	l.ownWrite(cib.Request{Op: cib.OpModify, XPath: path, Data: document.Compact(record)}, nil)
 }
 
-// discardReload removes the pending record of a reload whose resource needs a probe, and notifies the DC.
+// discardReload discards a reload because the resource has to be probed first. It removes the reload's pending
+// record and notifies the DC.
 func (l *machine) discardReload(op lrmd.Op) {
 	l.withdrawRecord(l.history.Know(op.Resource, op.Agent), op, func(v cib.Version, _ error) {
 		l.ack(op.UserData, "the resource has to be probed first", v)
@@ -286,10 +288,10 @@ func (l *machine) writeResult(res lrmd.Result, meta *history.Metadata, then func
 	}
 }
 
-// listActive writes the list of this node's active resources to the CIB, leaving out the resources in except. Call
-// it before erasing any history. The scheduler probes the listed resources even if probes are disabled on this
-// node. The list also lets the scheduler stop a resource that is removed from the configuration before the
-// resource has been probed.
+// listActive writes the list of this node's active resources to the CIB. It omits the resources that are passed as
+// arguments. Call it before erasing any history. The scheduler probes the listed resources even if probes are
+// disabled on this node. The list also lets the scheduler stop a resource that an administrator deletes from the
+// configuration before the probe has run.
 func (l *machine) listActive(except ...string) {
 	lrm := document.New("lrm", "id", l.uuid, activelist.Attr, l.history.ActiveList(except...))
 	l.ownWrite(cib.Request{Op: cib.OpModify, XPath: view.StatePath(l.uuid, "lrm"), Data: document.Compact(lrm)}, nil)

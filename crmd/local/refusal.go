@@ -62,10 +62,11 @@ func (l *machine) withdrawRefused() {
 	}
 }
 
-// withdrawUnsent withdraws the operations that never reached the executor. An operation qualifies if the executor
-// has not answered the request and the operation is missing from the executor's snapshot. If the executor has
-// restarted, however, the previous executor process might have received such an operation. In that case only
-// recurring operations are withdrawn, and one-shot operations count as lost.
+// withdrawUnsent withdraws the operations that never reached the executor. The method assumes that an operation
+// never arrived if its request got no answer and the executor's snapshot does not list it. This assumption is
+// unsafe if the executor has restarted, because the previous executor process might have received the operation.
+// After a restart, the method therefore withdraws only recurring operations. One-shot operations then count as
+// lost.
 func (l *machine) withdrawUnsent(snap lrmd.Snapshot) {
 	known := keysIn(snap)
 	for _, key := range slices.Sorted(maps.Keys(l.unanswered)) {

@@ -33,8 +33,8 @@ type releasedRemote struct {
 // restoreReleased writes the saved final state of each disconnected remote node again, if the CIB wrongly shows
 // that node as connected.
 //
-// Each write takes effect only if the CIB still shows this node's own attachment to the remote node. The writes
-// therefore never overwrite the record of a later connection or of a fencing.
+// Each write takes effect only if the latest connection that the CIB records for the remote node is still this
+// node's connection. A write therefore never overwrites the record of a later connection or of a fencing.
 func (l *Node) restoreReleased() {
 	if l.Speakers.Version() < machineRecordsSince {
 		clear(l.released)

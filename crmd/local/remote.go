@@ -38,15 +38,16 @@ const (
 	minSilenceLimit     = 3 * time.Second  // the minimum wait after a session ends, as this node may have been paused
 )
 
-// reattachAfter is the pause before a new attempt to reach a remote node whose failure is ignored.
+// reattachAfter is how long this node waits before it tries again to reach a remote node. The node retries only if
+// the monitor of the connection resource has on-fail=ignore.
 const reattachAfter = 10 * time.Second
 
 const timerRemote = "remote " // followed by the name of the remote node
 
 var errNotConnected = errors.New("the remote node is not connected")
 
-// The remote type represents this node's attachment to a remote node. A failed attachment
-// is marked as leaving, and is kept until its connection is stopped.
+// The type "remote" represents this node's attachment to a remote node. If the attachment fails, its flag
+// "leaving" is set. The failed attachment is kept until the connection resource has been stopped.
 type remote struct {
 	*machine
 	id         string // see [attachmentAttr]
@@ -108,8 +109,9 @@ func (l *Node) monitorOf(rsc string) (lrmd.Op, bool) {
 	return r.Recurring[slices.Min(slices.Collect(maps.Keys(r.Recurring)))], true
 }
 
-// deferConnectionResult delays recording that a remote connection resource is running until the CIB
-// has the remote node's history. It returns true if the caller must not record res.
+// deferConnectionResult holds back a result that shows a remote connection resource as running. The result is
+// recorded later, once the remote node's history is in the CIB. The method returns true if the caller must not
+// record the result now.
 func (l *Node) deferConnectionResult(res lrmd.Result) bool {
 	op := res.Op
 	if !op.Agent.IsConnection() || op.Action != "start" && op.Action != "migrate_from" && op.Action != "monitor" {
@@ -128,8 +130,9 @@ func (l *Node) deferConnectionResult(res lrmd.Result) bool {
 	case asked != "" && asked != op.UserData: // a stop of the connection is in progress
 		return false
 	case op.Action == "start" && res.ExitCode == outcome.NotRunning:
-		// The guest node has stopped meanwhile, so its container is at fault. Do not record a
-		// failed start of the connection resource, because that would ban the guest from this node.
+		// The guest node stopped while the connection was starting, so the fault lies with the guest's container.
+		// Do not record a failed start of the connection resource, because that would ban the guest from this
+		// node.
 		l.stopConnection(op.Resource)
 		l.ack(op.UserData, "the guest has stopped", cib.Version{})
 		return true
@@ -240,9 +243,10 @@ func (l *Node) detachBeforeAction(name, action string) {
 	}
 }
 
-// isDrained reports whether a connected remote node has asked to shut down and runs no resources. Stopping the
-// connection of a drained node lets that node shut down. This holds even if the CIB also shows the connection as
-// active on a cluster node that is waiting to be fenced.
+// isDrained reports whether a connected remote node has asked to shut down and runs no resources. When this node
+// stops the connection resource of a drained node, it always allows the drained node to shut down. It makes no
+// difference whether the CIB also shows the connection as active on another cluster node that is waiting to be
+// fenced.
 func (l *Node) isDrained(r *remote) bool {
 	return r.live && l.Seen.Attr(r.name, "shutdown") != "" && l.IsRemoteIdle(r.name)
 }
@@ -348,10 +352,10 @@ func (l *Node) onUnreachable(r *remote, why string, taken bool) {
 	}
 }
 
-// isSparedByMaintenance reports whether a lost remote node should be disconnected without recording a failure.
-// That is the case if the connection resource is in maintenance and a failure would lead to fencing. If fencing is
-// disabled and the node is not a guest node, it is better to record the failure, because the scheduler would
-// disregard the history of a disconnected remote node.
+// isSparedByMaintenance reports whether this node should disconnect a lost remote node without recording a
+// failure. That is the case if the connection resource is in maintenance and a failure would lead to fencing. With
+// fencing disabled, the result is false for every remote node that is not a guest node. Recording the failure is
+// then the better choice, because the scheduler would disregard the history of a disconnected remote node.
 func (l *Node) isSparedByMaintenance(r *remote) bool {
 	if l.Root == nil || !r.guest && !l.Options.Bool("stonith-enabled") {
 		return false

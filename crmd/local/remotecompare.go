@@ -37,9 +37,10 @@ func (l *Node) compareRemotes() {
 	}
 }
 
-// wasFencedUnseen reports whether the CIB shows that a remote node was fenced after this node had recorded the
-// remote node as connected. If another partition fenced the remote node during a network split, this node has
-// missed the fencing result, and this node's session with the remote node might not have timed out yet.
+// wasFencedUnseen reports whether the CIB shows that a remote node has been fenced, although this node still
+// considers the remote node connected. This can happen if another partition fences the remote node during a
+// network split. This node then misses the fencing result, and its session with the remote node might not have
+// timed out yet.
 //
 // The result is false while any member runs an older release, because a delayed write from that member could describe
 // an earlier fencing.

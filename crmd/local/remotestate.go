@@ -56,10 +56,11 @@ func (l *Node) writeRemoteState(r *remote) {
 	})
 }
 
-// ensureNodeEntry adds an entry for a remote node to the CIB's nodes section if there is none. The entry tells the
-// scheduler that resources might be running on the remote node, even if the status section is lost. The method
-// also sets the node attribute [status.InUseAttr], whose value identifies the address of the remote machine. That
-// attribute keeps the entry in effect if the connection resource is deleted. Only the DC deletes the attribute.
+// ensureNodeEntry adds an entry for a remote node to the CIB's nodes section, unless the entry exists already.
+// From this entry, the scheduler knows that resources might be running on the remote node, even if the status
+// section is lost. The method also sets the node attribute [status.InUseAttr], whose value identifies the address
+// of the remote machine. As long as that attribute is set, the scheduler honors the entry even after the
+// connection resource has been deleted. Only the DC deletes the attribute.
 func (l *Node) ensureNodeEntry(r *remote) {
 	name := r.name
 	hasMoved := r.live && status.RecordedInUseValue(l.Root, name) != status.InUseValue(r.address) &&
@@ -85,9 +86,10 @@ func (l *Node) restoreNodeEntries() {
 	}
 }
 
-// isAnotherMachine reports whether a remote node's connection now seems to lead to a different machine, while the old
-// machine may still be running resources. The signs are that the address has changed, and that the new snapshot has
-// none of the resources that may be active at the old address. The node must then be fenced before it is connected.
+// isAnotherMachine reports whether a remote node's address seems to have changed to that of a different machine
+// while the old machine might still be running resources. If so, the remote node must be fenced before the cluster
+// connects to it. The machine counts as different if its snapshot shows none of the resources that might be active
+// at the old address.
 func (l *Node) isAnotherMachine(r *remote, snap lrmd.Snapshot) bool {
 	recorded := document.Get(l.NodeState(r.name), status.AddressAttr)
 	isStatusLost := recorded == "" && !l.HasHistory(r.name)
@@ -130,7 +132,8 @@ func (l *Node) writeDisconnected(r *remote, clean, live bool) {
 	}
 	drained := l.Seen.Attr(r.name, "shutdown") != ""
 	idle := r.ready && len(unprobed) == 0 && !slices.ContainsFunc(r.history.Resources(), (*history.Resource).Active)
-	// A remote node that is known to run nothing needs no fencing if it cannot be connected again.
+	// Mark the remote node as absent if it is known to run no resources. The node then does not have to be fenced
+	// if a later attempt to connect fails.
 	if idle && (drained || r.shutsDown || clean && live && !r.guest) {
 		document.Set(state, "absent", "true")
 	}
@@ -190,10 +193,10 @@ func (l *Node) unprobedOn(r *remote) []string {
 	return slices.Compact(names)
 }
 
-// noteFailedConnect handles a failed attempt to reconnect to a guest node. It sets the guest's clean-disconnect
-// flag to false, so the guest counts as lost from then on. It does so in two cases: if the guest had been
-// disconnected cleanly, and if the CIB still shows the guest as connected because the cluster node that ran the
-// connection was lost.
+// noteFailedConnect handles a failed attempt to reconnect to a guest node. In two cases it sets the guest's
+// clean-disconnect flag to false, after which the guest counts as lost. In the first case, the guest had been
+// disconnected cleanly. In the second case, the cluster node that ran the connection was lost, and the CIB still
+// shows the guest as connected.
 func (l *Node) noteFailedConnect(name string) {
 	recorded := l.NodeState(name)
 	clean := document.Get(document.Child(recorded, "lrm"), status.CleanDisconnectAttr)

@@ -80,10 +80,11 @@ func (l *machine) isCoveredByLaterStop(op lrmd.Op) bool {
 	return false
 }
 
-// mayRepeat reports whether an operation may be run again. An operation is not repeated if a later one has been
-// requested for the same resource. A newly started controller repeats only stops and probes, because it does not know
-// the earlier requests or what other nodes have started. A start or promotion is repeated only if this node still has
-// quorum and access to its disks. Otherwise another node may have taken the resource over.
+// mayRepeat reports whether an operation may be run again. An operation is not repeated if a later operation has
+// been requested for the same resource. A newly started controller repeats only stops and probes, because it knows
+// neither its predecessor's requests nor the resources that other nodes have started. A start or promotion is
+// repeated only if this node still has quorum and access to its disks. Without quorum or disk access, another node
+// might have taken over the resource.
 func (l *machine) mayRepeat(op lrmd.Op, key string) bool {
 	switch last := l.lastRequested[op.Resource]; {
 	case last == "":
@@ -106,9 +107,9 @@ func (l *machine) withOriginalKey(res lrmd.Result) lrmd.Result {
 	return res
 }
 
-// splitLostResults divides an executor's snapshot in two. The return value lost holds the results that the
-// controller still has to process. Examples are the results that the controller is waiting for, and the results of
-// operations that were interrupted by an executor crash. The return value kept is the rest of the snapshot.
+// splitLostResults divides an executor's snapshot in two. The second return value holds the results that the
+// controller still has to process. For example, the controller might be waiting for a result, or an executor crash
+// might have interrupted the operation. The first return value is the rest of the snapshot.
 func (l *machine) splitLostResults(snap lrmd.Snapshot) (kept lrmd.Snapshot, lost []lrmd.Result) {
 	kept = snap
 	kept.Results = nil

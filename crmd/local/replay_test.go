@@ -15,11 +15,11 @@ import (
 
 var startOfFS = lrmd.Op{Resource: "fs", Agent: stopOfFS.Agent, Action: "start", UserData: "1:2:0:5deba8b6-2436-43a6-9997-b1b9006f030f"}
 
-// This test checks that a result that a refresh has erased from the history is not recorded again from a later
-// snapshot. A stop of "fs" finishes just after the executor has processed a refresh, so the executor keeps the
-// stop's result. The controller receives the result before the answer to the refresh, so the controller erases the
-// result. Then "fs" is started, and a snapshot with the results of the stop and the start arrives. The resource
-// must still count as running.
+// This test checks that a later snapshot does not bring back a result after a refresh has erased it from the
+// history. A stop of "fs" finishes just after the executor has processed a refresh, so the executor keeps the
+// stop's result. The controller receives that result first and the answer to the refresh second, so the controller
+// erases the result. Then "fs" is started. Finally, the executor sends a snapshot that contains the results of
+// both the stop and the start. The resource must still count as running.
 func TestResultErasedByRefreshIsNotReplayed(t *testing.T) {
 	l := nodeRunning(t, orderedConfig)
 	l.LRMSnapshot(lrmd.Snapshot{Boot: "1"})

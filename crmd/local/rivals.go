@@ -14,8 +14,8 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// mayHaveUninformedRival reports whether nodes that have missed this node's latest CIB writes could form a quorum
-// without this node. If so, this node must remain able to reset itself even after it has retracted its
+// mayHaveUninformedRival reports whether a quorum could be formed entirely by other nodes that have missed this
+// node's latest CIB writes. If so, this node must remain able to reset itself even after it has retracted its
 // self-fencing record (see selffence.go). Those nodes might never see the retraction, and would still expect the
 // reset.
 //
@@ -27,7 +27,8 @@ func (l *Node) mayHaveUninformedRival(isInformed func(*peer.Node) bool) bool {
 // receivesWrites reports whether an online peer is believed to receive CIB writes.
 func (l *Node) receivesWrites(p *peer.Node) bool { return !l.Record(p).VitalOutage }
 
-// A retractionWitness collects the confirmations that other controllers have seen a retraction.
+// A retractionWitness tracks which other controllers have seen the retraction of one of this node's self-fencing
+// records.
 type retractionWitness struct {
 	version cib.Version // the configuration that has the retraction
 	askID   string      // the ID of the questions, or "" before the first one
@@ -73,18 +74,19 @@ func (w *retractionWitness) noteAnswer(from messaging.MemberID, a *wire.Answer) 
 // example because their Pacemaker daemons are stopped. Those members could later form a quorum together with the
 // absent nodes.
 //
-// The result is false if this node is leaving while its resources stay active. Otherwise, stopping the Pacemaker
-// daemons on one node after another in maintenance mode would always reset the last of those nodes.
-// [Node.retractsOnDeparture] keeps that procedure safe. The result is also false with two_node, because then any
-// single node can have quorum; see [Node.mayHaveSBDRival].
+// The result is false if this node is leaving while its resources stay active. Without this exception, an
+// administrator could not stop the Pacemaker daemons on one node after another in maintenance mode, because the
+// node that was stopped last would always be reset. [Node.retractsOnDeparture] keeps that procedure safe. The
+// result is also false with the two_node option, because then any single node can have quorum; see
+// [Node.mayHaveSBDRival].
 func (l *Node) mayHaveVotingRival(isInformed func(*peer.Node) bool) bool {
 	informed, hasUninformedMember := l.votesOfControllers(l.Cfg.Self, isInformed)
 	return hasUninformedMember && !slices.Contains(l.Quorum.Flags, "2Node") && !l.isDetaching() && l.mayHaveQuorumWithout(informed)
 }
 
-// votesOfControllers adds up the votes of certain ring members. It counts the node with the ID own, and each
-// member that runs a controller and for which counts returns true. The second result reports whether any ring
-// member was left out.
+// votesOfControllers adds up the votes of selected ring members. The node whose ID is given as the first argument
+// is always selected. Any other member is selected if it runs a controller and the callback returns true for it.
+// The second result reports whether any ring member was not selected.
 func (l *Node) votesOfControllers(own messaging.NodeID, counts func(*peer.Node) bool) (votes uint32, hasOthers bool) {
 	for _, n := range l.Quorum.Nodes {
 		switch p := l.Peers.Find(n.ID); {
@@ -123,14 +125,14 @@ func (l *Node) mayHaveDeviceRival(isInformed func(*peer.Node) bool) bool {
 
 // mayJoinDeviceRival reports whether a node could miss this node's CIB writes and still be part of a quorum.
 //
-// A fenced node counts, because it might be running. It might have rebooted, or its watchdog might never have
-// reset it because the node was idle. A ring member counts if its CIB daemon is not running, because it then
-// misses writes too.
+// The result can be true for a fenced node, because a fenced node might be running. It might have rebooted, or it
+// might have been idle and therefore never reset by its watchdog. The result can also be true for a ring member
+// whose CIB daemon is not running, because such a member misses writes too.
 //
-// A node that left cleanly is ignored. Otherwise, stopping a cluster in maintenance mode would always reset the
-// node that is stopped last. With wait_for_all, a node outside the ring is ignored too, because that node cannot
-// regain quorum alone. The wait_for_all option makes no difference for ring members, because they already have
-// quorum and can keep it.
+// The result is false for a node that left cleanly. Otherwise, stopping a cluster in maintenance mode would always
+// reset the node that is stopped last. With wait_for_all, the result is also false for a node outside the ring,
+// because that node cannot regain quorum alone. The wait_for_all option makes no difference for ring members,
+// because they already have quorum and can keep it.
 func (l *Node) mayJoinDeviceRival(n messaging.Node, isInformed func(*peer.Node) bool) bool {
 	p := l.Peers.Find(n.ID)
 	switch {

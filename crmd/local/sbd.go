@@ -28,10 +28,11 @@ import (
 
 const (
 	timerVouch = "vouch"
-	// maxQuorumProofAge limits how long a node without SBD disks counts as healthy after it last confirmed that a
-	// quorum of nodes receives its messages. The node must reset before SBD considers a poison pill delivered, which
-	// happens after msgwait regardless of the ring's timeouts. So maxQuorumProofAge + feedDelay + the watchdog
-	// timeout must not exceed msgwait. The SBD watcher checks this condition.
+	// maxQuorumProofAge applies to a node that has lost its SBD disks. Such a node counts as healthy only if it
+	// has confirmed, within this time, that a quorum of nodes receives its messages. The node must reset before
+	// SBD considers a poison pill delivered, which happens after msgwait regardless of the ring's timeouts. The
+	// sum of maxQuorumProofAge, feedDelay and the watchdog timeout must therefore not exceed msgwait. The SBD
+	// watcher checks this condition.
 	maxQuorumProofAge = 3 * time.Second
 	// maxPills is the number of recently sent SBD poison pills that a node remembers.
 	maxPills = 256
@@ -73,9 +74,9 @@ func (l *Node) configureSBD() {
 	}
 }
 
-// addressedSlot returns the SBD slot to which fence devices send this node's poison pills. If no device sends any, it
-// returns "". If the devices use different slots, it returns all of them in one string, which deliberately matches no
-// watcher's slot.
+// addressedSlot returns the SBD slot to which fence devices write the poison pills for this node. It returns "" if
+// no device sends poison pills to this node. If the devices use different slots, the result lists all those slots
+// in one string. That string deliberately does not match the slot of any SBD watcher.
 func (l *Node) addressedSlot() string {
 	if !sendsPills(document.Section(l.Root, "resources")) {
 		return ""
@@ -159,35 +160,37 @@ func (l *Node) haveMissedOrdersEnded() bool {
 	return m.lastOutOfRisk > m.lastPartitionRisk || l.Now.Mono > m.lastPartitionRisk+m.longest
 }
 
-// noteEndOfPartitionRisk records the time at which every fencing order that this node might have missed is known
-// to have timed out. With that record, a later increase of the fencing timeouts does not make those orders count
-// as pending again. The method does nothing while the local CIB might be outdated, because another partition might
-// have raised the timeouts already.
+// noteEndOfPartitionRisk handles the risk that another partition has ordered the fencing of this node without this
+// node's knowledge. If all such orders must have timed out by now, the method records the current time. The
+// recorded time ensures that the orders do not count as pending again if the fencing timeouts are raised later.
+// The method does nothing while the local CIB might be outdated, because another partition might have raised the
+// timeouts already.
 func (l *Node) noteEndOfPartitionRisk() {
 	if m := &l.mailbox; m.wanted && l.haveMissedOrdersEnded() && !l.Stale && !l.mayLackWrites() {
 		m.lastOutOfRisk = l.Now.Mono
 	}
 }
 
-// hasPendingFencing reports whether the fencing history has an unfinished fencing of this node. Watching for the DC's
-// command to run the fence device is not enough, because this controller may have missed it. Nor is it enough to wait
-// for the configured delays, because a client can request a longer one.
+// hasPendingFencing reports whether the fencing history shows an unfinished fencing of this node. The history is
+// needed because this controller might have missed the DC's command to run the fence device. Waiting for the
+// configured fencing delays would not be safe either, because a client can request a longer delay.
 func (l *Node) hasPendingFencing() bool {
 	return slices.ContainsFunc(l.Fences.History(l.name), func(e fencing.Event) bool {
 		return e.State == fencing.StatePending && e.Action != "on"
 	})
 }
 
-// NoteMissedOrders records that another partition may have decided to fence this node, at any time until now, without
-// this node's knowledge. The quorum views do not always reveal this risk: a node that was paused goes straight from one
-// ring with quorum to the next.
+// NoteMissedOrders records that this node might have missed a fencing order against itself. Another partition
+// could have issued the order at any time up to the present. The quorum views do not always reveal this risk: a
+// node that was paused sees quorum in both its old ring and its new ring, with nothing in between.
 func (l *Node) NoteMissedOrders() { l.mailbox.lastPartitionRisk = l.Now.Mono }
 
 // NoteReturningMembers checks whether a member that returns from another partition might have begun to fence this
 // node. Call it for each membership change of the process group. If one change lists a member as both leaving and
 // joining, that member has been in another ring in between. The method then assumes that the other ring has begun
-// to fence this node. The only exception is if the other ring was unable to fence: fencing requires quorum, and
-// the members that stayed in this node's ring have quorum even without a quorum device.
+// to fence this node, unless that ring was unable to fence. The other ring was unable to fence if two conditions
+// hold. First, fencing requires quorum. Second, the members that stayed in this node's ring have quorum even
+// without a quorum device.
 func (l *Node) NoteReturningMembers(cc *messaging.ConfigChange) {
 	var returned bool
 	var stayedVotes uint32
@@ -253,8 +256,9 @@ func (l *Node) CheckedInVain() error {
 	return l.checkSBDWatcher(l.prover.round[0].Device, l.prover.round[0].Target)
 }
 
-// SentInVain returns an error if the target of a fence device run may have missed its SBD poison pill. That is the case
-// if the target is no longer known to watch the SBD disks, or if this node's CIB is too old to tell.
+// SentInVain returns an error if a fence device has sent an SBD poison pill that the target might never read. That
+// is the case if the target is no longer known to watch the SBD disks. It is also the case if this node's CIB is
+// too old to show whether the target watches them.
 func (l *Node) SentInVain(id string) error {
 	for _, p := range l.mailbox.pills {
 		switch {

@@ -108,8 +108,8 @@ func (l *Node) OnRetractionSeen(from messaging.MemberID, a *wire.Answer) {
 	}
 }
 
-// isAcknowledged reports whether w is the retraction of a self-fencing record and has succeeded in the current ring. It
-// returns false if that ring has no quorum.
+// isAcknowledged reports whether the CIB write w has successfully retracted a self-fencing record. The write
+// counts only if it was made in the current ring and that ring has quorum.
 func (l *Node) isAcknowledged(w *recordWrite) bool {
 	return w != nil && w.value == recordRetracted && w.ok &&
 		l.hasQuorum() && w.ring == l.Quorum.Ring && l.Ring.Seq <= w.ring.Seq

@@ -90,9 +90,9 @@ func (l *Node) endStep(key string, ok bool) {
 	}
 }
 
-// replanStops computes a new transition graph for the remaining stops. If a stop was still waiting in the old
-// graph, its resource is marked as held, which means that only a later graph may stop the resource. This prevents
-// stopRemaining from stopping the resource out of order.
+// replanStops computes a new transition graph for the remaining stops. Some stops in the old graph might still be
+// waiting for their prerequisites. The method marks the resources of those stops as "held", which means that only
+// a later graph may stop them. The mark prevents [Node.stopRemaining] from stopping those resources out of order.
 func (l *Node) replanStops() {
 	s := &l.selfStop
 	for _, id := range l.waitingStops() {
@@ -124,8 +124,9 @@ func (l *Node) duties() []duty {
 	return slices.DeleteFunc(list, func(d duty) bool { return !l.mustStop(d.resource) })
 }
 
-// stopNext starts the stops that have become possible. When all are done, a node that is shutting down leaves. A node
-// that has only lost contact with the other nodes waits until it can reach them again.
+// stopNext submits the stop operations whose prerequisites have finished. What happens after the last stop depends
+// on why the node is stopping its resources. If the node is shutting down, it leaves the cluster. If it has only
+// lost contact with the other nodes, it waits until it can reach them again.
 func (l *Node) stopNext() {
 	s := &l.selfStop
 	for _, key := range slices.Sorted(maps.Keys(s.running)) {
@@ -191,8 +192,9 @@ func (l *Node) fireReady() bool {
 	return len(ready) > 0
 }
 
-// adoptStep reports whether an earlier graph has already started the stop or demotion a, and that operation is still
-// running. If so, the result of that operation will complete action a in the current graph.
+// adoptStep reports whether the given stop or demotion is already running because an earlier transition graph
+// started it. If so, the running operation is assigned to the action, and its result will complete the action in
+// the current graph.
 func (l *Node) adoptStep(m *machine, a *graph.Action) bool {
 	s := &l.selfStop
 	for _, key := range slices.Sorted(maps.Keys(s.running)) {
@@ -284,8 +286,9 @@ func (l *Node) runUnordered(m *machine, id int, op lrmd.Op) {
 	m.invokeOp(op)
 }
 
-// resultDeadline returns when the result of an operation that is submitted now is overdue. It allows
-// for the worst case, in which the executor runs all its other operations first.
+// resultDeadline returns the time by which an operation must have a result, assuming that the operation is
+// submitted now. The deadline allows for the worst case, in which the executor runs all its other operations
+// first.
 func (l *machine) resultDeadline(op lrmd.Op) time.Duration {
 	wait := op.LongestRun() + time.Second
 	for _, other := range l.unfinishedOps {
@@ -329,7 +332,8 @@ func (l *Node) continueSelfStop(res lrmd.Result) {
 	r, own := s.running[res.Op.UserData]
 	switch {
 	case own && res.Status == lrmd.StatusCancelled && r.action != "notify":
-		// The operation did not run, because a refresh has canceled it. The next graph contains it again.
+		// The operation did not run, because a refresh has canceled it. The next transition graph will include the
+		// operation again.
 		delete(s.running, res.Op.UserData)
 		s.outdated = true
 		if r.machine == l.machine {

@@ -68,7 +68,7 @@ func (l *Node) holdUnplanned(active []selfstop.Resource) {
 	}
 }
 
-// waitingStops returns this node's resources whose planned stop has not been fired.
+// waitingStops returns this node's resources whose stop is in the transition graph but has not been initiated yet.
 func (l *Node) waitingStops() []string {
 	var ids []string
 	for _, synapse := range l.selfStop.waiting {

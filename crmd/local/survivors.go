@@ -14,9 +14,9 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// resourcesAfterCutOff returns the resources that may still run on a remote node after a fence device revoked the
-// node's storage access. If there are any, the cluster must not connect to the remote node, because connecting would
-// unfence it.
+// resourcesAfterCutOff returns the resources that might still be running on a remote node after a fence device has
+// revoked the node's storage access. If the list is not empty, the cluster must not connect to the remote node,
+// because connecting would unfence the node.
 func (l *Node) resourcesAfterCutOff(r *remote, snap lrmd.Snapshot) []string {
 	state := l.NodeState(r.name)
 	isFenced := slices.ContainsFunc(r.held, func(res lrmd.Result) bool { return res.Op.Params[history.FencedParam] != "" })
@@ -35,9 +35,10 @@ func (l *Node) resourcesAfterCutOff(r *remote, snap lrmd.Snapshot) []string {
 	if n == nil || n.RemoteFenced || isFenced || l.IsRemoteCutOff(r.name) {
 		return names
 	}
-	// The CIB does not show that the node was fenced. But the record of a fencing is missing if the DC ran an
-	// older release, or if a backup of the CIB was restored. If a resource has been recovered on another node,
-	// there must have been a fencing, so return only the resources that have been recovered elsewhere.
+	// The CIB does not show that the node was fenced. The node might have been fenced all the same: the record of
+	// a fencing is missing if the DC ran an older release, or if a backup of the CIB was restored. The cluster
+	// recovers a resource on another node only after a fencing, so return only the resources that have been
+	// recovered elsewhere.
 	known := history.NewNode(r.name, r.name)
 	known.Restore(snap, nil)
 	return slices.DeleteFunc(names, func(id string) bool {
@@ -49,10 +50,10 @@ func (l *Node) resourcesAfterCutOff(r *remote, snap lrmd.Snapshot) []string {
 	})
 }
 
-// forgetArrivals discards a remote node's history of each resource that might have migrated there unnoticed, so
-// that the resource is probed. This applies to a resource that was migrating to the remote node when the node was
-// cut off from its storage, or when the previous session ended. The remote executor has run no part of such a
-// migration, so the executor reports the resource as stopped even if the resource has arrived.
+// forgetArrivals forces a probe of each resource that might have migrated to a remote node unnoticed. It does this
+// by discarding the resource's history on the remote node. A resource qualifies if it was migrating to the remote
+// node when the node was cut off from its storage, or when the previous session ended. The remote executor has run
+// no part of such a migration, so the executor reports the resource as stopped even if the resource has arrived.
 func (l *Node) forgetArrivals(r *remote) {
 	state := l.NodeState(r.name)
 	ids := strings.Fields(document.Get(state, activelist.ArrivalsAttr))

@@ -24,14 +24,14 @@ type unmanagedState struct {
 	configured bool // some setting in the configuration can make a resource unmanaged
 	recent     bool // resources have been unmanaged since the DC was last idle
 	unguarded  bool // resources are active although the watchdog is not armed, and that has been logged
-	// unseen holds the IDs of the nodes that have been absent ever since a cold start, if maintenance mode was on
-	// at some point during their absence.
+	// The field "unseen" holds the IDs of the nodes that have been absent ever since a cold start. A node is
+	// included only if maintenance mode was on at some point during its absence.
 	unseen map[string]bool
 }
 
-// noteUnmanagedSettings records whether the configuration has any setting that can make a resource unmanaged. If a
-// rule restricts such a setting of a resource or node, the setting counts regardless of the rule, because this
-// node is not notified when the rule takes effect.
+// noteUnmanagedSettings records whether the configuration has any setting that can make a resource unmanaged. A
+// resource's or node's setting can be conditional on a rule. Such a setting is treated as always in effect,
+// because this node is not notified when the rule begins to apply.
 func (l *Node) noteUnmanagedSettings() {
 	l.unmanaged.configured = l.Options.Bool("maintenance-mode")
 	for pair := range document.All(document.Resolved(l.Root, document.Child(l.Root, "configuration")), "nvpair") {
@@ -66,10 +66,10 @@ func (l *Node) DCIdle() {
 // mayMissManualStart reports whether this node might be running a service that an administrator started by hand,
 // while other nodes rely on this node's watchdog.
 //
-// Nodes that have left cleanly are assumed not to rely on the watchdog, so that a cluster can be stopped one node
-// at a time. If a resource was unmanaged when those nodes left, they have retracted this node's self-fencing
-// record; see [Node.retractsOnDeparture]. A fenced node has not retracted the record. A fenced node therefore
-// counts as relying on the watchdog if a quorum device could give quorum to the fenced node.
+// A peer that has left cleanly is assumed not to rely on this node's watchdog, so that a cluster can be stopped
+// one node at a time. The assumption is safe because a leaving peer retracts this node's self-fencing record if
+// any resource is unmanaged; see [Node.retractsOnDeparture]. A fenced peer has had no chance to retract the
+// record. It is therefore assumed to rely on the watchdog if a quorum device could give it quorum.
 func (l *Node) mayMissManualStart() bool {
 	if !l.unmanaged.recent || l.storedRecord(byWatchdog, l.uuid) == recordRetracted && !l.hasQuorum() {
 		return false
@@ -93,10 +93,11 @@ func (l *Node) warnOfUnguardedResources() {
 	l.unmanaged.unguarded = unguarded
 }
 
-// noteUnseenNodes records, while maintenance mode is on, which nodes have been absent ever since a cold start. The
-// self-fencing records of such a node cannot be trusted. The absent node might have left a service running, and
-// retracted its records without this node's knowledge. The absent node might also have no running cluster stack or
-// no quorum. In that case, no watchdog protects a service that was started there by hand.
+// noteUnseenNodes maintains the list of nodes that have been absent ever since a cold start. It adds nodes only
+// while maintenance mode is on. The self-fencing records of a listed node cannot be trusted, for two reasons.
+// First, the absent node might have left the cluster without stopping a service, and retracted its records without
+// this node's knowledge. Second, the absent node might have no running cluster stack or no quorum. No watchdog
+// then protects a service that was started there by hand.
 //
 // A node is not added to the list while it is being fenced, because a fencing that began before the maintenance is
 // still allowed to complete. A node stays on the list even if a CIB merge turns maintenance mode off, because the
@@ -123,9 +124,9 @@ func (l *Node) wasUnseenInMaintenance(n *peer.Node) bool {
 // could then stop its cluster stack and disarm its watchdog while an unmanaged resource keeps running. The nodes
 // that have already left would not learn of this, and would keep relying on the watchdog of n.
 //
-// The result can be true even if n has been ordered to shut down with active resources. In that case n retracts
-// its own record, but perhaps only after this controller has left. The result is false if n runs an older release,
-// because the remaining controllers would set the record of n again.
+// The result can be true even if node n has been ordered to shut down while its resources stay active. Node n then
+// retracts its own record, but perhaps only after this controller has left. The result is false if node n runs an
+// older release, because the remaining controllers would set the record again on behalf of that node.
 func (l *Node) retractsOnDeparture(n *peer.Node) bool {
 	stays := func(p *peer.Node) bool { return p.ID != l.Cfg.Self && !l.Record(p).Is(nodes.Stopping) }
 	if l.departure == nil || !l.requestsShutdown(l.uuid) || !n.Online() || !stays(n) && !l.Runs(n.UUID()) {
@@ -135,8 +136,8 @@ func (l *Node) retractsOnDeparture(n *peer.Node) bool {
 	return l.areTooFew(votes) && l.mayHaveUnmanaged() && l.Speakers.NewestOf(n.Member) >= wire.RecordsSince
 }
 
-// awaitsPeerRetraction reports whether this controller has to delay its exit until the watchdog self-fencing
-// record of some node is retracted. That is the case if a record is still set and this controller might be
+// awaitsPeerRetraction reports whether this controller has to delay its exit in order to retract a node's
+// self-fencing record for the watchdog. That is the case if the record is still set and this controller might be
 // responsible for retracting it; see [Node.retractsOnDeparture].
 func (l *Node) awaitsPeerRetraction() bool {
 	return slices.ContainsFunc(l.Peers.All(), func(n *peer.Node) bool {
@@ -151,17 +152,17 @@ func (l *Node) lagsBehindShutdownOrder() bool {
 	return !l.Stale && l.Record(l.Peers.Get(l.Cfg.Self)).Is(nodes.Stopping) && !l.requestsShutdown(l.uuid)
 }
 
-// mayBeRetractedByPeers reports whether controllers that are shutting down might have retracted this node's
-// watchdog self-fencing record. This node must not set the record again while those controllers can still store
-// the change in their copies of the CIB.
+// mayBeRetractedByPeers reports whether peers that are shutting down might have retracted this node's self-fencing
+// record for the watchdog. If so, this node must not set the record again yet. It has to wait until the change can
+// no longer reach those peers' copies of the CIB.
 func (l *Node) mayBeRetractedByPeers() bool {
 	votes, othersLeave := l.votesOfControllers(l.Cfg.Self, func(p *peer.Node) bool { return !l.requestsShutdown(p.UUID()) })
 	return othersLeave && l.areTooFew(votes) && l.mayHaveUnmanaged()
 }
 
-// areTooFew reports whether a set of controllers, which together have the given number of votes, is too small to
-// retract a self-fencing record safely. That is the case if the set lacks quorum on its own, or if the nodes
-// outside the set could have quorum.
+// areTooFew reports whether a set of controllers is too small to retract a self-fencing record safely. The
+// argument is the total number of votes of those controllers. The set is too small if it lacks quorum on its own,
+// or if the nodes outside the set could have quorum.
 func (l *Node) areTooFew(votes uint32) bool {
 	return votes < l.Quorum.Quorum || l.mayHaveQuorumWithout(votes)
 }

@@ -17,8 +17,8 @@ import (
 // would never learn that the resource is active. The node therefore cancels the monitor, and the scheduler orders
 // the monitor again after the probe.
 //
-// The result of a reload that was in flight is discarded too. Its record would also prevent the probe, and would make
-// a promoted instance count as unpromoted.
+// If a reload was in flight when the history was erased, the node discards the reload's result. A record of the
+// reload would prevent the probe in the same way, and would make a promoted instance count as unpromoted.
 
 // expectsActive reports whether op is a recurring operation of a resource that the DC considers active.
 func expectsActive(op lrmd.Op) bool {
@@ -32,8 +32,8 @@ func (l *machine) precedesProbe(op lrmd.Op) bool {
 	return expectsActive(op) && (r == nil || r.Last() == nil)
 }
 
-// precedesProbeIn reports whether recording the result of op would keep the scheduler from probing a resource that
-// needs a probe. It uses an executor's snapshot to decide whether the probe is needed.
+// precedesProbeIn reports whether the resource of op still needs a probe, which a record of op's result would
+// prevent. It decides whether the probe is needed by looking at an executor's snapshot.
 func precedesProbeIn(snap lrmd.Snapshot, op lrmd.Op) bool {
 	showsState := func(o lrmd.Op) bool { return o.Resource == op.Resource && o.ShowsState() }
 	if slices.ContainsFunc(snap.Results, func(r lrmd.Result) bool { return showsState(r.Op) }) {

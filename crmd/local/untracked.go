@@ -37,8 +37,8 @@ func (l *Node) dropUntrackedSoon() {
 	}
 }
 
-// clearedFailures returns the configured resources that count as possibly active only because they had a failure
-// that has since been cleaned up.
+// clearedFailures returns the configured resources whose failure an administrator has cleaned up. It includes a
+// resource only if that failure is the sole reason why the resource still counts as possibly active.
 func (l *machine) clearedFailures(strays []string) []string {
 	ids := slices.Clone(strays)
 	for _, r := range l.history.Unconfirmed() {
@@ -56,8 +56,9 @@ func (l *Node) dropUntracked() {
 	}
 }
 
-// dropUntrackedOn is like [Node.dropUntracked], but for a single machine. It returns the resources in strays (see
-// [Node.hasStrays]) that still have to be tracked.
+// dropUntrackedOn is like [Node.dropUntracked], but for a single machine. The argument "strays" lists resources
+// that might be active although their results were erased; see [Node.hasStrays]. The method returns those of the
+// listed resources that still have to be tracked.
 func (l *Node) dropUntrackedOn(m *machine, strays []string) []string {
 	if l.Root == nil || l.Stale {
 		return strays

@@ -28,7 +28,8 @@ const (
 	feedInterval  = 500 * time.Millisecond
 	// feedDelay is the longest allowed time between the decision to feed the watchdog and the write to the device.
 	feedDelay = time.Second
-	// maxResetDelay is how late a working watchdog may fire. Stopping the executor postpones the reset by up to a second.
+	// maxResetDelay is the longest time by which a working watchdog can fire after its timeout. For example,
+	// stopping the executor postpones the reset by up to a second.
 	maxResetDelay = 2 * time.Second
 	// maxElectionWait is the longest that a restarted controller waits for a DC to be elected, or for the ring to deliver
 	// messages again. After that time, it feeds the watchdog without having joined.
@@ -53,8 +54,8 @@ type watchdog struct {
 	failedArmed bool
 	// resourcesMigrate is set once this controller knows that live migrations are possible.
 	resourcesMigrate bool
-	// The orders field lists the commands to fence this node by its watchdog. A command is removed when the cause of
-	// the fencing ends, or when it expires.
+	// The field "orders" lists the DC's commands to fence this node by its watchdog. A command is removed when the
+	// command expires, or when the reason for the fencing no longer exists.
 	orders []watchdogOrder
 	// timedOutWaits tracks the watchdog fencing attempts that timed out. It maps each target to the time at which
 	// this node began to wait for the target's watchdog. The next attempt counts from that time, because the required
@@ -81,9 +82,9 @@ func (w *watchdog) countsDown() bool { return w.armed > 0 || w.failedArmed }
 // hasFailed reports whether the watchdog is known to be unusable.
 func (w *watchdog) hasFailed() bool { return w.armed == 0 && w.note != "" }
 
-// A watchdogOrder is a command to stop feeding this node's watchdog. The command expires when the fencing has
-// timed out and the watchdog should have fired. A node can survive the command, for example because its watchdog
-// was not armed yet. Without the expiry, such a node would never return to service.
+// A watchdogOrder is a command to stop feeding this node's watchdog. The command expires once the fencing has
+// timed out and the watchdog should already have fired. The expiry is needed because a node is not always reset,
+// for example if its watchdog was not armed yet. Without the expiry, such a node would never return to service.
 type watchdogOrder struct {
 	run     wire.FenceRun
 	expires time.Duration
@@ -92,7 +93,8 @@ type watchdogOrder struct {
 // A watchdogWait is a wait for another node's watchdog to reset that node.
 type watchdogWait struct {
 	run wire.FenceRun
-	// the target's controller when the wait began; a new controller would feed the watchdog again
+	// The field "told" identifies the controller that the target had when the wait began. That controller was told
+	// to stop feeding the watchdog, but a new controller would feed it again.
 	told  messaging.MemberID
 	lasts time.Duration
 	away  time.Duration // when the current ring began to have quorum without the target, or 0
@@ -140,10 +142,10 @@ func (l *Node) isArmed() bool {
 
 // wantedWatchdogRecord returns the value that this node's self-fencing record for the watchdog should have.
 //
-// The record is retracted before the watchdog's timeout is changed, because the watchdog ends up disarmed if it
-// rejects the new timeout. In two cases, the node keeps both the record and the old timeout, so that it can still be
-// fenced: while it is being fenced, and while another partition could miss the retraction (see
-// [Node.mayHaveUninformedRival]).
+// The node retracts the record before it changes the watchdog's timeout, because the watchdog ends up disarmed if
+// the device rejects the new timeout. In two cases, the node keeps both the record and the old timeout, so that
+// the other nodes can still fence it. The first case is that the node is being fenced. The second is that another
+// partition could miss the retraction (see [Node.mayHaveUninformedRival]).
 func (l *Node) wantedWatchdogRecord() string {
 	w, timeout := &l.watchdog, l.wantedTimeout()
 	changesTimeout := w.armed > 0 && w.armed != timeout && !w.isBeingFenced() && !l.mayHaveUninformedRival(l.receivesWrites)
@@ -299,8 +301,8 @@ func (l *Node) publishWatchdog() bool {
 		want.armed, want.lease = w.armed, leaseLength(l.Timeouts).Truncate(time.Millisecond)
 	}
 	shown := watchdogReport{fencing.Armed(state), fencing.Lease(state), document.Get(state, fencing.WatchdogNote)}
-	// Also compare the wanted state with this controller's last write. That write might still be in transit, and
-	// would then overwrite the state that the CIB currently shows.
+	// Also compare the desired state with this controller's last write. If that write is still in transit, it is
+	// going to overwrite the state that the CIB currently shows.
 	if shown == want && (w.published == nil || *w.published == want) {
 		return true
 	}
@@ -313,8 +315,9 @@ func (l *Node) publishWatchdog() bool {
 	return false
 }
 
-// releaseWatchdog reports whether a leaving node has a watchdog to disarm, and records the watchdog as disarmed. A
-// device that was never armed is left alone, because opening it arms it, and some drivers cannot be disarmed.
+// releaseWatchdog is called when this node leaves the cluster. It records the watchdog as disarmed, and reports
+// whether the caller has to disarm the watchdog device. The result is false if the device was never armed. Such a
+// device must not be opened, because opening the device would arm it, and some drivers cannot be disarmed.
 func (l *Node) releaseWatchdog() bool {
 	w := &l.watchdog
 	if !w.timerSet || w.isBeingFenced() {
@@ -332,7 +335,8 @@ func (l *Node) releaseWatchdog() bool {
 	return mayBeArmed
 }
 
-// whyNoWatchdogFencing returns why an order cannot be executed by waiting for a watchdog, or "" if it can.
+// whyNoWatchdogFencing returns the reason why watchdog fencing cannot execute the given fencing order. It returns
+// "" if watchdog fencing is possible.
 func (l *Node) whyNoWatchdogFencing(f *wire.FenceRun) string {
 	n := l.Peers.ByName(f.Target)
 	switch {
@@ -374,9 +378,9 @@ func (l *Node) fenceByWatchdog(f *wire.FenceRun) {
 	}
 }
 
-// dropUnneededOrders discards the orders to fence this node by watchdog that have expired or are no longer needed, so
-// that the node feeds its watchdog again. This is safe because feeding still needs a lease. As long as this node can
-// renew its lease, no other node will conclude that it has been reset.
+// dropUnneededOrders discards each order to fence this node by watchdog if the order has expired or is no longer
+// needed. The node then feeds its watchdog again. This is safe because feeding still requires a valid lease. As
+// long as this node can renew its lease, no other node will conclude that this node has been reset.
 func (l *Node) dropUnneededOrders() {
 	l.watchdog.orders = slices.DeleteFunc(l.watchdog.orders, func(o watchdogOrder) bool {
 		why := l.whyUnneeded(&o.run)
@@ -390,10 +394,10 @@ func (l *Node) dropUnneededOrders() {
 	})
 }
 
-// restartWaitsInNewRing resets the start time of each wait for another node's watchdog if the ring has changed. As
-// an exception, the waits are not reset if the new ring has the same members and the next sequence number. A gap
-// in the sequence numbers means that there might have been another ring in between, in which the fencing target
-// had quorum together with one of the current members.
+// restartWaitsInNewRing restarts each wait for another node's watchdog if the ring has changed. There is one
+// exception: the waits continue if the new ring has the same members and its sequence number is higher by exactly
+// one. If the numbers are further apart, another ring might have existed in between. In that ring, the fencing
+// target could have had quorum together with one of the current members.
 func (l *Node) restartWaitsInNewRing() {
 	w := &l.watchdog
 	last := w.lastView
@@ -469,8 +473,9 @@ func (l *Node) isQuorateWithout(target string) bool {
 }
 
 // isUnattended reports whether a ring member counts as absent for watchdog fencing because it has no controller.
-// Without a controller, a node cannot renew its watchdog lease. If its watchdog is armed, the node is therefore reset
-// before the fencing completes. If it has not armed its watchdog since booting, it has not started any resources.
+// Without a controller, a node cannot renew its watchdog lease. If the node's watchdog is armed, the node is
+// therefore reset before the fencing completes. If the watchdog has never been armed during the current boot, the
+// node cannot have started any resources.
 //
 // In three cases the result is false, and the fencing succeeds only after the node has left the ring:
 //
@@ -485,8 +490,8 @@ func (l *Node) isUnattended(n *peer.Node) bool {
 	return !n.Online() && (l.Record(n).Away() || !l.Runs(n.UUID())) && l.Speakers.Version() >= wire.RecordsSince
 }
 
-// notePartitionRisk records the current time if another partition could now be fencing this node without its knowledge.
-// It must be called for every view of the ring.
+// notePartitionRisk checks whether another partition could be fencing this node right now without this node's
+// knowledge. If so, it records the current time. It must be called for every view of the ring.
 func (l *Node) notePartitionRisk() {
 	rival := l.whyWatchdogUnsafe() != "" && l.isAnyNodeAbsent()
 	if rival || !l.Quorum.Quorate || !l.isConnected() || !l.mailbox.answered {

@@ -21,8 +21,9 @@ type identity struct {
 	// previousRun identifies the controller process that the node had before it left the
 	// cluster.
 	previousRun string
-	// mayHaveRejoined is set if the node may have joined another partition since it left. In that case previousRun
-	// may be out of date, because the node may have joined with a newer controller.
+	// mayHaveRejoined is set if the node might have joined another partition after it left this one. The field
+	// previousRun might then be out of date, because the node might have joined that partition with a newer
+	// controller process.
 	mayHaveRejoined bool
 
 	enteredAt time.Duration // when the node last entered the ring
@@ -71,9 +72,10 @@ func (r *Record) Identify(in Introduction, now time.Duration) {
 	if in.Run != "" {
 		id.run = in.Run
 	}
-	// If the node might have joined another partition with its current controller, the node's transient attributes
-	// might be valid. To keep the attributes, treat the current controller as the one that the node had before it
-	// left. This requires a boot ID, so that the DC can still detect attributes from an earlier boot.
+	// Suppose that the node's current controller has already joined another partition. The node's transient
+	// attributes are then still valid. If that is possible, record the current controller as the node's previous
+	// one, so that the attributes are kept. Do this only if the node reports a boot ID, which the DC needs to
+	// detect attributes from an earlier boot.
 	if !id.isAway || id.mayHaveRejoined && in.Boot != "" {
 		id.previousRun, id.mayHaveRejoined = id.run, false
 	}
@@ -99,8 +101,9 @@ func (r *Record) Joined(now time.Duration) {
 	r.endReport(now)
 }
 
-// StartedBeforeJoinOf reports whether the controller of node r was already in the process group when the node
-// described by the argument last completed a join.
+// StartedBeforeJoinOf reports whether the controller of node r has witnessed the latest completed join of a second
+// node, which is passed as the argument. That is the case if the controller of r was already in the process group
+// at the time of that join.
 func (r *Record) StartedBeforeJoinOf(other *Record) bool {
 	return !other.Away() && r.crashes.startedAt < other.identity.joinedAt
 }
@@ -128,9 +131,9 @@ func (r *Record) Recovered(now time.Duration) bool {
 // LastBoot returns the boot ID that the node reported last, or "" if it reported none.
 func (r *Record) LastBoot() string { return r.identity.boot }
 
-// Boot returns the ID of the node's current boot, which a fencing requested now would end.
-// It returns "" if the ID is unknown, for example because the node has reentered the ring
-// and has not reported its identity yet.
+// Boot returns the ID of the node's current boot. If fencing were requested now, this is the boot that the fencing
+// would end. Boot returns "" if the ID is unknown, for example because the node has reentered the ring and has not
+// reported its identity yet.
 func (r *Record) Boot() string {
 	if r.identity.bootIDStale && r.inRing && r.identity.enteredAt >= r.Isolated.At {
 		return ""
@@ -154,9 +157,8 @@ func (r *Record) BootedAt() time.Duration {
 // EnteredAt returns when the node last entered the ring, or 0 if this controller has never seen it there.
 func (r *Record) EnteredAt() time.Duration { return r.identity.enteredAt }
 
-// UpSince returns the earliest time at which the node is known to have been up in its latest known boot. The
-// latest known boot is the boot in which the node's most recent controller ran. The returned mark is unset if no
-// such time is known.
+// UpSince returns the earliest time at which the node is known to have been running. It considers only the boot in
+// which the node's most recent controller ran. The returned mark is unset if no such time is known.
 func (r *Record) UpSince() Mark { return r.identity.upSince }
 
 // Outlived reports whether the node is known to have rebooted since the boot with the given ID.

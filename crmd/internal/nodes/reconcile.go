@@ -9,8 +9,9 @@ import "time"
 // survives controller restarts.
 const CutOffAttr = "cut_off"
 
-// UnfencedAttr is the transient attribute that stores the time of a node's last unfencing. The value "0" means that
-// the node may have been cut off since, and must be unfenced again.
+// UnfencedAttr is the transient attribute that stores the time of a node's last unfencing. The value "0" means
+// that the node must be unfenced again, because a fence device might have revoked the node's access after the last
+// unfencing.
 const UnfencedAttr = "#node-unfenced"
 
 // An Entry summarizes what the status section of the CIB says about a node.
@@ -28,9 +29,10 @@ type Entry struct {
 // Reconcile updates the record from the node's entry in the CIB. The caller specifies whether the whole CIB was
 // replaced, as happens when partitions merge. Pass the zero Entry if the CIB has no entry for the node.
 //
-// If the CIB shows the node as down, the record copies that state, so the state survives a loss of the status
-// section. If the CIB shows the node as a member again, an unverified record stops treating the node as down. After
-// [Registry.Distrust], the same happens if the CIB has no entry for the node.
+// If the CIB shows the node as down, the record copies that state, which then survives a loss of the CIB's status
+// section. The copied state is unverified. If the CIB later shows the node as a member, an unverified record stops
+// treating the node as down. After a call of [Registry.Distrust], the record also stops treating the node as down
+// if the CIB has no entry for the node.
 func (r *Record) Reconcile(e Entry, replaced bool, now time.Duration) {
 	if !e.Down && r.ExpectedDown() && r.isContradicted(e, replaced) {
 		r.Apply(contradicted, now)

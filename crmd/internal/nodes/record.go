@@ -34,8 +34,9 @@ type Record struct {
 	// AwaitsUnfencing is set from the time a device revokes the node's storage or network access until the node is
 	// unfenced.
 	AwaitsUnfencing bool
-	// Unfencing is the timestamp of the node's latest unfencing, as read from the CIB. While AwaitsUnfencing is set,
-	// this timestamp is outdated, and only a different one shows that the node has been unfenced again.
+	// Unfencing is the timestamp of the node's latest unfencing, as read from the CIB. While AwaitsUnfencing is
+	// set, this timestamp belongs to an unfencing from before the node lost its access. The node counts as
+	// unfenced again only when the CIB shows a different timestamp.
 	Unfencing string
 	// VitalOutage is set while the node's controller reports that its executor or CIB daemon is unusable.
 	VitalOutage bool
@@ -72,7 +73,8 @@ type Attributes struct {
 	// Expiry is the time at which the attributes will be deleted unless the node returns. It is set
 	// only while the node is away.
 	Expiry Mark
-	// LeftCleanly is set if the node had stopped its cluster daemons on purpose when Expiry was set.
+	// LeftCleanly is set if the node's absence is expected, because the node has shut down or been fenced; see
+	// [Record.ExpectedDown]. The value is determined at the time when Expiry is set.
 	LeftCleanly bool
 	// Stale is set from the time the DC decides to delete the attributes until the CIB confirms the deletion.
 	Stale bool
@@ -106,8 +108,9 @@ func (r *Record) IsStopped() bool { return r.Is(Stopped) && !r.hasController() &
 // that, because a fenced node that enters the ring and leaves it again is [Stopped].
 func (r *Record) WasFenced() bool { return r.wasFenced }
 
-// SawLeave reports whether the controller of node r was already in the process group when the node described by
-// the argument last lost its controller.
+// SawLeave reports whether the controller of node r has witnessed the latest departure of a second node, which is
+// passed as the argument. That is the case if the controller of r was already in the process group when the second
+// node's controller left the group.
 func (r *Record) SawLeave(other *Record) bool { return r.crashes.startedAt < other.goneAt }
 
 // Apply updates the record for an input.
@@ -115,8 +118,8 @@ func (r *Record) Apply(in Input, now time.Duration) {
 	r.updateFacts(in, now)
 	r.transition(in)
 	if in == RingEntered && r.hasController() && !r.Is(Stopping) {
-		// The controller is already in the group: either the group reported it first, or
-		// the group never noticed that the node was away.
+		// The node has just entered the ring, but its controller is already in the process group. Either the
+		// group's notification arrived before the ring's, or the group never noticed that the node was away.
 		r.transition(ControllerJoined)
 	}
 	switch {
@@ -257,8 +260,9 @@ func (g *Registry) All() []*Record {
 	return g.sorted
 }
 
-// Distrust marks every record as unverified. The controller calls it whenever other nodes may have, or may have had,
-// quorum without it. An absent node can join those nodes and start resources without this controller's knowledge.
+// Distrust marks every record as unverified. The controller calls it whenever another partition might have quorum,
+// or might have had quorum earlier. An absent node could join that partition and start resources without this
+// controller's knowledge.
 func (g *Registry) Distrust() {
 	for _, r := range g.records {
 		r.isUnverified, r.isOutdated = true, true

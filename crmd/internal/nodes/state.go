@@ -6,7 +6,7 @@ package nodes
 // A State is a stage in the lifecycle of a node.
 type State string
 
-// The states.
+// These are the states of a node.
 const (
 	// Unknown means that this controller knows nothing about the node, so only the CIB determines the node's
 	// status.

@@ -17,8 +17,9 @@ import (
 
 // This file asks the scheduler which resources a node has to stop.
 
-// UnmanagedOrphans returns the node's active resources that are no longer configured, but that the scheduler would not
-// stop. That depends on the maintenance mode, on stop-orphan-resources and on the resource defaults.
+// UnmanagedOrphans returns the node's orphans that the scheduler would leave running. An orphan is an active
+// resource that has been deleted from the configuration. Whether the scheduler stops an orphan depends on
+// maintenance mode, on the stop-orphan-resources option and on the resource defaults.
 func UnmanagedOrphans(cib *etree.Element, host Node, now time.Time) []string {
 	c, err := status.Unpack(buildInput(cib, host, nil), status.Settings{Now: now})
 	if err != nil {
@@ -37,9 +38,9 @@ func UnmanagedOrphans(cib *etree.Element, host Node, now time.Time) []string {
 // does not probe even this resource, it cannot probe anything on the node.
 const controlID = "self-stop-control"
 
-// NeverProbed returns the resources among ids that the scheduler would not probe on a node without any operation
-// history. If remote is "", that node is host. Otherwise it is the remote node with that name, and host must be
-// running the connection to the remote node.
+// NeverProbed returns those of the given resources that the scheduler would not probe on a node, even if the node
+// had no operation history. If the argument "remote" is empty, the node in question is the argument "host".
+// Otherwise it is the named remote node, whose connection resource must be running on the host.
 //
 // The result is nil if the scheduler fails, or if it cannot probe anything on the node.
 func NeverProbed(cib *etree.Element, host Node, remote string, ids []string, now time.Time) []string {
@@ -73,8 +74,9 @@ func NeverProbed(cib *etree.Element, host Node, remote string, ids []string, now
 	return slices.DeleteFunc(slices.Clone(ids), func(id string) bool { return !probed[controlID] || probed[status.StripInstance(id)] })
 }
 
-// Prerequisites returns the operation keys of the actions that must finish on the node before the resources selected
-// by mustStop can be demoted or stopped. It ignores order constraints that are not mandatory.
+// Prerequisites returns the operation keys of the actions that the node must finish before it can demote or stop
+// certain resources. The callback mustStop selects those resources. Only mandatory ordering constraints are
+// considered.
 func Prerequisites(cib *etree.Element, host Node, mustStop func(id string) bool, now time.Time) map[string]bool {
 	input := buildStopInput(cib, host, nil)
 	constraints := document.Section(input, "constraints")
