@@ -13,33 +13,42 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// errWithdrawn ends a controller whose node cannot manage resources. The supervisor restarts
-// the controller, and the new one joins the cluster when the missing daemons are back.
+// errWithdrawn is the error with which the controller exits if a local daemon is unusable and the node therefore
+// cannot manage resources. The supervisor then starts a new controller, which joins the cluster when the local
+// daemons work again.
 var errWithdrawn = errors.New("crmd: this node withdrew from the cluster because a daemon is unusable")
 
-// Withdraw takes this node out of the cluster because the named daemons are unusable. The other nodes can then recover
-// this node's resources. The canStop argument is false if the executor has been unusable for too long to wait for it.
-// Call Withdraw repeatedly for as long as the outage lasts.
+// Withdraw takes this node out of the cluster because the named daemons are unusable. The other nodes can then
+// recover this node's resources. Call Withdraw repeatedly for as long as the outage lasts. The argument canStop is
+// false if the executor has been unusable for so long that the node has given up waiting for the executor.
 //
-// A node that runs no resources leaves cleanly. If the node runs resources, Withdraw reports that the node must be
-// fenced. If fencing is disabled, the node first stops its resources if possible (ADR 27). The node stays in the
-// cluster if it is in maintenance or if all its resources are unmanaged, because no other node would recover those
-// resources.
+// If the node runs no resources, it leaves the cluster cleanly. If the node runs resources and fencing is enabled,
+// Withdraw reports that the node must be fenced. If fencing is disabled, the node tries to stop its resources
+// before it leaves (ADR 27).
 //
-// An idle node also stays in the cluster while any resource is unmanaged, unless the node is shutting down. An
-// administrator might have started the unmanaged resource on this node. If the node had left, a refresh would
-// succeed without finding the resource. However, the idle node withdraws like a node with active resources if the
-// DC is waiting for an action on the node, or if the DC still sees a managed resource there.
+// As an exception, the node stays in the cluster if it is in maintenance or if all its resources are unmanaged. No
+// other node would recover the resources in those cases.
+//
+// A node without active resources also stays if the cluster has any unmanaged resource, unless the node is
+// shutting down. The reason is that an administrator might have started the unmanaged resource on this node. If
+// the node left the cluster, a later refresh would report success without having probed for the resource on this
+// node.
+//
+// That exception does not apply if the DC is waiting for an action on the node, or if the DC believes that a
+// managed resource runs there. Withdraw then treats the node as if it had active resources.
 func (l *Node) Withdraw(daemons string, canStop bool) (needsFencing bool) {
 	if l.leaving || l.fenced || l.Root == nil {
 		return false
 	}
 	err := fmt.Errorf("%w: %s", errWithdrawn, daemons)
 	settings := l.withdrawalSettings()
-	// If the CIB still shows an active resource here, the other nodes will have to fence this node, even if the
-	// resource has in fact stopped. Do not exit cleanly then. A clean exit would disarm the watchdog or the SBD watcher
-	// that the fencing relies on, and would retract this node's self-fencing record. After a reboot, the resource may
-	// appear only in the DC's copy of the CIB.
+	// Do not exit cleanly while the CIB shows an active resource on this node. The other nodes will have to fence
+	// this node, even if the resource has in fact stopped. That fencing relies on the watchdog or the SBD watcher,
+	// which a clean exit would disarm. A clean exit would also remove the node attribute which states that this
+	// node resets itself.
+	//
+	// Check the DC's list of resources too, because after a reboot the resource might appear only in the DC's copy
+	// of the CIB.
 	resetsItself := l.watchdog.armed > 0 || l.isReliedOn(byWatchdog) || l.isReliedOn(bySBD)
 	needsReset := settings.Fencing && resetsItself && (l.Runs(l.uuid) || len(settings.Managed) > 0)
 	switch {
@@ -72,8 +81,8 @@ func (l *Node) Withdraw(daemons string, canStop bool) (needsFencing bool) {
 	return false
 }
 
-// EndWithdrawal returns a node to service if its daemons came back while it was stopping
-// its resources.
+// EndWithdrawal cancels a withdrawal from the cluster (see [Node.Withdraw]) and returns this node to service. It
+// applies if the failed local daemons recover while the node is still stopping its resources.
 func (l *Node) EndWithdrawal() {
 	if l.withdrawing {
 		l.withdrawing = false
@@ -82,7 +91,8 @@ func (l *Node) EndWithdrawal() {
 	}
 }
 
-// ShutDownWithoutDC makes a node that is shutting down stop its resources itself, because the DC cannot.
+// ShutDownWithoutDC stops this node's resources without orders from the DC. It is used if the node is shutting
+// down and the DC cannot run transitions.
 func (l *Node) ShutDownWithoutDC() {
 	if l.isShuttingDown() && !l.alone && l.ready {
 		l.Log(step.Warn, "the DC cannot run transitions; this node is stopping its resources on its own")
@@ -103,9 +113,11 @@ func (l *Node) GiveUpShutdown() {
 // mayHoldResources reports whether a resource is active here, may be active, or is about to start.
 func (l *Node) mayHoldResources() bool { return len(l.accepted) > 0 || l.needsWatchdog() }
 
-// needsWatchdog is like mayHoldResources, but ignores probes and monitors that are in progress, because they do
-// not start anything. Otherwise the watchdog would reset an idle node that runs a slow probe while it has no
-// quorum. That would affect the first node to boot in a cold start.
+// needsWatchdog reports whether a resource might be active on this node or is about to start. Unlike
+// mayHoldResources, it ignores probes and monitors that are in progress, because those operations start nothing.
+//
+// If probes counted, the watchdog would reset an idle node that runs a slow probe without quorum. In a cold start,
+// that could happen to the first node that boots.
 func (l *Node) needsWatchdog() bool {
 	for _, op := range l.accepted {
 		if op.Action != "monitor" {
@@ -123,9 +135,9 @@ func (l *Node) holdsOnlyUnmanaged() bool {
 	})
 }
 
-// DropOut ends the controller without leaving the process group, so that the other nodes consider the node lost. It
-// does nothing if the watchdog is about to reset the node, because a restarted controller would feed the watchdog
-// again.
+// DropOut makes the controller exit without leaving the process group cleanly. The other nodes then consider this
+// node lost. DropOut does nothing if the watchdog is about to reset the node, because a restarted controller would
+// feed the watchdog and prevent the reset.
 func (l *Node) DropOut(daemons string) {
 	if l.watchdog.isBeingFenced() {
 		return

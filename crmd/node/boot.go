@@ -16,9 +16,9 @@ import (
 
 // bootID returns an ID for the current boot of this node, or "" if none is available.
 //
-// The kernel's boot ID is not enough. A node in a container or under --root shares its
-// kernel with other nodes, so that ID stays the same when the node is reset. The returned
-// ID therefore also changes when /run has been emptied.
+// The kernel's boot ID alone cannot identify a boot of the node. A node that runs in a container or with --root
+// shares its kernel with other nodes, and resetting such a node does not change the kernel's boot ID. bootID
+// therefore appends a random ID that is stored under /run. The result changes whenever /run is emptied.
 func bootID(paths daemon.Paths) string {
 	text, err := os.ReadFile("/proc/sys/kernel/random/boot_id")
 	if err != nil {
@@ -41,8 +41,9 @@ const initialPIDNamespace = "pid:[4026531836]"
 
 // bootAge returns how long this node has been up, or 0 if that is not certain.
 //
-// The age must never be too high, or the result of a fencing could be applied to a boot that began
-// after the fencing. The kernel's uptime is therefore used only if the node is a whole machine.
+// The reported uptime must never exceed the real one. Otherwise the cluster could treat a node as fenced although
+// the node has booted again after the fencing. bootAge therefore uses the kernel's uptime only if the node does
+// not share the kernel with other nodes.
 func bootAge(paths daemon.Paths) time.Duration {
 	namespace, err := os.Readlink("/proc/self/ns/pid")
 	if err != nil || !isWholeMachine(paths.Root, namespace, os.Getppid()) {
@@ -51,9 +52,10 @@ func bootAge(paths daemon.Paths) time.Duration {
 	return clock.Boottime().Now()
 }
 
-// isWholeMachine reports whether the node has the kernel to itself, so that resetting the node also reboots the
-// kernel. That is assumed if the node does not run under --root and the machine's init process started the
-// controller. In a container, the controller either is in another PID namespace or is started by a supervisor.
+// isWholeMachine reports whether this node is the only node on its kernel, in which case resetting the node also
+// reboots the kernel. The function requires three things: --root is not set, the controller is in the initial PID
+// namespace, and the controller's parent is the init process. A controller in a container fails one of the last
+// two conditions.
 func isWholeMachine(root, pidNamespace string, parentPID int) bool {
 	return root == "" && pidNamespace == initialPIDNamespace && parentPID == 1
 }

@@ -11,9 +11,12 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// A leaseFile stores the watchdog lease, so that a controller that restarts without a reboot can continue it. The file
-// is not synced, because a lost or outdated lease is safe: it only expires sooner. A leaseFile is not safe for
+// A leaseFile stores the watchdog lease, which is the period in which the node may feed its watchdog. If the
+// controller restarts without a reboot, the new process reads the lease from the file. A leaseFile is not safe for
 // concurrent use.
+//
+// The file is not synced to disk. Losing a write is safe, because the only effect is that the lease expires
+// sooner.
 type leaseFile struct {
 	path, boot string
 	log        *slog.Logger

@@ -155,8 +155,8 @@ func connect(env *daemon.Env) (cfg engine.Config, below clients, closeAll func()
 	}, clients{executor, store}, closeAll, nil
 }
 
-// resetMachine reboots the machine at once. If this process cannot do that, it asks the executor. It returns only
-// if the reset fails.
+// resetMachine reboots the machine at once. If this process cannot reboot the machine, resetMachine asks the
+// executor to reboot it. The function returns only if the reboot fails.
 func resetMachine(root string, devices *lrmdclient.Devices) error {
 	err := reset.Machine(root)
 	if err != nil && !errors.Is(err, reset.ErrRelocated) {

@@ -11,10 +11,10 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// onWatchdogUse wraps the two functions in cfg that call the executor about the watchdog and the SBD disks. The
-// wrappers call renew whenever the executor's answer shows that the watchdog depends on this controller to prevent
-// a reset. An executor that watches SBD disks counts too, because its watchdog depends on the controller whenever
-// the disks are slow.
+// onWatchdogUse arranges for the function renew to be called whenever the watchdog depends on this controller to
+// prevent a reset. It wraps two functions in cfg that call the executor. The first wrapper calls renew after the
+// watchdog has been fed. The second wrapper calls renew if the executor reports that it is watching SBD disks,
+// because the executor relies on the controller whenever those disks are slow.
 func onWatchdogUse(cfg *engine.Config, renew func()) {
 	feed, vouch := cfg.Feed, cfg.Vouch
 	cfg.Feed = func(ctx context.Context, timeout time.Duration) (string, error) {

@@ -27,8 +27,8 @@ func (n *Node) Began(boot string, at time.Duration) {
 	}
 }
 
-// Joined records that the node's controller has joined, with the boot ID that it reported
-// last.
+// Joined records that the node's controller has joined the cluster. The boot ID that the controller reported most
+// recently becomes the node's current boot ID.
 //
 // Deprecated: The controller tracks the lifecycle of nodes internally and no longer calls
 // this method.
@@ -39,9 +39,10 @@ func (n *Node) Joined() {
 	n.Boot, n.Doubted = n.reportedBoot, false
 }
 
-// Born returns the time at which the node reentered the ring after a presumed reboot. A reboot is presumed if the
-// node has a different controller, or one that has not joined yet. For a node that was never seen before, Born
-// returns the start time of its controller. It returns 0 if there is no sign of a reboot.
+// Born estimates when the node rebooted, and returns 0 if there is no sign of a reboot. A reboot is presumed if
+// the node has reentered the ring and its controller is a new process or has not joined yet. The result is then
+// the time at which the node reentered the ring. If the node still runs the first controller that was seen there,
+// the result is that controller's start time.
 //
 // Deprecated: The controller tracks the lifecycle of nodes internally and no longer calls this method.
 func (n *Node) Born() time.Duration {

@@ -125,10 +125,12 @@ func (c *Cache) dropDuplicateNames(listed map[messaging.NodeID]bool) {
 	}
 }
 
-// SetStored adds the nodes that are listed in the CIB to the cache. The argument maps node IDs to node names. The
-// CIB is needed as a source because the ring does not report an absent node that is missing from the nodelist,
-// although such a node might still run resources. SetStored skips a node whose name belongs to another node. It
-// also removes from the cache any node that is known neither to the ring nor to the CIB.
+// SetStored updates the cache with the nodes that the CIB lists. The argument maps node IDs to node names.
+// SetStored adds each unknown node, unless another node already has the same name. It removes the nodes that
+// neither the ring nor the CIB knows.
+//
+// The ring alone is not a sufficient source. It does not report a node that is absent and also missing from the
+// nodelist, but such a node might still run resources.
 func (c *Cache) SetStored(names map[messaging.NodeID]string) {
 	maps.DeleteFunc(c.nodes, func(_ messaging.NodeID, n *Node) bool { return !n.Configured && !n.Seen })
 	for _, id := range slices.Sorted(maps.Keys(names)) {
@@ -138,9 +140,12 @@ func (c *Cache) SetStored(names map[messaging.NodeID]string) {
 	}
 }
 
-// NameAbsentNodes names the absent nodes for which the ring has reported no name. That happens if the nodelist has
-// only IP addresses. The callback returns the name that the CIB has for a node ID, or "". A stored name is not used
-// while it belongs to another node, so this method must be called after each [Cache.SetView].
+// NameAbsentNodes takes the names of absent nodes from the CIB if the ring has reported no names for those nodes.
+// The ring lacks these names if the nodelist has only IP addresses. The callback returns the CIB's name for a node
+// ID, or "".
+//
+// A name from the CIB is skipped if another node currently has that name. The ring's names can change, so call
+// NameAbsentNodes after each [Cache.SetView].
 func (c *Cache) NameAbsentNodes(stored func(uuid string) string) {
 	unnamed := slices.DeleteFunc(c.All(), func(n *Node) bool { return n.Ring || n.Name != "" && !n.nameIsStored })
 	for _, n := range unnamed {

@@ -23,8 +23,9 @@ type Access struct {
 	ReadOnly  []string // the CIB sections in which the user cannot write anything
 	Protected []string // the nodes that the user is not allowed to fence
 	Hides     bool     // some part of the CIB is hidden from the user
-	// Blind is set if resource placement depends on a part of the CIB that is hidden from the user. Running the
-	// scheduler on the user's view would give wrong results, and the correct results would reveal the hidden part.
+	// The Blind field is set if the ACLs hide a part of the CIB that affects resource placement. Scheduler results
+	// cannot be shown to such a user. Results that are computed without the hidden part would be wrong, and
+	// results that are computed from the whole CIB would reveal the hidden part.
 	Blind bool
 }
 
@@ -122,9 +123,11 @@ func isSecret(e *etree.Element) bool {
 	return secret.Named(name) && !strings.Contains(name, "#") && !strings.HasPrefix(name, "master-")
 }
 
-// Strip prepares a saved CIB for a restricted user. It removes all parts that do not affect resource placement,
-// because ACLs might hide any of those parts from the user. Strip does not apply the current ACLs, because the
-// current ACLs do not cover resources that were deleted after the CIB was saved.
+// Strip prepares a saved CIB for a user who is restricted by ACLs. It masks secrets and removes every part that
+// does not affect resource placement, because any such part might be hidden from the user.
+//
+// Applying the current ACLs instead would not be enough. The saved CIB can contain resources that were deleted
+// later, and the current ACLs have no rules for those resources.
 func Strip(root *etree.Element) {
 	Mask(root)
 	strip(root, "/cib")

@@ -29,8 +29,9 @@ type Change struct {
 	Words              []string // one line for each modification, without secrets
 }
 
-// Describe returns a description of a stored change. It modifies the patchsets in ch. It must not be called for a
-// user for whom [Access.Blind] is set. The zone argument is the time zone of the nodes.
+// Describe returns a description of a stored configuration change, and modifies the patchsets in ch in the
+// process. The argument zone is the time zone of the nodes. Do not call Describe if the user's [Access.Blind]
+// field is set.
 func Describe(ch disk.Change, a Access, zone *time.Location) Change {
 	by := history.AuthorOf(ch)
 	_, version := history.Versions(ch)
@@ -52,8 +53,9 @@ func redactPatchset(diff *etree.Element, a Access) {
 		if e := document.Child(c, ""); e != nil && document.Get(c, "operation") == "create" {
 			path += "/" + e.Tag + "[@id='" + document.ID(e) + "']"
 		}
-		// A confirmed commit can create the acls section to protect its rollback record. Hide the creation of that
-		// section too.
+		// A confirmed commit (a change that is rolled back unless the user confirms it) stores a rollback record
+		// in the CIB. The commit might create the acls section just to protect that record, so omit the creation
+		// of the acls section too.
 		section := strings.HasSuffix(strings.TrimSuffix(path, "[@id='']"), "/acls")
 		if a.Hides && isIrrelevantToPlacement(path) || strings.Contains(path, "[@id='"+trial.SetID) ||
 			section && document.At(c, "acls", "acl_target") == nil {

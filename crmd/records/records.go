@@ -20,7 +20,8 @@ type Records interface {
 	// Reverse finds the write that produced the given epoch, and returns a change that
 	// undoes it.
 	Reverse(ctx context.Context, epoch uint64) (merge.Change, error)
-	// Inputs lists the saved inputs, oldest first, and the nodes that answered.
+	// Inputs returns the saved scheduler inputs of all nodes, oldest first. It also returns the names of the nodes
+	// that answered the query.
 	Inputs(ctx context.Context) (inputs []Input, nodes []string, err error)
 	// Read returns a saved input in a form that document.Parse accepts.
 	Read(ctx context.Context, node, name string) ([]byte, error)

@@ -27,7 +27,8 @@ import (
 type Host struct {
 	Name   string
 	Dialer link.Dialer
-	// Store and Controller return clients of this node's daemons that act as the given user.
+	// The Store and Controller functions return clients for this node's CIB daemon and controller. Each client
+	// acts as the given user.
 	Store      func(user string) cib.Store
 	Controller func(acl.User) crmd.Controller
 	Log        *slog.Logger

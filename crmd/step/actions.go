@@ -17,8 +17,8 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// An Action is a request from the controller's state machine to the code that performs I/O
-// for it, called the shell. The shell executes actions of the same kind in order.
+// An Action is a request for I/O that the controller's state machine emits. The controller's I/O code executes the
+// requests. Actions of the same kind are executed in order.
 type Action interface{ action() }
 
 // A Token links an action to the event that answers it, or an API call to its [Reply].
@@ -47,8 +47,8 @@ type (
 		Why    string
 		Err    error
 		Disarm bool // disarm the watchdog before leaving
-		// KeepSBD is set if the other nodes may still rely on this node to read SBD poison pills. In that case the
-		// watchdog stays armed, and resets the machine if the SBD watcher stops.
+		// KeepSBD is set if the other nodes might still expect this node to read SBD poison pills. The watchdog
+		// then stays armed, and the machine is reset if the SBD watcher stops running.
 		KeepSBD bool
 		// Detached is set if resources may stay active on this node.
 		Detached bool
@@ -134,8 +134,9 @@ type (
 		Run    wire.FenceRun
 		Device fencing.Device
 	}
-	// QueryFenceTarget asks a fence device whether it can fence the target of a fencing action that is being
-	// delayed. If the device cannot, a [FenceTargetRejected] event arrives. Otherwise there is no event.
+	// QueryFenceTarget asks a fence device whether the device can fence a target. It is used while the fencing of
+	// that target waits for a delay to expire. A negative answer arrives as a [FenceTargetRejected] event. Any
+	// other outcome produces no event.
 	QueryFenceTarget RunFence
 	// DescribeFence fetches a fence agent's metadata. The result arrives as a
 	// [FenceDescribed] event.
@@ -146,8 +147,8 @@ type (
 		Device fencing.Device
 		Target string
 	}
-	// CheckAccess asks an unfencing device whether it has cut off this node, whose name is Target. The result
-	// arrives as an [AccessChecked] event.
+	// CheckAccess asks a fence device that supports unfencing whether this node's storage or network access has
+	// been revoked. Target is this node's name. The result arrives as an [AccessChecked] event.
 	CheckAccess struct {
 		Token  Token
 		Device fencing.Device
@@ -157,15 +158,15 @@ type (
 	// Timeout. A Timeout of 0 disarms the watchdog. The result arrives as a [Fed] event.
 	Feed struct {
 		Timeout time.Duration
-		// If IfQuorate is set, the watchdog is fed only if the messaging daemon confirms
-		// that the node has quorum. A hung messaging daemon would not report a loss of
-		// quorum by itself.
+		// If IfQuorate is set, the messaging daemon must first confirm that the node has quorum. Otherwise the
+		// watchdog is not fed. An explicit query is needed because a hung messaging daemon would never report a
+		// loss of quorum.
 		IfQuorate bool
 		// DecidedAt is when the controller's state machine decided to feed the watchdog. The code that executes
 		// the action must drop the action if this time is too long ago.
 		DecidedAt time.Duration
-		// Lease is the current watchdog lease. The code that executes the action stores the lease until the next
-		// reboot, so that a restarted controller can continue the lease.
+		// Lease is the period in which this node may feed its watchdog. The controller's I/O code stores the lease
+		// until the next reboot, so that a restarted controller process can use the rest of the lease.
 		Lease Lease
 	}
 	// Alert runs an alert agent in the background.

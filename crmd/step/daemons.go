@@ -3,8 +3,8 @@
 
 package step
 
-// A Daemon names one of the local daemons that the controller depends on. The messaging
-// daemon is not among them, because the other nodes notice its absence themselves.
+// A Daemon names one of the local daemons that the controller depends on. There is no Daemon value for the
+// messaging daemon, because the other nodes detect a failure of that daemon without the controller's help.
 type Daemon string
 
 // The daemons, by the names of their programs.

@@ -5,9 +5,9 @@ package step
 
 import "time"
 
-// RingTimeouts reports the timeouts that the ring is configured with, at startup and after
-// each change. Safety timeouts are derived from these values, because a constant that suits
-// the default ring is too short for a ring that tolerates long pauses.
+// RingTimeouts is an event that reports the ring's configured timeouts. It occurs at startup and whenever the
+// timeouts change. The controller derives its own safety timeouts from these values. Fixed safety timeouts would
+// be too short if the ring were configured to tolerate long pauses.
 type RingTimeouts struct {
 	// Token is how long a node waits for the token before it starts to form a new ring.
 	Token time.Duration
@@ -27,10 +27,10 @@ const (
 	defaultConsensus = defaultToken * 6 / 5
 )
 
-// Reform returns how long the surviving nodes might need after a fault before they deliver messages again. The
-// result covers the loss of the token, the wait for quorum, and two attempts to reach consensus. Two attempts are
-// counted because a one-way link or a second fault can make the first attempt fail. If t is the zero value, Reform
-// uses the default timeouts.
+// The Reform method returns how long the surviving nodes might need to form a new ring and deliver messages again
+// after a fault. The result is the sum of the token timeout, the wait for quorum, and two consensus timeouts. The
+// second consensus timeout is included because a one-way link or another fault can make the first consensus round
+// fail. If t is the zero value, the method uses the default timeouts.
 func (t RingTimeouts) Reform() time.Duration {
 	if t.Token == 0 {
 		return defaultToken + 2*defaultConsensus

@@ -13,8 +13,9 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// holdElections simulates the election that the MariaDB agents hold after their primary is lost. No replica has a
-// promotion score until the agents assign one to the replica with the newest data.
+// holdElections simulates how the MariaDB agents elect a new primary after the old primary is lost. Before the
+// election, no replica has a promotion score. The agents then give a promotion score to the replica with the
+// newest data.
 func (b *baseline) holdElections(s *state) (*state, error) {
 	for _, id := range b.electing {
 		before := s
@@ -55,8 +56,9 @@ func electingResources(c *status.Cluster) (ids []string) {
 	return ids
 }
 
-// electionCandidates returns the nodes that could be elected. The agents hold no election while
-// a node has a promotion score, or while more than one instance is missing.
+// electionCandidates returns the nodes that the MariaDB agents could elect as the new primary. It returns nil if
+// the agents would not hold an election. That is the case if a node already has a promotion score, or if more than
+// one instance is down.
 func electionCandidates(s *state, id string) []string {
 	instances := slices.DeleteFunc(primitives(s.cluster.Resources), func(r *status.Resource) bool {
 		return r.XMLID() != id || r.Is(status.Removed)

@@ -144,8 +144,8 @@ func (b *baseline) recordAction(s *state, a *graph.Action) bool {
 	return true
 }
 
-// canFence reports whether the target has a fencing level in which every device works and can be used by another
-// member.
+// canFence reports whether the target has a usable fencing level. A level is usable if each of its devices works
+// and can be run by a member other than the target.
 func (b *baseline) canFence(s *state, target string) bool {
 	runners := members(s.cluster)
 	unusable := func(d fencing.Device) bool {
@@ -158,9 +158,8 @@ func (b *baseline) canFence(s *state, target string) bool {
 	})
 }
 
-// canRelyOnWatchdog reports whether a partition can rely on a lost node's watchdog. The
-// watchdog must be armed, and the lost node must be unable to continue as if it had
-// quorum.
+// canRelyOnWatchdog reports whether a partition can assume that a lost node will be reset by its own watchdog. The
+// watchdog must be armed, and the quorum rules must not allow the lost node to keep running on its own.
 func (b *baseline) canRelyOnWatchdog(s *state, target string) bool {
 	n := s.cluster.FindNode(target)
 	if n == nil || n.Remote || !s.cluster.Quorate || s.cluster.Options.NoQuorum == status.NoQuorumIgnore ||

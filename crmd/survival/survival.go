@@ -24,8 +24,9 @@ type Input struct {
 	// failures of links and of the quorum device are not simulated.
 	Ring *conf.Config
 	Now  time.Time
-	// The Only field limits the report to the listed resources and their members. If it is
-	// set, the report also explains why the scheduler could not place a resource.
+	// The Only field limits the report to the listed resources. Listing a collective resource, such as a group,
+	// selects all its primitives. If the field is set, the report also explains why the scheduler could not place
+	// a resource.
 	Only []string
 	// Canceled, if set, is called frequently. If it returns an error, the computation stops.
 	Canceled func() error
@@ -109,9 +110,9 @@ type Regression struct {
 	Resources []string
 }
 
-// Regressions returns the failures that resources survive with the current CIB but not
-// with the changed CIB. It ignores resources that the change stops or makes unmanaged,
-// because that effect is intended.
+// Regressions finds the failures that a configuration change would make harmful. It returns each failure that a
+// resource survives with the current CIB but would not survive with the changed CIB. Resources that the change
+// deliberately stops or makes unmanaged are ignored.
 func Regressions(in Input, next *etree.Element) ([]Regression, error) {
 	before, err := newBaseline(in)
 	if err != nil {

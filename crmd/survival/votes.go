@@ -99,8 +99,8 @@ func (b *baseline) tieBreakerNode() *status.Node {
 	return slices.MinFunc(b.members, byID)
 }
 
-// ringID returns a node's ID in the ring. It makes one up if the CIB ID is not numeric, as with other cluster
-// stacks.
+// ringID returns a node's ID in the ring, which is normally its ID in the CIB. A CIB from another cluster stack
+// can have IDs that are not numeric. For such a node, ringID generates a numeric ID.
 func ringID(n *status.Node) messaging.NodeID {
 	if id, err := strconv.ParseUint(string(n.ID), 10, 32); err == nil && id > 0 {
 		return messaging.NodeID(id)

@@ -35,17 +35,18 @@ type Config struct {
 	BootID string
 	// BootAge is a lower bound on the machine's uptime when this controller started, or 0 if none is known.
 	BootAge time.Duration
-	// Lease is the watchdog lease of the previous controller process on this machine. It is zero if no controller
-	// has stored a lease since the machine booted, or if the previous controller disarmed the watchdog.
+	// Lease is the watchdog lease that the previous controller process on this machine stored. The field is zero
+	// if the previous controller disarmed the watchdog, or if no lease has been stored during the current boot.
 	Lease step.Lease
 	// NewID returns a new UUID in its 36-character form.
 	NewID func() string
 	// Grace is how long the DC waits for a lost controller to restart if the controller's node is still in the
 	// ring. After that time, the node counts as failed.
 	Grace time.Duration
-	// Isolation is how long the DC waits before it recovers the resources of a lost node if fencing is disabled.
-	// The node may only be partitioned, and may be stopping its resources because it has no quorum. The wait is
-	// extended for resources that are slow to stop, up to IsolationLimit.
+	// Isolation applies only if fencing is disabled. It is how long the DC waits before recovering the resources
+	// of a lost node. The wait is needed because the lost node might still be running in a partition without
+	// quorum, and might still be stopping its resources. If those resources are slow to stop, the DC waits longer,
+	// but at most for IsolationLimit.
 	Isolation, IsolationLimit time.Duration
 	// NodeLimit is no longer used, because each executor limits its own load.
 	NodeLimit int
@@ -74,8 +75,8 @@ type Cluster struct {
 	Member  messaging.MemberID // this controller, or zero while it is not in the group
 	Members []messaging.MemberID
 	Ring    messaging.RingID // the ring of the group's last configuration change
-	// RejoinedRing is the sequence number of the latest ring in which this node was reunited with members that
-	// might have had quorum while this node was absent.
+	// RejoinedRing is the ring sequence number at which this node last merged with another partition that might
+	// have had quorum without this node.
 	RejoinedRing uint64
 	// RingSince is when Ring last changed.
 	RingSince  time.Duration
@@ -122,9 +123,9 @@ type Cluster struct {
 	// CIBCheck records whether Root is known to hold every acknowledged write.
 	CIBCheck CIBCheck
 
-	// MigrationOrders lists the live migrations that have been ordered since the cluster was last idle. Every
-	// controller keeps the list, so that a new DC knows of a migration even if the source node could not record it in
-	// the CIB.
+	// MigrationOrders lists the live migrations that a DC has ordered after the cluster was last idle. Every
+	// controller keeps this list. A newly elected DC thus knows about a migration even if the source node could
+	// not record the migration in the CIB.
 	MigrationOrders []MigrationOrder
 
 	// Fences is this node's log of fencing operations.
@@ -184,9 +185,9 @@ func (c *Cluster) Log(l step.Level, msg string, attrs ...any) {
 // Send multicasts a message to all controllers, including this one.
 func (c *Cluster) Send(m *wire.Message) {
 	if m.FenceRan != nil && c.Member == (messaging.MemberID{}) {
-		// This controller is outside the process group, so keep the fence device's result until the controller has
-		// rejoined. If the result were lost and this node became the DC, the DC would wait for the device until
-		// the fencing timed out.
+		// This controller is currently outside the process group, so keep the fence device's result and send it
+		// after rejoining. The result must not be lost. Otherwise, if this node became the DC, it would keep
+		// waiting for the result until the fencing timed out.
 		c.heldAnswers = append(c.heldAnswers, m)
 		return
 	}
@@ -194,14 +195,15 @@ func (c *Cluster) Send(m *wire.Message) {
 	c.Emit(step.Send{Msg: m})
 }
 
-// SendSince sends a message that requires the given protocol version, even if some members do not support that
-// version. The members that do not support the version drop the message and log that they have done so.
+// SendSince multicasts a message that requires at least the given protocol version. The message is sent even if
+// some members support only older versions. Those members discard the message and write a log entry.
 func (c *Cluster) SendSince(version int, m *wire.Message) {
 	m.V = max(c.Speakers.Version(), version)
 	c.Emit(step.Send{Msg: m})
 }
 
-// SendHeldAnswers sends the answers of the fence devices that finished while this controller was outside the group.
+// SendHeldAnswers sends the results of fence devices that [Cluster.Send] has kept back. Send keeps a result back
+// if the device finishes while this controller is outside the process group.
 func (c *Cluster) SendHeldAnswers() {
 	held := c.heldAnswers
 	c.heldAnswers = nil

@@ -13,7 +13,8 @@ import (
 	"github.com/quorate/quorate/cib/options"
 )
 
-// An Index remembers the parts of the CIB whose changes the controller has to detect.
+// An Index lets the controller detect changes in the CIB. It holds the last known state of the parts that the
+// controller watches.
 type Index struct {
 	nodes  map[string]*nodeIndex // keyed by node ID
 	config string                // the digest of the configuration in the last snapshot
@@ -69,8 +70,8 @@ type statePart struct {
 	attrs    bool   // only the transient attributes
 }
 
-// touchedPart returns the part of a node_state that a change touches. Reindexing only that part
-// keeps the cost of handling a result independent of the number of resources on the node.
+// touchedPart returns the part of a node_state element that a change modifies. The caller reindexes only that
+// part, so the time to handle an operation result does not depend on how many resources the node has.
 func touchedPart(uuid string, change *etree.Element) statePart {
 	p := statePart{uuid: uuid}
 	path := document.Get(change, "path")
@@ -244,9 +245,9 @@ func (x *Index) updateNode(uuid string, state *etree.Element, touched map[stateP
 	return d
 }
 
-// updateOps reindexes the operation records of a node's resources. The parameter "was" holds the previous index
-// entries of the resources that have changed. If the parameter "all" is true, every resource is reindexed.
-// Otherwise only the changed resources are reindexed.
+// updateOps reindexes the operation records of a node's resources. It reindexes every resource if the boolean
+// argument is true, and only the changed resources otherwise. The map argument holds the previous index entries of
+// the changed resources.
 func (n *nodeIndex) updateOps(state *etree.Element, was map[string]map[string]string, all bool, d *Difference) {
 	for r := range document.Children(document.At(state, "lrm", "lrm_resources"), "lrm_resource") {
 		rsc := document.ID(r)
@@ -291,7 +292,8 @@ func (n *nodeIndex) updateAttrs(state *etree.Element, d *Difference) {
 	slices.Sort(d.GoneAttrs)
 }
 
-// executionKey returns a string that identifies the execution that a record describes.
+// executionKey returns a string that distinguishes one run of an operation from other runs of the same operation.
+// The string is built from the attributes of the operation record.
 func executionKey(o *etree.Element) string {
 	return strings.Join([]string{
 		document.Get(o, "transition-magic"), document.Get(o, "call-id"), document.Get(o, "last-rc-change"),

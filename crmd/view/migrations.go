@@ -43,9 +43,10 @@ func (c *Cluster) NoteArrivals() {
 	}
 }
 
-// hasArrived reports whether the target node of a migration has recorded a successful migrate_from for that
-// migration. The record must either refer to the migration's migrate_to action, or come from the same DC in the
-// same or a later transition. Any other record could belong to an earlier migration.
+// hasArrived reports whether the target node has recorded a successful migrate_from for the given migration. A
+// record might be left over from an earlier migration, so it counts only in two cases. Either the record refers to
+// this migration's migrate_to action, or the same DC ordered both actions and migrate_from was not in an earlier
+// transition than migrate_to.
 func (c *Cluster) hasArrived(o MigrationOrder) bool {
 	records := c.HistoryOf(cmp.Or(c.Remote(o.Target), attrs.NodeID(c.Root, o.Target)), o.Resource)
 	record := document.ChildWith(records, "lrm_rsc_op", "operation", "migrate_from")
@@ -61,9 +62,9 @@ func (c *Cluster) hasArrived(o MigrationOrder) bool {
 	return errTo == nil && errFrom == nil && from.UUID == to.UUID && from.TransitionID >= to.TransitionID
 }
 
-// ForgetMigrationOrders clears [Cluster.MigrationOrders]. Call it when the DC is idle, which means that the DC has
-// dealt with those migrations. An entry is kept if its source node is still joining, because the DC may not have seen
-// that node's history yet.
+// ForgetMigrationOrders clears [Cluster.MigrationOrders]. Call it when the DC is idle, because an idle DC has
+// finished handling the listed migrations. An entry is kept if the migration's source node is still joining the
+// cluster, because the DC might not have seen the source node's history yet.
 func (c *Cluster) ForgetMigrationOrders() {
 	c.MigrationOrders = slices.DeleteFunc(c.MigrationOrders, func(o MigrationOrder) bool {
 		return document.Get(c.NodeState(o.Source), "join") != "pending"
@@ -73,7 +74,7 @@ func (c *Cluster) ForgetMigrationOrders() {
 // IsMigrationTarget reports whether [Cluster.MigrationsTo] lists any resource.
 func (c *Cluster) IsMigrationTarget(uuid string) bool { return len(c.MigrationsTo(uuid)) > 0 }
 
-// MigrationsTo returns the resources that a live migration may have brought to a node, or may still bring. See
+// MigrationsTo returns the resources that might be migrating to a node, or might already have migrated there. See
 // [status.MigrationsTo].
 func (c *Cluster) MigrationsTo(uuid string) []string {
 	return status.MigrationsTo(document.Section(c.Root, "status"), c.NodeState(uuid))

@@ -19,7 +19,8 @@ func (c *Cluster) HasHistory(uuid string) bool {
 	return document.Child(c.NodeState(uuid), "lrm") != nil
 }
 
-// Excused returns why a node that was absent no longer needs fencing, or "" if it still does.
+// The Excused method checks whether the fencing of an absent node should be canceled, for example because the node
+// has rejoined. It returns the reason for canceling, or "" if the node must still be fenced.
 func (c *Cluster) Excused(n *peer.Node) string {
 	switch {
 	case c.Record(n).Working():
@@ -32,8 +33,9 @@ func (c *Cluster) Excused(n *peer.Node) string {
 	return c.OutOfReach(n)
 }
 
-// OutOfReach returns why this partition may not fence a node on its own initiative, or "" if it may. A partition
-// without quorum may not fence nodes outside its ring, unless it is configured to ignore quorum.
+// OutOfReach checks whether the quorum rules forbid this partition to fence a node on its own initiative. It
+// returns the reason, or "" if the fencing is allowed. A partition without quorum must not fence nodes outside its
+// ring, unless no-quorum-policy is "ignore".
 func (c *Cluster) OutOfReach(n *peer.Node) string {
 	if n.Ring || c.Quorum.Quorate || c.ignoresQuorum() {
 		return ""
@@ -41,9 +43,11 @@ func (c *Cluster) OutOfReach(n *peer.Node) string {
 	return "this partition has lost quorum, and " + n.Name + " may belong to one that has it"
 }
 
-// Recovered returns why a node that had a daemon outage no longer needs fencing, or "" if it still does. Older releases
-// do not report outages. While any member runs an older release, the node must therefore be fenced unless
-// it has shut down cleanly.
+// The Recovered method checks whether a node still has to be fenced after an outage of its daemons. It returns the
+// reason why fencing has become unnecessary, or "" if the node must still be fenced.
+//
+// Older releases do not report daemon outages. If any member runs such a release, only a clean shutdown of the
+// node makes the fencing unnecessary.
 func (c *Cluster) Recovered(n *peer.Node) string {
 	switch r := c.Record(n); {
 	case r.IsStopped():
@@ -54,12 +58,13 @@ func (c *Cluster) Recovered(n *peer.Node) string {
 	return ""
 }
 
-// AwaitingUnfencing lists the cluster nodes that were fenced from storage or the network and have not been unfenced
-// since. A node that finds itself on this list resets itself if it is running resources.
+// AwaitingUnfencing lists the cluster nodes that were fenced from storage or the network and have not been
+// unfenced yet. The list is sent to all controllers. If a listed node is running resources, that node resets
+// itself.
 //
-// Because of that reset, the list omits a node that has lost its disk access without being fenced. Such a node
-// does not need a reset. The CIB still has the node's resource history, so the DC knows that it must not unfence
-// the node while resources are running there.
+// The list omits a node that has lost its disk access without being fenced, because that node does not need to
+// reset itself. The CIB still has the node's resource history. From the history, the DC can tell whether resources
+// are running on the node, and postpones the unfencing while they are.
 func (c *Cluster) AwaitingUnfencing() []string {
 	var names []string
 	for _, n := range c.Peers.All() {

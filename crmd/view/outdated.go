@@ -10,13 +10,14 @@ import (
 	"github.com/quorate/quorate/crmd/internal/nodes"
 )
 
-// cibWait is how long a DC postpones scheduling if its CIB may be outdated, so that the other nodes can start their CIB
-// daemons. A booting node normally starts that daemon within a few seconds of joining the ring.
+// cibWait is how long the DC postpones scheduling if its copy of the CIB might be outdated. The delay gives the
+// other nodes time to start their CIB daemons. A booting node normally starts its CIB daemon within a few seconds
+// of joining the ring.
 const cibWait = 10 * time.Second
 
-// A CIBCheck records whether this node's CIB is known to hold every acknowledged write. Package crmd/local keeps
-// it up to date while the node has quorum and needs the information, which is the case on the DC and wherever
-// self-fencing records are in use.
+// A CIBCheck records whether this node's copy of the CIB is known to contain every acknowledged write. Package
+// crmd/local updates the CIBCheck only while the node has quorum and needs the information. The DC needs it, and
+// so does any node that uses self-fencing records (node attributes which state that a node resets itself).
 type CIBCheck struct {
 	// Pending is set while the CIB daemon has not yet said whether the CIB is current. An answer is valid only for
 	// the ring and the CIB document for which it was given.
@@ -43,9 +44,11 @@ func (c *Cluster) CIBWaitLeft() time.Duration {
 	return 0
 }
 
-// DistrustsCIB reports whether the DC must not start, promote or fence, because its CIB may be outdated. If the cluster
-// is allowed to run without a majority, the result is true only for a limited time. Such a cluster already accepts the
-// risk of an outdated CIB whenever the other nodes are switched off.
+// DistrustsCIB reports whether the DC's copy of the CIB might be outdated. If so, the DC must not start or promote
+// resources, and must not fence nodes.
+//
+// If the cluster is allowed to run without a majority of its nodes, the result becomes false again after cibWait.
+// Such a cluster already accepts the risk of an outdated CIB whenever the other nodes are switched off.
 func (c *Cluster) DistrustsCIB() bool {
 	return c.CIBCheck.failedSince.Set && (c.CIBWaitLeft() > 0 || c.needsMajority())
 }
@@ -62,6 +65,7 @@ func (c *Cluster) needsMajority() bool {
 		!slices.Contains(c.Quorum.Flags, "2Node") && !slices.Contains(c.Quorum.Flags, "Qdevice")
 }
 
-// LacksFenceConfig reports whether another controller has seen a change of the fence devices or levels that this
-// node's copy of the CIB lacks.
+// LacksFenceConfig reports whether the fence devices or fencing levels in this node's copy of the CIB are
+// outdated. That is the case if another controller has announced a more recent change to the fencing
+// configuration.
 func (c *Cluster) LacksFenceConfig() bool { return c.FenceConfig.ChangedAfter(c.Version) }

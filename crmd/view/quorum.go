@@ -3,6 +3,7 @@
 
 package view
 
-// HasCurrentQuorum reports whether the ring that the controllers' process group last reported is known to have quorum.
-// After a ring change, the quorum view can still describe the previous ring.
+// HasCurrentQuorum reports whether the current ring is known to have quorum. The current ring is the one that the
+// controllers' process group reported last. Just after a ring change, the quorum information can still describe
+// the previous ring, and the result is then false.
 func (c *Cluster) HasCurrentQuorum() bool { return c.Quorum.Quorate && c.Quorum.Ring.Seq >= c.Ring.Seq }

@@ -40,14 +40,16 @@ func (c *Cluster) DefinedRemotes() []string {
 	return names
 }
 
-// InUseUpdate returns a request that sets [status.InUseAttr] for a remote node, and creates the node's entry if
-// necessary. The entry also gets the description, unless that is empty.
+// InUseUpdate returns a CIB request that sets [status.InUseAttr] for a remote node. The request creates the node's
+// entry in the nodes section if necessary. If the argument description is not empty, the request also stores it in
+// the entry.
 func (c *Cluster) InUseUpdate(name, address, description string) cib.Request {
 	return c.remoteAttrUpdate(name, status.InUseAttr, status.InUseValue(address), description)
 }
 
-// RemoteCutOffAttr is a permanent attribute of a remote node. It means that the node was fenced, possibly only from its
-// storage, and may still run resources that have been recovered elsewhere.
+// RemoteCutOffAttr is the name of a permanent attribute that marks a remote node as fenced. The fencing might only
+// have revoked the node's storage access. The node might therefore still be running resources that the cluster has
+// recovered elsewhere.
 const RemoteCutOffAttr = "remote-cut-off"
 
 // RemoteCutOffUpdate returns a request that sets [RemoteCutOffAttr] for a remote node.

@@ -61,9 +61,12 @@ func (c *Cluster) Holders(remote string) []*peer.Node {
 	})
 }
 
-// UnfencedRival returns the name of a lost node that could fence this partition and take over its remote nodes, or ""
-// if there is none. As with [Cluster.Rival], such a node can exist only with two_node or no-quorum-policy=ignore. If
-// fencing is disabled, the result is always "", because the caller would wait forever for that node to be fenced.
+// UnfencedRival returns the name of a lost node that could fence this partition and then take over this
+// partition's remote nodes. It returns "" if there is no such node. As with [Cluster.Rival], such a node can exist
+// only with two_node or no-quorum-policy=ignore.
+//
+// If fencing is disabled, the result is always "". Otherwise the caller would wait forever for the lost node to be
+// fenced.
 func (c *Cluster) UnfencedRival() string {
 	if c.Rival() == "" || !c.Options.Bool("stonith-enabled") {
 		return ""

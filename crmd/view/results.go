@@ -18,18 +18,20 @@ import (
 const MinLossDetection = 10 * time.Second
 
 // LossDetectionLimit returns how long the ring might take to notice that a machine was switched off. Noticing the
-// loss takes one token timeout and one consensus timeout. That sum is doubled to allow for a second round, in case
-// another node fails meanwhile. The result also includes the time for which the new ring might wait for quorum
+// loss takes one token timeout and one consensus timeout. The sum is doubled, because a failure of another node
+// can force a second round. The result also includes the time that the new ring might spend waiting for quorum
 // before it reports the loss.
 func (c *Cluster) LossDetectionLimit() time.Duration {
 	t := c.Timeouts
 	return max(MinLossDetection, 2*(t.Token+t.Consensus)+t.Hold)
 }
 
-// VetFencing turns a successful fencing result into a failure if the result may be out of date. That is the case if
-// another partition may have had quorum since the fencing was ordered, because the target could have rejoined that
-// partition unnoticed. Likewise, VetFencing rejects a manual confirmation if the target may have returned since. It
-// returns any other event unchanged.
+// VetFencing turns a successful fencing result into a failure if the result might be outdated. It returns all
+// other events unchanged.
+//
+// A fence device's result might be outdated if another partition could have had quorum after the fencing was
+// ordered. The target could have joined that partition without this node noticing. An administrator's manual
+// confirmation is outdated if the target might have returned after the confirmation.
 func (c *Cluster) VetFencing(e fencing.Event) fencing.Event {
 	if c.Fences.IsLapsed(e) {
 		return e.Lapsed()
@@ -45,16 +47,17 @@ func (c *Cluster) VetFencing(e fencing.Event) fencing.Event {
 	return e
 }
 
-// holdsDespiteMissedQuorum reports whether a successful fencing result is still safe to accept, although another
-// partition may have had quorum since the fencing was ordered. It is never safe if storage fencing is configured,
-// because that partition may have unfenced the target. Otherwise it is safe in four cases:
-//   - The target was fenced by watchdog. The wait for a watchdog restarts with each new ring, so the result is current.
-//   - A poison pill keeps the rebooted target from starting its controller.
-//   - This partition is known to lack quorum. Such a partition recovers no resources. When quorum returns, the
+// holdsDespiteMissedQuorum reports whether a successful fencing result is safe to accept even though another
+// partition might have had quorum after the fencing was ordered. The result is never safe if storage fencing is
+// configured, because the other partition might have unfenced the target. Otherwise it is safe in four cases:
+//   - The target was fenced by its watchdog. The wait for a watchdog restarts with each new ring, so the result is
+//     current.
+//   - The target has rebooted, but a poison pill prevents the target from starting its controller.
+//   - This partition is known to lack quorum, and therefore recovers no resources. When quorum returns, the
 //     partition marks its information about other nodes as unverified.
-//   - This node had quorum when the fencing was ordered, and watchdog fencing is not configured. Another partition must
-//     fence this node before that partition starts any resource. This controller is still running, so this node has
-//     not been fenced. This reasoning does not hold with watchdog fencing, because an idle node survives such a fencing.
+//   - This node had quorum when the fencing was ordered, and watchdog fencing is not configured. Another partition
+//     would have had to fence this node before starting any resource. This controller is still running, so no such
+//     fencing has happened. Watchdog fencing is excluded because it leaves an idle node running.
 func (c *Cluster) holdsDespiteMissedQuorum(e fencing.Event) bool {
 	devices := c.Devices("")
 	switch {
@@ -67,22 +70,25 @@ func (c *Cluster) holdsDespiteMissedQuorum(e fencing.Event) bool {
 		!slices.ContainsFunc(devices, func(d fencing.Device) bool { return d.Agent == fencing.WatchdogAgent })
 }
 
-// isHeldByPill reports whether the target of an SBD fencing has rebooted into the ring but has no controller yet. A
-// poison pill keeps a booting node in that state; see [nodes.Report.CoversReturn].
+// isHeldByPill reports whether a node that was fenced through SBD has rebooted and reentered the ring, but has not
+// started its controller yet. A poison pill prevents a booting node from starting its controller; see
+// [nodes.Report.CoversReturn].
 //
-// The caller must accept such a fencing as successful, although the target's return can look like a merge with a
-// partition that had quorum. Rejecting the result and retrying would not help: the new poison pill would keep the
-// target in the same state, so the result of the retry would be rejected too.
+// The caller must accept such a fencing as successful. The target's return to the ring can look like a merge with
+// a partition that had quorum, which normally invalidates a fencing result. But a retry would only write another
+// poison pill and leave the target in the same state, so the retry would be rejected too.
 func (c *Cluster) isHeldByPill(e fencing.Event) bool {
 	n := c.Peers.ByName(e.Target)
 	orderedAt, ordered := c.Fences.OrderedAt(e.ID)
 	return n != nil && n.Ring && !n.Online() && ordered && c.SendsPills(e.Device) && c.Record(n).OnlyReenteredAfter(orderedAt)
 }
 
-// IsHearsay reports whether a successful fencing result is too unreliable to prove that its target is down. That is
-// the case if all of the following are true: the sender is not the DC, this node never saw the fencing order, and the
-// result cannot be checked against a boot ID. After partitions merge, the other partition's former DC may send such a
-// result. By then, the target may have rebooted and taken over resources.
+// IsHearsay reports whether a successful fencing result is too unreliable to prove that the target is down. A
+// result is unreliable if it meets three conditions: the sender is not the DC, this node never saw the fencing
+// order, and this node cannot check the result against a boot ID.
+//
+// For example, after two partitions merge, the former DC of the other partition might send an old result. By then,
+// the target might have rebooted and taken over resources.
 func (c *Cluster) IsHearsay(from messaging.MemberID, e fencing.Event) bool {
 	if from == c.DC || e.State != fencing.StateSuccess || e.Action == "on" || e.Manual() || c.canVerify(e) {
 		return false
@@ -91,13 +97,14 @@ func (c *Cluster) IsHearsay(from messaging.MemberID, e fencing.Event) bool {
 	return !seen && !strings.EqualFold(e.Target, c.Cfg.Name)
 }
 
-// canVerify reports whether this node can tell if a successful fencing still holds. That needs two boot IDs to compare:
-// one in the result, and one from the target's present controller. Remote nodes have neither. Storage fencing cannot be
-// verified, because nothing shows whether another partition has unfenced the target.
+// canVerify reports whether this node can check that the target of a successful fencing has not rebooted in the
+// meantime. The check compares the boot ID in the fencing result with the boot ID that the target's current
+// controller reports. Neither ID exists if the target is a remote node. Storage fencing cannot be checked either,
+// because this node cannot tell whether another partition has unfenced the target.
 //
-// Two kinds of result need no verification. A node always accepts the result of its own fencing, because the other
-// nodes rely on it to stop its resources. A result with the Back flag says that the target has already rebooted, so
-// it does not claim that the target is still down.
+// canVerify also returns true for two kinds of result that need no check. The first is a result whose target is
+// this node. This node must accept such a result, because the other nodes expect this node to stop its resources.
+// The second is a result with the Back flag, which already states that the target has rebooted.
 func (c *Cluster) canVerify(e fencing.Event) bool {
 	n := c.Peers.ByName(e.Target)
 	switch {

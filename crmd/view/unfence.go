@@ -25,9 +25,9 @@ func (c *Cluster) ShowsFenced(n *peer.Node) bool {
 	return document.Get(c.NodeState(n.UUID()), "expected") == "down" && !c.HasHistory(n.UUID())
 }
 
-// InheritCutOffs marks the nodes that still need unfencing according to the fencing history. This is needed because a
-// DC of an earlier release records storage and network fencing only in that history. The marks remain even if the
-// history is cleared later.
+// InheritCutOffs searches the fencing history for nodes that still need unfencing, and sets AwaitsUnfencing in
+// their lifecycle records. The search is needed because a DC of an earlier release records storage and network
+// fencing only in the fencing history. AwaitsUnfencing stays set even if the history is cleared later.
 func (c *Cluster) InheritCutOffs() {
 	for _, n := range c.Peers.All() {
 		if n.Name != "" && c.ShowsFenced(n) && c.WasLastCutOff(n.Name) {
@@ -36,8 +36,8 @@ func (c *Cluster) InheritCutOffs() {
 	}
 }
 
-// WasLastCutOff reports whether a node's latest fencing in the history revoked its storage or network access, and the
-// node has not been unfenced since.
+// WasLastCutOff reports whether the fencing history shows that a node still lacks its storage or network access.
+// That is the case if the node's most recent fencing revoked the access and no unfencing has followed.
 func (c *Cluster) WasLastCutOff(name string) bool {
 	events := c.Fences.Shown(name)
 	last := slices.IndexFunc(events, func(e fencing.Event) bool {
@@ -46,22 +46,23 @@ func (c *Cluster) WasLastCutOff(name string) bool {
 	return last >= 0 && c.HasCutOff(events[last])
 }
 
-// EndsCutOff reports whether a fencing result proves that all unfencing devices have restored the target's access.
-// A successful "on" action is not proof if a client requested the action for an absent node. Such a request ends
-// after the first fencing level that succeeds, and that level might have done nothing but switch on the power.
+// EndsCutOff reports whether a fencing result proves that the target's access has been restored on all unfencing
+// devices. Not every successful "on" action proves this. If a client requests "on" for an absent node, the request
+// ends as soon as one fencing level succeeds. That level might only have switched on the power.
 func (c *Cluster) EndsCutOff(e fencing.Event) bool {
 	return e.Action == "on" && e.State == fencing.StateSuccess && !e.Back &&
 		(strings.HasPrefix(e.Client, fencing.Controller) || c.CutsOff(e.Device) && c.isPresent(e.Target))
 }
 
-// HasCutOff reports whether a successful fencing may have left its target running, and only revoked its storage or
-// network access. That is assumed if the fencing level includes any storage or network fencing device. Other devices
-// in the level make no difference, because the configuration does not show whether they power off the machine or
-// merely check a condition.
+// HasCutOff reports whether a successful fencing might only have revoked the target's storage or network access,
+// and left the target running. The result is true if the fencing level includes any storage or network fencing
+// device. The other devices in the level are ignored. The configuration does not show whether such a device powers
+// off the machine or merely checks a condition.
 func (c *Cluster) HasCutOff(e fencing.Event) bool { return len(c.cuttingLevels(e)) > 0 }
 
-// cuttingLevels returns the fencing levels that may have produced the result e and that include a storage or network
-// fencing device. There can be several, because a result names only one device of its level.
+// cuttingLevels returns the storage or network fencing levels that might have produced the fencing result e. A
+// level qualifies if it includes at least one storage or network fencing device. Several levels can match, because
+// a result names only one device and does not identify the level.
 func (c *Cluster) cuttingLevels(e fencing.Event) [][]fencing.Device {
 	if c.Root == nil || e.Action == "on" || e.Device == "" {
 		return nil
@@ -85,9 +86,9 @@ func (c *Cluster) MayHaveRivals() bool {
 	return c.ignoresQuorum() || c.Quorum.Quorate && slices.Contains(c.Quorum.Flags, "2Node")
 }
 
-// Rival returns the name of an absent node whose partition may be running resources at the same
-// time as this partition, or "" if there is none. Two partitions can both be entitled to run
-// resources only with two_node or no-quorum-policy=ignore. Fencing then decides between them.
+// The Rival method returns the name of an absent node that might be running resources in another partition, or ""
+// if there is no such node. Two partitions are allowed to run resources at the same time only with two_node or
+// no-quorum-policy=ignore. In those configurations, fencing decides which partition survives.
 func (c *Cluster) Rival() string {
 	if !c.MayHaveRivals() {
 		return ""
@@ -101,10 +102,10 @@ func (c *Cluster) Rival() string {
 	return ""
 }
 
-// isOutOfAction reports whether an absent node is known not to be using the shared disks. A node that was shut
-// down or switched off qualifies, even though the node might have booted again and joined another partition. Such
-// a node does not unfence itself, because it has to assume that this partition is running resources; see
-// [Cluster.Rival].
+// isOutOfAction reports whether an absent node is certainly not using the shared disks. The result is true for a
+// node that was shut down or switched off, even though that node might have booted again in another partition.
+// After booting, the node has to assume that this partition is running resources, so the node does not unfence
+// itself; see [Cluster.Rival].
 func (c *Cluster) isOutOfAction(n *peer.Node) bool {
 	switch r := c.Record(n); {
 	case !r.ExpectedDown():
@@ -118,15 +119,17 @@ func (c *Cluster) isOutOfAction(n *peer.Node) bool {
 	}
 }
 
-// wonRaceAgainst reports whether this partition has certainly won a storage fencing race: it has cut a node off from
-// the disks, and that node cannot have done the same to this partition. Two conditions must hold.
+// wonRaceAgainst reports whether this partition has certainly won a storage fencing race against the given node.
+// Winning means that this partition has revoked the node's disk access, and that the node cannot have revoked this
+// partition's disk access. Two conditions must hold.
 //
-// First, the fence device must use disk reservations, because a node that has lost its reservation cannot revoke
-// another node's. Any device whose unfencing must run on the target is assumed to use reservations.
+// First, the fence device must use disk reservations. A node that has lost its reservation cannot revoke the
+// reservation of another node. A device is assumed to use reservations if its "on" action has to run on the target
+// node.
 //
-// Second, all current members must have seen the fenced node leave. If a member started after the fenced node had
-// left, the fenced node might believe that the member is still shut down. The fenced node could then conclude that
-// it can safely unfence itself.
+// Second, all current members must have been running when the fenced node left. The fenced node cannot know about
+// a member that started later, and might believe that this member is still shut down. The fenced node could then
+// wrongly conclude that unfencing itself is safe.
 func (c *Cluster) wonRaceAgainst(r *nodes.Record) bool {
 	cameLater := func(n *peer.Node) bool { return n.Online() && !c.Record(n).SawLeave(r) }
 	return c.usedReservation(r.Report().Event) && !slices.ContainsFunc(c.Peers.All(), cameLater)
@@ -141,9 +144,10 @@ func (c *Cluster) usedReservation(e fencing.Event) bool {
 	return len(levels) > 0 && !slices.ContainsFunc(levels, lacksReservation)
 }
 
-// MayHaveLostRace reports whether the target of this partition's fencing attempt e might have cut this partition
-// off from the disks. That can happen if the quorum rules let two partitions fence each other. It cannot happen if
-// the attempt has revoked the target's disk reservation; see [Cluster.wonRaceAgainst].
+// MayHaveLostRace reports whether this partition might have lost a storage fencing race. The argument e is this
+// partition's attempt to fence another node. That node might have revoked this partition's disk access if the
+// quorum rules let two partitions fence each other. The result is false if the attempt revoked the other node's
+// disk reservation; see [Cluster.wonRaceAgainst].
 func (c *Cluster) MayHaveLostRace(e fencing.Event) bool {
 	return e.Action != "on" && c.MayHaveRivals() &&
 		(e.State == fencing.StateFailed || e.State == fencing.StateSuccess && !c.usedReservation(e))

@@ -1,8 +1,9 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package wire defines the messages that controllers exchange in the process group "crmd", and their encoding. All
-// controllers receive every message in the same order. A message for a single controller names it in the field To.
+// Package wire defines and encodes the messages that controllers exchange in the process group "crmd". All
+// controllers receive every message in the same order. If a message is meant for a single controller, the
+// message's To field names the recipient.
 //
 // # Versions
 //
@@ -20,15 +21,18 @@
 // To add a message type or a field, give it the tag since:"N", where N is the value of Newest. If the latest
 // published release already supports that version, increment Newest first.
 //
-// As long as any member does not support version N, Encode omits the new field, and returns [ErrLater] for the new
-// message type. The sender therefore needs a fallback. Alternatively, the sender may set the message's V field to
-// N, if the newer members can act on the message without the older members. The older members then drop the
-// message. [Outage] and [Management] are sent that way.
+// While any member lacks support for version N, Encode omits a new field and returns [ErrLater] for a new message
+// type. The sender therefore needs a fallback.
+//
+// Alternatively, the sender may force version N by setting the message's V field. Members with older versions then
+// discard the message, so this works only if the other members can act on the message without them. [Outage] and
+// [Management] are sent that way.
 //
 // Vote, NewRound, Force, Offer, Announce, JoinRequest and JoinAck are exchanged before a version is agreed. They
 // always have version 1, regardless of V, so that every release can read them. Their fields are never removed, and
 // new fields are always sent.
 //
-// Until the members notice a joining controller, they may send messages in a version that is too
-// new for it. The joining controller drops those messages, and the join then brings it up to date.
+// When a controller joins the group, the existing members do not learn its versions at once. Until they do, they
+// might send messages in a version that the new controller does not support. The new controller discards those
+// messages, and receives the current state during its join.
 package wire

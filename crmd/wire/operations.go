@@ -20,9 +20,9 @@ type JoinConfirm struct {
 	// version after that write.
 	Written bool
 	Version string
-	// Unfenced holds the transient attributes that record the member's last unfencing, so that the DC can restore
-	// the attributes if the CIB has lost them. The field is set only if the member can query each of its unfencing
-	// devices to find out whether it has been cut off again.
+	// The Unfenced field holds the transient attributes that record the member's last unfencing. The DC uses the
+	// field to restore these attributes if the CIB has lost them. The member sets the field only if each of its
+	// unfencing devices can report whether the member has been fenced again.
 	Unfenced *Unfencing `codec:",omitempty"`
 }
 

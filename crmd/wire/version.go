@@ -49,9 +49,9 @@ func (s Speaks) span() protocol.Range {
 	return protocol.Range{Oldest: version(s.Min), Newest: version(s.Max)}
 }
 
-// Refusal checks whether the version range s of the named node overlaps with the range of this release. If the
-// ranges overlap, Refusal returns "". Otherwise it returns a message that says which of the two nodes has to be
-// upgraded. The message lacks a subject, so the caller has to prefix it with the node's name.
+// Refusal checks whether this release has a protocol version in common with the named node, which supports the
+// range s. If there is a common version, Refusal returns "". Otherwise it returns a message that says which node
+// to upgrade. The message begins with a verb, so the caller has to put the node's name in front.
 func (s Speaks) Refusal(name string) string {
 	return Spoken().span().RefusalOf("controller protocol", name, s.span())
 }
@@ -93,8 +93,8 @@ func (s *Speakers) NewestOf(m messaging.MemberID) int {
 }
 
 // Version returns the highest version that all members support. A member that has not announced its versions is
-// assumed to run the first release. If there is no common version, Version returns [Oldest], and the DC refuses
-// the joins of members that do not support it.
+// assumed to run the first release. If there is no common version, the result is [Oldest]. The DC then refuses to
+// let a member join unless the member supports Oldest.
 func (s *Speakers) Version() int {
 	all := Spoken().span()
 	for _, m := range s.members {

@@ -23,8 +23,8 @@ const Group = messaging.GroupController
 // ErrBad is the error for a message that cannot be decoded.
 var ErrBad = errors.New("wire: bad message")
 
-// A Message is the envelope of all messages between controllers. Exactly one field other than V is set. A message
-// type or field that a later release added has the tag since:"N", where N is the first version that has it.
+// A Message is the envelope of all messages between controllers. Exactly one field other than V is set. The struct
+// tag since:"N" marks a message type or field that was introduced in protocol version N.
 type Message struct {
 	// V is the protocol version of the message. Zero means the oldest version.
 	V            int           `codec:"v"`
@@ -60,8 +60,8 @@ type Message struct {
 	FenceConfig  *FenceConfig  `codec:"fence_config,omitempty" since:"3"`
 }
 
-// CurrentNameSince is the first protocol version in which the node name in a vote is up to date: the sender takes
-// the name from its current nodelist.
+// CurrentNameSince is the first protocol version in which a vote carries the voter's current node name. From this
+// version on, the voter reads the name from its current nodelist.
 const CurrentNameSince = 3
 
 // RecallSince is the first version that has [FenceRecall].
@@ -83,8 +83,8 @@ type Outage struct {
 	// Daemons lists the names of the unusable daemons, separated by spaces. It is empty if all
 	// daemons work.
 	Daemons string
-	// Held lists the resources that may be active on the sender, if its CIB daemon is unusable. The DC answers with a
-	// [Management] message.
+	// The Held field lists the resources that might be active on the sender. It is filled in if the sender's CIB
+	// daemon is unusable. The DC answers with a [Management] message.
 	Held []HeldResource
 }
 
@@ -94,7 +94,8 @@ type HeldResource struct {
 	Agent lrmd.Agent // empty if the resource has yet to be probed
 }
 
-// A Management message tells a node that cannot read the CIB which of its resources the cluster manages.
+// A Management message tells a node which of the node's resources are managed and which are unmanaged. The DC
+// sends the message to a node that cannot read the CIB.
 type Management struct {
 	To                 messaging.MemberID
 	Managed, Unmanaged []string
@@ -116,14 +117,16 @@ type Vote struct {
 	BootID string `codec:",omitempty"`
 	// BootAge is a lower bound on the uptime of the voter's machine. It is 0 if the node does not report one.
 	BootAge time.Duration `codec:",omitempty"`
-	// Fencing lists the voter's runs of fence devices. It is nil if there are none. Earlier releases ignore it.
+	// The Fencing field lists the fence device actions that the voter is running or has just completed
+	// successfully. It is nil if there are no such actions. Earlier releases ignore the field.
 	Fencing *FenceRuns `codec:",omitempty"`
 }
 
-// FenceRuns lists one node's runs of fence devices.
+// FenceRuns lists the fence device actions that one node is running or has just completed successfully.
 type FenceRuns struct{ Runs []FenceRunReport }
 
-// A FenceRunReport describes a device run that is in progress or has just succeeded; see fencing.RunReport.
+// A FenceRunReport describes one action of a fence device. The action is in progress or has just succeeded; see
+// fencing.RunReport.
 type FenceRunReport struct {
 	ID, Op                    string
 	Device, Target, Action    string
@@ -145,8 +148,8 @@ type Offer struct {
 	Speaks
 	JoinID int
 	To     []messaging.MemberID
-	// Settled is set if the cluster has completed its cold start, in which the DC waits for all nodes or for
-	// dc-deadtime.
+	// The Settled field is set once the cluster's cold start is over. During a cold start, the DC waits until all
+	// nodes have joined or dc-deadtime has expired.
 	Settled bool
 }
 
@@ -172,8 +175,8 @@ type JoinAck struct {
 	To     messaging.MemberID
 	OK     bool
 	Why    string
-	// Write is set if the CIB has a different history for the member. The member must then write its own history
-	// before it confirms the join.
+	// The Write field is set if the member's operation history in the CIB differs from the member's own copy. The
+	// member must then write its copy to the CIB before confirming the join.
 	Write bool
 }
 
@@ -227,9 +230,9 @@ type FenceRecall struct {
 	Why string
 }
 
-// A FenceConfig announces that the sender has seen a change of the fence devices or fencing levels, and gives the
-// CIB version of that change. If a controller's CIB daemon is down or hung, the controller learns from this
-// message that its copy of the CIB is outdated.
+// A FenceConfig announces that the fence devices or fencing levels have changed, and gives the CIB version of that
+// change. A recipient whose CIB daemon is down or hung does not see the change itself. This message tells such a
+// recipient that its copy of the CIB is outdated.
 type FenceConfig struct{ AdminEpoch, Epoch uint64 }
 
 // A FenceRan is the result of a FenceRun.
@@ -245,7 +248,7 @@ type FenceRan struct {
 	CutOff string
 }
 
-// A FenceEvent records the state of a fencing operation on all nodes.
+// A FenceEvent announces the state of a fencing operation, so that all nodes can record it.
 type FenceEvent struct {
 	ID, Target, Action, Device, Client, Origin, Delegate, State, Why string
 	Completed                                                        time.Time
@@ -266,9 +269,9 @@ type FenceManual struct{ Target, Client, Origin string }
 type FenceHistory struct {
 	Events []FenceEvent
 	Heard  []FenceEvent `codec:",omitempty"` // learned from other nodes, for display only
-	// CutOff lists the nodes that were fenced from their storage or network, and have not been unfenced since. Users
-	// can clear the history, but not this list. Earlier releases do not send the list, so ListsCutOff reports whether it
-	// was sent.
+	// CutOff lists the nodes that were fenced from storage or the network and have not been unfenced yet. Clearing
+	// the fencing history does not clear this list. Earlier releases do not send the list, so ListsCutOff is set
+	// to distinguish an empty list from a missing one.
 	CutOff      []string `codec:",omitempty"`
 	ListsCutOff bool     `codec:",omitempty"`
 }
@@ -283,9 +286,9 @@ type DCState struct {
 	Transition int
 }
 
-// An Ask requests the status of a node's controller. If the To field is 0, no controller
-// answers. A sender uses such a message to check that the ring delivers its own messages
-// back to it.
+// An Ask message requests the status of a node's controller. If the To field is 0, no controller answers. A
+// controller sends an Ask with To set to 0 as a loopback test: receiving the message shows that the ring is
+// delivering messages.
 type Ask struct {
 	ID string
 	To messaging.NodeID

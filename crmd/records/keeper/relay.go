@@ -130,8 +130,8 @@ func (k *Keeper) onAnswer(from messaging.MemberID, m message) {
 	}
 }
 
-// stopAwaitingLocked makes the request with the given ID stop waiting for the members for which who returns true.
-// If no awaited member remains, the request is complete.
+// stopAwaitingLocked removes group members from the list of members that still have to answer the request with the
+// given ID. The callback selects the members to remove. When the list becomes empty, the request is complete.
 func (k *Keeper) stopAwaitingLocked(id string, who func(messaging.MemberID) bool) {
 	q := k.open[id]
 	if q.awaited = slices.DeleteFunc(q.awaited, who); len(q.awaited) == 0 {
