@@ -11,9 +11,10 @@ import (
 // Attr is the attribute of an lrm element that holds the node's list of active resources.
 const Attr = "was_active"
 
-// ArrivalsAttr is an attribute of a node_state element. It lists the resources that were migrating to the node
-// when the node was cut off from its disks. A node that is cut off keeps running, so a migration can finish there
-// without the knowledge of the node's controller. The value is a space-separated list of resource IDs.
+// ArrivalsAttr is an attribute of a node_state element. It lists the resources that were migrating to the node at
+// the moment when the node was fenced from its storage. Storage fencing leaves the node running, so such a
+// migration can still finish without the node's controller noticing. The value is a space-separated list of
+// resource IDs.
 const ArrivalsAttr = "expected_arrivals"
 
 // An Entry describes an active resource. It has enough detail to stop the resource even after the

@@ -18,10 +18,10 @@ import (
 // or validates them.
 var optionUserDirs = []string{"pengine", "crmd", "agents", "lrmd", "transition"}
 
-// TestOptionTableMatchesImplementation checks the table in cib/options against the code. Every
-// directory in an option's UsedBy field must mention the option. An option that is marked
-// Idle (accepted but without effect) must not be mentioned by code that could act on it.
-// When you implement an option, remove Idle from its row and fill in UsedBy.
+// This test checks that the options table in cib/options agrees with the code. If an option's UsedBy field lists a
+// directory, the code in that directory must mention the option. If an option is marked Idle (accepted but without
+// effect), the code that implements options must not mention it. When you implement an option, remove Idle from
+// its table entry and fill in UsedBy.
 func TestOptionTableMatchesImplementation(t *testing.T) {
 	files := tree(t)
 	names := func(prefix string, o *options.Option) bool {

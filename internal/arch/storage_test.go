@@ -10,10 +10,10 @@ import (
 	"testing"
 )
 
-// This test checks that systemd starts the executor after the storage services, such as iSCSI, only if SBD disks
-// are configured. Without SBD disks, the storage services might be cluster resources. The ordering would then
-// deadlock a shutdown: systemd would not stop the services until the executor had exited, and the executor would
-// wait for the services to stop.
+// This test checks that systemd orders the executor after storage services such as iSCSI if SBD disks are
+// configured, and not otherwise. Without SBD disks, the cluster might manage the storage services as resources. In
+// that case, the ordering would deadlock a shutdown. The executor would wait for the services to stop, but systemd
+// would not stop the services until the executor had exited.
 func TestExecutorUnitWaitsForStorageOnlyWithSBD(t *testing.T) {
 	for settings, want := range map[string]bool{
 		"#SBD_DEVICE=/dev/a":           false,

@@ -95,7 +95,7 @@ func tree(t *testing.T) []*source {
 	return all
 }
 
-// isWithin reports whether dir is prefix or one of its subdirectories.
+// isWithin reports whether the first directory is equal to the second directory or lies below it.
 func isWithin(dir, prefix string) bool {
 	return dir == prefix || strings.HasPrefix(dir, prefix+"/")
 }

@@ -92,9 +92,9 @@ func (a *alarms) runWorker(f func()) {
 	}
 }
 
-// hasExpired is the read callback for the timerfd. It reports whether the deadline has passed. If
-// it returns false, Go's poller waits until the timerfd fires and then calls it again. The timerfd
-// is never read, because its expiration count is not needed.
+// hasExpired reports whether the timerfd's deadline has passed. It serves as the read callback for the timerfd. If
+// hasExpired returns false, Go's poller waits until the timerfd fires and then calls hasExpired again. The
+// callback does not actually read from the timerfd, because the expiration count is not needed.
 func (a *alarms) hasExpired(uintptr) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()

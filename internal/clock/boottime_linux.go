@@ -14,9 +14,9 @@ import (
 	"github.com/quorate/quorate/internal/invariant"
 )
 
-// Boottime returns the production clock. It is based on CLOCK_BOOTTIME, which keeps
-// counting while the machine is suspended. After a resume, the Now method catches up
-// within offsetInterval.
+// Boottime returns the production clock. The clock is based on CLOCK_BOOTTIME, which keeps counting while the
+// machine is suspended. After the machine resumes, it can take up to offsetInterval until the Now method includes
+// the suspended time.
 //
 // This clock's timers do not advance while the machine is suspended, so they fire late after a resume. Callers can
 // detect the delay, because the result of the Now method includes the suspended time.

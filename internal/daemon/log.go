@@ -32,9 +32,9 @@ func newLogger(w io.Writer, name, level string, journal bool) (*slog.Logger, *sl
 	return slog.New(newJournalHandler(w, lowest)), lowest, nil
 }
 
-// isJournal reports whether w is connected to the systemd journal. It compares the device and inode
-// of w with the value of $JOURNAL_STREAM. Checking that the variable is set would not be enough,
-// because a daemon with redirected output also inherits it.
+// isJournal reports whether w is connected to the systemd journal. It compares the device and inode of w with the
+// value of $JOURNAL_STREAM. It would not be enough to check that the variable is set, because a daemon inherits
+// the variable even if its output has been redirected.
 func isJournal(w io.Writer, stream string) bool {
 	f, ok := w.(*os.File)
 	if !ok || stream == "" {

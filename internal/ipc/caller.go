@@ -26,10 +26,10 @@ const groupFile = "/etc/group"
 // daemonsUser returns the UID of UserName.
 var daemonsUser = sync.OnceValues(func() (uint32, bool) { return lookupUser(UserName) })
 
-// CallerOf returns the user on whose behalf the request in ctx is made. Normally that is
-// the user at the other end of the socket. Root and [UserName] may instead name another
-// user to act as. Users and groups that are not in the local passwd and group files are
-// identified by number.
+// CallerOf returns the user on whose behalf the request in ctx is made. Normally that is the user at the other end
+// of the socket. A request from root, [UserName] or the daemon's own user may instead act as another user, whose
+// name is passed as the second argument. Users and groups are identified by number if they are not in the local
+// passwd and group files.
 func CallerOf(ctx context.Context, named string) Caller {
 	cred, ok := PeerCred(ctx)
 	if !ok {

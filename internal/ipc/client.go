@@ -30,9 +30,9 @@ type opener = func(ctx context.Context, path string) (net.Conn, error)
 // A DialOption configures a client.
 type DialOption func(*opener)
 
-// The Through option makes a client use the given function to connect to the socket. If
-// the function delegates connecting to another process, the daemon sees that process's
-// credentials.
+// The Through option makes a client use the given function to connect to the socket. The function may let a helper
+// process make the connection. The daemon then sees the credentials of the helper process instead of those of the
+// client.
 func Through(open func(ctx context.Context, path string) (net.Conn, error)) DialOption {
 	return func(o *opener) { *o = open }
 }

@@ -101,8 +101,8 @@ func peerGroups(fd uintptr) ([]uint32, error) {
 // encrypt, because the data never leaves the kernel, but it identifies the peer on both
 // sides.
 type peerTransport struct {
-	// trusted reports whether a client accepts a server that runs as uid. It is nil on a
-	// server.
+	// The trusted function reports whether a client accepts a server with the given user ID. The field is nil on
+	// the server side.
 	trusted func(uid uint32) bool
 }
 

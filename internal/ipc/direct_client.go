@@ -19,8 +19,8 @@ import (
 	"google.golang.org/grpc/status"
 )
 
-// maxDirect limits the number of a client's streams that get their own socket, because each socket
-// uses a file descriptor on both sides. Further streams share the gRPC connection.
+// maxDirect limits how many streams of one client can each have a dedicated socket. The limit exists because each
+// socket uses a file descriptor in both the client and the server. Additional streams share the gRPC connection.
 const maxDirect = 32
 
 // A DirectConn is a client connection that gives each bidirectional stream its own

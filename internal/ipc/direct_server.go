@@ -176,8 +176,8 @@ func (s *Server) leave(c net.Conn) {
 	s.wg.Done()
 }
 
-// endDirect waits for the direct streams to end. After the grace period, it closes the connections
-// of any that remain.
+// endDirect waits for the direct streams to end. If some streams are still open after the grace period, endDirect
+// closes their connections.
 func (s *Server) endDirect(grace time.Duration) {
 	s.mu.Lock()
 	s.ended = true

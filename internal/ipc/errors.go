@@ -33,9 +33,10 @@ type ErrorRow struct {
 // An ErrorTable lists the sentinel errors of a layer.
 type ErrorTable []ErrorRow
 
-// ToStatus converts an error to a gRPC status. It uses the first row whose sentinel
-// matches according to errors.Is. Context errors get the corresponding codes, a status is
-// returned unchanged, and any other error becomes Unknown with the error's text.
+// ToStatus converts an error to a gRPC status. It uses the first table row whose sentinel error matches according
+// to errors.Is. If no row matches, an error that is already a gRPC status is returned unchanged. A context error
+// becomes Canceled or DeadlineExceeded. Any other error becomes a status with the code Unknown and the error's
+// text.
 func (t ErrorTable) ToStatus(err error) error {
 	if err == nil {
 		return nil

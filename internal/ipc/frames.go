@@ -78,9 +78,9 @@ func readGreeting(r io.Reader) (string, error) {
 	return string(name), nil
 }
 
-// A Framed is a message that has its own encoder and decoder. A direct stream accepts it in place
-// of a generated protobuf message, so its encoding must be the same as that of the generated
-// message.
+// A Framed is a message that has its own encoder and decoder. A direct stream accepts a Framed in place of a
+// generated protobuf message. The Framed must therefore use the same wire format as the protobuf message that it
+// replaces.
 type Framed interface {
 	AppendFrame(b []byte) ([]byte, error)
 	// ParseFrame decodes b. The message may retain b.
@@ -129,8 +129,9 @@ func newFrameReader(r io.Reader) frameReader { return frameReader{bufio.NewReade
 // errEnd means that a stream ended normally.
 var errEnd = errors.New("ipc: end of stream")
 
-// next reads one frame into m. At the end of the stream, it returns errEnd if the final status is
-// OK, and the status as an error otherwise. It returns io.EOF if the connection was closed.
+// The next method reads one frame into m. If the frame ends the stream with the status OK, the method returns
+// errEnd. If the frame ends the stream with another status, the method returns that status as an error. If the
+// connection was closed, the method returns io.EOF.
 func (f frameReader) next(m any) error {
 	head, err := f.r.Peek(frameHead)
 	if err != nil {
@@ -383,9 +384,10 @@ func (w *frameWriter) send(ctx context.Context, kind byte, m any) error {
 		w.mu.Unlock()
 		w.try()
 		w.mu.Lock()
-		// Measure the gap to the next message from the end of this write, and not from its start. The write can
-		// wake a high-priority reader that preempts this thread. If the time of that preemption counted as part of
-		// the gap, the messages of a burst would look like isolated messages and would not be batched.
+		// Record the time after the write, and not before it. The time until the next message determines whether
+		// that message is batched. The write can wake a high-priority reader that preempts this thread. If the
+		// time spent preempted were counted, the messages of a burst would seem far apart and would not be
+		// batched.
 		w.last = time.Now()
 	}
 	defer w.mu.Unlock()

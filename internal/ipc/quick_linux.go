@@ -26,8 +26,8 @@ type quickConn struct {
 	blocking bool // the current write waits until the socket has room
 }
 
-// The short constant is the size limit, in bytes, for reads and writes that use a raw system call.
-// The size of a read is not known in advance, so the size of the previous read is used instead.
+// The constant "short" is the size limit in bytes for a transfer that uses a raw system call. The size of a read
+// is not known in advance, so the size of the previous read is compared with the limit instead.
 const short = 16 << 10
 
 // A transfer is a read or write in progress.

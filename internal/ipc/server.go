@@ -105,9 +105,9 @@ func Serve(ctx context.Context, srv *Server, lis net.Listener) error {
 	return nil
 }
 
-// Listen creates a daemon's Unix socket with mode 0660. The socket's group is haclient if
-// that group exists and the process is root. A stale socket is removed, but a socket on
-// which another process is listening is an error. The directory is created if necessary.
+// Listen creates a daemon's Unix socket with mode 0660, and creates the socket's directory if necessary. If this
+// process runs as root and the group haclient exists, the socket belongs to that group. Listen replaces a stale
+// socket file, but returns an error if another process is listening on the socket.
 func Listen(path string) (net.Listener, error) {
 	dir := filepath.Dir(path)
 	if err := os.MkdirAll(dir, 0o750); err != nil {
@@ -126,8 +126,8 @@ func Listen(path string) (net.Listener, error) {
 	if err != nil {
 		return nil, fmt.Errorf("ipc: listen on %s: %w", path, err)
 	}
-	// By default, a listener removes its socket file by address when it is closed. That would not work here,
-	// because the address might be a temporary path under /proc.
+	// By default, closing a listener removes the file at the listener's address. That default would not work here,
+	// because the address might be a temporary path under /proc instead of the socket's real path.
 	lis.SetUnlinkOnClose(false)
 	if err := os.Chmod(path, 0o660); err != nil {
 		return nil, errors.Join(fmt.Errorf("ipc: set mode of socket: %w", err), lis.Close())

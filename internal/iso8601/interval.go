@@ -9,9 +9,9 @@ import (
 	"time"
 )
 
-// ParseInterval parses an interval of the form START/END, where either START or END may be a
-// duration. If s is only a duration, the interval starts at the time now. Times without a
-// zone are in loc. Both ends must be in the years 1 to 9999.
+// ParseInterval parses an interval of the form START/END, where either START or END may be a duration. If s is
+// only a duration, the argument now gives the start of the interval. The argument loc gives the time zone for
+// times that do not specify one. Both ends must be in the years 1 to 9999.
 func ParseInterval(s string, loc *time.Location, now time.Time) (start, end time.Time, err error) {
 	first, second, two := strings.Cut(s, "/")
 	isLength := func(s string) bool { return strings.HasPrefix(s, "P") }

@@ -127,8 +127,8 @@ func (d *Duration) field(unit byte, inTime bool) *int {
 	return nil
 }
 
-// ParseTime parses a date, a time of day or both. The date defaults to that of ref, the
-// zone defaults to loc, and the time of day defaults to midnight.
+// ParseTime parses a date, a time of day or both. If s has no date, the date of the argument ref is used. If s has
+// no time zone, the argument loc is used. If s has no time of day, midnight is used.
 func ParseTime(s string, loc *time.Location, ref time.Time) (time.Time, error) {
 	s = strings.TrimSpace(s)
 	if s == "" || len(s) > maxText {

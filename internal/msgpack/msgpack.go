@@ -49,9 +49,10 @@ func Decode(b []byte, v any) (err error) {
 // decoder takes more memory than most messages.
 var decoders [bits.UintSize]sync.Pool
 
-// The handles array caches the codec's configurations, which are worth reusing because they accumulate type
-// information. A configuration includes an allocation limit that must suit the input size. Input sizes are therefore
-// rounded up to a power of two, and each size has its own configuration.
+// The handles array caches codec handles, which hold the codec's settings. Handles are worth reusing because they
+// accumulate type information. A single handle is not enough, because each handle has an allocation limit that
+// must suit the size of the input. Input sizes are therefore rounded up to a power of two, and the array has one
+// handle for each rounded size.
 var handles [bits.UintSize]atomic.Pointer[codec.MsgpackHandle]
 
 // handleFor returns the handle for an input of the given size.
@@ -93,7 +94,7 @@ func parseHeader(b []byte) (head, size, values uint64) {
 		return 0, 0, 0
 	}
 	c := b[0]
-	// number reads the length that follows the type byte. The length is 1, 2 or 4 bytes wide.
+	// The function "number" reads the length field that follows the type byte. The field is 1, 2 or 4 bytes wide.
 	number := func(width int) (head, n uint64) {
 		if len(b) <= width {
 			return 0, 0

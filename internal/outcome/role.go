@@ -21,5 +21,6 @@ func (c ExitCode) ShowsRunning() bool { return c.ShowsPromoted() || c.ShowsUnpro
 // degraded resource counts as working.
 func (c ExitCode) ShowsWorking() bool { return c.ShowsRunning() && c != FailedPromoted }
 
-// EndsPromotion reports whether a demotion with this exit code has left the resource unpromoted or stopped.
+// EndsPromotion reports whether this exit code of a demote operation shows that the resource is unpromoted or
+// stopped.
 func (c ExitCode) EndsPromotion() bool { return c.ShowsUnpromoted() || c == NotRunning }

@@ -63,8 +63,8 @@ func (p Tree) RemoteHold() string { return filepath.Join(p.RunDir(), "remote.hol
 // a separate directory, because the same machine may also be a node of another cluster.
 func (p Tree) QnetdSocket() string { return p.Abs("/run/quorate-qnetd/qnetd.sock") }
 
-// OCFRoot returns the node's own /usr/lib/ocf directory if it exists, and the host
-// machine's otherwise.
+// OCFRoot returns the directory of the OCF agents. That is /usr/lib/ocf under the node's root directory if it
+// exists, and the host machine's /usr/lib/ocf otherwise.
 func (p Tree) OCFRoot() string {
 	const machine = "/usr/lib/ocf"
 	own := p.Abs(machine)

@@ -20,8 +20,9 @@ const (
 	holdTime = time.Minute
 )
 
-// A Protector gives this process locked memory and real-time priority while a watchdog is in use.
-// If either is not permitted, it logs a warning and continues.
+// A Protector locks this process's memory and gives the process real-time priority while a watchdog is in use. If
+// the process lacks permission for either setting, the Protector logs a warning and continues without that
+// setting.
 type Protector struct {
 	log     *slog.Logger
 	renewed chan struct{}
@@ -70,8 +71,8 @@ func (p *Protector) protect(ctx context.Context) {
 	lockOrWarn(p.log)
 	defer func() { _ = unix.Munlockall() }() // If this fails, the memory was not locked.
 	defer p.setPriority(false)
-	// Use a timer of the Go runtime, because such a timer also wakes the runtime's monitor thread, which preempts
-	// busy goroutines.
+	// Use a standard Go timer. Such a timer also wakes the Go runtime's sysmon thread, which is responsible for
+	// preempting busy goroutines.
 	tick := time.NewTicker(checkInterval)
 	defer tick.Stop()
 	var b budget
@@ -125,7 +126,8 @@ type listener struct {
 	pid    int // 0 if unknown
 }
 
-// couldBeStarved reports whether the listening process is running and its priority does not exceed the real-time
+// couldBeStarved reports whether this process could starve the listening process of CPU time by switching to
+// real-time priority. That is the case if the listening process exists and its priority does not exceed the
 // priority that a [Protector] sets.
 func (l *listener) couldBeStarved() bool {
 	if l.pid == 0 {

@@ -107,9 +107,9 @@ func TestLongComputationLosesPriority(t *testing.T) {
 	}
 }
 
-// This test checks that a Protector does not raise the priority of its process while messagingd runs at normal
-// priority, as it does with "system.sched_rr: no". The test process itself listens on the socket in place of
-// messagingd.
+// This test checks that a Protector does not raise the priority of its process if messagingd has normal priority.
+// messagingd has normal priority if corosync.conf contains "system.sched_rr: no". The test process plays the part
+// of messagingd by listening on the socket.
 func TestPriorityNeverExceedsFakeMessagingDaemon(t *testing.T) {
 	requirePrivileges(t)
 	t.Chdir(t.TempDir())

@@ -9,8 +9,9 @@ import (
 	"unicode/utf16"
 )
 
-// Decode converts data to UTF-8 with LF line endings. If the original format would break line-oriented programs,
-// form describes that format in words that suit a message, such as "as UTF-16". Otherwise form is "".
+// Decode converts data to UTF-8 with LF line endings. The second result is "" unless the original format would
+// break line-oriented programs. In that case, the second result describes the format for use in a message, for
+// example "as UTF-16".
 func Decode(data []byte) (text []byte, form string) {
 	if order := byteOrder(data); order != nil {
 		units := make([]uint16, len(data)/2)

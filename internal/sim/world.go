@@ -64,8 +64,9 @@ func (w *World) After(d time.Duration, f func()) {
 	w.events.push(event{at: w.now + max(d, 0), order: w.made, run: f})
 }
 
-// Run executes events until the virtual clock reaches the given time. If stop is not nil, Run calls
-// it after each event and ends early if it returns true. Run reports whether it ended early.
+// Run executes events until the virtual clock reaches the given time. If the callback stop is not nil, Run calls
+// it after each event, and returns early as soon as the callback returns true. The result reports whether Run
+// returned early.
 func (w *World) Run(until time.Duration, stop func() bool) bool {
 	for len(w.events) > 0 && w.events[0].at <= until {
 		e := w.events.pop()
