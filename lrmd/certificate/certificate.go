@@ -26,7 +26,7 @@ const (
 // A Kind is a reason to believe that a resource is not running on a node.
 type Kind string
 
-// The possible values of [Kind]. The comment on each constant names the evidence that a certificate gives for that
+// These are the values of [Kind]. The comment on each constant describes what [Ground.Evidence] holds for that
 // kind.
 const (
 	Stopped  Kind = "stopped"        // the call ID of the operation that stopped or migrated the resource

@@ -5,12 +5,12 @@
 // node, a certificate states how the cluster knows that the resource is not running on
 // that node. The package does no I/O.
 //
-// The DC builds the certificate from the CIB when the start is due, independently of the
-// transition graph that requests the start. The controller that executes the start adds a
-// list of the nodes that it knows. The executor refuses the start unless the certificate
-// covers every node on that list. As a result, a bug in planning or executing a transition
-// causes a refused start instead of a resource that runs on two nodes. Certificates do not
-// protect against a malicious DC.
+// When a start is due, the DC builds the certificate from the CIB, without using the transition graph. The
+// controller that executes the start adds a list of the nodes that this controller knows. The executor refuses the
+// start unless the certificate covers every node on that list.
+//
+// This check prevents a bug in planning or executing a transition from starting a resource on a second node.
+// Certificates do not protect against a malicious DC.
 //
 // The certificate and the node list are passed as operation parameters, which older
 // releases ignore.
