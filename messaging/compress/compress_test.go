@@ -104,8 +104,8 @@ func seeds(t testing.TB) (out [][]byte) {
 	return out
 }
 
-// FuzzUnpack checks that no input panics or decompresses to a length other than the
-// stated one.
+// FuzzUnpack checks that Unpack never panics. It also checks that each decompressed body has the length that is
+// recorded in the input.
 func FuzzUnpack(f *testing.F) {
 	for _, b := range seeds(f) {
 		f.Add(b)

@@ -3,7 +3,7 @@
 
 // Package compress compresses message bodies.
 //
-// A compressed (packed) body records its format and its original length, so every node can decompress the body
-// regardless of the node's own compression settings. Because the sender might be faulty, the recorded length is
-// checked against a limit, and decompression never allocates or produces more bytes than the recorded length.
+// A compressed (packed) body records its format and its original length. Every node can therefore decompress the
+// body, whatever compression settings that node has. The sender might be faulty, so the receiver checks the
+// recorded length against a limit. Decompression never allocates or produces more bytes than the recorded length.
 package compress

@@ -181,8 +181,8 @@ func (b *builder) cmapPrefix(s *Section, path, prefix string) string {
 	return base
 }
 
-// linkNumber returns the link number set in an interface section, or else the section's
-// position among the interface sections.
+// linkNumber returns the link number that an interface section sets. If the section sets no valid number,
+// linkNumber returns the position of the section among all interface sections.
 func (b *builder) linkNumber(s *Section) int { return linkNumber(s, b.ifaces) }
 
 func linkNumber(s *Section, place int) int {

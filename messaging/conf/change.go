@@ -13,8 +13,8 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// isStartupOnly reports whether a key of corosync.conf is read only at startup, so that a reload
-// does not change it. The path parameter names the key's section, such as "totem.interface".
+// isStartupOnly reports whether the daemon reads a key of corosync.conf only when it starts. A reload does not
+// change such a key. The path parameter names the key's section, such as "totem.interface".
 func isStartupOnly(path, name string) bool {
 	switch path {
 	case "totem":
@@ -101,8 +101,8 @@ func (c *Config) Amend(fresh *Config) (merged *Config, kept []Change, err error)
 	return merged, changes(merged.Entries, fresh.Entries), nil
 }
 
-// keepStartupSettings recursively copies the startup-only keys from the old section into
-// s. It does not handle sections that can be repeated.
+// keepStartupSettings copies the keys that a reload cannot change from the old section into the new section s. It
+// does the same for subsections, except for those that can appear more than once in a file.
 func keepStartupSettings(s, old *Section, path string) {
 	keepKeys(s, old, path)
 	for _, name := range []string{"totem", "quorum", "logging", "system"} {
@@ -125,7 +125,8 @@ func keepStartupSettings(s, old *Section, path string) {
 	}
 }
 
-// keepKeys resets the startup-only keys in s to their values in the old section.
+// keepKeys handles the keys that a reload cannot change. It resets each of those keys in the section s to the
+// value that the key has in the old section.
 func keepKeys(s, old *Section, path string) {
 	s.Keys = slices.DeleteFunc(s.Keys, func(k Key) bool { return isStartupOnly(path, k.Name) })
 	for _, k := range old.Keys {
@@ -183,9 +184,9 @@ func (s *Section) clone() *Section {
 	return out
 }
 
-// Shared returns the cluster-wide settings, on which all nodes must agree, sorted by key.
-// It omits logging, access rights and paths, which may differ between nodes. It also omits
-// the secret key, which nodes compare by its ID instead.
+// Shared returns the settings on which all nodes must agree, sorted by key. It omits logging, access rights and
+// paths, which may differ between nodes. It also omits the secret key (authkey), because nodes compare the IDs of
+// their secret keys instead.
 func (c *Config) Shared() []messaging.CmapEntry {
 	var out []messaging.CmapEntry
 	for _, e := range c.Entries {

@@ -23,10 +23,12 @@ const (
 	// MinMTU and MaxMTU are the limits of the configurable packet sizes.
 	MinMTU = 576
 	MaxMTU = 65536
-	// DefaultToken is the token timeout for up to two nodes. DefaultTokenCoefficient is added for
-	// each further node. Corosync's defaults are 3000 ms and 650 ms. They were chosen when the
-	// token timeout was corosync's only way to detect a failure. Quorate also monitors its links,
-	// so its defaults can be lower.
+	// DefaultToken is the token timeout for up to two nodes. DefaultTokenCoefficient is added for each further
+	// node.
+	//
+	// In corosync, the two defaults are 3000 ms and 650 ms. Those values were chosen when the token timeout was
+	// corosync's only way to detect a failure. Quorate also detects failures by monitoring its links, so Quorate's
+	// defaults can be lower.
 	DefaultToken            = 800 * time.Millisecond
 	DefaultTokenCoefficient = 100 * time.Millisecond
 )
@@ -70,8 +72,9 @@ type Config struct {
 	ConfigVersion uint64
 	Transport     Transport
 	LinkMode      string // passive, active, rr
-	// IPVersion selects the address family that names resolve to: ipv4, ipv6, or both
-	// in order of preference, ipv4-6 or ipv6-4. "" selects the transport's default.
+	// IPVersion selects the address family to use when a host name is resolved. The values "ipv4" and "ipv6" allow
+	// only one family. The values "ipv4-6" and "ipv6-4" allow both families, in that order of preference. An empty
+	// value selects the transport's default.
 	IPVersion     string
 	Keyfile       string // "" is the default path
 	Key           string // inline key, "" for none
@@ -102,8 +105,8 @@ type Config struct {
 	root *Section
 }
 
-// Timers holds the protocol timers and counts that the file sets. An unset Number
-// selects the protocol's default.
+// Timers holds the protocol's timers and counts as they are given in corosync.conf. If a field is not set, the
+// protocol uses its default.
 type Timers struct {
 	Token, TokenCoefficient, TokenWarning, TokenRetransmit, Retransmits Number
 	Hold, Join, SendJoin, Consensus, Merge, Downcheck                   Number

@@ -29,8 +29,8 @@ func (b *builder) checkConsistency() {
 		b.addError(b.lineOf("totem.transport", "totem"), "transport udp needs totem.interface.bindnetaddr or a nodelist")
 	}
 	if c.Transport != UDP && len(c.Nodes) == 0 {
-		// Files from old tutorials have an interface section but no transport setting. Corosync 1
-		// and 2 used multicast for such a file, so do the same.
+		// Configuration files from old tutorials have an interface section but no transport setting. Corosync 1
+		// and 2 used multicast for such a file, so Quorate uses multicast too.
 		if c.Interfaces[0].BindNet != "" {
 			c.Transport = UDP
 			c.Warnings = append(c.Warnings, Warning{

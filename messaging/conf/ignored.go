@@ -3,9 +3,9 @@
 
 package conf
 
-// These maps list sections and keys that Quorate ignores with a warning, because an administrator might rely on
-// them. Quorate also ignores some keys that are not listed here. Those keys cause no warning, because ignoring
-// them has no visible effect.
+// These maps list the sections and keys for which Quorate warns that they are ignored. The warning is needed
+// because an administrator might rely on those settings. Quorate silently ignores some other keys, because
+// ignoring those keys has no visible effect.
 var (
 	ignoredSections = map[string]string{
 		"nozzle":            "Quorate does not provide a network device on top of the ring",

@@ -22,8 +22,8 @@ type Machine struct {
 	Prefixes []netip.Prefix // addresses of all interfaces, with their prefix lengths
 	// Resolve resolves a host name from the nodelist.
 	Resolve func(name string) ([]netip.Addr, error)
-	// NodeName, if not empty, is the name of the local node. It is needed when several
-	// nodes run on one machine, where all of their addresses are local.
+	// NodeName, if not empty, is the name of the local node. The name is needed when several nodes run on one
+	// machine. The addresses of all those nodes are local, so an address cannot identify the local node.
 	NodeName string
 }
 
@@ -115,8 +115,9 @@ func (c *Config) byName(name string) *NodeConf {
 	return nil
 }
 
-// BindAddr returns the local address that bindnetaddr refers to: that address itself,
-// or the first local address in that network.
+// BindAddr returns the local address that a bindnetaddr setting refers to. If the setting is one of the machine's
+// addresses, BindAddr returns that address. Otherwise it treats the setting as a network address, and returns the
+// machine's first address in that network.
 func BindAddr(bindnet string, prefixes []netip.Prefix) (netip.Addr, error) {
 	want, err := netip.ParseAddr(bindnet)
 	if err != nil {
@@ -135,8 +136,8 @@ func BindAddr(bindnet string, prefixes []netip.Prefix) (netip.Addr, error) {
 	return netip.Addr{}, fmt.Errorf("conf: this machine has no address in the network of bindnetaddr %s", bindnet)
 }
 
-// LocalID returns the node ID for a file without a nodelist: totem.nodeid, or an ID
-// derived from the bound address.
+// LocalID returns the ID of the local node if corosync.conf has no nodelist. The ID is totem.nodeid if that key is
+// set. Otherwise the ID is derived from the address to which the node binds.
 func (c *Config) LocalID(bound netip.Addr) messaging.NodeID {
 	if c.NodeID != 0 {
 		return c.NodeID

@@ -28,8 +28,8 @@ type Quorum struct {
 	TieBreakerNodes  string
 	AllowDownscale   bool
 	ExpectedTracking bool
-	// Lease is quorum.lease: how long a node may consider itself quorate after its last
-	// token. 0 disables the limit.
+	// Lease is the setting quorum.lease. It limits how long a node may consider itself quorate after it last
+	// received the token. 0 disables the limit.
 	Lease  Number
 	Device Device
 
@@ -225,10 +225,12 @@ func (c *Config) DeviceVotes() uint32 {
 	return max(nodes, 1) - 1
 }
 
-// ExpectedVotes returns quorum.expected_votes if that key is set. Otherwise it returns the sum of
-// the votes of all nodes and of the quorum device. Corosync differs if device.votes is set: it
-// omits the device's votes from the sum until it has seen all nodes. That smaller sum can make both
-// halves of a split cluster quorate, so Quorate always includes the device's votes.
+// ExpectedVotes returns quorum.expected_votes if that key is set. Otherwise it returns the sum of the votes of all
+// nodes and of the quorum device.
+//
+// Corosync behaves differently if device.votes is set: it omits the device's votes from the sum until all nodes
+// have been seen. With that smaller sum, both halves of a split cluster can be quorate. Quorate therefore always
+// includes the device's votes.
 func (c *Config) ExpectedVotes() uint32 {
 	if c.Quorum.ExpectedVotes.Set && c.Quorum.ExpectedVotes.Value > 0 {
 		return uint32(c.Quorum.ExpectedVotes.Value)
@@ -237,8 +239,8 @@ func (c *Config) ExpectedVotes() uint32 {
 	return sum + c.DeviceVotes()
 }
 
-// addQuorumError reports an error in the quorum section. For the line number, it tries the
-// given keys in order and uses the first one that the file sets.
+// addQuorumError reports an error in the quorum section. The error gets the line number of the first of the given
+// keys that is present in the file.
 func (b *builder) addQuorumError(format string, keys ...string) {
 	line := 1
 	for _, k := range keys {

@@ -14,9 +14,9 @@ import (
 	"github.com/quorate/quorate/internal/nearest"
 )
 
-// A rule describes the valid values of a key and its type in cmap. If max is 0, the value
-// is text. If enum is set, it lists the allowed values, and enumError holds corosync's
-// error message for any other value.
+// A rule describes the valid values of a key, and the key's type in cmap. If the field max is 0, the value is
+// text. The field enum, if set, lists the allowed values. The field enumError holds the message that corosync
+// prints for a value that is not in that list.
 type rule struct {
 	typ       string
 	min, max  uint64

@@ -49,9 +49,10 @@ func (c *Config) Voting(self messaging.NodeID) quorum.Config {
 	return out
 }
 
-// deviceID returns a hash that identifies the arbitration server or the quorum disk. A configuration without a
-// quorum device has an ID too. Apart from the nodelist, the hash includes the settings that determine the device's
-// votes. The result is never 0. Nodes store the ID and send it to each other, so the calculation must not change.
+// deviceID returns a hash that identifies the arbitration server or the quorum disk. The hash also covers the
+// settings that determine the device's votes, but does not cover the nodelist. The result is never 0, even if no
+// quorum device is configured. The calculation must not change, because nodes store the result and send it to each
+// other.
 func (c *Config) deviceID() uint64 {
 	h := fnv.New64a()
 	switch d := &c.Quorum.Device; d.Model {
@@ -79,9 +80,10 @@ func (c *Config) isLastManStanding() bool {
 
 // waitsForAll reports whether wait_for_all is set or implied by another option.
 //
-// Unlike in corosync, last_man_standing implies wait_for_all. A small partition can be quorate because
-// last_man_standing has lowered the partition's expected votes, but a node that restarts does not know that the
-// votes were lowered. Without wait_for_all, several restarted nodes could form a second quorate partition.
+// In Quorate, unlike in corosync, last_man_standing implies wait_for_all. The reason is that last_man_standing
+// lowers the expected votes, which lets a small partition stay quorate. A node that restarts does not know that
+// the expected votes were lowered. Without wait_for_all, several restarted nodes could form a second quorate
+// partition.
 func (c *Config) waitsForAll() bool {
 	if c.Quorum.WaitForAll.Set {
 		return c.Quorum.WaitForAll.Value == 1

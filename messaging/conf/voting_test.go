@@ -10,7 +10,8 @@ import (
 	"testing"
 )
 
-// readVoting parses a file with the given number of nodes and lines in its quorum section.
+// readVoting builds and parses a corosync.conf that has the given number of nodes. The options argument holds the
+// lines to add to the quorum section.
 func readVoting(t *testing.T, nodes int, options string) *Config {
 	t.Helper()
 	var text strings.Builder

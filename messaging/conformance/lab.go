@@ -56,7 +56,7 @@ type Lab struct {
 	rings map[messaging.NodeID]*memRing
 	Nodes map[messaging.NodeID]*Node
 	Count int
-	// Tune may change a node's configuration before it starts.
+	// Tune, if set, is called before a node starts. The function may modify the node's configuration.
 	Tune func(*engine.Config)
 	Log  *slog.Logger
 

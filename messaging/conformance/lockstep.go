@@ -17,7 +17,8 @@ import (
 const lockstepTick = 10 * time.Millisecond
 
 // StartInLockstep starts all nodes, and waits until they have formed one quorate ring. The nodes run until the
-// test ends. The method is for tests that need a stable ring and that use real sockets, which rules out synctest.
+// test ends. The method is for tests that need a stable ring but cannot use package synctest, because they use
+// real sockets.
 //
 // The nodes share a clock that advances only after every node has handled its pending packets and events. With a
 // real clock, a busy machine could stall one node for longer than the token timeout, and the ring would split.

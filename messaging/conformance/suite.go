@@ -21,8 +21,8 @@ type Bus interface {
 	messaging.Admin
 }
 
-// Run tests an implementation of the bus. The open function must return a new client of
-// node 1 or 2 of a quorate two-node cluster.
+// Run runs the conformance tests against an implementation of the bus. The tests need a quorate cluster that
+// consists of nodes 1 and 2. The function in the argument open must return a new client of the given node.
 func Run(t *testing.T, open func(t *testing.T, node messaging.NodeID) Bus) {
 	for _, c := range []struct {
 		name string

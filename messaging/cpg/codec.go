@@ -18,8 +18,8 @@ const (
 	MaxName = 128
 	// MaxLocal is the maximum number of members on one node, across all groups.
 	MaxLocal = 16384
-	// MaxExtra is the maximum size in bytes of the data that the layer above may put in a
-	// sync message or a service message.
+	// MaxExtra limits the opaque data that the caller of this package may put in a sync message or a service
+	// message. The limit is in bytes.
 	MaxExtra = 64 << 10
 	// HeadLen is the maximum size of a multicast message's header, in bytes.
 	HeadLen = 1 + binary.MaxVarintLen64

@@ -29,9 +29,9 @@ type Deliver struct {
 	Event  messaging.Event
 }
 
-// A Synced action reports that the sync messages of all ring members have been delivered. The
-// Extras field holds the opaque data from those messages. Any group membership changes that the
-// synchronization causes are emitted after this action.
+// A Synced action reports that the sync messages of all ring members have been delivered. The Extras field holds
+// the opaque data from those messages. If the synchronization changes the membership of any group, the events for
+// those changes follow the Synced action.
 type Synced struct {
 	Ring    messaging.RingID
 	Members []messaging.NodeID
@@ -47,10 +47,10 @@ type Service struct {
 // SyncDone reports that the synchronization round has ended.
 type SyncDone struct{}
 
-// A Refused action reports that a node sent something other than a valid sync message during a
-// synchronization round. The round cannot end without that node's sync message, so the caller must
-// exclude the node from the ring. Every node, including the offender, emits this action at the same
-// point in the message order. It is emitted once per offender and round.
+// A Refused action reports that a node sent something other than a valid sync message during a synchronization
+// round. The round cannot end without that node's sync message, so the caller must exclude the node from the ring.
+// Every node, including the faulty node, emits this action at the same point in the message order. In each round,
+// the action is emitted at most once for each faulty node.
 type Refused struct {
 	Node messaging.NodeID
 	Why  string
@@ -122,8 +122,8 @@ func (c *Core) Leave(client uint64, reason messaging.Reason) []byte {
 	return encodeLeave(client, reason)
 }
 
-// Multicast returns the message that carries body to a client's group. The packed flag
-// says that the body is already compressed. Members then receive it as a [Packed] event.
+// Multicast encodes the message that sends a body to the client's group. The argument packed must be true if the
+// body is already compressed. Members receive a compressed body as a [Packed] event.
 func (c *Core) Multicast(client uint64, body []byte, packed bool) ([]byte, error) {
 	if len(body) > messaging.MaxMessage {
 		return nil, fmt.Errorf("%w: %d bytes", messaging.ErrTooBig, len(body))
@@ -146,9 +146,10 @@ func (c *Core) ServiceMessage(body []byte) []byte {
 	return append([]byte{kindService}, body...)
 }
 
-// The Transitional method handles Totem's transitional configuration, which lists the nodes that move to the next
-// ring together with this node. It removes the group members on all other nodes immediately, because those nodes may
-// receive different messages from now on. Removing them later would break virtual synchrony, as in this example:
+// The Transitional method handles Totem's transitional configuration. That configuration lists the nodes that move
+// to the next ring together with this node. The method immediately removes all group members whose node is not in
+// the list. From this point on, such a node might receive different messages than this node. Removing the members
+// later would break virtual synchrony, as in this example:
 //
 //  1. Nodes 2 and 3 are partitioned. A client on node 2 sends a message, and then a client on node 3
 //     joins the same group. Node 2 delivers both events, but node 3 never receives the message and
@@ -162,8 +163,8 @@ func (c *Core) Transitional(members []messaging.NodeID) {
 	}
 }
 
-// removeDeparted removes the group members on nodes that are not in the next ring. Each
-// departure is reported with the group's next membership change.
+// removeDeparted removes each group member whose node does not move to the next ring together with this node. The
+// group learns of the removal from its next membership change.
 func (c *Core) removeDeparted() {
 	maps.DeleteFunc(c.known, func(id messaging.NodeID, _ bool) bool { return !c.trans[id] })
 	c.dropUnknown()
@@ -193,8 +194,8 @@ func (c *Core) Regular(ring messaging.RingID, members []messaging.NodeID, extra 
 // The Word method builds this node's sync message for the current synchronization round. The extra parameter is
 // opaque data to include in the message.
 //
-// [Core.Regular] already returns a sync message when the round starts. If the caller does not send that message right
-// away, it should use this method to build an up-to-date one.
+// [Core.Regular] already returns a sync message when the round starts. A caller that delays sending that message
+// should call the Word method to build an up-to-date replacement.
 func (c *Core) Word(extra []byte) *Submit {
 	return &Submit{Body: encodeSync(c.ring, extra, c.locals(c.self)), Sync: true}
 }
@@ -236,9 +237,10 @@ func (c *Core) Deliver(from messaging.NodeID, body []byte) []Action {
 	return c.process(nil, from, m)
 }
 
-// deliverDuringSync handles a message that arrives during a synchronization round. Anything other than a sync message
-// is a protocol violation, because a correct node holds back its other messages until the round has ended. The total
-// order ensures that those messages reach every receiver after the end of the round.
+// deliverDuringSync handles a message that arrives during a synchronization round. Any message other than a sync
+// message is a protocol violation. A correct node sends other messages only after the round has ended on that
+// node. Because of the total order, the round has then also ended on each receiver by the time such a message is
+// delivered.
 func (c *Core) deliverDuringSync(from messaging.NodeID, m message, err error) []Action {
 	if !slices.Contains(c.nodes, from) || c.refused[from] {
 		return nil
@@ -376,9 +378,8 @@ func (c *Core) remove(id messaging.MemberID, name string) {
 	}
 }
 
-// sortedMembers returns a group's members in order. The slice is never modified afterward. It is
-// cached, because thousands of members can join or leave at once when a node joins or
-// leaves.
+// sortedMembers returns the members of a group as a sorted slice, which is never modified afterward. The slice is
+// cached, because one node that joins or leaves the ring can add or remove thousands of members at once.
 func (c *Core) sortedMembers(name string) []messaging.MemberID {
 	g := c.groups[name]
 	if g == nil {

@@ -149,10 +149,10 @@ func (w *ringModel) changeRings(parts [][]messaging.NodeID, cut func(lo, hi int)
 				}
 				continue
 			}
-			// Simulate a message that is lost for all nodes that move to the new ring together. The lost message
-			// must be one that none of these nodes has sent or already received. The nodes deliver all messages
-			// before the lost message, and then the transitional configuration. Of the later messages, they
-			// deliver only those whose sender moves to the new ring with them.
+			// Simulate the loss of one message. The loss affects the set of nodes that move to the new ring
+			// together, so choose a message that no node in the set has sent or received. Each node in the set
+			// first delivers all earlier messages, and then delivers the transitional configuration. After that,
+			// the node delivers a later message only if the sender is also in the set.
 			gaps := []int{len(old.log)}
 			lo := 0
 			for _, id := range ids {
@@ -281,13 +281,15 @@ func split(t *rapid.T, ids []messaging.NodeID) [][]messaging.NodeID {
 // compareIntervals checks that all clients that saw the same two consecutive views saw the
 // same messages between them.
 //
-// An interval is the sequence of messages between two consecutive views. The view that starts an interval is
-// identified only by its ring and members, because its Joined and Left lists differ between the two sides of a
-// merge.
+// An interval is the sequence of messages between two consecutive views. To match the intervals of different
+// clients, the function compares the views at both ends. For the starting view, it compares only the ring and the
+// members. It ignores the Joined and Left lists of that view, because those lists differ between the two sides of
+// a merge.
 //
-// The view that ends an interval is also identified by its Joined and Left lists. This matters when two nodes
-// separate and merge again before a synchronization round ends. They end up with the same members, but each has seen
-// the other leave and rejoin, so they need not have seen the same messages.
+// For the view that ends an interval, the function also compares the Joined and Left lists. Those lists matter
+// when two nodes separate and merge again before a synchronization round ends. Both nodes then report the same
+// members, but each node has seen its peer leave and rejoin. The two nodes are therefore allowed to have seen
+// different messages.
 func compareIntervals(t *rapid.T, nodes []*wnode) {
 	type span struct{ from, to string }
 	between := map[span]string{}
@@ -406,8 +408,9 @@ func TestBadNamesAndSizesAreRefused(t *testing.T) {
 	}
 }
 
-// The sync message of a faulty node might list one client as a member of two groups. This test checks that the
-// client is in neither group after it has left.
+// This test checks that a client that leaves is removed completely, even if its node has sent an inconsistent sync
+// message. The sync message of node 2 lists one client as a member of two groups. The client then leaves, and must
+// not remain in either group.
 func TestLeaveRemovesClientFromBothGroups(t *testing.T) {
 	ring := messaging.RingID{Rep: 1, Seq: 4}
 	c := New(1)

@@ -10,18 +10,18 @@
 //
 // # Ring changes
 //
-// Each regular configuration starts a synchronization round, in which every node sends
-// one sync message. The message contains the ring ID, the node's local members and
-// opaque data from the layer above (the votes). The round ends when the sync messages
-// of all nodes have been delivered, which is at the same point on every node. Each
-// group then gets a single change in which the members on lost nodes leave (NodeDown)
-// and the members on new nodes join (NodeUp). If the next configuration arrives before
-// a round ends, the nodes that were new in that round remain unknown, and their members
-// join at the end of the next round.
+// Each regular configuration starts a synchronization round, in which every node sends one sync message. The
+// message contains the ring ID, the node's local members and opaque data from the layer above (the votes). The
+// round ends when the sync messages of all nodes have been delivered. That happens at the same point in the total
+// order on every node.
 //
-// On each node, the ring layer holds back all messages other than the sync message until the round has ended on
-// that node (totem.Config.HoldForSync). Only sync messages are therefore delivered during a round, and this
-// package never has to queue a message.
+// At the end of the round, each group gets a single membership change. In that change, the members on lost nodes
+// leave (NodeDown), and the members on new nodes join (NodeUp). Another ring change can interrupt a round. The
+// members on the new nodes then do not join until the next round ends.
+//
+// During a round, the ring layer of each node sends only the node's sync message. It holds back all other messages
+// until the round has ended on that node (totem.Config.HoldForSync). As a result, only sync messages are delivered
+// during a round, and this package never has to queue a message.
 //
 // If a node sends anything other than a sync message during a round, or sends a sync message that cannot be
 // decoded, the core emits a [Refused] action. All nodes receive the same bytes at the same point in the total
@@ -34,7 +34,7 @@
 //
 // # Message format
 //
-// Messages use a small fixed header instead of msgpack, because the header is parsed
-// for every message. It consists of the kind and the client ID as a varint, and is
-// followed by the body. All counts and lengths are checked before memory is allocated.
+// Messages use a small fixed header instead of msgpack, because the header is parsed for every message. The header
+// has two fields: the message kind, and the client ID, which is encoded as a varint. The body follows the header.
+// All counts and lengths are checked before memory is allocated.
 package cpg

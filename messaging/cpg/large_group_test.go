@@ -12,9 +12,9 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// This test checks the case in which one group contains the maximum number of clients from one node. When that
-// node joins or leaves the ring, the group must get a single membership change for all of these clients. Computing
-// the change must be fast enough not to cause a token timeout.
+// This test checks that a node with many clients causes only one membership change when the node joins or leaves
+// the ring. The node has the maximum number of clients, and all of them are in one group. Computing the change
+// must not take so long that the token would time out.
 func TestNodeWithManyClientsCausesOneMembershipChange(t *testing.T) {
 	c := New(1)
 	deliverDuringSync := func(as []Action) []byte { return as[len(as)-1].(*Submit).Body }

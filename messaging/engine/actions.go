@@ -124,8 +124,8 @@ func (e *Engine) onConfChange(c *totem.ConfChange) {
 
 // The send method queues a ring packet for one node, or for all nodes if the destination is 0. A packet for all
 // nodes goes to the multicast group, if there is one. In addition, a unicast copy goes to each live node that
-// cannot be reached by multicast. Nodes that are down get no copy. Until they answer, this node sends them only
-// hellos and heartbeats.
+// multicast does not reach. A node that is down gets no copy, and is sent only handshake packets (hellos) and
+// heartbeats until it answers.
 func (e *Engine) send(kind auth.Kind, to messaging.NodeID, packet []byte) {
 	sealed := e.seal(kind, to, packet)
 	if sealed == nil {
@@ -220,8 +220,8 @@ func (e *Engine) sendEach(to []target, o *outgoing) {
 	}
 }
 
-// maxArena is the largest capacity, in bytes, at which the buffer for encrypted packets is reused
-// for the next batch. A larger buffer is released.
+// maxArena limits the size, in bytes, of the reusable buffer for encrypted packets. If the buffer has grown beyond
+// this capacity, it is released instead of being reused for the next batch.
 const maxArena = 8 << 20
 
 func (e *Engine) seal(kind auth.Kind, to messaging.NodeID, plain []byte) []byte {

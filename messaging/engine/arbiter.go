@@ -49,12 +49,12 @@ func (e *Engine) runArbiter(ctx context.Context) {
 	e.arbitration.start()
 }
 
-// minStallLimit is the minimum time that a node waits for a hung disk before it gives up quorum (see stallLimit). It
-// applies only if there is no quorum device.
+// minStallLimit is the lower bound for the result of stallLimit, which is how long a node keeps quorum while its
+// disk hangs. The bound applies only if there is no quorum device.
 const minStallLimit = 10 * time.Second
 
-// stallLimit returns how long this node waits for a hung disk before it gives up quorum. The node needs the disk to
-// save the ring number before it can form a new ring.
+// stallLimit returns how long this node keeps quorum while a write to its local disk hangs. Such a write blocks
+// the node, because the node must save the ring number before it can form a new ring.
 func (e *Engine) stallLimit() time.Duration {
 	if e.cfg.Device.Arbiter != nil {
 		return e.cfg.Device.Timeout
@@ -62,10 +62,11 @@ func (e *Engine) stallLimit() time.Duration {
 	return max(minStallLimit, e.cfg.Totem.Token+e.cfg.Totem.Consensus)
 }
 
-// withdrawIfStalled makes this node give up quorum and the quorum device's vote if a hung disk has blocked the
-// node for stallLimit. A node that cannot save the ring number cannot form a new ring. Without this check, the
-// blocked node would keep the quorum of its old ring indefinitely, and the other nodes could never get the
-// device's vote.
+// withdrawIfStalled makes this node give up quorum if a hung disk write has blocked the node for too long (see
+// stallLimit). The node also gives up the quorum device's vote.
+//
+// A node that cannot save the ring number cannot form a new ring. Without this check, the blocked node would keep
+// the quorum of its old ring indefinitely. The other nodes could then never get the device's vote.
 func (e *Engine) withdrawIfStalled() {
 	a, now := &e.arbitration, e.cfg.Clock.Now()
 	waitsForDisk := e.ringSave.writing || e.ringSave.durable == 0
@@ -149,7 +150,8 @@ func (e *Engine) onDeviceVote(ring messaging.RingID, cast bool) {
 	e.handleQuorumActions(e.votes.Poll(cast))
 }
 
-// expectVoteWithin restarts the timer that withdraws the vote of a silent quorum device.
+// expectVoteWithin restarts the timeout for the quorum device. If the device does not report to the engine within
+// the given limit, the engine stops counting the device's vote.
 func (e *Engine) expectVoteWithin(limit time.Duration) {
 	a := &e.arbitration
 	if a.device != nil {
@@ -158,12 +160,14 @@ func (e *Engine) expectVoteWithin(limit time.Duration) {
 	a.device = e.cfg.Clock.AfterFunc(limit, func() { e.post(e.onDeviceTimeout) })
 }
 
-// denyPreviousView revokes quorum at once if the quorum device refuses a needed vote during a ring change.
-// Otherwise, clients would keep seeing the old ring as quorate until the new ring had counted its votes.
+// denyPreviousView handles a quorum device that refuses its vote during a ring change. If quorum depends on that
+// vote, the method immediately marks the published view as inquorate. Otherwise, clients would see the old ring as
+// quorate until the new ring had counted its votes.
 //
-// Quorum is revoked in two cases. In the first case, the old ring relies on the device's vote, either for a
-// majority or to extend the quorum lease (see extendLease). It then does not matter which ring the refusal names.
-// In the second case, the refusal names the new ring, and the new ring needs the device's vote.
+// Quorum depends on the vote in two cases. In the first case, the old ring needs the vote, either for a majority
+// or to extend the quorum lease (see extendLease). Quorum is then revoked, no matter which ring the device has
+// refused to vote for. In the second case, the new ring needs the vote, and the device has refused to vote for the
+// new ring.
 func (e *Engine) denyPreviousView(ring messaging.RingID) {
 	a := &e.arbitration
 	viewDepends := e.votes.DeviceDecides(e.countedSet) || a.decisive.Load() != nil
@@ -181,9 +185,9 @@ func (e *Engine) onDeviceTimeout() {
 	e.handleQuorumActions(e.votes.DeviceLost())
 }
 
-// trackDecisiveVote records whether this node would lose quorum if the quorum device's vote expired. During a ring
-// change, the recorded value stays unchanged, because clients still see the previous ring's quorum until the new
-// ring has counted its votes.
+// trackDecisiveVote records whether this node would lose quorum if the quorum device's vote expired. It does
+// nothing during a ring change, because clients see the previous ring's quorum until the new ring has counted its
+// votes.
 func (e *Engine) trackDecisiveVote(r quorum.Result) {
 	if e.countedRing != e.ring {
 		return
@@ -196,8 +200,8 @@ func (e *Engine) trackDecisiveVote(r quorum.Result) {
 	}
 }
 
-// hasDecisiveVoteExpired reports whether the published quorum view depends on a quorum device's
-// vote that has expired. The caller need not hold the engine's lock.
+// hasDecisiveVoteExpired reports whether the quorum device's vote has expired while the published view needs that
+// vote for quorum. The caller need not hold the engine's lock.
 func (e *Engine) hasDecisiveVoteExpired() bool {
 	arbiter := e.arbitration.decisive.Load()
 	return arbiter != nil && (*arbiter).VoteExpired()

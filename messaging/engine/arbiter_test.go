@@ -48,7 +48,8 @@ func (w *witness) cut(ids ...messaging.NodeID) {
 	}
 }
 
-// step passes an event from a node to the server, unless the node is cut off.
+// step passes an event from a node to the server. It drops the event if the test has disconnected that node from
+// the server.
 func (w *witness) step(from messaging.NodeID, ev qnetd.Event) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -68,7 +69,8 @@ func (w *witness) step(from messaging.NodeID, ev qnetd.Event) {
 	}
 }
 
-// attach gives a node a client that uses the lms algorithm and the default timers.
+// attach adds an arbitration client to a node's configuration. The client uses the lms algorithm and the default
+// timers.
 func (w *witness) attach(c *engine.Config) {
 	cfg := qdevice.Config{
 		Node: uint32(c.Self), Cluster: "lab", Algorithm: qnet.LMS, TieBreaker: qnet.TieBreaker{Mode: qnet.Lowest},
@@ -166,9 +168,10 @@ const lmsDevice = "device {\nmodel: net\nnet {\nhost: 192.0.2.100\nalgorithm: lm
 // server. Nodes 1 and 2 are partitioned from each other, and the server votes for node 1. Node 1 then loses its
 // connection, and the server moves the vote to node 2. If node 1 kept the vote, both nodes would be quorate.
 //
-// The test enables wait_for_all to show that this option does not prevent the split brain. The option blocks a
-// node only after the node has lost quorum, and node 2 need not lose quorum. With a quorum lease, node 2 postpones
-// counting the votes until node 1's lease expires, so the server's vote can reach node 2 before the count.
+// The test enables wait_for_all to show that this option alone does not prevent the split brain. The option
+// affects only a node that has lost quorum, and node 2 can avoid losing quorum if a quorum lease is configured.
+// Node 2 then waits for node 1's lease to expire before it counts the votes. The server's vote can reach node 2
+// during that wait.
 func TestNodeDropsVoteAfterLosingArbitrationServer(t *testing.T) {
 	withControl(t, func(t *testing.T, lease bool) {
 		options := "wait_for_all: 1\n"
@@ -267,7 +270,8 @@ func scriptedLab(t *testing.T, options string) (*conformance.Lab, *scriptedArbit
 	return l, devices[1]
 }
 
-// leaveWithTheVote stops node 2, and gives node 1 the device's vote.
+// leaveWithTheVote stops node 2, and makes the quorum device vote for node 1. It then waits until node 1 is
+// quorate alone.
 func leaveWithTheVote(t *testing.T, l *conformance.Lab, device *scriptedArbiter) {
 	t.Helper()
 	l.Stop(2)
@@ -320,8 +324,9 @@ func TestQuorumEndsAsSoonAsDeviceVoteExpires(t *testing.T) {
 		if isQuorate(t, l, 1) {
 			t.Error("node 1 is quorate with an expired vote")
 		}
-		// Await starts a quorum watch, which first reports that quorum is lost because the device's vote has
-		// expired. When the vote is renewed a second later, the watch must report that quorum is back.
+		// The call to Await starts a quorum watch. The watch first reports a loss of quorum, because the device's
+		// vote has expired. The vote is renewed a second later, and the watch must then report that quorum is
+		// back.
 		time.AfterFunc(time.Second, func() { device.expired.Store(false) })
 		l.Await(1, true, 1)
 	})

@@ -24,8 +24,8 @@ import (
 // These constants limit what local clients can queue.
 const (
 	// maxMemberBacklog limits how many bytes one group member may queue for sending. A message that exceeds the
-	// limit is accepted only if the member has nothing else queued. Because a long queue adds latency, the limit
-	// is small: it is roughly the amount that the node can send in a few token visits.
+	// limit is accepted only if the member's queue is empty. The limit is small, because a long queue adds
+	// latency. It is roughly the amount that a node can send in a few rotations of the token.
 	maxMemberBacklog = 1 << 20
 	// maxWaiting limits the total size of the unsent messages of all local group members. It leaves room for two
 	// messages of the maximum size. Messages pile up in the engine while the ring is synchronizing or has lost the
@@ -163,8 +163,8 @@ func (e *Engine) dropMember(m *member, why messaging.Reason) {
 	e.submit(submission{body: e.groups.Leave(m.id, why), from: m})
 }
 
-// endMembers returns an error to all group readers and pending operations when the engine
-// stops.
+// endMembers is called when the engine stops. It makes all reads from groups and all pending operations fail with
+// ErrClosed.
 func (e *Engine) endMembers() {
 	for _, m := range e.members {
 		m.queue.end(messaging.ErrClosed)
@@ -325,9 +325,10 @@ func (w *watch) Next(ctx context.Context) (messaging.QuorumView, error) {
 			w.version, w.quorate = version, v.Quorate
 			return v, nil
 		}
-		// A watch can notice an expired lease or an expired device vote before the engine does, and report that
-		// quorum is lost. If the lease or vote is renewed soon afterwards, the engine never sees a change, and so
-		// never wakes the watch. The watch must therefore poll to find out that quorum is back.
+		// Poll if the published view is quorate but this watch has found that the lease or the device's vote has
+		// expired. The watch has then reported a loss of quorum that the engine has not noticed yet. If the lease
+		// or the vote is renewed soon, the engine never notices the loss and never wakes the watch. Without
+		// polling, the watch would not learn that quorum is back.
 		var recheck <-chan time.Time
 		if published, _, _ := w.e.views.get(); published.Quorate && !v.Quorate {
 			recheck = w.e.cfg.Clock.NewTimer(expiryRecheck).C()

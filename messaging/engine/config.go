@@ -41,8 +41,7 @@ type Config struct {
 	Links []Link
 
 	Totem totem.Config
-	// TokenWarning is the interval at which a missing token is logged. 0 disables the
-	// warning.
+	// TokenWarning is how often a warning is logged while the token does not arrive. 0 disables the warning.
 	TokenWarning time.Duration
 
 	Link   link.Config
@@ -73,7 +72,7 @@ type Config struct {
 	// until the membership changes.
 	Device DeviceConfig
 	Lease  time.Duration
-	// Tracker persists the highest expected votes. It may be nil.
+	// Tracker persists the highest value that the expected votes have ever had. Tracker may be nil.
 	Tracker Tracker
 	// SaveDevice persists which quorum device the cluster has adopted, and how many votes that device has.
 	// SaveDevice may be nil.
@@ -83,9 +82,9 @@ type Config struct {
 	// Read rereads the node's configuration for a reload. If it is nil, reloads are
 	// rejected.
 	Read func(context.Context) (*Draft, error)
-	// Stranded reports whether the machine's addresses have changed while the daemon was running.
-	// It returns true if both conditions hold: the addresses that the engine uses are gone, and the
-	// machine has the addresses that corosync.conf now lists. The function may be nil.
+	// Stranded reports whether the machine has moved to new addresses while the daemon was running. Two conditions
+	// must hold for a true result. First, the machine has lost the addresses that the engine uses. Second, the
+	// machine has the addresses that corosync.conf currently lists. The function may be nil.
 	Stranded func(context.Context) bool
 	// ReopenLogs reopens the log files. It is nil if the daemon has no log files.
 	ReopenLogs func() error

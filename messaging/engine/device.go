@@ -35,9 +35,9 @@ type Arbiter interface {
 // A Poll function tells the engine whether the quorum device gives this node its vote in the given ring. The engine
 // applies the decision before the call returns.
 //
-// The device's answer may refer to a ring that has since been replaced. The engine ignores such a late answer if it
-// grants the vote. A late withdrawal still takes effect: if this node's quorum depends on the old ring's vote, the
-// node loses quorum.
+// A call to Poll can arrive late, after the given ring has been replaced by a new ring. The engine ignores a late
+// call that grants the vote. However, a late call that withdraws the vote takes effect: this node loses quorum if
+// it was relying on the vote for the old ring.
 type Poll func(ctx context.Context, ring messaging.RingID, cast bool) error
 
 // An ArbiterView is the state of the ring and of quorum that an [Arbiter] needs.
@@ -60,8 +60,8 @@ type DeviceConfig struct {
 	Arbiter Arbiter
 	// Timeout is the time after which a vote expires unless it is renewed.
 	Timeout time.Duration
-	// SyncTimeout limits how long a membership change waits for the quorum device when
-	// quorum depends on the device's vote.
+	// SyncTimeout limits how long the engine waits for the quorum device to answer after a membership change. The
+	// engine waits only if quorum depends on the device's vote.
 	SyncTimeout time.Duration
 	// Failover is the longest time that a healthy quorum device may take to vote after a ring
 	// change.
@@ -95,30 +95,33 @@ type arbitration struct {
 	after       time.Duration
 	release     clock.Timer
 	syncTimer   clock.Timer
-	// These fields are used by extendLease. The stayed field lists the members that have remained connected to this
-	// node since votes were last counted. The installed field is the value that the token counter had when the latest
-	// ring was installed.
+	// These fields are used by extendLease. The field named stayed lists the members that have remained connected
+	// to this node since votes were last counted. The field named installed holds the number of tokens that this
+	// node had accepted when the latest ring was formed.
 	stayed    []messaging.NodeID
 	installed uint64
-	// These fields detect a hung disk write that keeps this node from forming a ring. The inRing timestamp is
-	// refreshed regularly, except while the node is blocked by such a write. If the timestamp gets too old, the
-	// stalled flag is set; see ArbiterView.Stalled.
+	// These fields detect a hung disk write that keeps this node from forming a ring. The field inRing is the last
+	// time at which the node was not blocked by a write. If that time is too long ago, the flag named stalled is
+	// set; see ArbiterView.Stalled.
 	inRing  time.Duration
 	stalled bool
-	// The unregistered flag is set once an administrator has removed the running device's vote.
+	// The flag named unregistered is set once an administrator has removed the vote of the quorum device with
+	// UnregisterDevice.
 	unregistered bool
-	// decisive points to the quorum device while this node is quorate only because of the device's
-	// vote. Otherwise it is nil.
+	// The field named decisive points to the quorum device while this node needs the device's vote for quorum.
+	// Otherwise the field is nil.
 	decisive atomic.Pointer[expiringArbiter]
-	// The agreed field holds the latest value that was passed to saveAgreedDevice. The saving mutex serializes the
-	// goroutines that write this value to disk.
+	// The field named agreed holds the latest value that was passed to saveAgreedDevice. The mutex below it
+	// serializes the goroutines that write this value to disk.
 	agreed atomic.Pointer[quorum.DeviceTerms]
 	saving sync.Mutex
 }
 
-// holdSync delays a new ring's quorum decision until the leases of any lost members have expired. If quorum
-// depends on the quorum device, the decision also waits for the device's answer. To delay the decision, holdSync
-// holds back this node's sync message: the ring cannot count votes until every member has sent its sync message.
+// holdSync delays the counting of votes in a new ring until the quorum leases of all lost members have expired. If
+// quorum depends on the quorum device, the counting also waits for the device's answer.
+//
+// The method causes the delay by holding back this node's sync message. A ring cannot count its votes until every
+// member has sent a sync message.
 func (e *Engine) holdSync(c *totem.ConfChange) {
 	now := e.cfg.Clock.Now()
 	a := &e.arbitration
@@ -170,7 +173,8 @@ func (e *Engine) hasAllNodes(members []messaging.NodeID) bool {
 	return len(e.cfg.Nodes) > 0 && !slices.ContainsFunc(e.cfg.Nodes, outside)
 }
 
-// releaseSync sends this node's sync message unless it still has to wait.
+// releaseSync sends the sync message that holdSync has held back. The message stays held back while the engine is
+// still waiting for the quorum device or for a lease to expire.
 func (e *Engine) releaseSync() {
 	a := &e.arbitration
 	if !a.holding || a.needsDevice {
@@ -218,9 +222,9 @@ func (e *Engine) renewLease() {
 	}
 }
 
-// extendLease renews the previous ring's quorum lease, so that clients do not see a loss of quorum while a new ring
-// is still counting its votes. It does so only if the surviving members of the previous ring have enough votes for
-// quorum.
+// extendLease renews the quorum lease of the previous ring while a new ring is still counting its votes. This
+// keeps clients from seeing a temporary loss of quorum. The lease is renewed only if the surviving members of the
+// previous ring have enough votes for quorum.
 func (e *Engine) extendLease() {
 	a := &e.arbitration
 	if e.countedRing == e.ring || a.tokens-a.installed < quorum.SettledTokens || !e.votes.KeepsQuorum(a.stayed) {
@@ -262,8 +266,9 @@ func (e *Engine) publishLeaseExpiry() {
 // expired, or if quorum depends on a device vote that has expired. The expiry timers are not
 // enough, because they may not have fired yet after this process has been paused.
 func (e *Engine) currentView() (v messaging.QuorumView, version uint64, changed <-chan struct{}) {
-	// Check the device's vote before reading the view, because a concurrent update of the view can hide the
-	// expiry.
+	// Check the device's vote before reading the view. In the opposite order, this function could read a quorate
+	// view just before the engine handles the expiry of the vote. The check would then find no expired vote, and
+	// the function would return the outdated view as quorate.
 	voteExpired := e.hasDecisiveVoteExpired()
 	v, version, changed = e.views.get()
 	if v.Quorate && (voteExpired || e.cfg.Lease > 0 && int64(e.cfg.Clock.Now()) >= e.arbitration.expiry.Load()) {
@@ -303,9 +308,8 @@ func (e *Engine) multicastDeviceState() {
 	e.queueOperation(operation{Op: opInfo, Info: &info})
 }
 
-// queueOperation multicasts an operation on the engine's own behalf, and does not wait for its
-// delivery. During a synchronization, the operation stays queued until the synchronization
-// ends.
+// queueOperation multicasts an operation that comes from the engine rather than from a client. It does not wait
+// for the delivery. While the ring is synchronizing, the operation stays queued.
 func (e *Engine) queueOperation(op operation) {
 	body, err := encodeMsgpack(&op)
 	if err != nil {

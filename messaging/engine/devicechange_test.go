@@ -159,8 +159,9 @@ func (l *deviceLab) load(c *engine.Config) {
 	}
 }
 
-// deviceChanges lists edits to the device section of corosync.conf, each with the two sides of a network split.
-// The second side contains the node with the highest ID, and is the side on which the edit takes effect first.
+// deviceChanges lists test cases. Each case consists of an edit to the device section of corosync.conf, and the
+// two sides of a network split. The edit takes effect first on the second side, which contains the node with the
+// highest ID.
 var deviceChanges = []struct {
 	name, before, after string
 	sides               []side
@@ -238,11 +239,14 @@ func TestNoSplitBrainAfterInterruptedQuorumDeviceReload(t *testing.T) {
 	}
 }
 
-// This test checks that nodes that restart with an edited device section do not form a second quorate partition.
-// Normally, each node keeps a record on disk of the quorum device that the cluster has adopted. In the control
-// case, the nodes have that record, and the nodes of one side restart while the network is split. In the fault
-// case, the nodes have lost the record, as if their machines had been replaced. They restart and rejoin the other
-// nodes before the network splits.
+// This test checks that there is no split brain if only some nodes restart with a changed quorum device. The test
+// edits the device section of corosync.conf, restarts the nodes on one side of a network split, and requires that
+// at most one side has quorum.
+//
+// Each node normally records on disk which quorum device the cluster has adopted. In the control case, the nodes
+// have that record, and the restart happens during the split. In the fault case, the records are deleted, as if
+// the machines had been replaced. The restart then happens before the split, so the restarted nodes first rejoin
+// the whole cluster.
 func TestNoSplitBrainWhenOneSideChangesQuorumDevice(t *testing.T) {
 	if testing.Short() {
 		t.Skip("this test simulates several minutes")

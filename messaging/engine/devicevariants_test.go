@@ -63,11 +63,11 @@ func newFFSplitLab(t *testing.T) *deviceLab {
 	return l
 }
 
-// This test checks that there is no split brain if a restart changes the quorum device's votes on only one node.
-// The test changes the algorithm in corosync.conf from ffsplit to lms, which raises the device's votes from 1 to
-// 3. The arbitration server stays the same. Only node 4 restarts with the new file. Nodes 1 to 3 then lose contact
-// with both node 4 and the server. At most one side may have quorum. In the control case, the new file also names
-// a different server.
+// This test checks that there is no split brain if only one node restarts with a different number of votes for the
+// quorum device. The test changes the algorithm in corosync.conf from ffsplit to lms, which raises the device's
+// votes from 1 to 3. Only node 4 restarts with the new file. Nodes 1 to 3 then lose contact with both node 4 and
+// the arbitration server. At most one side may have quorum. In the fault case, the new file names the same server
+// as the old file. In the control case, it names a different server.
 func TestNoSplitBrainAfterRestartWithNewDeviceVotes(t *testing.T) {
 	requireLongSuite(t)
 	withControl(t, func(t *testing.T, sameServer bool) {

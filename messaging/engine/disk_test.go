@@ -68,8 +68,9 @@ func diskLab(t *testing.T, lag time.Duration) *conformance.Lab {
 	return l
 }
 
-// atEachPhase runs a scenario five times, and passes it delays that are spread evenly from zero up to the given
-// period. With -short, the scenario runs only once, with no delay.
+// atEachPhase runs a scenario five times, each time with a different value for the scenario's delay argument. The
+// values are spread evenly between zero and the given period. With -short, the scenario runs only once, with a
+// delay of zero.
 func atEachPhase(t *testing.T, period time.Duration, scenario func(t *testing.T, delay time.Duration)) {
 	phases := time.Duration(5)
 	if testing.Short() {
@@ -81,8 +82,9 @@ func atEachPhase(t *testing.T, period time.Duration, scenario func(t *testing.T,
 	}
 }
 
-// watchFor watches a node's quorum views in the background. It returns a flag that is set once a view has the given
-// number of members and the given quorum state. A size of 0 matches any number of members.
+// watchFor watches a node's quorum views in the background, and returns a flag. The flag becomes true once the
+// node has a view with the given number of members and the given quorum state. If the size argument is 0, any
+// number of members matches.
 func watchFor(t *testing.T, l *conformance.Lab, id messaging.NodeID, size int, quorate bool) *atomic.Bool {
 	t.Helper()
 	w, err := l.Nodes[id].Bus.WatchQuorum(t.Context())
@@ -110,9 +112,9 @@ func watchFor(t *testing.T, l *conformance.Lab, id messaging.NodeID, size int, q
 	return &seen
 }
 
-// This test checks that an isolated leader of the quorum disk does not take quorum from the majority. The leader
-// is the node whose partition gets the disk's vote. The test separates the leader, node 1, from nodes 2 and 3.
-// Node 1 must not be quorate alone, not even for the short time until it hands over the vote. Otherwise, node 1
+// This test checks that the majority keeps quorum when the leader of the quorum disk is isolated. The leader is
+// the node whose partition gets the disk's vote. The test separates the leader, node 1, from nodes 2 and 3. Node 1
+// must not be quorate alone, not even in the short time before it gives up the disk's vote. Otherwise, node 1
 // would fence nodes 2 and 3, and those nodes would lose quorum and stop their resources.
 func TestMajorityKeepsQuorumWhenDiskLeaderIsIsolated(t *testing.T) {
 	atEachPhase(t, disk.DefaultInterval, func(t *testing.T, delay time.Duration) {

@@ -17,10 +17,11 @@ import (
 	"github.com/quorate/quorate/messaging/qdevice/heuristics"
 )
 
-// This test checks that the leader of the quorum disk (the node that controls the disk's vote) reruns its health
-// checks (heuristics) after a split. The network of the leader, node 1, fails. The checks on node 1 therefore
-// fail, and node 2 must get the vote. If node 1 trusted the result from before the split, node 1 would fence the
-// healthy node 2, and would then give up the vote at the next periodic check.
+// This test checks that the leader of the quorum disk reruns its health checks (heuristics) after a network split.
+// The leader is the node that controls the disk's vote, here node 1. The test isolates node 1 and makes its health
+// check fail, so node 2 must get the vote. If node 1 relied on the result from before the split, it would keep the
+// vote and fence node 2, which is healthy. Node 1 would then give up the vote after its next periodic health
+// check.
 func TestQuorumDiskLeaderRerunsHeuristicsAfterSplit(t *testing.T) {
 	withControl(t, func(t *testing.T, fails bool) {
 		broken := filepath.Join(t.TempDir(), "broken")

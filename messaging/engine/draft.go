@@ -34,8 +34,8 @@ type Draft struct {
 	// Compare lists the differences between the local settings and another node's
 	// settings. The other node's settings are given in the format of the Text field.
 	Compare func(node messaging.NodeID, theirs []byte) []string
-	// Report lists the settings that the reload changes, and those that can change only
-	// with a restart.
+	// Report lists the settings that the reload changes. It also lists the edited settings that cannot take effect
+	// until the daemon restarts.
 	Report messaging.ReloadReport
 	// Publish stores the configuration in cmap.
 	Publish func() error
@@ -73,8 +73,8 @@ func (s *allowedSources) allow(id messaging.NodeID, src netip.Addr) bool {
 	return ok && (!s.strict || addrs[src.Unmap()] != 0)
 }
 
-// allowOn reports whether a node may send from an address on the given link. The check is per link, so that a packet
-// from one of the node's links cannot make another link appear alive.
+// allowOn reports whether a node may send from the given address on the given link. Each address is allowed only
+// on its own link. Otherwise, a packet from one working link could make a failed link appear alive.
 func (s *allowedSources) allowOn(id messaging.NodeID, src netip.Addr, link int) bool {
 	return s.known == nil || !s.strict || s.known[id][src.Unmap()]&(1<<link) != 0
 }
@@ -154,9 +154,9 @@ func (e *Engine) checkRaisedVotes(next quorum.Config) error {
 	return e.votes.CheckExpected(want)
 }
 
-// stageDraft prepares for a reload by accepting the new configuration's key and addresses in addition to the
-// current ones. This node can then receive packets from nodes that switch to the new configuration earlier than
-// this node. The running configuration stays in effect.
+// stageDraft prepares for a reload without applying the new configuration. From then on, the engine accepts the
+// key and the addresses of both the current and the new configuration. This node can therefore still receive
+// packets from any peer that switches to the new configuration first.
 func (e *Engine) stageDraft(d *Draft) error {
 	if r, ok := e.wire.(transport.Rewirer); ok {
 		if err := r.Stage(d.Wire); err != nil {

@@ -28,8 +28,8 @@ import (
 	"github.com/quorate/quorate/messaging/transport"
 )
 
-// clientBits is the number of low bits in a client ID that count the clients. The higher bits hold
-// the ring sequence number.
+// A client ID has two parts. The lowest clientBits bits are a counter that is incremented for each new client. The
+// higher bits hold the ring sequence number.
 const clientBits = 12
 
 // An Engine runs the messaging layer of one node.
@@ -346,8 +346,8 @@ func (e *Engine) handle(ev any) {
 	}
 }
 
-// maxTodo limits the memory that the event queue Engine.todo retains. If the slice's capacity has grown beyond this
-// limit, the slice is released instead of being reused.
+// maxTodo limits the memory that the event queue Engine.todo keeps between steps. If the queue's capacity exceeds
+// maxTodo events, the queue's slice is released instead of being reused.
 const maxTodo = 4096
 
 // step passes an event to the Totem state machine, executes the resulting actions, and then sends

@@ -12,7 +12,7 @@ import (
 	"github.com/quorate/quorate/messaging/tokengap"
 )
 
-// adviceEvery is the minimum interval between log messages that suggest a token timeout.
+// adviceEvery is the minimum interval between two log messages that recommend a longer token timeout.
 const adviceEvery = time.Hour
 
 // suggestTokenTimeout logs a message that suggests a longer token timeout if this node has waited at least
@@ -29,9 +29,8 @@ func (e *Engine) suggestTokenTimeout() {
 		gap.Milliseconds(), e.cfg.Totem.Token.Milliseconds(), tokengap.Least(gap).Milliseconds())
 }
 
-// gapsPrefix is the prefix of the cmap statistics about the longest gaps between tokens.
-// These keys list the longest gap overall, and the longest gap in each recent hour, newest
-// first.
+// gapsPrefix is the prefix of the cmap keys that report the longest intervals (gaps) between two received tokens.
+// The keys report the longest gap overall, and the longest gap of each recent hour, starting with the latest hour.
 const gapsPrefix = statsPrefix + "token_gap."
 
 func (e *Engine) gapEntries() []messaging.CmapEntry {

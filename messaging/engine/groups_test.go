@@ -43,8 +43,9 @@ func expectOneEvent(t testing.TB, groups []messaging.Group, f func(messaging.Eve
 	}
 }
 
-// isChange reports whether ev is a membership change with the given number of members, in
-// which one member joins or leaves for the given reason.
+// isChange reports whether ev is a membership change that results in the given number of members. The last two
+// arguments are the expected reasons for one member's join and for one member's leave. A reason of 0 means that no
+// member may join or leave, respectively.
 func isChange(ev messaging.Event, members int, joined, left messaging.Reason) bool {
 	cc, ok := ev.(*messaging.ConfigChange)
 	if !ok || len(cc.Members) != members {
@@ -59,8 +60,9 @@ func isChange(ev messaging.Event, members int, joined, left messaging.Reason) bo
 	return reason(cc.Joined) == joined && reason(cc.Left) == left
 }
 
-// With 5,000 groups of three members, each group must see exactly one change when a member
-// joins, when a node fails, and when the node returns.
+// This test checks membership changes in 5,000 groups, each of which has one member on each of three nodes. Each
+// group must see exactly one change for each of these events: a member joins, a node fails, and the failed node
+// returns.
 func TestMembershipChangesWithManyGroups(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := conformance.NewLab(t, 3)
@@ -189,8 +191,8 @@ func TestSlowReaderIsDisconnectedWithoutDelayingOthers(t *testing.T) {
 	})
 }
 
-// BenchmarkManyGroups measures joins and messages in 5,000 groups of one node on an
-// in-process network.
+// BenchmarkManyGroups measures how fast a one-node cluster joins 5,000 groups and delivers messages to them. The
+// node uses an in-process network.
 func BenchmarkManyGroups(b *testing.B) {
 	l := conformance.NewLab(b, 1)
 	l.StartAll()

@@ -67,8 +67,9 @@ func (m *viewLog) findFirst(from time.Time, so func(viewChange) bool) (viewChang
 	return m.all[i], true
 }
 
-// measurePartition partitions node 3 from the other two nodes. It returns two times: when node 3
-// lost quorum, and when the other nodes had a view without node 3.
+// measurePartition separates node 3 from nodes 1 and 2, and returns two durations that are measured from that
+// moment. The first is the time until node 3 loses quorum. The second is the time until node 1 has a quorate view
+// without node 3.
 func measurePartition(t *testing.T, lease time.Duration) (lost, acted time.Duration) {
 	t.Helper()
 	l := conformance.NewLab(t, 3)

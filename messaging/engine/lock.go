@@ -82,9 +82,9 @@ func (e *Engine) enqueue(ctx context.Context, ev any) error {
 	}
 }
 
-// serve handles events until ctx is canceled or the engine fails. It must be called with the engine's lock held. It
-// releases the lock while it waits, and returns with the lock held again, so that no event can interfere with startup
-// or shutdown.
+// serve handles events until ctx is canceled or the engine fails. The caller must hold the engine's lock. The
+// method releases the lock while it waits for events, and acquires the lock again before it returns. The caller
+// therefore holds the lock throughout startup and shutdown, and no event can interfere with either.
 func (e *Engine) serve(ctx context.Context) {
 	t := &e.lock
 	t.open = true
@@ -130,7 +130,8 @@ func (e *Engine) call(ctx context.Context, f func()) error {
 	}
 }
 
-// Healthy returns once the engine has handled an event. The systemd watchdog uses it.
+// Healthy checks that the engine is responsive. It submits an empty event, and waits until the engine has handled
+// that event. The systemd watchdog uses this check.
 func (e *Engine) Healthy(ctx context.Context) error {
 	return e.call(ctx, func() {})
 }

@@ -61,8 +61,8 @@ func (e *Engine) reconfigureRing(c totem.Config) {
 // starts with this header: kind u8 · index u8 · count u8 · 0 · id u32.
 const (
 	partHeader = 8
-	// maxParts limits the parts of one packet. maxPartial limits the incomplete packets
-	// that are kept for one peer.
+	// maxParts is the maximum number of parts into which one packet is split. maxPartial is the maximum number of
+	// partly received packets that are kept for one peer.
 	maxParts   = 255
 	maxPartial = 64
 )
@@ -116,8 +116,8 @@ type partial struct {
 
 func (a *assembly) clear() { *a = assembly{} }
 
-// add stores one part of a packet. If the packet is now complete, add returns it.
-// Otherwise the returned kind is 0.
+// The add method stores one part of a packet. If that part completes the packet, the method returns the packet and
+// its kind. Otherwise it returns a kind of 0.
 func (a *assembly) add(part []byte) (kind auth.Kind, packet []byte) {
 	if len(part) < partHeader {
 		return 0, nil

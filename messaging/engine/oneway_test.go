@@ -54,9 +54,9 @@ func TestQuorumSurvivesOneWayLinkFailure(t *testing.T) {
 	}
 }
 
-// This test checks that a faulty node cannot separate two healthy nodes from each other. The faulty node stops
-// receiving packets from one healthy node, and half a second later from the second healthy node too. The faulty
-// node reports the first healthy node as dead. Both healthy nodes must keep quorum regardless of that report.
+// This test checks that a faulty node cannot separate two healthy nodes, A and B, from each other. The faulty node
+// stops receiving packets from A. Half a second later, it also stops receiving packets from B. In between, the
+// faulty node can report A as dead. Both A and B must keep quorum regardless of that report.
 func TestFailingNodeDoesNotSplitHealthyNodes(t *testing.T) {
 	for _, c := range []struct{ deaf, first, then messaging.NodeID }{{2, 3, 1}, {1, 2, 3}, {3, 1, 2}} {
 		synctest.Test(t, func(t *testing.T) {
@@ -86,9 +86,12 @@ func TestFailingNodeDoesNotSplitHealthyNodes(t *testing.T) {
 	}
 }
 
-// This test checks that no member is evicted from the ring when a reconnected node reaches that member later than
-// the other members. Such a delay occurs when a cable is plugged in again, because the kernel resolves each
-// neighbor's address separately and retries only once a second.
+// This test checks that a returning node does not cause the eviction of a healthy ring member. Node 1 is
+// disconnected and then reconnected. Its packets reach node 3 at once, but reach node 2 only after a delay. Node 2
+// must stay in the ring.
+//
+// Such a delay occurs when a cable is plugged in again. The kernel resolves each neighbor's address separately,
+// and retries only once a second.
 func TestReturningNodeDoesNotEvictMembers(t *testing.T) {
 	for _, delay := range []time.Duration{1500 * time.Millisecond, 2500 * time.Millisecond} {
 		synctest.Test(t, func(t *testing.T) {

@@ -11,8 +11,8 @@ import (
 	"github.com/quorate/quorate/messaging/auth"
 )
 
-// checkReassembly reassembles packets from the length-prefixed parts in data. It checks
-// that each resulting packet uses every input byte at most once.
+// checkReassembly splits the data argument into length-prefixed parts, and reassembles packets from those parts.
+// It checks that the packets together contain no more bytes than the parts did.
 func checkReassembly(t testing.TB, data []byte) {
 	t.Helper()
 	var a assembly

@@ -7,13 +7,14 @@ package engine
 // restarted.
 type portKeeper interface{ KeepPorts(keep bool) }
 
-// keepPortsIfUseful decides whether this daemon's UDP ports should stay open after a crash. The goal is to delay the
-// moment at which the peers declare this node dead. Peers give up on a closed port after Link.RefusedSilence, and on
-// an open but silent port after Link.NodeLimit. The ports therefore stay open if NodeLimit is the longer time, which
-// depends on the token timeout.
+// keepPortsIfUseful decides whether this daemon's UDP ports should stay open if the daemon crashes. The goal is
+// that the peers wait as long as possible before they declare this node dead. If the ports are closed, the peers
+// wait for Link.RefusedSilence. If the ports are open but silent, the peers wait for Link.NodeLimit, which depends
+// on the token timeout. The ports are therefore kept open if Link.NodeLimit is the longer of the two times.
 //
-// Either way, the peers wait for at least Link.RefusedSilence after this daemon crashes. In a cluster without
-// fencing, this node needs that time to stop its resources before the peers take them over.
+// Whether the ports stay open or not, the peers wait for at least Link.RefusedSilence after this daemon crashes.
+// In a cluster without fencing, this node needs that time to stop its resources before the peers take over those
+// resources.
 func (e *Engine) keepPortsIfUseful() {
 	e.keepPorts(e.cfg.Link.NodeLimit > e.cfg.Link.RefusedSilence)
 }

@@ -22,9 +22,9 @@ const (
 	eventOverhead   = 64 // bytes added to the size of each event's body
 )
 
-// These constants limit the memory that a slow reader can pin. A message body normally points into a large receive
-// buffer, and keeps that whole buffer alive. Once a reader is longQueue events behind, its queue therefore stores
-// copies of new bodies, unless they are larger than maxCopiedBody bytes.
+// These constants limit the memory that a slow reader keeps in use. A message body normally points into a large
+// receive buffer, which prevents the whole buffer from being freed. To avoid this, a queue that already holds
+// longQueue events stores a copy of each further body. Bodies of more than maxCopiedBody bytes are not copied.
 const (
 	longQueue     = 1024
 	maxCopiedBody = 8 << 10

@@ -144,8 +144,8 @@ func (e *Engine) senderOf(p *rxPacket) *peer {
 	return e.addPeer(p.recv.From, map[int]netip.Addr{p.link: p.src.Addr()})
 }
 
-// Rejected packets are logged at most once per refusalEvery for each reason and source, so
-// that a flood of packets does not flood the log.
+// These constants keep a flood of rejected packets from flooding the log. For each combination of reason and
+// source, the engine logs at most one rejection in the interval refusalEvery.
 const (
 	refusalEvery  = 10 * time.Second
 	maxRefusalLog = 256

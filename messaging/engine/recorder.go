@@ -24,7 +24,7 @@ import (
 // dumpKey is the cmap key that triggers a dump of the flight recorder, as in corosync.
 const dumpKey = "runtime.blackbox.dump_flight_data"
 
-// Recordings are named like the files of corosync's black box.
+// Recording files have the same kind of name as the files that corosync's black box writes.
 const (
 	dumpName = "fdata"
 	// maxDumps is the number of recordings that are kept.
@@ -44,9 +44,9 @@ func (e *Engine) stepCore(ev totem.Event) []totem.Action {
 	return actions
 }
 
-// serializeRecording returns the flight recorder's contents in the file format. If the final
-// parameter is true, the result also includes the current state of the state machines. Pass true
-// only if that state is consistent.
+// serializeRecording encodes the contents of the flight recorder as a recording file. If the argument named final
+// is true, the result also includes the current state of the state machines. The caller may pass true only if that
+// state is consistent.
 func (e *Engine) serializeRecording(why string, final bool) []byte {
 	return e.tape.Dump(recorder.Header{Node: uint32(e.cfg.Self), Program: buildVersion(), Wall: e.cfg.Clock.Wall(), Why: why}, final)
 }

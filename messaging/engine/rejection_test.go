@@ -20,8 +20,8 @@ import (
 	"github.com/quorate/quorate/messaging/engine"
 )
 
-// This test checks that a node queues only a limited amount of client requests while the ring is synchronizing.
-// The limit applies to all clients of the node together.
+// This test checks that the queue of client requests on a node is bounded while the ring is synchronizing. All
+// clients of the node share one limit.
 func TestRequestQueueIsBoundedDuringSynchronization(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := conformance.NewLab(t, 1)

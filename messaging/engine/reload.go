@@ -23,10 +23,10 @@ const (
 	readTimeout = 8 * time.Second
 	// roundTimeout limits the wait for the votes of all nodes.
 	roundTimeout = 2 * readTimeout
-	// Overlap is the grace period after a reload, during which a node accepts the keys and addresses of both the
-	// old and the new configuration. If a node was disconnected during the reload, it might run a different
-	// configuration than its peers, and the grace period lets that node rejoin. The grace period also follows a
-	// failed reload.
+	// Overlap is the length of a grace period that follows each reload, whether the reload succeeded or failed.
+	// During that period, a node accepts the keys and addresses of both the old and the new configuration. This
+	// lets a node rejoin if it was disconnected during the reload and therefore runs a different configuration
+	// than its peers.
 	Overlap = 10 * time.Second
 )
 
@@ -180,10 +180,10 @@ func (e *Engine) applyMissedReload(a *reload.Behind, d *Draft, err error) {
 // ID.
 const rereadInterval = 5 * time.Second
 
-// onUnknownKey is called when a packet is encrypted with an unknown key. It lets this node catch up with a key
-// change that happened while the node was disconnected for longer than [Overlap]. If this node is alone in its
-// ring, the node rereads its key file. If the file holds the key that the packet uses, the node switches to that
-// key.
+// onUnknownKey is called when a packet arrives that is encrypted with an unknown key. The cluster might have
+// changed its key while this node was disconnected for longer than [Overlap]. This node therefore rereads its key
+// file, provided that the node is alone in its ring. If the file contains the packet's key, the node switches to
+// that key.
 func (e *Engine) onUnknownKey(id uint64) {
 	now := e.cfg.Clock.Now()
 	if e.cfg.Read == nil || len(e.ringSet) > 1 || e.reload.core.Open() ||
@@ -205,10 +205,10 @@ func (e *Engine) onUnknownKey(id uint64) {
 	})
 }
 
-// reloadIfAddressChanged reloads the local configuration after this node's address has
-// changed. Three conditions must hold: the node is alone in its ring, the machine no
-// longer has the addresses in use, and corosync.conf has been corrected. The node must
-// reload by itself, because its peers can no longer reach it.
+// reloadIfAddressChanged reloads the local configuration if this node's address has changed. The node has to start
+// the reload itself, because its peers cannot reach it. The method requires three conditions: the node is alone in
+// its ring, the machine has lost the addresses that the engine uses, and corosync.conf lists the machine's new
+// addresses.
 func (e *Engine) reloadIfAddressChanged() {
 	now := e.cfg.Clock.Now()
 	alone := func() bool { return len(e.ringSet) == 1 && len(e.cfg.Nodes) > 1 && !e.reload.core.Open() }

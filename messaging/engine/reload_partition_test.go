@@ -68,8 +68,9 @@ func missTheDecision(t *testing.T, away time.Duration) {
 	close(gate)
 	l.Await(3, false, 3)
 	l.Await(1, true, 1, 2)
-	// With node 3 partitioned, the reload either succeeds or must be retried. Once node 3
-	// is back, all nodes must agree on the result.
+	// The reload was interrupted when node 3 was partitioned. The reload has either succeeded on nodes 1 and 2, or
+	// failed with ErrAgain, in which case the test repeats it. After node 3 returns, all nodes must run the new
+	// configuration.
 	if err := <-asked; err != nil && !errors.Is(err, messaging.ErrAgain) {
 		t.Fatal(err)
 	} else if err != nil {

@@ -31,10 +31,9 @@ func NewRingFile(dir string, self messaging.NodeID, wall func() time.Time) *Ring
 	return &RingFile{path: filepath.Join(dir, fmt.Sprintf("ringid_%d", self)), wall: wall}
 }
 
-// Load reads the ring sequence number. If the file is missing or damaged, Load derives a
-// number from the current time, because a ring ID must never be reused. It does this on a
-// new node too, because a new node cannot be distinguished from a node whose disk was
-// replaced.
+// Load reads the ring sequence number. If the file is missing or damaged, Load derives a number from the current
+// time, because a ring ID must never be reused. A newly installed node also gets a derived number, because Load
+// cannot distinguish such a node from a node whose disk was replaced.
 func (f *RingFile) Load() (uint64, error) {
 	b, err := os.ReadFile(f.path)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -69,8 +68,9 @@ func (f *RingFile) Save(seq uint64) error {
 	return nil
 }
 
-// overwrite replaces the content of an existing file of the same length, and reports whether the new
-// content is durable. A power loss cannot tear the write, because it lies within one sector.
+// overwrite writes the data in place, provided that the file exists and is exactly as long as the data. It reports
+// whether the data has reached stable storage. A power loss cannot leave the file half written, because the data
+// fits in one sector.
 func (f *RingFile) overwrite(data []byte) bool {
 	if info, err := os.Lstat(f.path); err != nil || !info.Mode().IsRegular() || info.Size() != int64(len(data)) {
 		return false

@@ -37,9 +37,10 @@ func useLastManStanding(t *testing.T, c *engine.Config, votes ...uint32) {
 	c.Quorum = file.Voting(c.Self)
 }
 
-// This test checks that the engine ignores last_man_standing unless every node has exactly one vote. The option is
-// safe only together with wait_for_all, which keeps restarted nodes from forming a second quorate partition.
-// However, the configuration parser enables wait_for_all implicitly only if every node has exactly one vote.
+// This test checks that the engine ignores last_man_standing if any node has more or fewer than one vote. The
+// option is safe only together with wait_for_all, which keeps restarted nodes from forming a second quorate
+// partition. The configuration parser normally enables wait_for_all together with last_man_standing, but only if
+// every node has exactly one vote. With other votes, last_man_standing would therefore be unsafe.
 func TestLastManStandingIsDisabledByUnevenVotes(t *testing.T) {
 	skipIfShort(t)
 	for name, tc := range map[string]struct {

@@ -69,10 +69,10 @@ func requireSteadyQuorum(t *testing.T, l *conformance.Lab, paths map[messaging.N
 	time.Sleep(5 * time.Second)
 }
 
-// This test checks that a node with slow writes does not disturb the election of the quorum disk's leader, however
-// slow the writes are. The test delays the writes of node 1, and stops the current leader, node 3. Node 2 has a
-// healthy path to the disk, and must get quorum and keep it. The shortest and the longest delays in the list serve
-// as control cases.
+// This test checks that a node with slow disk writes does not disturb the election of a new leader for the quorum
+// disk. The test delays the writes of node 1, and then stops the current leader, node 3. Node 2 has a healthy path
+// to the disk, and must become quorate and stay quorate. The test is repeated for a range of delays. The shortest
+// and the longest delays serve as control cases.
 func TestDiskElectionSucceedsWithAnyWriteDelay(t *testing.T) {
 	requireLongSuite(t)
 	for _, ms := range []time.Duration{200, 290, 310, 350, 370, 400, 800, 1500} {

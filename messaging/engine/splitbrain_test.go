@@ -119,10 +119,10 @@ func TestTwoNodeOptionHasNoEffectWithThreeNodes(t *testing.T) {
 	})
 }
 
-// This test checks that an even split leaves at most one half quorate, even if the nodes disagree about which node
-// is the tie breaker. The test isolates node 1, so nodes 2, 3 and 4 begin to move the tie breaker from node 1 to
-// node 2. The test then picks either node 3 or node 4, one that has not learned of the move yet, and puts that
-// node into a partition with node 1.
+// This test checks that at most one half of an evenly split cluster is quorate, even if the halves disagree about
+// which node is the tie breaker. The test first isolates node 1, which is the tie breaker. Nodes 2, 3 and 4 then
+// form a ring, and begin to make node 2 the tie breaker. Before all three nodes know of that change, the test
+// splits the network again. One half consists of node 1 and a node that has missed the change (node 3 or node 4).
 func TestInterruptedSyncDoesNotLeaveTwoTieBreakers(t *testing.T) {
 	withControl(t, func(t *testing.T, interrupted bool) {
 		var armed atomic.Pointer[conformance.Lab]
@@ -133,10 +133,9 @@ func TestInterruptedSyncDoesNotLeaveTwoTieBreakers(t *testing.T) {
 				if a.Text != "Members[3]: 2 3 4" {
 					return
 				}
-				// Split the network at the moment when only one node has counted the votes. A node delivers its
-				// own messages to itself before it transmits them, so the last node to announce its votes is the
-				// first node to finish counting. The split keeps that node's announcement from reaching the other
-				// side.
+				// Split the network while only this node has finished counting the votes. A node delivers its own
+				// messages to itself before it transmits them. The node that sends its votes last is therefore the
+				// first node to have all votes. After the split, this node's votes cannot reach the other side.
 				if l := armed.Swap(nil); l != nil {
 					sides := []side{{2, 3}, {1, 4}}
 					if self == 4 {
@@ -228,8 +227,8 @@ func TestClusterShrinksAndGrowsWithLastManStanding(t *testing.T) {
 	})
 }
 
-// skipIfShort skips a long test of the membership or quorum rules if -short is set, as it is in the run with the
-// race detector. "make test" still runs the skipped test.
+// skipIfShort skips a slow test of the membership or quorum rules if the -short flag is set. That flag is set when
+// the tests run with the race detector. "make test" still runs the slow test.
 func skipIfShort(t *testing.T) {
 	t.Helper()
 	if testing.Short() {

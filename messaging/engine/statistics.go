@@ -126,8 +126,9 @@ const knetName = "knet"
 // noSamples is the value that corosync shows as the minimum time while there are no samples.
 const noSamples = 1<<64 - 1
 
-// handleStatistics returns the knet statistics that are not specific to a link. Every
-// packet is encrypted. The compression counters count messages rather than packets.
+// handleStatistics returns the knet statistics that do not belong to a specific link. The counters of encrypted
+// packets equal the total packet counts, because every packet is encrypted. The compression counters count
+// messages rather than packets.
 func (e *Engine) handleStatistics() []statistic {
 	var tx, rx uint64
 	for _, p := range e.peers {

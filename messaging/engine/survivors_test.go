@@ -47,9 +47,9 @@ func TestSurvivorsKeepQuorumWhileWaitingForLease(t *testing.T) {
 	}
 }
 
-// This test checks that a starting node does not interrupt the quorum of the running nodes. If some nodes are
-// absent, the starting node waits for the duration of one quorum lease before it joins the ring. The running nodes
-// must keep quorum during that wait.
+// This test checks that the running nodes keep quorum while another node starts. Nodes 1 to 3 are running, node 5
+// is down, and node 4 starts. Because a node is absent, node 4 waits for the duration of one quorum lease before
+// it joins the ring. Node 1 must stay quorate during that wait.
 func TestRunningNodesKeepQuorumWhileAnotherNodeStarts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := votingLab(t, 5, "lease: 5000", nil)
@@ -89,9 +89,9 @@ func TestJoiningQuoratePartitionBypassesWaitForAll(t *testing.T) {
 }
 
 // This test checks that nodes wait for a slow quorum device instead of losing quorum. A real device can take
-// seconds to vote, for example while it runs heuristics or elects a disk leader. In a cluster of four, node 4
-// leaves, and then node 3 leaves. The second departure makes the device's vote necessary, at a time when the
-// device has not yet responded to the first departure.
+// seconds to vote, for example while it runs heuristics or elects a disk leader. In a cluster of four nodes, node
+// 4 stops. Before the device has responded to that change, node 3 stops too, so nodes 1 and 2 need the device's
+// vote. The device votes a second later, and node 1 must have stayed quorate the whole time.
 func TestNewRingWaitsForSlowQuorumDevice(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		devices := map[messaging.NodeID]*scriptedArbiter{1: {}, 2: {}, 3: {}, 4: {}}

@@ -42,8 +42,8 @@ func (t *timing) clear() {
 	t.count, t.sum, t.least, t.max = 0, 0, 0, 0
 }
 
-// statistics returns the average, maximum and minimum duration in nanoseconds. The names of these
-// statistics are the key parameter followed by "ave", "max" and "min".
+// The statistics method returns the average, maximum and minimum duration in nanoseconds. Their names are formed
+// by appending "ave", "max" and "min" to the argument key.
 func (t *timing) statistics(key string) []statistic {
 	t.mu.Lock()
 	defer t.mu.Unlock()

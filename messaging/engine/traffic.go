@@ -71,9 +71,8 @@ func (t *trafficStats) afterStep(now time.Duration, before totem.State, lost uin
 	}
 }
 
-// recordTokenGap records the time since the previous token, if the Totem state machine accepted
-// the new token. It ignores duplicates of earlier tokens, because they do not show that
-// the ring is working.
+// recordTokenGap records the time that has passed between the previous token and a newly accepted token. It
+// ignores a duplicate of an earlier token, because a duplicate does not show that the ring is working.
 func (t *trafficStats) recordTokenGap(now time.Duration, before totem.State, taken uint64) {
 	if taken != t.taken && before == totem.Operational {
 		t.gaps.Token(now)
@@ -81,8 +80,8 @@ func (t *trafficStats) recordTokenGap(now time.Duration, before totem.State, tak
 	t.taken = taken
 }
 
-// onRingFormed records the current totals of consensus timeouts and send errors, so that later ones
-// can be counted from the start of the new ring.
+// onRingFormed saves the current number of consensus timeouts and the current number of send errors. The saved
+// values make it possible to count the timeouts and errors that occur after the new ring was formed.
 func (e *Engine) onRingFormed() {
 	e.traffic.consensus = e.core.Stats().ConsensusLost
 	if e.wire != nil {

@@ -81,9 +81,10 @@ func TestRingCanBeUpgradedNodeByNode(t *testing.T) {
 	})
 }
 
-// This test checks that a node is not admitted to the ring if its protocol version is too old. Both sides must say
-// which node needs an upgrade: the ring members in the cmap keys below runtime.protocol, and the outdated node in
-// its list of missing nodes. After the outdated node has been upgraded, it must join the ring.
+// This test checks that a node with an outdated protocol version cannot join the ring, and that the administrator
+// is told which node to upgrade. Node 3 is outdated. Node 1, a ring member, must report the problem in its cmap
+// keys below runtime.protocol. Node 3 must report the problem in its list of missing nodes. After an upgrade, node
+// 3 must join the ring.
 func TestOutdatedNodeIsRejectedWithExplanation(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := conformance.NewLab(t, 3)
@@ -112,8 +113,8 @@ func TestOutdatedNodeIsRejectedWithExplanation(t *testing.T) {
 }
 
 // This test checks that two nodes without a common protocol version never join the same ring, even if a third node
-// is compatible with both. The third node must form a stable ring with one of the two, as it would if the link
-// between the two were broken.
+// is compatible with both. The third node must form a stable ring with one of the incompatible nodes. The same
+// would happen if the link between the incompatible nodes were broken.
 func TestIncompatibleNodesNeverJoinTheSameRing(t *testing.T) {
 	skipIfShort(t)
 	for _, middle := range []messaging.NodeID{1, 2, 3} {

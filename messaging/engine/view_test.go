@@ -25,9 +25,10 @@ type noRings struct{}
 func (noRings) Load() (uint64, error) { return 0, nil }
 func (noRings) Save(uint64) error     { return nil }
 
-// A published quorum view must take its ring ID and its member list from the same ring, even if a ring breaks before
-// its votes are counted. Suppose that two isolated nodes merge. If each published the new ring ID with its old member
-// list, both would claim to be the only member of the same ring.
+// This test checks that the ring ID and the member list in a published quorum view always belong to the same ring.
+// That must hold even if a ring breaks before its votes are counted. Suppose that two isolated nodes merge, and
+// that each node published the new ring ID together with its old member list. Both nodes would then claim to be
+// the only member of the same ring.
 func TestQuorumViewRingIDMatchesItsMembers(t *testing.T) {
 	key, err := auth.NewKey(make([]byte, 128), "view")
 	if err != nil {

@@ -118,10 +118,13 @@ func TestInterruptedReloadOfVotesCausesNoSplitBrain(t *testing.T) {
 	})
 }
 
-// This test checks that a node that restarts into another partition waits for the quorum lease of its old
-// partition to expire. Nodes 1 and 3 have quorum, and then node 3 restarts and joins node 2 instead. At that
-// point, node 3 does not know how many votes node 2 has. If node 3 underestimated the number, it would conclude
-// that the new ring cannot be quorate anyway, and would skip the wait. Nodes 1 and 2 would then both be quorate.
+// This test checks that a restarted node waits for the quorum lease of its old partition to expire before it makes
+// another partition quorate. At first, nodes 1 and 3 have quorum, and node 2 is isolated. Node 3 then restarts and
+// joins node 2.
+//
+// A node skips the wait if its new ring has too few votes for quorum. However, node 3 does not yet know how many
+// votes node 2 has. If node 3 assumed too few votes and skipped the wait, nodes 1 and 2 would be quorate at the
+// same time.
 func TestLeasePreventsTwoQuorumsWhenVotesAreUnequal(t *testing.T) {
 	withControl(t, func(t *testing.T, unequal bool) {
 		votes := []uint32{1, 1, 1}
@@ -149,8 +152,9 @@ func TestLeasePreventsTwoQuorumsWhenVotesAreUnequal(t *testing.T) {
 	})
 }
 
-// If all nodes start while the arbitration server is unreachable, wait_for_all must withhold quorum. As in corosync,
-// the option waits for all expected votes, including those of the quorum device.
+// This test checks that wait_for_all also waits for the quorum device. Both nodes start while the arbitration
+// server is unreachable, and must not get quorum. As in corosync, the option waits for all expected votes, which
+// include the device's votes.
 func TestWaitForAllOptionAlsoWaitsForQuorumDevice(t *testing.T) {
 	withControl(t, func(t *testing.T, unreachable bool) {
 		w := newWitness()

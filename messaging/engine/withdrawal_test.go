@@ -39,9 +39,9 @@ func TestDeviceVoteWithdrawalForPreviousRingEndsQuorum(t *testing.T) {
 }
 
 // This test checks that a node keeps quorum if the quorum device withdraws a vote that was not needed. Nodes 1 and
-// 2 form a ring that has quorum even without the device. After node 2 leaves, the device withdraws its vote from
-// the old two-node ring. The withdrawal does not say whether the device will vote for node 1's new ring, so node 1
-// must stay quorate.
+// 2 form a ring that has quorum even without the device. Node 2 leaves, and the device then withdraws the vote
+// that it gave to the old two-node ring. Node 1 must stay quorate for now, because the device might still vote for
+// node 1's new ring.
 func TestQuorumSurvivesWithdrawalOfUnneededDeviceVote(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l, device := scriptedLab(t, "")
@@ -92,9 +92,9 @@ func TestNodeWithHungDiskLosesQuorum(t *testing.T) {
 	}
 }
 
-// This test checks that a node stops competing for the quorum device's vote after the administrator has
-// unregistered the device on that node (corosync-quorumtool -f). Node 1 then ignores the vote, so node 2 must get
-// the vote when the network splits.
+// This test checks that a node does not compete for the vote of an unregistered quorum device. The administrator
+// unregisters the device on node 1 (corosync-quorumtool -f), and the network then splits. The device's vote must
+// go to node 2, because node 1 would not count that vote.
 func TestUnregisteredDeviceDoesNotCompeteForVote(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := votingLab(t, 2, lmsDevice, newWitness().attach)

@@ -10,19 +10,20 @@ const BeatLen = 17
 
 // A Beat is the content of a heartbeat on one link.
 type Beat struct {
-	// The Hears flag is set if the sender of this heartbeat is receiving packets from the recipient on this link.
-	// The Well flag is set if, in addition, the sender receives almost all of the recipient's heartbeats.
+	// These flags tell the recipient of the heartbeat how well the recipient's own packets arrive on this link.
+	// The flag Hears is set if those packets are arriving. The flag Well is set if, in addition, almost none of
+	// the recipient's heartbeats are lost.
 	Hears, Well bool
 	// Group is set if the sender also receives the recipient's multicast packets on this
 	// link.
 	Group bool
 	// Probe requests an immediate reply.
 	Probe bool
-	// Deaf is set if the sender has just declared all of its peers down because of packet loss. Releases up to
-	// commit 70c3bf3 ignore the flag.
+	// The flag Deaf is set if the sender has just declared all of its peers down because of packet loss. Quorate's
+	// second release (commit 70c3bf3) and earlier releases ignore the flag.
 	Deaf bool
-	// Seq is the heartbeat's sequence number on its link. It is 0 for a probe that may exceed the
-	// path MTU, so that losing the probe does not count against the link's quality.
+	// Seq is the heartbeat's sequence number on its link. A probe that might exceed the path MTU has a Seq of 0.
+	// The loss of such a probe therefore does not lower the link's measured quality.
 	Seq uint32
 	// Stamp is the sender's time in microseconds. In a reply to a probe, the Echo field repeats the
 	// probe's Stamp.

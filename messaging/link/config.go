@@ -33,9 +33,9 @@ type Config struct {
 	// the caller must pass every heartbeat to [Core.Beat], even from a peer for which [Core.Up] returns false. The
 	// caller must discard all other packets from such a peer.
 	CheckLoss bool
-	// MaxDelay is the round-trip time at which a peer is too slow. A peer counts as down if its round trips on all
-	// links take at least MaxDelay throughout a period of NodeLimit. The check is disabled if MaxDelay is zero or
-	// CheckLoss is not set.
+	// MaxDelay is the round-trip time at which a peer counts as too slow. A peer is declared down if it stays too
+	// slow on all links for the time given by NodeLimit. This check requires that MaxDelay is not zero and that
+	// CheckLoss is set.
 	MaxDelay time.Duration
 
 	// Mode selects how multiple links to a peer are used. In passive mode, the link
@@ -45,8 +45,8 @@ type Config struct {
 	// Group is indexed by link number. An entry is true if that link uses multicast for packets to
 	// all nodes.
 	Group [MaxLinks]bool
-	// Tuned holds the settings that are overridden for individual links. A field that is
-	// zero keeps the setting that applies to all links.
+	// Tuned holds settings for individual links, which override the general settings. If a field of an entry is
+	// zero, the link uses the general setting.
 	Tuned [MaxLinks]Tuning
 	// MTU is the largest packet size to probe, including all headers. Zero disables path
 	// MTU discovery. While discovery is enabled, a probe of the current path MTU is sent
@@ -65,9 +65,8 @@ const (
 	RestartGrace = 1100 * time.Millisecond
 	// MinIntervals is the minimum number of heartbeat intervals that Config.Limit must cover.
 	MinIntervals = 3
-	// linkLimitPercent determines the default Config.Limit. nodeLimitPercent determines
-	// the default time for which a peer may be silent on all links. Both are percentages
-	// of the token timeout.
+	// These constants are percentages of the token timeout. linkLimitPercent is the basis for the default of
+	// Config.Limit, and nodeLimitPercent is the basis for the default of Config.NodeLimit.
 	linkLimitPercent = 60
 	nodeLimitPercent = 90
 	// maxDelayPercent is the default Config.MaxDelay as a percentage of the token timeout. The rest of the token
@@ -85,8 +84,9 @@ const (
 	maxSingleLinkInterval = 250 * time.Millisecond
 )
 
-// LoneInterval returns the default heartbeat interval for a node that has only one link. Nodes with
-// several links send heartbeats more often, because they also use heartbeats to choose a link.
+// LoneInterval returns the default heartbeat interval for a node that has only one link. If the token timeout is
+// long, the result is longer than [DefaultInterval]. A single link needs fewer heartbeats, because the node does
+// not need them to choose between links.
 func LoneInterval(token time.Duration) time.Duration {
 	return max(min(token*singleLinkPercent/100, maxSingleLinkInterval), minInterval)
 }

@@ -10,32 +10,39 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// This file moves traffic off a slow link, and declares a peer down if all links to the peer are too slow. The
-// other checks do not catch such a peer: if its packets wait in a long queue, the peer is never silent and no
-// packet is lost. However, once a round trip takes as long as the token timeout, no ring that includes the peer
-// can form. The healthy nodes would keep trying to form one until their watchdogs expired.
+// This file moves traffic away from a slow link, and declares a peer down if all links to the peer are too slow.
+// The checks for silence and for packet loss do not detect such a peer, because its packets are only delayed in a
+// queue.
+//
+// A slow peer must be excluded, because no ring that includes the peer can form once a round trip takes as long as
+// the token timeout. The healthy nodes would keep trying to form that ring until their watchdogs expired.
 
 // roundTrips summarizes the recent replies to the probes on one link.
 //
-// The periods lateFor and slowLeft are measured from the arrival of one reply to the arrival of the next. After a
-// pause of either node, or after a burst of traffic, the delayed replies all arrive at nearly the same time, so
-// they add little to lateFor.
+// The fields lateFor and slowLeft are updated whenever a reply arrives, by the time that has passed since the
+// previous reply. This keeps a single delay from making the link look slow for long. After a process pause or a
+// burst of traffic, all delayed replies arrive almost at once, so they increase lateFor only slightly.
 type roundTrips struct {
 	hasReply   bool
 	last       time.Duration // the latest round-trip time
 	age        time.Duration // the time since the latest reply
 	sinceProbe time.Duration
-	// lateFor is how long every round trip has been taking at least Config.MaxDelay.
+	// The field lateFor is the length of the current period in which all round trips have taken at least
+	// Config.MaxDelay.
 	lateFor time.Duration
-	// slowLeft is how much longer the link counts as slow, provided that the round trips stay short.
+	// The field slowLeft is the remaining time for which the link counts as slow. Each long round trip restarts
+	// this countdown.
 	slowLeft time.Duration
 }
 
 func (c *Config) checksDelay() bool { return c.CheckLoss && c.MaxDelay > 0 }
 
-// slowDelay returns the round-trip time at which a link counts as slow. The value is far below MaxDelay for the
-// sake of a node whose own network port delays all packets. With two thresholds close together, that node could
-// find one peer too slow (late) and another peer fast enough (prompt), and would wrongly blame the first peer.
+// slowDelay returns the round-trip time at which a link counts as slow. Only a peer with shorter round trips
+// counts as healthy in tickDelayCheck.
+//
+// The value is far below MaxDelay, because the delay might be caused by this node's own network port. All peers
+// then have similar round-trip times. If the two thresholds were close together, one peer could be above MaxDelay
+// while a second peer was below slowDelay. This node would then wrongly blame the first peer.
 func (c *Config) slowDelay() time.Duration { return c.MaxDelay / 2 }
 
 func (c *Core) recordRoundTrip(r *roundTrips, took time.Duration) {
@@ -85,17 +92,18 @@ func (c *Core) isPrompt(id messaging.NodeID) bool {
 	return r.hasReply && r.slowLeft == 0
 }
 
-// tickDelayCheck declares a peer down if the peer is late, which means that its round trips have exceeded
-// Config.MaxDelay for too long. A peer whose round trips are short is called prompt. Once a late peer is prompt
-// again, its next packet brings it back up.
+// tickDelayCheck declares a peer down if the peer's round trips are too slow. It distinguishes two kinds of peers.
+// A peer is "late" if its round trips have taken at least Config.MaxDelay for too long. A peer is "prompt" if its
+// round trips are short. If a peer was declared down but has become prompt again, the next packet from that peer
+// marks it as up.
 //
-// This node declares peers down only if the node and its prompt peers together are a majority of the cluster.
-// Otherwise, the fault might be on this node, or the whole network might be slow, and excluding a peer would not
-// help.
+// A late peer is declared down only if this node and the prompt peers (those with short round trips) form a
+// majority of the cluster. Without that majority, the fault might be on this node, or the whole network might be
+// slow. In either case, excluding a peer would not help.
 //
-// There is one exception. If this node and its prompt peers are exactly half of the cluster, the node acts if a
-// late peer has never been prompt since it came up. If the late peers were prompt earlier, the node does nothing,
-// so as not to split a ring that might still work.
+// There is one exception, which applies if this node and the prompt peers are exactly half of the cluster. The
+// slow peers are then declared down if at least one late peer has been slow ever since it came up. If all late
+// peers had short round trips earlier, they stay up, because the ring with those peers might still work.
 func (c *Core) tickDelayCheck(out []Action) []Action {
 	prompt, hasLate, hasLateNewcomer := 1, false, false
 	for _, id := range c.order {

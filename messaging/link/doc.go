@@ -9,10 +9,9 @@
 // packet loss or long delays have the same effect; see [Config.CheckLoss] and [Config.MaxDelay]. The ring can then
 // exclude the peer immediately instead of waiting for the consensus timeout.
 //
-// Silence is measured in ticks of this process, and a late tick counts for at most
-// twice its nominal length. A process that was stopped or not scheduled for five
-// seconds therefore does not declare its peers dead. A peer that has never been heard
-// is never reported down.
+// Silence is measured by adding up the intervals between the ticks of this process. If a tick is late, at most
+// twice the normal interval is added. As a result, a process that was paused for five seconds does not declare its
+// peers dead when it resumes. A peer is never reported down before its first packet has arrived.
 //
 // The package uses no sockets or clocks and knows nothing about the protocols above it.
 package link

@@ -25,9 +25,9 @@ import (
 // a link.
 type SendGroup struct{ Link int }
 
-// A GroupChange action reports that multicast to a peer has stopped working on a link, or works
-// again. The action is emitted only while the peer can hear this node by unicast. No action is
-// emitted if multicast works from the start.
+// A GroupChange action reports that multicast to a peer has stopped working on a link, or has started to work
+// again. The action is emitted only while the peer receives this node's unicast packets. No action is emitted if
+// multicast works from the start.
 type GroupChange struct {
 	Peer    messaging.NodeID
 	Link    int
@@ -37,7 +37,7 @@ type GroupChange struct {
 func (*SendGroup) action()   {}
 func (*GroupChange) action() {}
 
-// reach holds the multicast state between this node and a peer on one link.
+// The type reach records whether multicast works between this node and a peer on one link.
 type reach struct {
 	heard   bool          // the peer's multicast is being received
 	silence time.Duration // time since the peer's last multicast packet
@@ -101,8 +101,9 @@ func (c *Core) tickGroups(step time.Duration, out []Action) []Action {
 	return out
 }
 
-// tickMulticast ages the multicast state of one link to a peer. It appends a [GroupChange] action
-// once multicast has been broken, or working again, for long enough.
+// tickMulticast advances the timers that track whether multicast works on one link to a peer. If multicast has
+// stopped working or has recovered, and the change has lasted long enough, the method appends a [GroupChange]
+// action.
 func (c *Core) tickMulticast(id messaging.NodeID, p *path, step time.Duration, out []Action) []Action {
 	g := &p.group
 	if !c.cfg.Group[p.link] {

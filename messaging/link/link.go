@@ -84,15 +84,16 @@ type peerState struct {
 	paths [MaxLinks]*path
 	up    bool
 	check lossCheck
-	// isUnproven is set when the peer is heard during a loss check, and is cleared when the peer passes a loss
-	// check. If the peer goes down while the flag is set, the peer must pass a check before it comes up again.
+	// isUnproven is set when a packet from the peer arrives during a loss check, which is a measurement of the
+	// peer's packet loss. The flag is cleared when the peer passes a loss check. If the peer goes down while the
+	// flag is set, the peer stays down until it passes a loss check.
 	isUnproven bool
 	// isLate is set while the peer is down because of Config.MaxDelay.
 	isLate bool
 	// wasPrompt is set if the peer has had short round trips at some point after it came up; see [Core.isPrompt].
 	wasPrompt bool
-	// route lists the links used for sending, and alive lists the links on which the
-	// peer is heard.
+	// The field named route lists the links that are used for sending. The field named alive lists the links on
+	// which packets from the peer arrive.
 	route, alive []int
 	sure         bool // no link shows any problem
 	single       bool // each packet is sent on only one of the selected links
@@ -108,11 +109,12 @@ type Core struct {
 	now   time.Duration // time of the last tick
 	begun bool
 	late  time.Duration
-	// The returned field is the time left in a grace period during which silent peers are not declared dead. The
-	// period starts when a peer is heard again after being silent for almost Config.NodeLimit. The reason is that
-	// the peers are heard again one by one after a network outage.
+	// The field named returned holds the remaining time of a grace period, during which silent peers are not
+	// declared dead. The period starts when a packet arrives from a peer that has been silent for almost
+	// Config.NodeLimit. Such a packet can mark the end of a network outage, and packets from the other peers might
+	// take a little longer to arrive.
 	returned time.Duration
-	// silent is the time since the last multicast heartbeat was sent.
+	// The field named silent is the time that has passed since this node last sent a multicast heartbeat.
 	silent time.Duration
 	// checkLeft is the time until the current loss check ends.
 	checkLeft time.Duration
@@ -252,9 +254,9 @@ func (c *Core) newHeartbeat(id messaging.NodeID, p *path, size int) *SendBeat {
 	return &SendBeat{Peer: id, Link: p.link, Beat: b}
 }
 
-// hearsPeer reports whether this node hears a peer on one link, for the [Beat.Hears] flag. If the
-// peer has several links, the result becomes false well before the link is declared down, so that
-// the peer can switch links early.
+// hearsPeer reports whether packets from a peer are arriving on one link. The result is sent to the peer as the
+// [Beat.Hears] flag. If the peer has several links, the result becomes false well before the link is declared
+// down. This lets the peer switch to another link early.
 func (c *Core) hearsPeer(id messaging.NodeID, p *path) bool {
 	if len(c.peers[id].links) == 1 {
 		return p.up
@@ -262,18 +264,19 @@ func (c *Core) hearsPeer(id messaging.NodeID, p *path) bool {
 	return c.isRecentlyHeard(p)
 }
 
-// Sent records that a packet was sent to a peer on a link. This postpones the next
-// heartbeat, except in two cases. With multiple links, heartbeats are needed to measure
-// link quality. On a multicast link, they are needed to report whether multicast works.
+// Sent records that a packet was sent to a peer on a link. The packet normally takes the place of a heartbeat, so
+// the next heartbeat is postponed. There are two exceptions. If the peer has several links, regular heartbeats are
+// needed to measure the quality of each link. If the link uses multicast, regular heartbeats are needed to report
+// whether multicast works.
 func (c *Core) Sent(peer messaging.NodeID, link int) {
 	if ps := c.peers[peer]; ps != nil && len(ps.links) == 1 && ps.paths[link] != nil && !c.cfg.Group[link] {
 		ps.paths[link].idle = 0
 	}
 }
 
-// Settled reports which calls the caller can skip for a link to a peer. The first result is true if [Core.Heard]
-// would have no effect, and the second if [Core.Sent] would have none. Typically, only the first call to each method
-// after a tick has an effect.
+// Settled reports whether the caller can skip [Core.Heard] and [Core.Sent] for a link to a peer. The first result
+// is true if calling Core.Heard would have no effect. The second result is true if calling Core.Sent would have no
+// effect. Typically, each method has an effect only the first time that it is called after a tick.
 func (c *Core) Settled(peer messaging.NodeID, link int) (heard, sent bool) {
 	p, ps := c.path(peer, link), c.peers[peer]
 	if p == nil {
@@ -342,9 +345,9 @@ func (c *Core) tickPath(id messaging.NodeID, p *path, step time.Duration, out []
 // network works.
 func (c *Core) maxNormalSilence() time.Duration { return c.cfg.longestInterval() + 2*c.cfg.Tick() }
 
-// shouldDelayPeerDown reports whether to wait before declaring a silent peer dead. It returns true
-// if another peer is also unusually silent, has not passed its loss check, or has only just been heard again. The
-// fault may be on this node. The delay prevents this failure:
+// shouldDelayPeerDown reports whether to wait before declaring a silent peer dead. It returns true if there is a
+// sign that the fault is on this node. The signs are that a second peer is unusually silent, has not yet passed
+// its loss check, or has only just ended a long silence. The delay prevents the following failure:
 //
 //  1. Node 2 stops receiving. The last packet from node 1 arrived slightly before the last one
 //     from node 3, so node 2 times out on node 1 first. The difference may be 40 ms, or half a
@@ -353,12 +356,13 @@ func (c *Core) maxNormalSilence() time.Duration { return c.cfg.longestInterval()
 //     node 1, although node 3 can still hear node 1.
 //  3. Node 2 then times out on node 3 and rejects it too. Now all three nodes are alone.
 //
-// With the delay, node 2 reports both peers at once, and the peers can tell that node 2 is at fault. Without the
-// delay, the same failure could also occur when node 2 starts receiving again and hears one peer earlier than the
-// other peer.
+// With the delay, node 2 reports nodes 1 and 3 as dead at the same time, and those nodes can conclude that node 2
+// is at fault. The delay also helps when node 2 starts to receive packets again. Packets from one peer can then
+// arrive earlier than packets from the second peer, which could cause the same failure.
 //
-// A peer counts as unusually silent after twice maxNormalSilence. If that peer is really dead, it
-// soon reaches Config.NodeLimit too, which ends the delay.
+// A peer counts as unusually silent once its silence is twice as long as maxNormalSilence. If an unusually silent
+// peer is really dead, its silence soon reaches Config.NodeLimit. From then on, that peer does not cause any
+// further delay.
 func (c *Core) shouldDelayPeerDown(id messaging.NodeID, silence time.Duration) bool {
 	odd := c.unusualSilence()
 	isInDoubt := func(other messaging.NodeID) bool {

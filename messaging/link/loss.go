@@ -12,34 +12,37 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// This file treats heavy packet loss as a complete failure of the peer, which the ring handles well. A peer whose
-// packets are mostly lost is worse than a dead peer. The lossy peer is rarely silent for long enough to be
-// excluded, but it stalls the ring until the watchdogs of the healthy nodes expire. In addition, a node that
-// receives few packets reports a healthy peer as dead as soon as that peer happens to seem silent.
+// This file detects heavy packet loss, and declares the affected peer down. The ring handles a dead peer well, but
+// not a peer that loses most of its packets. Such a peer is rarely silent for long enough to be excluded, and it
+// stalls the ring until the watchdogs of the healthy nodes expire. In addition, a node that receives few packets
+// can mistake a healthy peer for a silent one, and report that peer as dead.
 //
 // When a peer comes up or seems to lose packets, this node begins a loss check of all peers. The node sends probes
 // to each peer that it hears, and counts the gaps in the sequence numbers of that peer's heartbeats. A peer that
 // is merely slow causes no gaps.
 //
-// Two kinds of peers stay down until they pass a check: a peer that has failed a check, and a peer that was heard
-// during a check but fell silent before passing. Any other peer is up as soon as it is heard, because a delay
-// would disturb the merging of rings after an outage.
+// A peer that is down normally counts as up as soon as a packet from it arrives. Any delay would disturb the
+// merging of rings after an outage. In two cases, however, the peer stays down until it passes a loss check. In
+// the first case, the peer has failed a check. In the second case, the peer sent packets during a check, but fell
+// silent before it had passed.
 
 const (
 	// probesPerTick is the number of probes that are sent on each link in each tick of a loss check.
 	probesPerTick = 4
-	// A link passes the loss check as soon as either condition holds. The first condition is that at most one of
-	// the last cleanRun heartbeats was lost. The second condition is that enoughBeats heartbeats have arrived and
-	// that the loss rate is below a limit. The limit is stayLossPercent if the peer is up, and returnLossPercent
-	// if the peer is down. stayLossPercent is far below heavyLossPercent, so that two equally bad links do not get
-	// opposite results by chance.
+	// These constants determine when a link passes the loss check. There are two ways to pass. The link passes if
+	// at most one of the last cleanRun heartbeats was lost. The link also passes if at least enoughBeats
+	// heartbeats have arrived and the loss rate is below a limit. That limit is stayLossPercent if the peer is up,
+	// and returnLossPercent if the peer is down.
+	//
+	// stayLossPercent is far below heavyLossPercent, the rate at which a link fails the check. Otherwise, one of
+	// two equally bad links could pass by chance while the second link failed.
 	cleanRun          = 16
 	enoughBeats       = 32
 	stayLossPercent   = 40
 	returnLossPercent = 50
 	// A link fails the loss check if its loss rate is at least heavyLossPercent when the check ends. If no peer
-	// has passed the check, the higher limit extremeLossPercent applies instead. In that case the whole network
-	// might be congested, and leaving the ring would not help.
+	// has passed the check, the whole network might be congested, and leaving the ring would not help. The higher
+	// limit extremeLossPercent is used in that case.
 	heavyLossPercent   = 65
 	extremeLossPercent = 85
 	// maxSample limits the number of heartbeats in a lossSample. Beyond the limit, the counts are halved, so that
@@ -129,9 +132,9 @@ func (c *Core) beginLossCheck(isRecheck bool) {
 	}
 }
 
-// tickLossCheck begins, continues or ends a loss check. The check ends at the same time for all peers. If the
-// fault is on this node, the node therefore reports all of its peers down together; see
-// [Core.shouldDelayPeerDown].
+// tickLossCheck begins, continues or ends a loss check. The check ends at the same time for all peers. As a
+// result, a node whose own network is faulty reports all of its peers as down at once. See
+// [Core.shouldDelayPeerDown] for why that matters.
 func (c *Core) tickLossCheck(step time.Duration, out []Action) []Action {
 	if slices.ContainsFunc(c.order, c.isBeingChecked) {
 		if c.checkLeft -= step; c.checkLeft <= 0 {
@@ -196,8 +199,8 @@ func (ps *peerState) bestSample() (best lossSample) {
 	return best
 }
 
-// hasLossyPeer reports whether any peer that has not passed the loss check has a loss rate of at least the given
-// percentage. It ignores peers for which the sample is still too small.
+// hasLossyPeer reports whether at least one peer has a loss rate of the given percentage or more. It ignores a
+// peer that has already passed the loss check, or that has not been measured for long enough.
 func (c *Core) hasLossyPeer(percent int) bool {
 	return slices.ContainsFunc(c.order, func(id messaging.NodeID) bool {
 		s := c.peers[id].bestSample()
@@ -209,8 +212,8 @@ func (c *Core) isSilent(id messaging.NodeID) bool {
 	return c.Up(id) && c.peerSilence(id) >= c.cfg.NodeLimit
 }
 
-// isBarelyHeard reports whether few or none of a peer's heartbeats have arrived during the current loss check,
-// although the peer has not been silent for Config.NodeLimit.
+// isBarelyHeard reports whether most or all of a peer's heartbeats were lost during the current loss check. It
+// returns false if the peer has been completely silent for Config.NodeLimit.
 func (c *Core) isBarelyHeard(id messaging.NodeID) bool {
 	s := c.peers[id].bestSample()
 	return c.isBeingChecked(id) && !c.isSilent(id) && s.hasLost(heavyLossPercent)
@@ -229,9 +232,9 @@ func (c *Core) endLossCheck(out []Action) []Action {
 		}
 	case !c.hasLossyPeer(limit):
 	case !c.isRechecking && (hasGoodPeer || len(c.order)-len(c.Down()) == 1):
-		// Check once more, because the loss might have ended, or might have spread to the peers that passed
-		// earlier. If this node has several peers and none of them has passed, the second check is skipped,
-		// because this node is stalling the ring of those peers.
+		// Repeat the check, because the packet loss might have ended, or might have spread to the peers that
+		// passed. The check is not repeated if several peers are up and none of them has passed. In that case,
+		// this node is stalling the ring for those peers.
 		c.beginLossCheck(true)
 		return out
 	default:
@@ -245,10 +248,12 @@ func (c *Core) endLossCheck(out []Action) []Action {
 	return out
 }
 
-// dropLossyPeers declares the lossy peers down. A peer is lossy if it has not passed the loss check, and has
-// either lost half of its heartbeats or been silent for half of Config.NodeLimit. These limits are deliberately
-// low. If several peers are lossy, the fault is probably on this node, and the node must report all of those peers
-// instead of a random subset.
+// dropLossyPeers declares the peers with heavy packet loss down. It considers only peers that have not passed the
+// loss check. Such a peer is declared down if half of its heartbeats were lost, or if it was silent for half of
+// Config.NodeLimit.
+//
+// These limits are deliberately low. If packets from several peers are lost, the fault is probably on this node.
+// This node must then report all of the affected peers, and not just a random subset.
 func (c *Core) dropLossyPeers(out []Action) []Action {
 	for _, id := range c.order {
 		s := c.peers[id].bestSample()
@@ -262,14 +267,15 @@ func (c *Core) dropLossyPeers(out []Action) []Action {
 	return out
 }
 
-// isDeaf returns the value for [Beat.Deaf]. The flag is set only briefly, because two nodes that both kept it set
-// would treat each other as down forever.
+// isDeaf reports whether outgoing heartbeats should carry the flag [Beat.Deaf], which makes the recipient declare
+// this node down. The result is true only for a short time. If two nodes kept sending the flag to each other, each
+// would treat its peer as down forever.
 func (c *Core) isDeaf() bool { return c.now < c.deafUntil && !slices.ContainsFunc(c.order, c.Up) }
 
-// onDeafPeer declares a peer down because its heartbeat has the flag [Beat.Deaf]. That peer has left the ring,
-// although its packets still arrive. Without this step, the ring would wait for the token timeout and the
-// consensus timeout. Added to the duration of the peer's own loss check, that wait could outlast the watchdog
-// lease of the healthy nodes.
+// onDeafPeer declares a peer down after the peer has sent a heartbeat with the flag [Beat.Deaf]. The flag means
+// that the peer has left the ring, although its packets still arrive. If this node ignored the flag, the ring
+// would have to wait for the token timeout and the consensus timeout. The peer's loss check has already taken some
+// time, so the total delay could let the watchdog lease of the healthy nodes expire.
 func (c *Core) onDeafPeer(id messaging.NodeID) []Action {
 	ps := c.peers[id]
 	if !ps.up {

@@ -30,9 +30,9 @@ const (
 	// confirmEvery is the number of heartbeat intervals between probes that confirm the current path MTU. An
 	// unanswered probe is repeated after two thirds of an interval, up to maxUnanswered times.
 	//
-	// With these values, a node starts to split its packets at most four heartbeat intervals after the path MTU
-	// has shrunk; see [Core.SafeMTU]. This delay must be shorter than the token timeout, because a node leaves the
-	// ring if it misses packets for a whole token timeout.
+	// After the path MTU has shrunk, these values make a node start to split its packets within four heartbeat
+	// intervals; see [Core.SafeMTU]. That time must be shorter than the token timeout, because a receiver leaves
+	// the ring if it misses packets for a whole token timeout.
 	confirmEvery  = 2
 	maxUnanswered = 3
 	// DefaultProbeEvery is the default interval between searches for a larger path MTU.
@@ -58,10 +58,10 @@ type pmtu struct {
 	confirm time.Duration // time since the current size was last probed
 	missing int           // unanswered probes of the current size
 
-	// isInFlight is true while the latest padded probe (a heartbeat that is padded to the size under test) might
-	// still be in transit. The flag is cleared when the peer answers either that probe or any later probe. An
-	// unanswered probe does not count as lost while the flag is set. The probe might be waiting in a queue, and
-	// repeating it would make the congestion worse.
+	// isInFlight is true while the latest MTU probe might still be in transit. An MTU probe is a heartbeat that is
+	// padded to the size under test. The flag is cleared when the peer answers that probe or any later probe.
+	// While the flag is set, the probe does not count as lost. It might only be waiting in a queue, and sending it
+	// again would make the congestion worse.
 	isInFlight bool
 	sentAt     time.Duration // when the latest padded probe was sent
 	isInDoubt  bool          // repeated probes of the current size are overdue
@@ -172,10 +172,10 @@ func (c *Core) MTU(peer messaging.NodeID, link int) (size int, settled bool) {
 	return p.mtu.size, p.mtu.settled
 }
 
-// SafeMTU returns the size, including all headers, above which packets should be split for the given peer and
-// link. The result is normally the path MTU. It is [FloorMTU] while the replies to probes of the path MTU are
-// overdue. SafeMTU does not wait until those probes are known to be lost, because on a slow path that can take
-// longer than the token timeout.
+// SafeMTU returns the largest packet size, including all headers, that should be sent to a peer on a link without
+// splitting. The result is normally the path MTU. While the probes that confirm the path MTU go unanswered, the
+// result is [FloorMTU] instead. SafeMTU does not wait for proof that those probes were lost. On a slow path, the
+// proof can take longer than the token timeout.
 func (c *Core) SafeMTU(peer messaging.NodeID, link int) int {
 	if p := c.path(peer, link); p != nil && p.mtu.isInDoubt {
 		return FloorMTU

@@ -216,8 +216,9 @@ func FuzzBeat(f *testing.F) {
 	})
 }
 
-// This test checks that both nodes lower the path MTU within one token timeout when a path starts to drop large
-// packets. If they took longer, the node that misses the packets would leave the ring.
+// This test checks that two nodes detect a smaller path MTU within one token timeout. The path between the nodes
+// starts to drop large packets. If a sender took longer to lower its path MTU, the receiver would miss packets for
+// a whole token timeout and leave the ring.
 func TestMTUBlackHoleIsDetectedWithinTokenTimeout(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		const token = time.Second

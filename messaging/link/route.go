@@ -45,8 +45,8 @@ const (
 	good               // works in both directions with almost no loss
 )
 
-// Thresholds for a good link. A link that has lost heartbeats must be nearly loss-free
-// for a while before it is good again.
+// These thresholds determine whether a link counts as good, which means that it loses almost no heartbeats. A link
+// that has become bad must be nearly free of loss for a while before it counts as good again.
 const (
 	qualityBeats = 32 // number of recent heartbeats considered
 	maxLost      = 4  // a good link stays good with up to this many losses
@@ -57,7 +57,7 @@ const (
 // MaxBeats is the maximum value of Tuning.Beats.
 const MaxBeats = qualityBeats
 
-// quality counts the heartbeats of a peer that were lost on one link.
+// The type quality tracks how many of a peer's recent heartbeats were lost on one link.
 type quality struct {
 	last  uint32 // highest sequence number received
 	seen  uint32 // bit n is set if the heartbeat with sequence number (last - n) arrived
@@ -65,9 +65,9 @@ type quality struct {
 	good  bool
 }
 
-// recordHeartbeat records the sequence number of a received heartbeat and updates the link's
-// quality. The last parameter is how many heartbeats, received or lost, must be observed before the
-// link can count as good.
+// recordHeartbeat records the sequence number of a received heartbeat, and updates the link's quality. A link
+// cannot become good until a minimum number of heartbeats have been either received or lost. The argument named
+// least is that number.
 func (q *quality) recordHeartbeat(seq uint32, least int) {
 	step := int32(seq - q.last)
 	switch {
@@ -164,8 +164,8 @@ func (c *Core) reroute(ps *peerState) {
 //
 // A link is good if it works in both directions, is not slow and loses almost no heartbeats. In passive mode,
 // Route returns the good link with the highest priority. If no link is good, Route ignores the mode and returns
-// the links that work in both directions. If there are none, it returns the links on which packets from the peer
-// arrive. As a last resort, it returns all links.
+// the first of these sets that is not empty: the links that work in both directions, the links on which packets
+// from the peer arrive, or all links.
 func (c *Core) Route(peer messaging.NodeID) []int {
 	ps := c.peers[peer]
 	if ps == nil {
@@ -188,10 +188,10 @@ func (c *Core) Alive(peer messaging.NodeID) []int {
 	return nil
 }
 
-// Choose returns the links on which to send a packet to a peer. Most packets use the links from [Core.Route]. A
-// packet that the caller marks as vital uses the links from [Core.Alive], that is, all links on which packets from
-// the peer arrive. A token is treated as vital as soon as any link shows signs of packet loss. Without this rule,
-// the token could time out, as in this example:
+// Choose returns the links on which to send a packet to a peer. For most packets, it returns the result of
+// [Core.Route]. If the argument vital is true, it returns the result of [Core.Alive], which is every link on which
+// packets from the peer arrive. Choose also uses Core.Alive for a token if any link shows signs of packet loss.
+// Without this rule, the token could time out, as in this example:
 //
 //  1. One network starts losing packets for all nodes. After a quarter of the token
 //     timeout, node 1 finds that its token was lost and retransmits it on all links.
