@@ -16,26 +16,28 @@ import (
 // An Instance describes a resource that may be active on this node.
 type Instance struct {
 	Resource string
-	// The Agent and Params fields record how the resource was configured when it was started or found running. A
-	// stop must use the same values. Both fields are zero if the resource is only suspected to be active.
+	// The Agent and Params fields record how the resource was configured when it was started or when a probe found
+	// it running. A stop must use the same values. Both fields are zero if the executor suspects that the resource
+	// is active but does not know its configuration.
 	Agent  Agent
 	Params map[string]string // without meta-attributes
-	// Failed is set if a probe or a stop has failed since the resource was started or found running. If the
-	// resource is only suspected to be active, any failed probe or stop sets the field.
+	// Failed is set if a probe or a stop has failed after the resource was last started or found running. If the
+	// executor has seen neither event and only suspects that the resource is active, any failed probe or stop sets
+	// the field.
 	Failed bool
-	// Disowned is set if the cluster has stopped tracking the resource without stopping it (see [Disowner]). The
-	// resource then no longer counts as active. Its parameters are kept only for a stop or demotion that had
-	// already been ordered.
+	// Disowned is set if the cluster has stopped tracking the resource but has left it running (see [Disowner]).
+	// The resource then no longer counts as active. Its parameters are kept only in case the cluster had already
+	// requested a stop or demotion, which needs them.
 	Disowned bool
-	// Reloaded holds the parameters of the last reload. They can differ from the parameters of a later stop or
-	// demotion if the reload failed, or if the stop was requested before the reload ended. In that case the stop
-	// or demotion must run with both sets of parameters. The field is nil if there was no reload, and an empty map
-	// if the reload had no parameters.
+	// The Reloaded field holds the parameters of the last reload. If a later stop or demotion has different
+	// parameters, it must run twice, once with each set. The sets can differ if the reload failed, or if the stop
+	// was requested before the reload ended. The field is nil if there was no reload, and an empty map if the
+	// reload had no parameters.
 	Reloaded map[string]string `json:",omitzero"`
-	// Probed holds the parameters of the last probe if it is unknown whether the service runs with those
-	// parameters or with Params; see [Op.PreferringRecordedParams]. A stop or demotion must then run with both
-	// sets of parameters. The field is nil if there was no such probe, and an empty map if the probe had no
-	// parameters.
+	// The Probed field holds the parameters of the last probe. The field is set only if the service might be using
+	// either those parameters or the ones in the Params field; see [Op.PreferringRecordedParams]. A stop or
+	// demotion must then run twice, once with each set of parameters. The field is nil if there was no such probe,
+	// and an empty map if the probe had no parameters.
 	Probed map[string]string `json:",omitzero"`
 	// Promoted is set if the resource might be in the promoted role. The field is set when a promotion ends, even
 	// if the promotion failed. It is cleared when an operation shows that the resource is unpromoted or stopped.
@@ -45,24 +47,25 @@ type Instance struct {
 // keepsParams names the meta-attribute that [Op.KeepingParams] sets.
 const keepsParams = "CRM_meta_keeps_parameters"
 
-// KeepingParams returns a copy of the probe op, marked so that its result does not replace the parameters that are
-// recorded in the resource's [Instance]. If the probe finds the service running, the executor reports the result
-// with the recorded parameters.
+// KeepingParams returns a copy of op, which must be a probe, with a flag set. The flag tells the executor to keep
+// the parameters that are recorded in the resource's [Instance], instead of replacing them with the probe's
+// parameters. If the probe finds the service running, the reported result also carries the recorded parameters.
 //
-// A successful probe does not prove that the service runs with the probe's parameters. Use this method if the
-// service cannot have been restarted after its parameters were recorded.
+// The flag exists because a successful probe does not prove that the service is using the probe's parameters. Use
+// this method when it is certain that nobody has restarted the service after its parameters were recorded.
 func (op Op) KeepingParams() Op { return op.withFlag(keepsParams) }
 
 // prefersRecorded names the meta-attribute that [Op.PreferringRecordedParams] sets.
 const prefersRecorded = "CRM_meta_prefers_recorded_parameters"
 
-// PreferringRecordedParams returns a copy of the probe op, marked so that the executor runs the probe twice even
-// if the first run finds the service running. The first run uses the probe's own parameters, and the second run
-// uses the parameters that are recorded in the resource's [Instance]. If both runs find the service, the executor
-// reports the second run. The scheduler then sees that the parameters have changed and restarts the resource, and
-// the stop runs once with each set of parameters.
+// PreferringRecordedParams returns a copy of op, which must be a probe, with a flag set. The flag tells the
+// executor to run the probe a second time even if the first run finds the service running. The first run uses the
+// probe's own parameters. The second run uses the parameters that are recorded in the resource's [Instance]. If
+// both runs find the service running, the executor reports the result of the second run. The scheduler then sees
+// that the parameters have changed, and restarts the resource. During that restart, the stop action runs once with
+// each set of parameters.
 //
-// Use this method if it is unknown which set of parameters the service runs with.
+// Use this method when the service might be using either set of parameters.
 func (op Op) PreferringRecordedParams() Op { return op.withFlag(prefersRecorded) }
 
 // PrefersRecordedParams reports whether op was returned by [Op.PreferringRecordedParams].
@@ -78,9 +81,12 @@ func (op Op) withFlag(name string) Op {
 // Known reports whether the instance's agent and parameters are known.
 func (i Instance) Known() bool { return i.Agent != Agent{} }
 
-// OtherParams returns a second set of parameters with which the stop or demotion op must be repeated, because the
-// service might be running with that set. It returns nil if there is no such set. An operation is repeated only
-// once, so the Reloaded field takes precedence over the Probed field if both differ from the parameters of op.
+// OtherParams returns the parameters for a second run of op, which must be a stop or demotion. A second run is
+// needed if the service might be using parameters that differ from those of op. If no second run is needed,
+// OtherParams returns nil.
+//
+// The candidates are the Reloaded field and the Probed field. An operation is repeated only once, so if both
+// fields differ from the parameters of op, OtherParams returns the Reloaded field.
 func (i Instance) OtherParams(op Op) map[string]string {
 	for _, params := range []map[string]string{i.Reloaded, i.Probed} {
 		if params != nil && !maps.Equal(params, InstanceParams(op.Params)) {
@@ -90,18 +96,19 @@ func (i Instance) OtherParams(op Op) map[string]string {
 	return nil
 }
 
-// IsKeptBy reports whether the instance keeps its recorded parameters after the result res. That is the case if
-// res comes from a probe that was marked by [Op.KeepingParams] and found the service running. The probe must also
-// have used the instance's agent, and the instance must not have failed.
+// IsKeptBy reports whether the result res leaves the instance's recorded parameters unchanged because of
+// [Op.KeepingParams]. That is the case if res comes from a probe with that flag, and the probe found the service
+// running. In addition, the probe must have used the instance's agent, and the instance's Failed field must be
+// false.
 func (i Instance) IsKeptBy(res Result) bool {
 	return res.ShowsActive() && res.Op.Params[keepsParams] != "" && i.Agent == res.Op.Agent && !i.Failed
 }
 
 // Apply returns op with the instance's agent and parameters. The meta-attributes of op are kept.
 //
-// An instance of a globally unique clone has a name of the form ID:NUMBER. For such an instance, Apply also sets
-// the meta-attributes that pass the number to the agent. The agent needs the number even after the instance has
-// been removed from the configuration.
+// If the resource belongs to a globally unique clone, its name has the form ID:NUMBER. Apply then also sets the
+// meta-attributes that pass the instance number to the agent. The agent needs that number even after the clone
+// instance has been removed from the configuration.
 func (i Instance) Apply(op Op) Op {
 	params := map[string]string{}
 	maps.Copy(params, i.Params)
@@ -146,9 +153,9 @@ func (m Instances) Disown(resource string) {
 	}
 }
 
-// For returns the recorded instance of the operation's resource, or the zero instance if there is none. If the
-// operation is a monitor, For also returns the zero instance for a resource that the cluster has stopped tracking
-// (see [Disowner]). Such a monitor belongs to a new resource with the same name.
+// For returns the [Instance] that is recorded for the resource of op, or a zero Instance if none is recorded. It
+// also returns a zero Instance if op is a monitor and the cluster has stopped tracking the recorded resource (see
+// [Disowner]). In that case the monitor belongs to a new resource that has the same name as the recorded one.
 func (m Instances) For(op Op) Instance {
 	if i := m[op.Resource]; !i.Disowned || op.Action != "monitor" {
 		return i
@@ -189,8 +196,8 @@ func (m Instances) Observe(res Result) {
 	}
 }
 
-// leavesPromoted reports whether a resource might be in the promoted role after a one-shot operation with this
-// result. The argument is true if the resource might have been in that role before the operation.
+// leavesPromoted reports whether a resource might be in the promoted role after the one-shot operation that
+// produced res. The argument is true if the resource might have been in the promoted role before the operation.
 func (res Result) leavesPromoted(before bool) bool {
 	if res.Status == StatusPending {
 		return before
@@ -210,9 +217,9 @@ func (res Result) leavesPromoted(before bool) bool {
 	return before
 }
 
-// reloadedAfter returns the new value of the Reloaded field after the operation op has shown that the resource is
-// active. After a probe, the parameters of a failed reload are kept, because a probe cannot prove that the reload
-// had no effect.
+// reloadedAfter returns the new value of the Reloaded field. It is called when the result of op shows that the
+// resource is active. If op is a probe, the field keeps the parameters of an earlier failed reload, because a
+// probe cannot prove that the reload had no effect.
 func (i Instance) reloadedAfter(op Op) map[string]string {
 	switch {
 	case op.IsReload():
@@ -238,8 +245,8 @@ func (res Result) ShowsActive() bool {
 	return false
 }
 
-// isRefusal reports whether the exit code means that the agent rejected the parameters or this node, and therefore
-// changed nothing.
+// isRefusal reports whether the exit code means that the agent refused to act and therefore changed nothing. An
+// agent refuses if the parameters are invalid, or if the action cannot be performed on this node.
 func (res Result) isRefusal() bool {
 	return slices.Contains([]ExitCode{
 		outcome.InvalidParam, outcome.Unimplemented, outcome.InsufficientPriv, outcome.NotInstalled, outcome.NotConfigured,
@@ -259,10 +266,10 @@ func showsStopped(res Result) bool {
 // IsReload reports whether the operation applies new parameters to a running resource.
 func (op Op) IsReload() bool { return op.Action == "reload" || op.Action == "reload-agent" }
 
-// LongestRun returns how long to wait for the result of a one-shot operation, not counting any time that the
-// operation spends in the queue. For a stop or demotion, the timeout counts twice, because the executor might run
-// the agent a second time. That happens after the executor has restarted, after it has killed leftover processes,
-// and when the operation must be repeated with the parameters of a reload.
+// LongestRun returns how long to wait for the result of a one-shot operation, excluding any time that the
+// operation spends in the queue. For a stop or demotion, it allows twice the timeout, because the executor might
+// run the agent twice. The executor does that in three cases: it has restarted during the operation, it has killed
+// leftover processes, or it must repeat the operation with the parameters of a reload.
 func (op Op) LongestRun() time.Duration {
 	if op.Action == "stop" || op.Action == "demote" {
 		return op.StartDelay + 2*op.Timeout
@@ -299,8 +306,9 @@ func (m Instances) List() []Instance {
 	return slices.SortedFunc(maps.Values(m), func(a, b Instance) int { return strings.Compare(a.Resource, b.Resource) })
 }
 
-// Strays returns the sorted names of the resources in m whose state is unknown, because none of the given
-// results reveals it. Disowned resources are left out.
+// Strays returns the sorted names of the resources in m whose current state is unknown. A resource's state is
+// unknown if none of the given results shows whether the resource is running. Resources that the cluster has
+// stopped tracking (see [Disowner]) are omitted.
 func (m Instances) Strays(results []Result) []string {
 	strays := maps.Clone(m)
 	maps.DeleteFunc(strays, func(_ string, i Instance) bool { return i.Disowned })

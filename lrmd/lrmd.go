@@ -111,8 +111,8 @@ type Executor interface {
 	// history. It also cancels queued one-shot operations, except stops and demotions. An empty name selects all
 	// resources. Forget is idempotent.
 	//
-	// Forget returns an error and changes nothing if the agent of a migration could not be killed and might still
-	// move the resource to another node.
+	// If a resource's agent hung during a migration and could not be killed, the agent might still move the
+	// resource to another node. In that case, Forget returns an error and changes nothing.
 	Forget(ctx context.Context, resource string) error
 	// Watch subscribes to results. The subscription starts with a snapshot, which holds
 	// each operation's latest result and the operations in flight. New results follow.
@@ -122,9 +122,9 @@ type Executor interface {
 	Watch(ctx context.Context) (Watch, error)
 	// Metadata returns an agent's metadata as XML.
 	Metadata(ctx context.Context, a Agent) (string, error)
-	// The Agents method lists the agent types of a class and provider. The Providers
-	// method lists the OCF providers of a type, or all providers if typ is "". The Classes
-	// method lists the available classes.
+	// The Agents method lists the agent types that belong to a class and a provider. The Providers method lists
+	// the OCF providers that have an agent of the given type, or all providers if typ is "". The Classes method
+	// lists the available classes.
 	Agents(ctx context.Context, class, provider string) ([]string, error)
 	Providers(ctx context.Context, typ string) ([]string, error)
 	Classes(ctx context.Context) ([]string, error)
@@ -144,8 +144,8 @@ type Snapshot struct {
 	Results   []Result // latest result for each resource, action and interval
 	Recurring []Op
 	InFlight  []Op
-	// Strays lists the resources whose state is unknown. They may be active, but Forget or
-	// a restart of the executor has erased their results. A reboot empties the list.
+	// Strays lists the resources that might be active but have no operation result that shows their state. The
+	// results were erased by a call to Forget or by a restart of the executor. A reboot empties the list.
 	Strays []string
 	// Instances lists all resources that may be active. Executors of older releases leave
 	// it empty.

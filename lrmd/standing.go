@@ -12,9 +12,9 @@ type Standing struct {
 	Left bool
 	// Slot is the SBD slot to which fence devices send this node's poison pills, or "" if it is unknown.
 	Slot string
-	// The Detached field is true if the node has left the cluster without stopping its resources, which might
-	// therefore still be active. In that case, the SBD disk watcher frees the node's SBD slot when the watcher
-	// stops.
+	// The Detached field is true if the node has left the cluster without stopping its resources. Because the
+	// resources might still be active, the SBD disk watcher then frees the node's SBD slot before the watcher
+	// exits.
 	Detached bool
 }
 

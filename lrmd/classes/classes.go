@@ -92,9 +92,9 @@ func (c Config) getenv(name string) string {
 	return ""
 }
 
-// Env returns the base environment for agents. If the node has its own root directory,
-// Env adds variables that let agents find the node's daemons and keep their state
-// separate from other nodes on the same machine.
+// Env returns the base environment for agents. If the node has its own root directory, Env adds two variables. One
+// tells agents where to find the node's daemons. The other gives agents a state directory that is not shared with
+// other nodes on the same machine.
 func Env(cfg Config) []string {
 	env := ocf.BaseEnv(cfg.Env)
 	if root := cfg.Paths.Root; root != "" && root != "/" {

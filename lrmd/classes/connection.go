@@ -16,10 +16,9 @@ import (
 	"github.com/quorate/quorate/lrmd/link"
 )
 
-// releaseTimeout limits how long a stop action tries to notify the remote node. The stop
-// succeeds even without a reply, because the cluster stops the connection resource before
-// it fences a remote node. If the stop needed a reply, a dead remote node could never be
-// fenced.
+// releaseTimeout limits how long the stop action of a connection resource tries to notify the remote node. The
+// stop succeeds even if the remote node does not reply. The cluster stops the connection resource before it fences
+// a remote node, so a stop that needed a reply would make it impossible to fence a dead remote node.
 const releaseTimeout = time.Second
 
 // remoteAgent implements the ocf:pacemaker:remote agent. Only one cluster node at a time may control a remote node.

@@ -15,8 +15,8 @@ import (
 	"github.com/quorate/quorate/agents"
 )
 
-// newGuestHost returns the OCF class of a node that has one agent, and the path of the
-// node's shared key.
+// newGuestHost sets up a node on which one OCF agent is installed. It returns the node's OCF class and the path of
+// the node's authkey file.
 func newGuestHost(t *testing.T, agent, script string) (class ocfClass, key string) {
 	t.Helper()
 	root := t.TempDir()

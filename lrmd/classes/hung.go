@@ -16,15 +16,17 @@ import (
 	"github.com/quorate/quorate/internal/clock"
 )
 
-// An agent or its interpreter can be stored on the application's own volume. If that volume hangs, then looking up
-// the agent and starting its process hang too, and neither step can be interrupted. Each operation therefore first
-// reads the agent and the interpreter in a separate goroutine, which the operation can abandon after a timeout.
+// A resource agent or its interpreter can be stored on the same volume as the application that the agent manages.
+// If that volume hangs, the system calls that find and start the agent hang too, and cannot be interrupted. Before
+// each operation, a separate goroutine therefore reads the files of the agent and the interpreter. If that
+// goroutine hangs, the operation stops waiting for it and times out.
 
-// maxHungReads limits how many timed-out reads of one agent's file can still be blocked at the same time. The
-// limit is needed because each blocked read occupies a thread.
+// maxHungReads limits the number of hung reads for each agent file. A read is hung if it has timed out but is
+// still blocked in the kernel. The limit is needed because each hung read occupies a thread.
 const maxHungReads = 8
 
-// An agentFiles checks that the agents in some directories can be read. It is safe for concurrent use.
+// The agentFiles type checks that an agent's file can be read without hanging. It looks for the file in a list of
+// directories, and is safe for concurrent use.
 type agentFiles struct {
 	dirs  []string
 	clock clock.Clock
@@ -130,8 +132,8 @@ func (c scriptClass) Run(ctx context.Context, req agents.Request) agents.Result 
 	if failure := c.files.await(ctx, req); failure != nil {
 		return *failure
 	}
-	// Subtract the time spent reading the agent from its timeout. Round that time down to whole seconds, so that
-	// the agent normally gets exactly the configured timeout.
+	// Deduct the time that it took to read the agent's file from the operation's timeout. The deduction is rounded
+	// down to whole seconds, so the agent normally gets exactly the configured timeout.
 	if waited := (c.files.clock.Now() - began).Truncate(time.Second); waited > 0 && req.Timeout > 0 {
 		req.Timeout = max(req.Timeout-waited, time.Second)
 	}

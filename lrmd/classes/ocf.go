@@ -39,7 +39,8 @@ func (c ocfClass) Run(ctx context.Context, req agents.Request) agents.Result {
 		return c.connections.run(ctx, req)
 	}
 	if isBundleGuestStart(req) {
-		// If the key file is missing, Docker would create a directory in its place.
+		// Check the key file before mounting it. If the file were missing, Docker would create a directory at its
+		// path.
 		if err := (link.Files{Authkey: c.bundleKey}).CheckShared(); err != nil {
 			return agents.Failed(agents.NotInstalled, agents.StatusDone, "%v; run 'quorate remote authkey' to create a key", err)
 		}
@@ -69,9 +70,8 @@ func isConnection(provider, typ string) bool {
 	return lrmd.Agent{Class: "ocf", Provider: provider, Type: typ}.IsConnection()
 }
 
-// isBundleGuestStart reports whether req starts a bundle container that will host a
-// primitive resource. Such a container is recognized by the options that the scheduler
-// sets.
+// isBundleGuestStart reports whether req starts a bundle container that will host a primitive resource. It
+// recognizes such a container by the options that the scheduler adds to the run_opts parameter.
 func isBundleGuestStart(req agents.Request) bool {
 	options := req.Params["run_opts"]
 	return req.Action == "start" && (req.Type == "podman" || req.Type == "docker") &&
@@ -92,10 +92,9 @@ var bundleTools = []string{
 	"crmadmin",
 }
 
-// installedProgramMounts returns the mounts that make this installation's remote daemon, tools
-// and agents available in a container. The programs are statically linked, so they run in
-// any image. They replace any Pacemaker programs in the image, because those cannot talk
-// to this cluster.
+// installedProgramMounts returns the mounts that make Quorate's remote daemon, tools and agents available in a
+// container. These programs are statically linked, so they run in any image. The mounts hide any Pacemaker
+// programs in the image, because Pacemaker's programs cannot talk to a Quorate cluster.
 func installedProgramMounts() [][2]string {
 	self, _ := os.Executable()
 	list := [][2]string{

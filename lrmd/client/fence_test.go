@@ -50,8 +50,8 @@ func (d metadataExecutor) Metadata(ctx context.Context, a lrmd.Agent) (string, e
 	return d.class.Metadata(ctx, "", a.Type)
 }
 
-// setUpFencing returns a client and a function that starts the server. Starting the server
-// returns another function, which kills the server.
+// setUpFencing returns a fencing client, the directory of the fence agent, and a function that starts the
+// executor's server. That start function in turn returns a function that kills the server.
 func setUpFencing(t *testing.T, reset func() error) (d *Devices, dir string, start func() (kill func())) {
 	t.Helper()
 	dir = t.TempDir()

@@ -17,8 +17,8 @@ import (
 	"github.com/quorate/quorate/lrmd/server"
 )
 
-// relaySlowly accepts one connection and forwards it to a Unix socket. Each chunk of data that is sent
-// toward the socket is held back for the current value of delay.
+// relaySlowly accepts one connection and forwards it to a Unix socket. It delays each chunk of data that it sends
+// to the socket. The delay argument holds the length of the delay, and can change while the relay is running.
 func relaySlowly(from net.Listener, to string, delay *atomic.Int64) {
 	in, err := from.Accept()
 	if err != nil {
@@ -41,10 +41,10 @@ func relaySlowly(from net.Listener, to string, delay *atomic.Int64) {
 	forward(out, in, delay)
 }
 
-// This test checks that the executor treats the node as unhealthy if a health report arrives after its deadline.
-// After a stall, the executor can read such an outdated report before it learns that the call was canceled. If the
-// executor trusted the report, a node that has lost its SBD disks would keep feeding its watchdog. That node could
-// then still be running when the sender of a poison pill considers it fenced.
+// This test checks that the executor does not accept a late health report as proof that the node is healthy. After
+// a stall, the executor can read a report whose deadline has passed before gRPC signals that the call was
+// canceled. If the executor trusted the late report, a node that has lost its SBD disks would keep feeding its
+// watchdog. That node could then still be running when the sender of a poison pill considers the node fenced.
 func TestLateHealthReportCountsAsUnhealthy(t *testing.T) {
 	dir, reports := t.TempDir(), make(chan lrmd.Standing, 1)
 	direct, slow := filepath.Join(dir, "direct"), filepath.Join(dir, "slow")

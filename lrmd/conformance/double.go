@@ -30,7 +30,8 @@ func NewDouble() *Double {
 	return &Double{Runs: make(chan *Run, 64), auto: map[string]agents.Result{}}
 }
 
-// Answer makes all further runs of the action return the given result immediately.
+// Answer sets a fixed result for an action. From then on, each request for that action returns the result
+// immediately.
 func (d *Double) Answer(action string, r agents.Result) {
 	d.mu.Lock()
 	defer d.mu.Unlock()

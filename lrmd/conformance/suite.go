@@ -234,8 +234,9 @@ func testRepeatedCancelAndForget(t *testing.T, s *session) {
 	}
 }
 
-// testEndedRecurringIsReported checks that a recurring operation is reported as canceled if
-// it is canceled, forgotten or replaced before its first result.
+// testEndedRecurringIsReported checks that a recurring operation is reported as canceled if it ends before it has
+// produced a result. The test ends the operation in three ways: by calling Cancel, by calling Forget, and by
+// submitting a replacement.
 func testEndedRecurringIsReported(t *testing.T, s *session) {
 	w := s.watch()
 	op := func(key string, delay time.Duration) lrmd.Op {

@@ -12,9 +12,9 @@
 // killed (see [Journal.End]).
 //
 // A missing record is called a gap, and a journal with a gap must not be trusted. If a write fails, the file is
-// therefore emptied. Until there is room for the whole state again, the file lists only the running agents and the
-// resources that might be active. If there is no room for that list either, the next executor searches the process
-// table for agents that change resources or fence nodes.
+// therefore emptied. Until the file system has room for the whole state again, the file lists only the running
+// agents and the resources that might be active. If even that list does not fit, the next executor has to search
+// the process table for leftover agents. It looks for agents that are changing a resource or fencing a node.
 //
 // An incomplete last line, left by a killed writer, is ignored. Any other unreadable line
 // counts as a gap.

@@ -45,8 +45,8 @@ const (
 
 // An Origin describes what an agent process was started for.
 type Origin struct {
-	// The Run field identifies the unfinished operation run that started the process. It is 0 for a process that the
-	// executor has already tried and failed to kill.
+	// The Run field identifies the execution of an operation that started the process and has not finished yet.
+	// The field is 0 if the executor has already tried to kill the process and failed.
 	Run queue.Run `json:"-"`
 	// Changes lists the resources that the process may change. It is empty for a monitor.
 	Changes []string `json:"changes,omitempty"`
@@ -69,12 +69,12 @@ type State struct {
 	Running []agents.Process
 	// The Origins field describes the processes in Running. Older releases recorded no origins.
 	Origins map[agents.Process]Origin
-	// The Unfinished field lists the operations that have no result yet. It is used only if the disk had no
-	// room for their full records. The entries omit the parameters, and serve only to find the agent
-	// processes of those operations.
+	// The Unfinished field lists the operations that have no result yet, without their parameters. The field is
+	// used only if the disk had no room for the full records of these operations. The next executor uses the list
+	// only to find the operations' agent processes.
 	Unfinished []queue.Pending
-	// The Gap flag is set if the journal has an unreadable line, not counting an incomplete last
-	// line. The unreadable line may have recorded the start of any resource. The Strays field
+	// The Gap flag is set if the journal has an unreadable line. An incomplete last line does not set the flag. An
+	// unreadable line might have recorded the start of any resource. If the flag is set, the Strays field
 	// therefore lists every resource in the journal as possibly running.
 	Gap bool
 }
@@ -82,8 +82,9 @@ type State struct {
 // Trusted returns the saved state that a new executor can rely on. The whole state is trusted only if the previous
 // executor crashed, the machine has not rebooted, and no record is missing.
 //
-// From a version 1 journal, Trusted takes only the last call ID and the names of the resources that may be running.
-// That format does not show whether the executor crashed, or which resources the cluster has stopped tracking.
+// From a version 1 journal, Trusted takes only the last call ID and the names of the resources that might be
+// running. Nothing else can be trusted, because version 1 does not record whether the executor crashed. Nor does
+// it record which resources the cluster has stopped tracking.
 func (s State) Trusted(kernel string) queue.Saved {
 	switch {
 	case s.Kernel != kernel:
@@ -172,9 +173,9 @@ func (j *Journal) Rewrite(s State) error {
 		return nil
 	}
 	err = errors.Join(err, j.file.Clear())
-	// Try again without the operation results. Clearing the file usually frees enough
-	// space for that smaller state. If this write fails too, the file stays empty, and the
-	// next executor knows nothing.
+	// Try to write a smaller state that omits the operation results. Clearing the file has usually freed enough
+	// space for it. If this write fails too, the file stays empty, and the next executor starts without any saved
+	// state.
 	if b, encodeErr := s.reduced().encode(); encodeErr == nil {
 		_ = j.file.Append(b)
 	}

@@ -91,8 +91,9 @@ func TestJournalRecordsCanBeReadBack(t *testing.T) {
 	}
 }
 
-// testdata/v1.journal was written by release 8dd9f1e, which was killed while it was
-// starting the resource "slow". The kernel boot ID in the file has been replaced.
+// This test checks that all records of a journal in format version 1 can be read. The executor of release 8dd9f1e
+// wrote testdata/v1.journal, and was killed while it was starting the resource "slow". The file contains a made-up
+// kernel boot ID instead of the real one.
 func TestVersion1JournalIsReadCompletely(t *testing.T) {
 	f, err := os.Open("testdata/v1.journal")
 	must(t, err)

@@ -96,8 +96,8 @@ func (r *replay) apply(rec record) {
 	}
 }
 
-// skipUnreadableLine handles an unreadable line. The line may have assigned a call ID, so
-// the counter is advanced by one to keep that ID from being reused.
+// skipUnreadableLine records that the journal has an unreadable line. That line might have contained a new call
+// ID, so the method increments the last call ID to prevent the lost ID from being reused.
 func (r *replay) skipUnreadableLine() {
 	r.gap = true
 	if r.lastCall < math.MaxInt {
@@ -187,16 +187,17 @@ func (s State) records() []record {
 		recs = append(recs, record{Result: &res, Call: res.CallID})
 	}
 	for _, p := range s.Running {
-		// A process without an origin gets run number 0, which no record ever marks as ended.
+		// If it is unknown which operation started the process, the record gets run number 0. No later record ends
+		// run 0, so a replay treats the process as still running.
 		rec := record{Process: &p}
 		if o, ok := s.Origins[p]; ok {
 			rec.Run, rec.Origin = o.Run, &o
 		}
 		recs = append(recs, rec)
 	}
-	// Write the list of active resources last, so that during a replay the list overrides any outdated state that
-	// the operation results imply. As a consequence, the list is the first thing to be lost if the disk fills up
-	// during the write.
+	// Write the list of active resources last. When the journal is replayed, the list then overrides any outdated
+	// state that was derived from the operation results. The drawback is that the list is lost first if the disk
+	// fills up during the write.
 	for _, i := range s.Instances {
 		recs = append(recs, record{Instances: []lrmd.Instance{i}})
 	}

@@ -203,9 +203,10 @@ func TestRetryDurationDependsOnNetworkError(t *testing.T) {
 	}
 }
 
-// This test checks that a delayed claim does not take a remote node away from the cluster node that claimed it
-// more recently. Cluster node "one" begins to send its claim first, but reaches the remote node only after cluster
-// node "two" has attached. The remote node must refuse the claim of "one" and keep its session with "two".
+// This test checks that a remote node refuses a delayed claim if it has already accepted a newer claim. Cluster
+// node "one" begins to send its claim first, but the claim is delayed. Meanwhile, cluster node "two" claims the
+// remote node and attaches to it. When the claim from "one" arrives, the remote node must refuse that claim and
+// keep its session with "two".
 func TestRemoteNodeRefusesOutdatedClaim(t *testing.T) {
 	m, d := newMachine(t), Dialer{Files: filesWith(t, secret)}
 	successor := attached(t, d, m.from("two"))

@@ -38,10 +38,10 @@ type DoorConfig struct {
 	// HoldFile is the file that records which cluster node holds the connection. It must
 	// survive a restart of the daemon, but not a reboot.
 	HoldFile string
-	// Take is called for each stream that the connected cluster node opens.
+	// The Take function is called for each stream that the connected cluster node opens.
 	Take func(Service, net.Conn)
-	// Released is called when the cluster gives up control of this remote node,
-	// just before the reply is sent.
+	// The Released function is called when a cluster node sends a [Release] request to give up control of this
+	// remote node. It is called just before the reply to that request is sent.
 	Released func()
 	Log      *slog.Logger
 }
@@ -51,8 +51,8 @@ type DoorConfig struct {
 type Door struct {
 	cfg      DoorConfig
 	logLimit rate.Sometimes
-	// The published field is a copy of the server's state, so that the State method need not lock mu.
-	// Locking could deadlock, because the Released callback runs with mu held and may wait for a
+	// The field named published is a copy of the server's state, which the State method can read without locking
+	// mu. If State locked mu, it could deadlock: the Released callback runs with mu held, and might wait for a
 	// goroutine that is calling State.
 	published atomic.Pointer[state]
 
@@ -213,8 +213,8 @@ func (d *Door) answerLocked(conn net.Conn, req request) (*Session, error) {
 	case req.Verb == Claim && d.closing && d.hold == Hold{}:
 		return nil, nil // behave as if the daemon had already exited
 	case req.Verb == Claim && d.hold != Hold{} && !began.IsZero() && began.Before(d.claimedAt):
-		// Refuse the claim, because it is older than the claim of the cluster node that now controls this remote
-		// node. The sender might have been cut off from the cluster in the meantime.
+		// Refuse this claim, because the cluster node that controls this remote node has made a newer claim. While
+		// the older claim was delayed, its sender might have been cut off from the cluster.
 	case req.Verb == Claim && (d.session == nil || d.hold.Node == req.Hold.Node):
 		if err = d.setHoldLocked(req.Hold); err == nil {
 			d.claimedAt = began

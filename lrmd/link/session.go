@@ -32,14 +32,14 @@ const maxStreams = 256
 // A Service identifies the purpose of a stream.
 type Service byte
 
-// The services. The remote node provides the Executor service. The cluster node that holds
-// the connection provides the others.
+// The services that a stream can connect to. The remote node provides the Executor service. All other services are
+// provided by the cluster node that controls the remote node.
 const (
 	Executor   Service = 'e'
 	CIB        Service = 'c'
 	Controller Service = 'd'
-	// Leaving is the service that a remote node opens to announce that it wants to shut
-	// down. The stream carries no data.
+	// Leaving is the service through which a remote node announces that it wants to shut down. The remote node
+	// only opens a stream to this service, and sends no data.
 	Leaving Service = 'l'
 )
 

@@ -51,8 +51,8 @@ var (
 type Files struct {
 	Authkey string // the secret that all machines share
 	Key     string // this machine's own private key
-	// Trusted lists the fingerprints of the cluster nodes. If this file exists, the
-	// remote node does not accept the shared key.
+	// Trusted is the path of a file that lists the fingerprints of the cluster nodes' keys. If this file exists,
+	// the remote node does not accept the shared key.
 	Trusted string
 }
 

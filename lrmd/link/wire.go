@@ -53,8 +53,8 @@ func (r request) began() time.Time {
 }
 
 type answer struct {
-	// The Hold field names the cluster node that controlled the remote node when the request was checked.
-	// If it equals the Hold field of the request, the request was granted.
+	// The Hold field names the cluster node that controlled the remote node when the remote node handled the
+	// request. The request was granted if this field equals the request's own Hold field.
 	Hold Hold
 	// Fault explains why the remote node could not execute the request.
 	Fault string

@@ -139,9 +139,9 @@ func (c *Core) forget(now time.Duration, name string) {
 			list = append(list, e)
 		}
 	}
-	// Do not cancel a queued stop or demotion. It might be the controller's retry of an operation whose agent kept
-	// running after the previous executor exited. If the retry were canceled, a failure of that agent would never
-	// be reported.
+	// Do not cancel a queued stop or demotion, because it might be a retry. If the previous executor exited during
+	// such an operation, the agent kept running, and the controller retries the request to learn the agent's
+	// result. If the retry were canceled, a failure of that agent would never be reported.
 	list = slices.DeleteFunc(list, func(e *entry) bool {
 		return !e.recurs() && (e.op.Action == "stop" || e.op.Action == "demote")
 	})
@@ -151,9 +151,9 @@ func (c *Core) forget(now time.Duration, name string) {
 	}
 }
 
-// cancelDelayed cancels a resource's one-shot operations that are waiting for their start delay, so
-// that they do not hold up a stop. A demote operation is not canceled, because it must precede the
-// stop.
+// cancelDelayed cancels the one-shot operations of a resource that are still waiting for their start delay. Those
+// operations would otherwise hold up a stop of the resource. A demotion is not canceled, because it must run
+// before the stop.
 func (c *Core) cancelDelayed(now time.Duration, name string) {
 	for _, e := range slices.Clone(c.resource(name).queue) {
 		if e.phase == delayed && e.op.Action != "demote" {

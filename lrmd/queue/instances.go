@@ -15,13 +15,14 @@ import (
 // uncheckedReason is the prefix of the exit reason for a probe that could not check an active resource.
 const uncheckedReason = "the resource was active on this node, and the probe cannot check it: "
 
-// minSecondRun is the minimum timeout for the second run of an operation that is repeated with other parameters.
-// If the operation's own timeout is shorter, that timeout is used instead. The value is well below the default
-// cluster-delay, which is the time that the DC waits beyond an operation's timeout.
+// minSecondRun is the minimum timeout for the second run of an operation that is repeated with different
+// parameters. An operation whose configured timeout is shorter than minSecondRun uses its configured timeout as
+// the minimum. The DC waits for an operation's timeout plus cluster-delay, so minSecondRun is well below the
+// default cluster-delay.
 const minSecondRun = 20 * time.Second
 
-// instances returns the resources that may be active. Older releases do not save the Instances field, so
-// the Results and Strays fields are consulted too.
+// The instances method returns the resources that might be active. It also looks at the Results and Strays fields,
+// because an executor from an older release does not save the Instances field.
 func (s Saved) instances() lrmd.Instances {
 	m := lrmd.Instances{}
 	for _, r := range s.Results {
@@ -48,9 +49,10 @@ func (c *Core) checkProbe(res lrmd.Result) lrmd.Result {
 	return res
 }
 
-// isFailureCleanedUp reports whether a probe or stop of a resource has failed and a cleanup has then erased the
-// resource's history. A new probe is not enough evidence of a cleanup. The scheduler also repeats a probe when its
-// failure expires, and in that case no administrator has checked the node.
+// isFailureCleanedUp reports whether an administrator has run a cleanup after a probe or stop of the resource
+// failed. It detects a cleanup by the fact that the resource's history was erased. The arrival of a new probe
+// would not prove a cleanup, because the scheduler also repeats a failed probe when the failure expires. In that
+// case no administrator has checked the node.
 func (c *Core) isFailureCleanedUp(resource string) bool {
 	probe, hasProbe := c.history[Key{Resource: resource, Action: "monitor"}]
 	wasBelieved := hasProbe && isUnchecked(probe)
@@ -60,9 +62,9 @@ func (c *Core) isFailureCleanedUp(resource string) bool {
 // degradedStopReason is the exit reason of a stop whose agent exited with the "degraded" code and gave no reason.
 const degradedStopReason = "the agent reports that the resource is degraded, and therefore still active"
 
-// resolveDegraded replaces the exit code "active but degraded" in the result of any action other than a monitor.
-// For a stop, the code becomes a failure. For the other actions, it becomes a success. These actions can return
-// the code because agents often pass on the result of their own monitor function.
+// resolveDegraded translates the exit code "active but degraded" for all actions except monitors. The code becomes
+// a failure for a stop, and a success for any other action. Actions other than monitors can return this code
+// because agents often end an action by returning the result of their own monitor function.
 func resolveDegraded(res lrmd.Result) lrmd.Result {
 	switch {
 	case res.ExitCode != outcome.Degraded || res.Op.Action == "monitor":
@@ -82,10 +84,11 @@ func isUnchecked(res lrmd.Result) bool {
 
 // needsSecondProbe reports whether a probe must run a second time with other parameters. There are two cases.
 //
-// In the first case, the configuration has changed, so the probe did not use the agent and parameters that are
-// recorded for the active resource. If the result counts as "stopped" or "unpromoted", the probe might have missed
-// the running instance or its promoted role. The probe is then repeated with the recorded agent and parameters.
-// The controller can also request this repetition; see [lrmd.Op.PreferringRecordedParams].
+// In the first case, the resource's configuration has changed. The probe therefore used an agent or parameters
+// that differ from the ones recorded for the active resource. If such a probe reports "stopped" or "unpromoted",
+// it might have overlooked the running service or the service's promoted role. The probe is then repeated with the
+// recorded agent and parameters. The controller can also ask for the probe to be repeated; see
+// [lrmd.Op.PreferringRecordedParams].
 //
 // In the second case, the probe used the recorded parameters and found an unpromoted instance, but an earlier
 // reload has failed. The probe is then repeated with the parameters of that reload.
@@ -103,7 +106,7 @@ func (c *Core) needsSecondProbe(e *entry, res lrmd.Result) bool {
 	return i.Known()
 }
 
-// isRecordedWith reports whether an operation has the agent and the parameters of an instance.
+// isRecordedWith reports whether op uses the same agent and parameters that are recorded in the instance i.
 func isRecordedWith(i lrmd.Instance, op lrmd.Op) bool {
 	return i.Agent == op.Agent && maps.Equal(i.Params, lrmd.InstanceParams(op.Params))
 }
@@ -114,10 +117,10 @@ func needsComparison(probe lrmd.Op, res lrmd.Result) bool {
 	return probe.PrefersRecordedParams() && res.ShowsActive() && res.ExitCode != outcome.FailedPromoted
 }
 
-// noteProbedParams saves a probe's parameters in the Probed field of the resource's instance, if the service might
-// be running with either those parameters or the recorded ones. This uncertainty arises because an administrator
-// might have restarted the service while the cluster was not managing it. A later stop must therefore run with
-// both sets of parameters.
+// noteProbedParams saves a probe's parameters in the Probed field of the resource's [lrmd.Instance]. It saves them
+// only if the service might be using either the probe's parameters or the previously recorded parameters. Both are
+// possible if the cluster was not managing the service for a while, because an administrator might have restarted
+// the service during that time. A later stop must then run once with each set of parameters.
 func (c *Core) noteProbedParams(res lrmd.Result) {
 	if i := c.instances[res.Op.Resource]; needsComparison(res.Op, res) {
 		i.Probed = lrmd.InstanceParams(res.Op.Params)
@@ -126,10 +129,13 @@ func (c *Core) noteProbedParams(res lrmd.Result) {
 	}
 }
 
-// withKeptParams returns res, with its parameters replaced by the resource's recorded parameters if the probe was
-// marked by [lrmd.Op.KeepingParams] and found a healthy service. The scheduler restarts the resource if the
-// parameters in the result differ from the configuration. A restart that is still needed therefore happens even if
-// the controller loses its in-memory state.
+// withKeptParams returns the result to report for a probe that was marked by [lrmd.Op.KeepingParams]. If the probe
+// found a healthy service, the result gets the resource's recorded parameters instead of the probe's parameters.
+// Any other result is returned unchanged.
+//
+// The scheduler restarts a resource if the parameters in a result differ from the configuration. Reporting the
+// recorded parameters thus ensures that a necessary restart takes place, even if the controller loses its
+// in-memory state.
 func (c *Core) withKeptParams(res lrmd.Result) lrmd.Result {
 	if i := c.instances.For(res.Op); i.IsKeptBy(res) && res.ExitCode != outcome.FailedPromoted {
 		res.Op = i.Apply(res.Op)
@@ -149,10 +155,13 @@ func succeeded(res lrmd.Result) bool {
 	return res.Status == lrmd.StatusDone && res.ExitCode == outcome.OK
 }
 
-// opToRun returns the operation to pass to the agent for e. The first run uses the operation as it was submitted.
-// The second run of a probe uses the recorded agent and parameters. If the first run has already used those, the
-// second run uses the result of [lrmd.Instance.OtherParams] instead, as does the second run of a stop or demotion.
-// The first run's duration is subtracted from the second run's timeout.
+// opToRun returns the operation to pass to the agent for the entry e. The first run uses the operation as it was
+// submitted.
+//
+// The second run of a stop or demotion uses the parameters from [lrmd.Instance.OtherParams]. The second run of a
+// probe normally uses the recorded agent and parameters. If the probe's first run has already used the recorded
+// agent and parameters, its second run also uses the parameters from OtherParams. In all cases, the duration of
+// the first run is subtracted from the timeout of the second run.
 func (c *Core) opToRun(e *entry) lrmd.Op {
 	if e.firstRun == nil {
 		return e.op
@@ -168,10 +177,10 @@ func (c *Core) opToRun(e *entry) lrmd.Op {
 
 // chooseResult returns the result to report for an operation, given the result of its last run.
 //
-// If a stop succeeds but its second run fails, the stop is reported as successful, and only the exit reason
-// mentions the failure. The second run often uses the parameters of a failed reload. A reload usually fails
-// because its parameters are wrong, and a stop with the same parameters then fails too. A mistake in a parameter
-// must not cause the node to be fenced.
+// If the first run of a stop succeeds and the second run fails, the stop is reported as successful. Only the exit
+// reason mentions the failure. The reason is that the second run often uses the parameters of a failed reload. A
+// reload usually fails because its parameters are wrong, and a stop with the same parameters then fails too. A
+// mistake in a parameter must not cause the node to be fenced.
 func (c *Core) chooseResult(e *entry, res lrmd.Result) lrmd.Result {
 	switch {
 	case e.firstRun == nil:
@@ -196,9 +205,10 @@ func (c *Core) chooseResult(e *entry, res lrmd.Result) lrmd.Result {
 // reported, so that the scheduler sees the change and restarts the resource. The first result is reported instead
 // if the second run found the resource stopped.
 //
-// The first result is also reported if the second run failed and an administrator had already cleaned up a failed
-// probe or stop. Such repeated failures suggest that the old parameters are wrong, and the administrator must be
-// able to recover by correcting the parameters and running a cleanup.
+// The first result is also reported if the second run failed and the resource has failed before. This applies only
+// if the earlier failure was a failed probe or stop that an administrator has cleaned up. Repeated failures
+// suggest that the old parameters are wrong. The administrator must be able to recover by correcting the
+// parameters and running a cleanup.
 //
 // If the first run found an unpromoted instance of a promotable clone, [Core.chooseRole] decides. In that case the
 // second run might have used the parameters of a failed reload instead of the old parameters.

@@ -158,9 +158,10 @@ func TestRoleIsRecheckedWithOldParameters(t *testing.T) {
 	}
 }
 
-// This test checks the result of a probe whose first run finds an unpromoted instance and whose second run, with
-// the old parameters, fails. The failure must be ignored if the instance is known to be unpromoted. If the
-// instance might be in the promoted role, the probe must report a generic error.
+// This test checks which result is reported when the second run of a probe fails. The first run uses the new
+// parameters and finds the instance unpromoted. The second run uses the old parameters to confirm the role, and
+// fails. If earlier operations show that the instance is unpromoted, the failure must be ignored. If the instance
+// might be in the promoted role, the probe must report a generic error.
 func TestFailedRoleCheckIsIgnoredForUnpromotedInstance(t *testing.T) {
 	promotable := func(action, device string) lrmd.Op {
 		op := operation(action, device)

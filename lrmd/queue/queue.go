@@ -24,9 +24,9 @@ type Core struct {
 	timers    timers
 	once      lane
 	recurring lane
-	// connecting is a separate concurrency limit for operations that connect to
-	// remote nodes. These operations only wait, and can wait a long time for a dead node,
-	// so they must not count against the limit for agents.
+	// The field named connecting is a separate concurrency limit for operations that connect to remote nodes.
+	// These operations only wait for the network, and the wait can be long if a remote node is dead. They
+	// therefore must not count against the limit for agents.
 	connecting lane
 	known      int
 	history    map[Key]lrmd.Result
@@ -58,11 +58,12 @@ type entry struct {
 	heapAt   int           // index in the timer heap, or -1 if there is no timer
 	queuedAt time.Duration
 	waited   time.Duration
-	// The cancelled flag is set if a recurring operation was canceled while its agent was running. The
-	// replaced flag is set if a new operation with the same key arrived while the agent was running. The
+	// The field named cancelled is set if a recurring operation was canceled while its agent was running. The
+	// field named replaced is set if a new operation with the same key arrived while the agent was running. The
 	// new operation runs after that agent has exited.
 	cancelled, replaced bool
-	// If forgotten is set, the result of the current run is not added to the history.
+	// The field named forgotten is set if [Core.Forget] was called while the agent of a recurring operation was
+	// running. The result of that run is then not added to the history.
 	forgotten bool
 	// reported is set once the latest result has been sent to the watchers.
 	reported bool
@@ -79,7 +80,7 @@ type verdict struct {
 
 func (e *entry) recurs() bool { return e.op.Interval > 0 }
 
-// A resource holds the operations of one resource in the order in which they run.
+// The resource type holds the queue of operations for one cluster resource, in the order in which they will run.
 type resource struct {
 	name  string
 	queue []*entry // a one-shot operation holds its place here during its start delay
@@ -107,9 +108,9 @@ func New(cfg Config) *Core {
 // Submit accepts an operation and returns its call ID. A retried request returns the original call ID and
 // runs nothing.
 //
-// A recurring operation replaces any operation with the same key, and the old operation is reported as canceled.
-// The new operation runs immediately, unless both operations have a start delay and the old operation is still
-// waiting for its delay to pass.
+// A recurring operation replaces any existing operation with the same key, and the old operation is reported as
+// canceled. The replacement normally runs immediately, even if it has a start delay. It is delayed only if it has
+// a start delay and the old operation was still waiting for its own start delay.
 func (c *Core) Submit(now time.Duration, op lrmd.Op) (int, []Output, error) {
 	if err := check(op); err != nil {
 		return 0, nil, err
@@ -372,8 +373,9 @@ func (c *Core) lane(e *entry) *lane {
 func (c *Core) enqueue(now time.Duration, e *entry) {
 	r := c.resource(e.op.Resource)
 	at := len(r.queue)
-	// Put a one-shot operation ahead of any queued monitors that have already reported a result. Those monitors
-	// could wait a long time if hung monitors of other resources occupy all concurrency slots.
+	// Let a one-shot operation overtake the queued monitors of its resource, if those monitors have already
+	// reported a result. A queued monitor can wait for a long time when hung monitors of other resources occupy
+	// all concurrency slots.
 	for !e.recurs() && at > 0 && r.queue[at-1].reported {
 		at--
 	}
@@ -396,8 +398,9 @@ func (c *Core) markQueued(now time.Duration, e *entry) {
 	}
 }
 
-// makeReady appends a resource to its lane's ready list if the resource is idle, is not
-// blocked and its next operation is due.
+// makeReady adds a resource to the list of resources that are waiting for a concurrency slot. There is one such
+// list for each category of operations. The method does nothing if the resource is busy or blocked, or if its next
+// operation is not due yet.
 func (c *Core) makeReady(r *resource) {
 	if r.busy != nil || len(r.queue) == 0 || r.queue[0].phase == delayed || c.blocked[r.name] > 0 {
 		return

@@ -9,8 +9,8 @@ import "github.com/quorate/quorate/lrmd"
 // because a retry arrives within the few seconds that it takes to reconnect.
 const maxEnded = 4096
 
-// A request identifies one Execute call from the controller. It holds the transition key
-// and, because transition keys may not be unique, the operation's [Key].
+// A request identifies one Execute call from the controller. It consists of the transition key and the operation's
+// [Key]. The transition key alone is not enough, because it might not be unique.
 type request struct {
 	key      Key
 	userData string

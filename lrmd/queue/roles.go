@@ -10,11 +10,14 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// This file decides what to report after a probe or demotion of a promotable clone has run twice. If the
-// parameters have changed, a probe can mistake a promoted instance for an unpromoted one, so the probe is repeated
-// with the earlier parameters. Likewise, if a failed reload has changed an instance, a demotion with the old
-// parameters can leave the instance promoted. The demotion is therefore repeated with the parameters of that
-// reload.
+// This file decides which result to report when a probe or demotion of a promotable clone instance has run twice.
+//
+// A probe runs twice if the instance's parameters have changed. With the new parameters, the probe can mistake a
+// promoted instance for an unpromoted one, so it is repeated with the old parameters.
+//
+// A demotion runs twice after a failed reload. The reload might have applied its new parameters, and a demotion
+// with the old parameters can then leave the instance promoted. The demotion is therefore repeated with the
+// parameters of the reload.
 
 // findsUnpromoted reports whether a probe has found an instance of a promotable clone running, but not promoted.
 func findsUnpromoted(probe lrmd.Op, res lrmd.Result) bool {
@@ -31,13 +34,13 @@ func (c *Core) observeRole(res lrmd.Result) {
 	}
 }
 
-// chooseRole returns the result to report for a probe whose first run found an unpromoted instance. The probe
-// argument is the result of the first run. The check argument is the result of the second run, which checked the
-// role with other parameters.
+// chooseRole returns the result to report for a probe whose first run found an unpromoted instance. The first
+// argument is the result of that run. The second argument is the result of the second run, which checked the role
+// again with different parameters.
 //
-// If the second run failed and the instance might be in the promoted role, the result is a generic error. The
-// second run's own failure must not be reported. The scheduler could interpret that failure as "stopped", could
-// stop the whole clone because of it, or could repeat the probe with the old parameters.
+// If the second run failed and the instance might be in the promoted role, chooseRole returns a generic error. It
+// must not pass on the second run's actual exit code or status. Depending on those values, the scheduler could
+// consider the instance stopped, stop the whole clone, or repeat the probe with the old parameters.
 func (c *Core) chooseRole(probe, check lrmd.Result) lrmd.Result {
 	check.Op.Timeout = probe.Op.Timeout
 	switch {
@@ -52,7 +55,8 @@ func (c *Core) chooseRole(probe, check lrmd.Result) lrmd.Result {
 	return check
 }
 
-// endsPromotion reports whether the scheduler takes the result of a demotion to mean that the instance is not promoted.
+// endsPromotion reports whether the result of a demotion tells the scheduler that the instance has left the
+// promoted role.
 func endsPromotion(res lrmd.Result) bool {
 	return res.Status == lrmd.StatusDone && res.ExitCode.EndsPromotion()
 }

@@ -9,9 +9,10 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// This test checks that a demotion is repeated with the parameters of a failed reload, and checks which exit code
-// is reported for the two runs. The reload might have applied its new parameters before it failed, so a demotion
-// with only the old parameters could leave the instance promoted.
+// This test checks that a demotion runs a second time with the parameters of a failed reload. It also checks which
+// exit code is reported for each combination of the two results. The second run is needed because the reload might
+// have applied its new parameters before it failed. A demotion with only the old parameters could then leave the
+// instance promoted.
 func TestDemotionIsRepeatedWithParametersOfFailedReload(t *testing.T) {
 	for name, tt := range map[string]struct{ first, second, want lrmd.ExitCode }{
 		"the old parameters find the instance": {0, 7, 0},
@@ -44,10 +45,10 @@ func TestDemotionRunsOnceAfterSuccessfulReload(t *testing.T) {
 	}
 }
 
-// This test checks that a probe that finds an unpromoted instance is repeated with the parameters of a failed
-// reload. After the reload fails, an administrator restores the old parameters and runs a cleanup. The probe that
-// follows uses the old parameters, but the agent might detect the promoted role only with the parameters of the
-// reload.
+// This test checks that a probe runs a second time, with the parameters of a failed reload, if its first run finds
+// the instance unpromoted. A reload with new parameters fails. An administrator then restores the old parameters
+// and runs a cleanup, so the next probe uses the old parameters. The second run is needed because the agent might
+// be able to detect the promoted role only with the new parameters.
 func TestProbeChecksRoleWithParametersOfFailedReload(t *testing.T) {
 	c := New(DefaultConfig(1))
 	runToEnd(t, c, operation("start", "old"), 0)

@@ -10,9 +10,9 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// This test checks that a running resource is never reported as stopped when the agent rejects a probe's mistyped
-// parameters, however many cleanups are run. Repeated cleanups can occur in maintenance mode, where the cluster
-// does not stop a resource after a failed probe.
+// This test checks that a running resource is never reported as stopped because a parameter was mistyped. The
+// agent rejects each probe that has the mistyped parameter. The test runs a cleanup and a probe several times.
+// That can happen in maintenance mode, where the cluster does not stop a resource after a failed probe.
 func TestRejectedProbeIsRetriedWithOldParameters(t *testing.T) {
 	for _, rejected := range []lrmd.ExitCode{2, 5} {
 		c := New(DefaultConfig(1))
@@ -62,9 +62,10 @@ func TestProbeCanPreferRecordedParameters(t *testing.T) {
 	}
 }
 
-// This test checks that a stop runs with both the old and the new parameters if a probe has found the service
-// running with each set. The service could be using either set. If only the new parameters find the service, the
-// stop must run only once.
+// This test checks when a stop runs twice after the resource's parameters have changed. A probe first runs with
+// the new parameters and then with the old parameters. If both runs find the service running, the service could be
+// using either set, so the stop must run once with each set. If only the run with the new parameters finds the
+// service running, the stop must run only once.
 func TestStopRunsWithBothOldAndNewParameters(t *testing.T) {
 	for second, isRepeated := range map[lrmd.ExitCode]bool{0: true, 7: false} {
 		c := New(DefaultConfig(1))
@@ -82,10 +83,10 @@ func TestStopRunsWithBothOldAndNewParameters(t *testing.T) {
 	}
 }
 
-// This test checks that each probe replaces the second set of parameters that an earlier probe has saved for the
-// next stop. A probe that is marked by PreferringRecordedParams saves its own parameters as the second set. An
-// ordinary probe clears the second set, because the parameters of an ordinary probe are taken to be the ones in
-// effect.
+// This test checks that the Probed field of an instance always reflects the latest probe. That field holds the
+// parameters for a second run of the next stop. A probe that is marked by PreferringRecordedParams must overwrite
+// the field with its own parameters. An ordinary probe must clear the field, because the executor then assumes
+// that the service is using the parameters of that probe.
 func TestLaterProbeReplacesSavedProbeParameters(t *testing.T) {
 	c := New(DefaultConfig(1))
 	runToEnd(t, c, operation("start", "old"), 0)

@@ -18,9 +18,9 @@ import (
 // stopped or crashed.
 const LostReason = "the executor was restarted before the operation ended"
 
-// Restore loads the state of a crashed executor into an empty queue. Unfinished one-shot operations
-// are reported as lost, and recurring operations resume immediately. However, a recurring operation
-// without a result waits for its whole start delay again, because the remaining time is unknown.
+// Restore loads the state of a crashed executor into an empty queue. Unfinished one-shot operations are reported
+// as lost. Recurring operations that have a result resume immediately. A recurring operation that has no result
+// yet waits for its whole start delay again, because the remaining part of the delay is unknown.
 func (c *Core) Restore(now time.Duration, wall time.Time, s Saved) []Output {
 	c.lastCall = s.LastCall
 	c.instances = s.instances()
@@ -69,9 +69,9 @@ func lostResult(p Pending, wall time.Time) lrmd.Result {
 	}
 }
 
-// End returns the final reports for a clean shutdown of the executor. One-shot operations
-// are reported as lost and recurring operations as canceled. Nothing needs to be saved,
-// and the Core must not be used afterwards.
+// End returns the final results to report when the executor shuts down cleanly. One-shot operations are reported
+// as lost, and recurring operations are reported as canceled. These results need not be written to the journal.
+// The Core must not be used to run operations afterwards.
 func (c *Core) End(wall time.Time) []Output {
 	for _, e := range c.entries() {
 		if e.recurs() || e.cancelled {

@@ -17,10 +17,10 @@ import (
 // unkillable agent to exit.
 const BlockedReason = "an earlier agent process cannot be killed and may still change the resource"
 
-// Abandon is like [Core.Finished], but for a run whose process survived SIGKILL. That
-// process may still change the resource. For example, a hung mount completes when its disk
-// comes back. The resource is therefore blocked until [Core.Unblock] is called. An
-// abandoned monitor does not block the resource, because it changes nothing.
+// Abandon is like [Core.Finished], but is called if the agent's process survived SIGKILL. That process might still
+// change the resource. For example, a hung mount command completes when its disk comes back. Abandon therefore
+// blocks the resource until [Core.Unblock] is called. If the operation is a monitor, the resource is not blocked,
+// because a monitor changes nothing.
 func (c *Core) Abandon(now time.Duration, run Run, res lrmd.Result) (blocked bool, out []Output) {
 	e := c.running[run]
 	blocked = e != nil && e.op.Action != "monitor"
@@ -95,9 +95,9 @@ func (c *Core) expire(now time.Duration, e *entry) {
 	})
 }
 
-// Unsettled returns the resources that a leftover agent of the previous executor could still change. If the caller
-// finds a leftover agent and cannot tell which operation the agent belongs to, the caller must assume that the
-// agent can change any of these resources.
+// Unsettled returns the resources that might still be changed by an agent that the previous executor left running.
+// The caller uses this list if it finds such an agent but cannot tell which operation started it. The caller must
+// then assume that the agent can change any resource in the list.
 func (s Saved) Unsettled() []string {
 	names := slices.Concat(s.Blocked, s.Strays)
 	for _, p := range s.Once {

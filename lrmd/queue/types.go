@@ -20,7 +20,8 @@ type Config struct {
 	// MaxOnce and MaxRecurring limit how many one-shot and recurring operations run
 	// concurrently.
 	MaxOnce, MaxRecurring int
-	// MaxOps limits the total number of running, queued and idle recurring operations.
+	// MaxOps limits the total number of operations. The total includes running operations, queued operations, and
+	// recurring operations that are waiting for their next run.
 	MaxOps int
 }
 
@@ -73,7 +74,7 @@ type Change struct {
 	CallID   int
 	// Result is a result to add to the history.
 	Result *lrmd.Result
-	// The Dropped flag is set if the operation named by the CallID field ended without a result.
+	// The Dropped flag is set if an operation ended without a result. The CallID field identifies that operation.
 	Dropped bool
 	// Forgotten names a resource whose history was deleted.
 	Forgotten string

@@ -20,10 +20,9 @@ import (
 // line.
 const initEnv = "/etc/pacemaker/pcmk-init.env"
 
-// AsFirstProcess is the main function for running as PID 1 of a container. It starts the
-// daemon as a child process and returns the daemon's exit code. The daemon cannot be PID 1
-// itself, because PID 1 must reap all orphaned processes, and that would interfere with
-// the executor waiting for its own children.
+// AsFirstProcess is the main function of the program when it runs as PID 1 of a container. It starts the daemon as
+// a child process and returns the daemon's exit code. The daemon itself cannot be PID 1, because PID 1 must reap
+// all orphaned processes. Reaping them would interfere with the executor, which waits for its own child processes.
 func AsFirstProcess() int {
 	signals := make(chan os.Signal, 16)
 	signal.Notify(signals, syscall.SIGTERM, syscall.SIGINT, syscall.SIGCHLD)
@@ -50,7 +49,8 @@ func AsFirstProcess() int {
 }
 
 func startChild() (*os.Process, error) {
-	// A container restart counts as a reboot, even if /run still has its old content.
+	// Treat a restart of the container as a reboot. The container's /run directory might have survived the
+	// restart, so delete the state that a reboot would have erased.
 	tree := paths.Tree{Root: os.Getenv(paths.RootVariable)}
 	holdErr := link.WriteHold(tree.RemoteHold(), link.Hold{})
 	if err := errors.Join(holdErr, os.RemoveAll(filepath.Join(tree.RunDir(), "remoted"))); err != nil {

@@ -23,9 +23,8 @@ const (
 	maxTools = 100
 )
 
-// relayTools forwards connections from local tools to a service on the attached
-// cluster node. The cluster node attributes all these connections to this remote node,
-// whichever local user made them.
+// relayTools forwards connections from local tools to a service on the attached cluster node. The cluster node
+// treats all these connections as coming from this remote node, regardless of which local user ran the tool.
 func (m *machine) relayTools(ctx context.Context, socket net.Listener, to link.Service) {
 	var tools errgroup.Group
 	tools.SetLimit(maxTools)

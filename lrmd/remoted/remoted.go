@@ -42,8 +42,8 @@ func Setup(fs *flag.FlagSet) func(ctx context.Context, env *daemon.Env) error {
 	port := fs.String("port", cmp.Or(os.Getenv("PCMK_remote_port"), link.DefaultPort), "TCP `port` to listen on")
 	fs.StringVar(port, "p", *port, "same as -port")
 	return func(ctx context.Context, env *daemon.Env) error {
-		// Create the directory before setting the umask, because other users need to
-		// reach the sockets in it.
+		// Create the run directory before setting the restrictive umask for agents, because other users need
+		// access to the sockets in that directory.
 		if err := os.MkdirAll(env.Paths.RunDir(), 0o755); err != nil {
 			return err
 		}
@@ -125,8 +125,9 @@ func (m *machine) onStream(s link.Service, stream net.Conn) {
 // cluster node next attaches. The probes are needed because an administrator may start or
 // stop resources before then.
 //
-// The executor still remembers which resources might be running. Without that record, a fenced node could be
-// unfenced too early.
+// The executor still remembers which resources might be running. The cluster needs that information if this node
+// was fenced from its storage. The node must not be unfenced while resources from before the fencing are still
+// running.
 func (m *machine) clearHistory(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, closeGrace)
 	defer cancel()
@@ -135,8 +136,9 @@ func (m *machine) clearHistory(ctx context.Context) {
 	}
 }
 
-// runAttached delays recurring operations while no cluster node is attached. Otherwise, monitors that query the
-// CIB, such as those of databases, would fail needlessly while the connection moves to another cluster node.
+// runAttached runs an operation. If the operation is recurring, runAttached first waits until a cluster node is
+// attached to this remote node. Some monitors, such as those of databases, query the CIB through the attached
+// cluster node. Without the wait, they would fail needlessly while the connection moves to another cluster node.
 //
 // It takes several seconds to notice that the attached cluster node has died, and a monitor can fail during that
 // time. After a failed monitor, runAttached therefore checks whether the cluster node responds. If there is no

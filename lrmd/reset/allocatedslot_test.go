@@ -10,9 +10,10 @@ import (
 	"github.com/quorate/quorate/internal/clock"
 )
 
-// This test checks that SBD fencing does not report success if nothing reads the target's slot. A node stops its
-// cluster stack, leaves its resources running and frees its SBD slot. An administrator then allocates a new slot
-// for the node. The node does not monitor the new slot, so a poison pill in that slot must not count as delivered.
+// This test checks that SBD fencing does not report success if the target node is not reading its slot. The target
+// node stops its cluster stack, leaves its resources running and frees its SBD slot. An administrator then
+// allocates a new slot for the node. The node does not monitor the new slot, so a poison pill in that slot must
+// not count as delivered.
 func TestSBDFencingFailsForUnmonitoredSlot(t *testing.T) {
 	for name, allocates := range map[string]bool{"slot stays free": false, "slot is allocated": true} {
 		t.Run(name, func(t *testing.T) {

@@ -14,28 +14,30 @@ import (
 	"github.com/quorate/quorate/internal/paths"
 )
 
-// The other nodes assume that this node resets when the watchdog timeout has passed since the last feed. If
-// the executor exits, that reset could be late or never happen: closing an armed device restarts the
-// countdown, or stops it with some drivers, and the software watchdog dies with the process. The executor
-// therefore records the reset deadline at each feed, and the next executor enforces it.
+// The other nodes assume that this node resets once its watchdog has not been fed for the watchdog timeout. If the
+// executor exits, that reset could come late or not at all. Closing an armed watchdog device restarts the
+// countdown, and with some drivers even stops the countdown. The software watchdog ends with the executor's
+// process. The executor therefore records the reset deadline each time it feeds the watchdog, and the next
+// executor enforces that deadline.
 //
-// The controller and the SBD watcher share the watchdog, and each of the two has a separate deadline for its next
-// feed. The executor records these two deadlines as well, so that a restart of the executor neither delays a reset
-// nor causes an early one.
+// The controller and the SBD watcher share the watchdog. Each of them has its own deadline by which it must ask
+// for the watchdog to be fed again. The executor records these two deadlines as well, so that a restart of the
+// executor makes a reset happen neither later nor earlier.
 
 const (
-	// deadlineFile holds four numbers in nanoseconds: the time since boot at which the watchdog will expire,
-	// the watchdog timeout that the controller requested, the controller's deadline and the SBD watcher's
-	// deadline. If the last two are missing, both deadlines count as expired.
+	// deadlineFile holds four numbers in nanoseconds. The first is the time at which the watchdog will expire,
+	// measured from boot. The second is the watchdog timeout that the controller requested. The third and fourth
+	// are the deadlines by which the controller and the SBD watcher must feed the watchdog again. If the third and
+	// fourth numbers are missing, both deadlines count as expired.
 	deadlineFile = paths.WatchdogDeadline
-	// deviceHeadStart is how long after the deadline the executor waits before it resets the machine. The
-	// delay lets the watchdog device do so first.
+	// deviceHeadStart is how long the executor waits after the watchdog deadline before it resets the machine
+	// itself. The delay gives the watchdog device a chance to reset the machine first.
 	deviceHeadStart = 10 * time.Millisecond
 	// maxLogDelay is how long a reset waits for its log message to be written.
 	maxLogDelay = 100 * time.Millisecond
-	// maxOverdue is how far in the past a recorded deadline can be before it is ignored. Such a deadline is
-	// probably stale, because an executor from an older release, which does not update deadlineFile, might have
-	// fed or disarmed the watchdog in the meantime.
+	// maxOverdue limits how far in the past a recorded deadline can be. A deadline that is further in the past is
+	// ignored, because it is probably stale. An executor from an older release might have run in the meantime.
+	// Such an executor feeds or disarms the watchdog without updating deadlineFile.
 	maxOverdue = time.Minute
 )
 
@@ -49,8 +51,8 @@ func (g *Guard) recordDeadlineLocked() {
 	}
 }
 
-// overwrite writes text over the start of a file, whose content must always have the same length. The file
-// is not truncated, so the write needs no new disk space.
+// overwrite replaces the content of a file in place. The text must have the same length in every call. The file is
+// not truncated, so the write needs no new disk space.
 func overwrite(path, text string) error {
 	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE, 0o600)
 	if err != nil {
@@ -72,9 +74,10 @@ func (g *Guard) recordedDeadline() (due time.Duration, c claims) {
 	return due, c
 }
 
-// AwaitReset waits for the deadline of a watchdog that an executor has left armed, and then resets the machine. It
-// returns immediately if the watchdog is not armed. It also returns without a reset as soon as an executor feeds
-// or disarms the watchdog. AwaitReset uses only the Guard's Paths, Clock, Log and End fields.
+// AwaitReset resets the machine at the watchdog's deadline, if an executor has exited and left the watchdog armed.
+// It returns immediately if the watchdog is not armed. If an executor feeds or disarms the watchdog before the
+// deadline, AwaitReset returns without resetting the machine. It uses only the Guard's Paths, Clock, Log and End
+// fields.
 func (g *Guard) AwaitReset() error {
 	const poll = 50 * time.Millisecond
 	due, _ := g.recordedDeadline()
@@ -105,8 +108,9 @@ func (g *Guard) inheritDeadline() (exit func()) {
 		return g.closeWatchdog
 	}
 	if _, err := os.Stat(g.Paths.Abs(stateFile)); old[controllerUser].timeout == 0 && errors.Is(err, fs.ErrNotExist) {
-		// The watchdog was armed only for SBD, and the cluster does not rely on this node's SBD watcher. Disarm
-		// the watchdog, because the new watcher might not start before the deadline.
+		// The previous executor armed the watchdog only for SBD, and the cluster does not currently rely on SBD to
+		// fence this node. Disarm the watchdog, because this executor's SBD watcher might not start feeding it
+		// before the deadline.
 		g.disarmForSBDLocked()
 		return g.closeWatchdog
 	}
@@ -160,8 +164,9 @@ func (g *Guard) limitPowerOffLocked(now time.Duration) {
 	g.powerOffLimit = g.Clock.AfterFunc(left, func() { _ = g.End(sbd.Reset) })
 }
 
-// closeWatchdog closes an armed watchdog so that it still expires at the current deadline. The device must
-// enforce that deadline itself, because another executor might never start.
+// closeWatchdog closes the watchdog device if it is armed, and makes sure that the device still fires at the
+// current deadline. The device has to enforce that deadline, because there might never be another executor to
+// enforce it.
 func (g *Guard) closeWatchdog() {
 	g.mu.Lock()
 	defer g.mu.Unlock()

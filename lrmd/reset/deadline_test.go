@@ -12,10 +12,10 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// This test checks that a restarted executor resets the machine at the original watchdog deadline. The watchdog
-// alone would not meet that deadline. An exiting executor closes the armed device, which restarts the countdown,
-// or stops the countdown if the driver lacks the "magic close" feature. The software watchdog also stops when the
-// executor exits.
+// This test checks that a restarted executor resets the machine at the watchdog deadline that applied before the
+// restart. The watchdog itself would miss that deadline. When an executor exits, it closes the armed device, and
+// closing restarts the countdown. If the driver lacks the "magic close" feature, closing even stops the countdown.
+// The software watchdog also stops when the executor exits.
 func TestFakeWatchdogFiresOnTimeAfterExecutorExits(t *testing.T) {
 	for _, countdown := range []time.Duration{3 * time.Second, time.Hour} {
 		onMachine(t, func(m *machine) {

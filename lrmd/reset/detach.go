@@ -12,15 +12,17 @@ import (
 	"github.com/quorate/quorate/agents/sbd/disks"
 )
 
-// This file makes SBD fencing fail for a node that has left the cluster with its resources still running. Such a
-// node has stopped monitoring its SBD slots, but a poison pill counts as delivered even if nobody reads it. The
-// node announces in the CIB that it cannot fence itself, but a peer misses that announcement if the peer or its
-// CIB daemon is down. The node's SBD watcher therefore also frees the node's slots when the watcher stops. A peer
-// that tries to send a poison pill then finds no slot for the node, and the fencing fails.
+// This file makes SBD fencing fail if the target node has left the cluster with its resources still running. Such
+// a node has stopped monitoring its SBD slots. Fencing could nevertheless appear to succeed, because the sender of
+// a poison pill cannot tell whether anyone reads the pill.
+//
+// The departing node announces in the CIB that it cannot fence itself. However, a peer misses that announcement if
+// the peer or the peer's CIB daemon is down. The departing node therefore also frees its slots when its SBD
+// watcher stops. A peer that tries to send a poison pill then finds no slot for the node, and the fencing fails.
 
-// detachedFile exists if this node's controller left its resources running when it last left the cluster. This
-// fact is stored in a file because the executor might restart, and claim new SBD slots, before it is finally shut
-// down.
+// detachedFile exists if this node's resources were still running the last time that the node left the cluster.
+// The executor must then free the node's SBD slots when it shuts down. A file is needed because the executor might
+// first restart and claim new slots, which must be freed too.
 const detachedFile = "/run/quorate-sbd-detached"
 
 // leaveLocked records that the cluster no longer relies on this node's SBD watcher. The argument is true if the node

@@ -9,8 +9,8 @@ import (
 	"time"
 )
 
-// crashWhileDetached simulates a crash of the executor after the controller has left the cluster with its
-// resources still running. The watchdog stays armed, and the node's SBD slot stays allocated.
+// crashWhileDetached simulates a crash of the executor on a node that has left the cluster without stopping its
+// resources. The watchdog stays armed, and the node's SBD slot stays allocated.
 func (m *machine) crashWhileDetached() {
 	m.mu.Lock()
 	feed := m.Watchdog
@@ -23,9 +23,9 @@ func (m *machine) crashWhileDetached() {
 	m.Watchdog = feed
 }
 
-// This test checks that SBD fencing either fails or resets the node after a crash of the node's executor. The
-// controller leaves the cluster with its resources still running. A minute later, the executor crashes and is
-// restarted, and then a peer sends a poison pill.
+// This test checks that SBD fencing never reports success without resetting the target node, even after the node's
+// executor has crashed. The node leaves the cluster with its resources still running. A minute later, the executor
+// crashes and is restarted. A peer then sends a poison pill. Either the node must reset, or the fencing must fail.
 func TestSBDFencingAfterExecutorCrash(t *testing.T) {
 	for name, tt := range map[string]struct {
 		crash bool

@@ -81,7 +81,8 @@ func TestFakeWatchdogStaysOpenAfterCrash(t *testing.T) {
 			m.must(os.WriteFile(path, nil, 0o600))
 			first := &Watchdog{Device: path, fakeIoctl: driver.ioctl}
 			_, err := first.Feed(5 * time.Second)
-			// A real device cannot be opened twice. Removing the file has the same effect here.
+			// A real watchdog device cannot be opened a second time while it is open. The test simulates this by
+			// removing the file that stands in for the device.
 			m.must(err, first.file.Close(), os.Remove(path))
 			if stored() == nil {
 				t.Fatal("the armed device is not in the store")

@@ -9,10 +9,10 @@ import (
 	"time"
 )
 
-// This test checks that the watchdog still resets the node if the controller's last attempt to feed the watchdog
-// failed with a driver error. A controller stops feeding the watchdog when its node is cut off, and the other
-// nodes then assume that the node resets. The failed attempt therefore must not cause the SBD watcher to keep the
-// watchdog fed.
+// This test checks that the watchdog still resets the node after a driver error. The controller's last attempt to
+// feed the watchdog fails with that error. The controller then stops feeding the watchdog, as it does when its
+// node is cut off from the cluster. The other nodes assume that such a node resets. The SBD watcher therefore must
+// not keep feeding the watchdog, even though the controller's last attempt failed.
 func TestWatchdogStillFiresAfterControllerFeedFails(t *testing.T) {
 	onMachine(t, func(m *machine) {
 		m.advance(5*time.Second, nil, m.feed, m.vouch)

@@ -10,9 +10,10 @@ import (
 	"time"
 )
 
-// forcedReboot is a shell fragment that modifies the virtual machine that buildSystemdGuest builds. The machine's
-// resource becomes an IP address. While the whole cluster stack is healthy, the machine reboots in the same way as
-// with "systemctl reboot --force". A slow shutdown hook records whether the address still answers pings.
+// forcedReboot is a shell fragment that is inserted into the buildSystemdGuest script to modify the virtual
+// machine. It replaces the machine's resource with an IP address. It also makes the machine reboot while the whole
+// cluster stack is healthy, as "systemctl reboot --force" would. During the reboot, a slow shutdown hook records
+// whether the address still answers pings.
 const forcedReboot = `
 sed -i 's/^kill -39.*/echo forcing the reboot >\/dev\/ttyS0; kill -49 1/' admin
 sed -i -e 's,^start).*,start) touch /run/db; ip addr add 192.0.2.10/32 dev lo ;;,' usr/lib/ocf/resource.d/test/db
@@ -26,8 +27,8 @@ END
 chmod +x lib/systemd/system-shutdown/slow
 find . |`
 
-// This test checks that a node that is in the middle of a forced reboot is down by the time that SBD fencing of
-// the node succeeds. A forced reboot does not stop the resources, so the watchdog must reset the node.
+// This test checks SBD fencing of a node that is in the middle of a forced reboot. The node must be down by the
+// time the fencing succeeds. A forced reboot does not stop the resources, so the watchdog has to reset the node.
 func TestWatchdogResetsNodeDuringForcedReboot(t *testing.T) {
 	if os.Getenv("QUORATE_QEMU") == "" {
 		t.Skip("set QUORATE_QEMU and QUORATE_SAFETY")

@@ -17,10 +17,10 @@ import (
 	"github.com/quorate/quorate/internal/atomicfile"
 )
 
-// This file frees the SBD slots that a node stops monitoring when its host name or its SBD settings change. The
-// node announces such a change in the CIB, but a peer that was down can gain quorum before it has seen the
-// announcement. If that peer wrote a poison pill to the node's former slot, the pill would count as delivered
-// while the node keeps running.
+// This file frees a node's old SBD slots after the node's host name or SBD settings have changed. The node has
+// stopped monitoring those slots, and announces the change in the CIB. However, a peer that was down can gain
+// quorum before it has seen the announcement. If that peer wrote a poison pill to an old slot, the pill would
+// count as delivered although the node keeps running.
 
 // slotsFile records the SBD slots that this node monitored most recently. The file survives a reboot, and only
 // root can change it.
@@ -33,8 +33,8 @@ type watchedSlots struct {
 	Devices []string
 }
 
-// devicesNotIn returns the devices of s that the argument does not list. If the two slot names differ, it returns
-// all devices of s.
+// devicesNotIn returns the devices that are listed in s but not in the argument. If s and the argument have
+// different slot names, it returns all devices of s.
 func (s watchedSlots) devicesNotIn(other watchedSlots) []string {
 	return slices.DeleteFunc(slices.Clone(s.Devices), func(device string) bool {
 		return strings.EqualFold(s.Name, other.Name) && slices.Contains(other.Devices, device)
@@ -72,8 +72,8 @@ func (g *Guard) vacateFormerSlots(ctx context.Context) {
 }
 
 // recordSlots records the SBD slots that this node monitors. Call it only after the controller has confirmed the
-// slot name. Otherwise, a node that was configured with another node's name by mistake would later free the other
-// node's slots.
+// slot name. The name might be wrong until then: if node1 is configured with node2's slot name by mistake and
+// records that name, node1 later frees node2's slots.
 func (g *Guard) recordSlots() {
 	g.slotsMu.Lock()
 	defer g.slotsMu.Unlock()

@@ -26,16 +26,17 @@ import (
 )
 
 const (
-	// stateFile exists while the cluster relies on this node to monitor its SBD slots. The
-	// file is not in the socket directory, because non-root users can write there.
+	// stateFile exists while the cluster relies on this node to monitor its SBD slots. The file is kept outside
+	// the socket directory, because that directory is writable by users other than root.
 	stateFile = "/run/quorate-sbd.json"
-	// diskStartTimeout is how long startup waits for the disks, in addition to the
-	// timeouts stored on them. It matches the default of sbd, which allows for a slow iSCSI login.
+	// diskStartTimeout is how long the executor waits for the SBD disks at startup. The timeouts that are stored
+	// in the disks' headers are added to this value. The value matches the default of the sbd daemon, and allows
+	// for a slow iSCSI login.
 	diskStartTimeout = 2 * time.Minute
-	// maxRequestWait is how long a request from the controller may wait for a slow watchdog driver. A feed request
-	// or health report that has waited longer is refused, because the controller has stopped waiting for the
-	// answer. A request to disarm the watchdog, or a report that the controller has left the cluster, is handled
-	// however long it has waited.
+	// maxRequestWait is how long a request from the controller may wait for a slow watchdog driver. After that
+	// time the controller has stopped waiting for the answer, so a request to feed the watchdog or a health report
+	// is refused. Two kinds of requests are never refused for being late: a request to disarm the watchdog, and a
+	// report that the node has left the cluster.
 	maxRequestWait = time.Second
 )
 
@@ -46,20 +47,20 @@ type savedState struct {
 	Settings sbd.Settings
 	Timeouts sbd.Timeouts
 	ByQuorum time.Duration // watchdog timeout requested by the controller
-	// The Unchecked field lists the disks on which this node's slot has not yet been seen empty. A poison
-	// pill on such a disk may date from before this boot.
+	// The Unchecked field lists the disks on which the SBD watcher has not yet read an empty slot for this node. A
+	// poison pill on such a disk might be left over from before this boot.
 	Unchecked []string `json:",omitempty"`
 }
 
-// A refusal records that the watchdog device rejected a timeout while the controller and the SBD watcher were sharing
-// the device. It holds the timeout that the controller requested, and the error.
+// A refusal records that the watchdog device rejected a timeout. It is recorded only while the controller and the
+// SBD watcher are sharing the device. It holds the timeout that the controller requested and the resulting error.
 type refusal struct {
 	timeout time.Duration
 	err     error
 }
 
-// A Guard monitors a node's SBD disks and feeds the watchdog. Both the disk monitoring and
-// the controller rely on that watchdog. A Guard is safe for concurrent use.
+// A Guard monitors a node's SBD disks and feeds the node's watchdog. The watchdog has two users: the SBD watcher,
+// which monitors the disks, and the controller. A Guard is safe for concurrent use.
 type Guard struct {
 	Paths paths.Tree
 	Clock clock.Clock // must have the same origin in all executors of one boot
@@ -107,9 +108,9 @@ func (g *Guard) Feed(timeout time.Duration) (string, error) {
 	was := g.claims[controllerUser]
 	err := g.feedLocked(controllerUser, timeout, arrived)
 	if err != nil && timeout != was.timeout {
-		// The controller's new timeout could not be set. Remove the controller's deadline, so that SBD can still
-		// use the watchdog. If the timeout is unchanged, a failed feed does not remove the controller's deadline,
-		// because the other nodes still rely on that deadline.
+		// The controller asked for a different timeout, and the request has failed. Remove the controller's
+		// deadline, so that the SBD watcher can still use the watchdog. A failed request with an unchanged timeout
+		// is not handled this way, because the other nodes still rely on the controller's deadline.
 		g.claims[controllerUser] = claim{}
 	}
 	if errors.Is(err, syscall.EBUSY) && g.isSBDRunning() {
@@ -122,15 +123,17 @@ func (g *Guard) Feed(timeout time.Duration) (string, error) {
 	return g.name, err
 }
 
-// lockForRequest locks mu to handle a request from the controller. It returns the time from which the watchdog
-// timeout is measured for this request, and reports whether the request waited longer than maxRequestWait for the
-// lock.
+// lockForRequest locks mu to handle a request from the controller. The first result is the time at which the
+// request's watchdog timeout begins. The second result is true if the request waited for the lock for longer than
+// maxRequestWait.
 //
-// The returned time is normally the time at which the request arrived. The wait for mu can be long, because mu is
-// held during calls to the watchdog driver, but the other nodes do not allow extra time for a slow driver. If the
-// request waited too long, the current time is returned instead, so that the request cannot shorten a deadline
-// that was renewed in the meantime. The caller must not treat such a late request as proof that the node is
-// healthy.
+// The timeout normally begins when the request arrived, not when the lock was acquired. The wait for the lock can
+// be long, because mu is held during calls to the watchdog driver. That wait must not postpone a reset, because
+// the other nodes do not allow extra time for a slow driver.
+//
+// For a request that waited too long, the timeout begins at the current time instead. Otherwise the request could
+// shorten a deadline that was renewed during the wait. The caller must not treat such a late request as proof that
+// the node is healthy.
 func (g *Guard) lockForRequest() (arrived time.Duration, isLate bool) {
 	arrived = g.Clock.Now()
 	g.mu.Lock()
@@ -140,8 +143,8 @@ func (g *Guard) lockForRequest() (arrived time.Duration, isLate bool) {
 	return arrived, false
 }
 
-// feedLocked renews the deadline of one of the watchdog's two users, the controller or the SBD watcher. It
-// then feeds the watchdog, unless that would delay the reset past the other user's deadline.
+// feedLocked renews the deadline of one user of the watchdog, which is either the controller or the SBD watcher.
+// It then feeds the watchdog device, but only if the device would still fire by the deadline of the other user.
 func (g *Guard) feedLocked(who int, timeout, now time.Duration) error {
 	defer g.recordDeadlineLocked()
 	g.claims[who] = claim{timeout, now + timeout}
@@ -152,17 +155,17 @@ func (g *Guard) feedLocked(who int, timeout, now time.Duration) error {
 	err := g.feedDeviceLocked(timeout, now)
 	asked, forSBD := g.claims[controllerUser].timeout, g.claims[sbdUser].timeout
 	if errors.Is(err, errBadTimeout) && asked > 0 && forSBD > 0 {
-		// The device was disarmed when it rejected the timeout. Arm it again with SBD's timeout, because
-		// the other nodes still rely on SBD.
+		// Rejecting the timeout has left the device disarmed. Arm the device again with the SBD watcher's timeout,
+		// because the other nodes still rely on SBD to fence this node.
 		g.claims[controllerUser], g.refusal = claim{}, refusal{asked, err}
 		err = errors.Join(err, g.feedDeviceLocked(forSBD, now))
 	}
 	return err
 }
 
-// feedDeviceLocked feeds the watchdog device. If an armed device fails, the executor's own timer replaces the
-// device until the watchdog is disarmed, because the other nodes still expect this node to reset when the feeding
-// stops.
+// feedDeviceLocked feeds the watchdog device. If the device fails while it is armed, a timer in the executor acts
+// as the watchdog until the watchdog is disarmed. The timer is needed because the other nodes still expect this
+// node to reset when the watchdog is no longer fed.
 func (g *Guard) feedDeviceLocked(timeout, now time.Duration) (err error) {
 	g.name, err = g.Watchdog(timeout)
 	switch {
@@ -177,9 +180,9 @@ func (g *Guard) feedDeviceLocked(timeout, now time.Duration) (err error) {
 	return err
 }
 
-// Vouch records the controller's report on the node's health. It returns the name of the
-// program that monitors this node's SBD slots, or "" if none can be relied on. It returns
-// [lrmd.WrongSlot] if this Guard monitors a different slot than the report names.
+// Vouch records the controller's report on the node's health. It returns the name of the program that monitors
+// this node's SBD slots, or "" if the cluster cannot rely on any such program. If the slot that this Guard
+// monitors differs from the slot in the report, Vouch returns [lrmd.WrongSlot] instead of a name.
 func (g *Guard) Vouch(s lrmd.Standing) (watcher string, err error) {
 	watcher, err = g.applyReport(s)
 	if watcher == "lrmd" && !s.Left {
@@ -353,8 +356,9 @@ func (g *Guard) createWatcher(v sbd.Variables) (sbd.Settings, error) {
 		g.watcher.Resume(d.Timeouts)
 		g.watcher.SetUnchecked(d.Unchecked)
 		g.unchecked = d.Unchecked
-		// Restore only the timeouts. A deadline that the previous executor did not record stays zero and counts as
-		// expired, so a restart of the executor cannot postpone a reset.
+		// Restore the timeouts, but do not compute new deadlines from them, because a restart of the executor must
+		// not postpone a reset. If the previous executor did not record a deadline, that deadline stays zero and
+		// counts as expired.
 		g.claims[sbdUser].timeout = d.Timeouts.Watchdog
 		if g.deadline == 0 {
 			g.claims[controllerUser].timeout = d.ByQuorum
@@ -412,8 +416,8 @@ func (g *Guard) step(ctx context.Context, turns <-chan disks.Turn, tick clock.Ch
 }
 
 // applyLocked asks the SBD watcher what to do, and then feeds the watchdog or self-fences the machine accordingly.
-// New deadlines are measured from the time in the first argument. For a health report, that is the time that
-// [Guard.lockForRequest] returned.
+// The first argument is the time at which the watchdog timeout begins. When handling a health report, pass the
+// time that [Guard.lockForRequest] returned.
 func (g *Guard) applyLocked(now time.Duration, healthy bool) error {
 	switch o := g.watcher.Order(now, healthy); {
 	case o.End.Pill():

@@ -79,8 +79,8 @@ func (m *machine) startWith(v sbd.Variables) error {
 	return err
 }
 
-// advance advances the fake clock by d, and then checks whether and how the machine was reset. The
-// optional functions simulate the controller, and are called twice per simulated second.
+// The advance method moves the fake clock forward by d, and then checks whether and how the machine was reset. The
+// functions in the last argument, if any, simulate the controller. They are called twice per simulated second.
 func (m *machine) advance(d time.Duration, ended any, controller ...func()) {
 	m.t.Helper()
 	for range d / (500 * time.Millisecond) {

@@ -12,9 +12,10 @@ import (
 	"time"
 )
 
-// hungReboot is a shell fragment that adds a SCSI disk to the virtual machine that buildSystemdGuest builds. The
-// machine runs the commands in $STEPS once that disk hangs. The command "isolate" freezes messagingd, which takes
-// the node out of the ring, and then waits until the feeding of the watchdog has stopped.
+// hungReboot is a shell fragment that is inserted into the buildSystemdGuest script. It adds a SCSI disk to the
+// virtual machine. Once that disk hangs, the machine runs the commands in $STEPS. Those commands can call the
+// shell function "isolate", which freezes messagingd to take the node out of the ring. The function then waits
+// until the watchdog is no longer being fed.
 const hungReboot = `
 (cd $TREE; find lib/modules | grep -E '/(ipmi_(si|msghandler|watchdog)|virtio_scsi|scsi_(mod|common)|sd_mod|t10-pi|crc(64.*|.*t10dif.*))\.ko' |
 	xargs cp --parents -t $OLDPWD)

@@ -23,10 +23,11 @@ import (
 // controller (BMC), so that the BMC stops responding.
 const silenceBMC = `d=$(dirname $(grep -l 0x0c0701 /sys/bus/pci/devices/*/class)); dd if=/dev/zero of=$d/config bs=1 seek=4 count=1 conv=notrunc`
 
-// This test checks that a node is down when its fencing succeeds, even if the baseboard management controller
-// (BMC) that provides the watchdog hangs. A BMC that hangs or reboots does not respond, so each attempt to feed
-// the watchdog blocks in the ipmi_watchdog driver. Such a BMC also does not reset the machine, which the test
-// simulates by setting a very long watchdog timeout. The executor must therefore reset the node itself.
+// This test checks that a node is down when its fencing succeeds, even if its watchdog hardware hangs. The
+// watchdog is provided by a baseboard management controller (BMC). While a BMC hangs or reboots, each attempt to
+// feed the watchdog blocks in the ipmi_watchdog driver. Such a BMC also fails to reset the machine, which the test
+// simulates by setting a very long watchdog timeout. The executor must therefore reset the node without help from
+// the BMC.
 func TestExecutorResetsNodeIfBMCHangs(t *testing.T) {
 	if os.Getenv("QUORATE_QEMU") == "" {
 		t.Skip("set QUORATE_QEMU and QUORATE_SAFETY")

@@ -40,8 +40,9 @@ func (m *machine) fenceDuringWriteStall(devices []string) (endStall func()) {
 }
 
 // This test checks that a node ignores a delayed poison pill from a fencing operation that has already completed.
-// The operation succeeds by writing to two of three disks, while the write to the third disk stalls. When the
-// stalled write completes, it must not reset the node again, even if the node has already rebooted and rejoined.
+// The fencing succeeds after the pill has been written to two of three disks, while the write to the third disk
+// stalls. That write completes either before the node boots again or after the node has rejoined. In neither case
+// may the pill reset the node a second time.
 func TestDelayedPoisonPillIsIgnoredAfterFencingCompletes(t *testing.T) {
 	for name, late := range map[string]bool{"stall ends before the boot": false, "stall ends after the join": true} {
 		t.Run(name, func(t *testing.T) {

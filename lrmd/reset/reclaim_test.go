@@ -29,9 +29,10 @@ func (m *machine) startInBackground(delay string) (stop func()) {
 	}
 }
 
-// This test checks that SBD fencing of a restarting node either fails or resets the node. The node leaves the
-// cluster with its resources still running, and frees its SBD slot. While the node's daemons are starting again, a
-// peer that did not see the node leave sends a poison pill.
+// This test checks that SBD fencing never reports success without resetting the target node, even if the node's
+// daemons are restarting. The node leaves the cluster with its resources still running, and frees its SBD slot.
+// While the node's daemons are starting again, a peer that missed the node's departure sends a poison pill. Either
+// the node must reset, or the fencing must fail.
 func TestPoisonPillDuringNodeRestart(t *testing.T) {
 	for name, tt := range map[string]struct {
 		delay     string

@@ -9,9 +9,10 @@ import (
 	"time"
 )
 
-// This test checks that the watchdog device stays armed after it has rejected a timeout, because the other nodes
-// still rely on SBD. The device accepts SBD's timeout, but rejects the shorter timeout that is needed when the
-// controller uses the device too.
+// This test checks that the watchdog device stays armed after it has rejected a timeout. The device accepts the
+// SBD watcher's timeout. When the controller begins to use the device too, a shorter timeout is needed, and the
+// device rejects that value. The device must stay armed because the other nodes still rely on SBD to fence this
+// node.
 func TestWatchdogStaysArmedForSBDAfterRejectingTimeout(t *testing.T) {
 	for name, disksWork := range map[string]bool{"with disks": true, "without disks": false} {
 		t.Run(name, func(t *testing.T) {

@@ -14,16 +14,16 @@ const (
 	sbdUser
 )
 
-// A claim holds the watchdog deadline that the controller or the SBD watcher has requested. The
-// machine must be reset at that deadline unless the claim is renewed. The zero value has no
-// deadline.
+// A claim holds the watchdog deadline that the controller or the SBD watcher has requested. The machine must be
+// reset at that deadline unless the requester renews the claim first. The zero value means that no deadline has
+// been requested.
 type claim struct{ timeout, deadline time.Duration }
 
 type claims [2]claim
 
-// timeoutToFeed returns the timeout to set on the watchdog device, or 0 to disarm it.
-// It also reports whether feeding is allowed now. Feeding is not allowed if it would delay
-// the reset past a deadline.
+// timeoutToFeed returns the timeout to set on the watchdog device, or 0 if the device should be disarmed. It also
+// reports whether the device may be fed now. The device must not be fed if it would then fire later than the
+// deadline of the controller or the SBD watcher.
 //
 // If both the controller and the SBD watcher use the watchdog, the result is one second less than
 // the shorter of their timeouts. That margin is needed because they feed the watchdog at different

@@ -10,9 +10,10 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// This test checks that the executor reports that there is no SBD watcher if the watcher's state cannot be saved.
-// Such a watcher would not survive a restart of the executor, so the cluster must not rely on it. The executor
-// must not return an error instead, because the controller starts no resources until it has an answer.
+// This test checks the executor's answer to a health report when the SBD watcher's state cannot be saved. The
+// answer must be that the node has no SBD watcher. A watcher without saved state would not survive a restart of
+// the executor, so the cluster must not rely on it. The answer must not be an error, because the controller starts
+// no resources until it has received a valid answer.
 func TestSBDFencingRequiresWritableStateFile(t *testing.T) {
 	onMachine(t, func(m *machine) {
 		m.must(os.Mkdir(m.tree.Abs(stateFile), 0o700)) // Saving now fails, as it does if /run is full.

@@ -12,8 +12,8 @@ import (
 )
 
 // startPCIWatchdogGuest boots the virtual machine that hungReboot describes, but with an emulated PCI watchdog and
-// healthy disks. The machine runs the shell commands in steps. The function returns once those commands have
-// isolated the node from the ring.
+// healthy disks. The steps argument holds shell commands for the machine to run. The function returns once those
+// commands have isolated the node from the ring.
 func startPCIWatchdogGuest(t *testing.T, steps string) (read func(string) string) {
 	if os.Getenv("QUORATE_QEMU") == "" {
 		t.Skip("set QUORATE_QEMU and QUORATE_SAFETY")
@@ -32,8 +32,8 @@ func startPCIWatchdogGuest(t *testing.T, steps string) (read func(string) string
 }
 
 // This test checks that the executor resets a node that is cut off from the cluster just after its watchdog has
-// failed. The node has no time to retract the CIB record that says that the node will reset itself, so its peers
-// still expect a reset.
+// failed. The node has announced in the CIB that it will reset itself if it is cut off. It has no time to withdraw
+// that announcement, so its peers still expect a reset.
 func TestExecutorResetsIsolatedNodeAfterWatchdogFailure(t *testing.T) {
 	const remove = "cd /sys/bus/pci/drivers/i6300*; echo 0000* >unbind"
 	for title, steps := range map[string]string{
@@ -52,8 +52,8 @@ func TestExecutorResetsIsolatedNodeAfterWatchdogFailure(t *testing.T) {
 }
 
 // This test checks that a node is not reset if its watchdog failed long before the node was cut off from the
-// cluster. The node has had time to retract the CIB record that says that the node will reset itself, so no peer
-// expects a reset.
+// cluster. The node had announced in the CIB that it would reset itself if it was cut off. It has had time to
+// withdraw that announcement, so no peer expects a reset.
 func TestIsolatedNodeSurvivesIfWatchdogFailedMuchEarlier(t *testing.T) {
 	read := startPCIWatchdogGuest(t, "cd /sys/bus/pci/drivers/i6300*; echo 0000* >unbind; sleep 15; isolate; sleep 10; echo survived")
 	if <-time.After(20 * time.Second); !strings.Contains(read("console"), "survived") {

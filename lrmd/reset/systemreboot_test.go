@@ -126,8 +126,8 @@ func TestWatchdogResetsRebootingNodeIfResourceStopFails(t *testing.T) {
 }
 
 // guestDirectory creates a working directory for a virtual machine that runs systemd, and returns two functions.
-// The shell function starts a script in that directory, with the given environment variables. The read function
-// returns the content of a file in the directory.
+// The first function starts a shell script in that directory, with the environment variables in env. The second
+// function returns the content of a file in the directory.
 func guestDirectory(t *testing.T, env ...string) (shell func(script, input string) *exec.Cmd, read func(file string) string) {
 	dir, m := t.TempDir(), machine{t: t}
 	here, err := os.Getwd()

@@ -13,9 +13,9 @@ import (
 )
 
 // This test checks that a new SBD watcher does not prevent a pending watchdog reset. The controller stops feeding
-// the watchdog, so the other nodes expect this node to reset. The executor then restarts with a new SBD watcher,
-// either because SBD was just configured or because the controller had told the old watcher that it was leaving
-// the cluster.
+// the watchdog, so the other nodes expect this node to reset. The executor then restarts, and creates a new SBD
+// watcher instead of resuming an earlier one. In one test case, SBD has only just been configured. In the other,
+// the earlier watcher was told that the node had left the cluster.
 func TestNewSBDWatcherDoesNotPreventPendingWatchdogReset(t *testing.T) {
 	for name, hadDisks := range map[string]bool{"watcher was released": true, "SBD is new": false} {
 		t.Run(name, func(t *testing.T) {

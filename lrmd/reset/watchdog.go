@@ -30,8 +30,9 @@ const (
 	enableCard  = 2
 )
 
-// storedName is the name of the device in systemd's file descriptor store. An armed device is kept
-// there, because Linux restarts or even stops the countdown when the device is closed.
+// storedName is the name under which the watchdog device is kept in systemd's file descriptor store. The store
+// keeps an armed device open if the executor crashes. This matters because Linux restarts or even stops the
+// countdown when the device is closed.
 const storedName = "watchdog"
 
 var (
@@ -45,9 +46,10 @@ type Watchdog struct {
 	// watchdog device or the constant [Software], and defaults to /dev/watchdog.
 	Root, Device string
 	Clock        clock.Clock
-	// Record is the path of a file that stores which watchdog device is armed. A restarted executor feeds that device
-	// even if the Device field has changed, because the armed device would otherwise reset the machine. The file must
-	// not survive a reboot. If Record is empty, nothing is stored.
+	// The Record field is the path of a file that names the armed watchdog device. A restarted executor feeds the
+	// device that the file names, even if the Device field now names a different one. Otherwise the armed device
+	// would reset the machine. The file must not survive a reboot. If the Record field is empty, no file is
+	// written.
 	Record string
 
 	mu      sync.Mutex
@@ -55,9 +57,9 @@ type Watchdog struct {
 	timeout time.Duration // guarded by mu; timeout set on the open device
 	kept    bool          // guarded by mu; systemd's store holds the open device
 	timer   clock.Timer   // guarded by mu
-	// reliedOn is set if the cluster already relied on this node's SBD watcher when the executor started. In that
-	// case even an unreliable watchdog driver is accepted, because refusing the driver would also stop the SBD
-	// watcher.
+	// The reliedOn field is set if the cluster already relied on this node's SBD watcher when the executor
+	// started. In that case the executor accepts even an unreliable watchdog driver, because the SBD watcher could
+	// not keep running without a watchdog.
 	reliedOn bool
 
 	fakeIoctl func(f *os.File, request uint, value int) (int, error) // replaces the driver in tests
@@ -78,8 +80,9 @@ func (w *Watchdog) adopt(f *os.File) {
 	w.file, w.kept = f, f != nil
 }
 
-// Close closes the device and leaves it armed. Because closing restarts the countdown, Close first lowers
-// the timeout to the remaining time given by the argument, rounded up to whole seconds.
+// Close closes the device and leaves it armed. The argument is the time that remains until the watchdog should
+// fire. Closing the device restarts the countdown, so Close first lowers the device's timeout to that time,
+// rounded up to whole seconds.
 func (w *Watchdog) Close(left time.Duration) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -176,9 +179,10 @@ func (w *Watchdog) feedDeviceLocked(path string, timeout time.Duration) error {
 		if err := w.setTimeoutLocked(path, timeout); err != nil {
 			return errors.Join(err, w.disarmLocked())
 		}
-		// Enable the device explicitly. Opening a device arms it, but a device that was inherited from a crashed
-		// executor might have been disarmed just before the crash. An error is harmless. If the driver does not
-		// support this ioctl, the crashed executor cannot have used the ioctl to disable the device either.
+		// Enable the device explicitly. Opening a device normally arms it. However, this executor might have
+		// received an already open device from a crashed executor, which might have disabled the device just
+		// before the crash. An error can be ignored: if the driver does not support this ioctl, the crashed
+		// executor cannot have disabled the device with it either.
 		_, _ = w.ioctl(unix.WDIOC_SETOPTIONS, enableCard)
 		w.timeout = timeout
 		if w.armedDevice() != path {

@@ -24,10 +24,10 @@ stop) rm -f $port ;;
 esac
 `
 
-// This test checks that a stop is repeated with the parameters of a failed reload, even if the reload had no
-// parameters at all. The service starts on port 8080. A reload without parameters opens the default port and then
-// fails, and the executor restarts. The stop must close both ports. The two control cases either omit the restart
-// or give the reload a parameter.
+// This test checks that a stop is repeated with the parameters of a failed reload, even if that set of parameters
+// is empty. The service starts on port 8080. A reload without parameters opens the default port and then fails.
+// The executor restarts, and the stop that follows must close both ports. For comparison, one test case omits the
+// restart, and another gives the reload a parameter.
 func TestStopIsRepeatedAfterFailedParameterlessReload(t *testing.T) {
 	for _, c := range []struct {
 		name     string

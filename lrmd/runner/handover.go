@@ -17,32 +17,34 @@ import (
 )
 
 // This file hands a running stop, promotion or demotion over to the next executor. If the executor restarts during
-// such an operation, the controller repeats the request. Killing the agent and running it again would be unsafe,
-// because many agents report success as soon as they see that the work has begun. The agent therefore runs to
-// completion under its parent, a subreaper process that saves the outcome. The next executor answers the repeated
-// request with that outcome.
+// such an operation, the controller repeats the request. It would be unsafe to kill the agent and run it again. On
+// a second run, many agents report success as soon as they see that the work has begun, even if it is unfinished.
+// The first agent process therefore keeps running until it finishes. Its parent is a subreaper process, which
+// saves the agent's result. The next executor answers the repeated request with the saved result.
 
 // outlastsExecutor reports whether the agent of an action keeps running when the executor exits.
 func outlastsExecutor(action string) bool {
 	return action == "stop" || action == "promote" || action == "demote"
 }
 
-// handoverFile returns the file in which a subreaper saves the outcome of a resource's operation. The name includes
-// the kernel's boot ID, because the directory of a node that runs under --root survives a reboot.
+// handoverFile returns the path of the file in which an agent's parent process (the subreaper) saves the result of
+// an operation on the resource. The file name depends on the kernel's boot ID, so a file from before a reboot is
+// never used. Such a file can exist if the node runs with --root, because the directory then survives a reboot.
 func (e *Executor) handoverFile(resource string) string {
 	return filepath.Join(e.cfg.Dir, fmt.Sprintf("outcome-%x", sha256.Sum256([]byte(e.kernel+resource))))
 }
 
 func (r remnant) hasAgentEnded() bool { return !exec.IsSupervising(r.subreaper) }
 
-// inheritedRuns returns those operations on a resource that an earlier executor started and whose agents are still
+// inheritedRuns returns the operations that an earlier executor started for a resource, if their agents are still
 // running.
 func (e *Executor) inheritedRuns(resource string) []remnant {
 	return slices.DeleteFunc(e.lingering.of(resource), func(r remnant) bool { return !outlastsExecutor(r.action) || r.hasAgentEnded() })
 }
 
-// isHandedOver reports whether an earlier executor has left an operation on the resource to this executor. That is
-// the case if the operation's agent is still running, or if its subreaper has saved an outcome.
+// isHandedOver reports whether this executor has to take over an operation that an earlier executor started for
+// the resource. That is the case if the operation's agent is still running, or if the agent has exited and its
+// parent process has saved the result.
 func (e *Executor) isHandedOver(resource string) bool {
 	if len(e.inheritedRuns(resource)) > 0 {
 		return true
@@ -70,7 +72,8 @@ func (e *Executor) endInheritedRuns(ctx context.Context, req agents.Request) boo
 	return len(e.inheritedRuns(req.Instance)) == 0
 }
 
-// runAfterHandover runs an operation of a resource for which [Executor.isHandedOver] is true.
+// runAfterHandover runs the request req when an earlier executor has left an unfinished or unreported operation on
+// the same resource; see [Executor.isHandedOver].
 func (e *Executor) runAfterHandover(ctx context.Context, c classes.Class, req agents.Request) agents.Result {
 	inherited := slices.DeleteFunc(e.lingering.of(req.Instance), func(r remnant) bool { return r.action != req.Action })
 	if !e.endInheritedRuns(ctx, req) {
@@ -81,17 +84,19 @@ func (e *Executor) runAfterHandover(ctx context.Context, c classes.Class, req ag
 	}
 	e.dropSavedOutcome(req)
 	runAgain := func() agents.Result {
-		// Wait briefly for the earlier run's subreaper, which might be about to exit. Otherwise the subreaper
-		// would count as a leftover process, and the agent would be run an extra time.
+		// Wait briefly for the subreaper (the parent process) of the agent that the earlier executor started,
+		// because it might be about to exit. Without the wait, the subreaper would count as a leftover process,
+		// and that would cause an unnecessary extra run of the agent.
 		e.awaitRemnants(ctx, inherited, exitGrace)
 		return e.runConclusively(ctx, c, req)
 	}
 	if req.Action != "stop" && req.Action != "demote" || !e.isHandedOver(req.Instance) {
 		return runAgain()
 	}
-	// The saved outcome might be out of date. While no executor was running, leftover processes of an earlier
-	// operation could have changed the resource and then exited. The action of that operation is unknown, so
-	// assume a promotion, because the processes of a promotion can invalidate the most kinds of results.
+	// The saved result might be out of date. While no executor was running, processes left over from some other
+	// operation could have changed the resource and then exited. It is unknown which action started those
+	// processes. Assume that it was a promotion, which is the worst case: its leftover processes can invalidate
+	// more kinds of results than those of other actions.
 	saved := c.Run(ctx, req)
 	if !canOverturn("promote", req, saved) {
 		return saved
@@ -99,10 +104,11 @@ func (e *Executor) runAfterHandover(ctx context.Context, c classes.Class, req ag
 	return resultOfTwoRuns(req, saved, runAgain())
 }
 
-// dropSavedOutcome discards the outcome that a subreaper has saved for a resource, if req is a one-shot operation
-// that cannot be a repetition of the saved operation. The outcome is kept if req is a notification, because a
-// notification precedes the repetition. For a stop, promotion or demotion, package exec checks whether the saved
-// outcome belongs to the same command.
+// dropSavedOutcome deletes the result that was saved for an earlier executor's operation on the resource. It
+// deletes the result if req shows that the controller will not repeat that operation. The result is kept if req is
+// recurring. It is also kept if req is a notification, because the controller sends notifications before it
+// repeats the operation. If req is a stop, promotion or demotion, package exec decides whether the saved result
+// belongs to the same command.
 func (e *Executor) dropSavedOutcome(req agents.Request) {
 	if req.Interval == 0 && req.Action != "notify" && !outlastsExecutor(req.Action) {
 		_ = os.Remove(e.handoverFile(req.Instance))

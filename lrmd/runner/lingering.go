@@ -21,8 +21,8 @@ const (
 	// remnantPoll is how often an operation checks whether the leftover processes of its resource have
 	// exited.
 	remnantPoll = 20 * time.Millisecond
-	// exitGrace is how long an operation other than a stop waits for the leftover processes of a failed
-	// operation, in case they are about to exit.
+	// exitGrace is how long to wait for the leftover processes of a failed operation, in case they are about to
+	// exit. It applies to all operations except stops.
 	exitGrace = time.Second
 )
 
@@ -59,25 +59,26 @@ func (l *lingering) of(resource string) []remnant {
 	return slices.DeleteFunc(l.all(), func(r remnant) bool { return r.resource != resource || r.isGone() })
 }
 
-// adoptSubreapers starts tracking the processes that operations of earlier executors have left running. Those
-// processes are descendants of subreaper processes, so adoptSubreapers searches for the subreapers and does not
-// need the journal.
+// adoptSubreapers starts tracking the processes that are left over from the operations of earlier executors. Each
+// such process is a descendant of a subreaper, the parent process under which an agent runs. The method searches
+// the process table for subreapers, so it does not need the journal.
 func (e *Executor) adoptSubreapers() {
 	exec.FindSubreapers(e.nodeMark, e.lingering.add)
 	e.endFailedMigrations(e.lingering.all())
 }
 
-// endFailedMigrations kills the leftover processes of failed or interrupted migrations. Call it before the failure
-// is reported. The leftover processes of other actions are killed only when their resource is stopped. That would
-// be too late for a migration, which could complete after the target node has already stopped or probed the
-// resource.
+// endFailedMigrations kills the leftover processes of failed or interrupted migrations. Call it before the
+// migration's failure is reported. For other actions, leftover processes are not killed until the cluster stops
+// the resource. For a migration, that would be too late: the processes could complete the migration after the
+// target node has already stopped or probed the resource.
 func (e *Executor) endFailedMigrations(remnants []remnant) {
 	remnants = slices.DeleteFunc(remnants, func(r remnant) bool { return r.action != "migrate_to" })
 	e.killRemnants(remnants)
 	e.awaitRemnants(context.Background(), remnants, exitGrace)
 }
 
-// subreaperFor returns the subreaper for an operation, or nil if the operation changes nothing.
+// subreaperFor returns the settings for an agent's subreaper, which is a parent process that adopts any processes
+// that the agent leaves behind. It returns nil if the operation cannot change a resource.
 func (e *Executor) subreaperFor(run queue.Start) *agents.Subreaper {
 	op := run.Op
 	if len(changedBy(op)) == 0 {
@@ -92,8 +93,8 @@ func (e *Executor) subreaperFor(run queue.Start) *agents.Subreaper {
 		s.Handover = e.handoverFile(op.Resource)
 	}
 	if run.Optional {
-		// Save the outcome under a different name. If this executor exits, the next executor then waits for this
-		// run but never uses its outcome.
+		// This is the second run of a stop or demotion, so save its result in a separate file. If this executor
+		// exits, the next executor still waits for the agent, but never reports the result of this run.
 		s.Handover += "-optional"
 		_ = os.Remove(s.Handover) // The file exists only if an earlier run has outlasted its executor.
 	}
@@ -103,11 +104,13 @@ func (e *Executor) subreaperFor(run queue.Start) *agents.Subreaper {
 // runConclusively runs an agent and makes sure that the leftover processes of an earlier failed operation
 // cannot invalidate the result.
 //
-// Leftover processes are killed only after a stop action has returned a result that can count as "stopped". That
-// order lets the agent first shut down a half-started service cleanly. (The leftover processes of a migration are
-// killed earlier.) A probe or a demotion fails if leftover processes keep running, and the cluster then stops the
-// resource. Once the processes are gone, the agent runs again, because the processes might have changed the
-// resource after the first run. Each run gets the whole timeout.
+// For a stop, the agent runs first, so that it can shut down a half-started service cleanly. If its result can
+// count as "stopped", the leftover processes are then killed. (The leftover processes of a migration have already
+// been killed by then.) For a probe or a demotion, the leftover processes are not killed. If they keep running,
+// the operation fails, and the cluster then stops the resource.
+//
+// Once the leftover processes are gone, the agent runs a second time, because they might have changed the resource
+// after the first run. Each run gets the whole timeout.
 func (e *Executor) runConclusively(ctx context.Context, c classes.Class, req agents.Request) agents.Result {
 	began, remnants := e.cfg.Clock.Now(), e.lingering.of(req.Instance)
 	first := c.Run(ctx, req)
@@ -144,9 +147,9 @@ func resultOfTwoRuns(req agents.Request, first, second agents.Result) agents.Res
 	return second
 }
 
-// canOverturn reports whether the leftover processes of a failed action could invalidate the result res. They
-// could invalidate any result that says that the resource is stopped. If the failed action is a promotion or a
-// reload, they could also invalidate a result that says that the resource is unpromoted.
+// canOverturn reports whether the leftover processes of a failed action could invalidate the result res. Any
+// leftover process could invalidate the result "stopped". The leftover processes of a promotion or a reload could
+// also invalidate the result "unpromoted".
 func canOverturn(failedAction string, req agents.Request, res agents.Result) bool {
 	hasRoles := req.Action == "demote" || req.Params["CRM_meta_promoted_max"] != ""
 	mayPromote := failedAction == "promote" || hasRoles && lrmd.Op{Action: failedAction}.IsReload()

@@ -88,8 +88,8 @@ func opAttrs(call int, op lrmd.Op) []any {
 	}
 }
 
-// logEnd logs the end of a run. A recurring operation is logged above debug level only if
-// its result has changed to a failure.
+// logEnd logs the result of an agent run. For a recurring operation, it logs at debug level, unless the result is
+// a failure that differs from the previous result or the agent cannot be killed.
 func (e *Executor) logEnd(s queue.Start, r agents.Result, took time.Duration, changed bool) {
 	attrs := append(opAttrs(s.CallID, s.Op), "rc", int(r.Exit), "status", r.Status.String(), "took_ms", took.Milliseconds())
 	if r.Reason != "" {

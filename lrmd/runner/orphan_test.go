@@ -25,10 +25,11 @@ echo "$$ $!" >"$OCF_RESKEY_fifo"
 while :; do sleep 0.05; done
 `
 
-// This test checks that after a crash, the next executor kills the child processes of an unfinished start action,
-// and kills no other process. When an executor dies, its agents usually die of SIGPIPE, but the agents' children
-// keep running. The children of a start action could then start the service after a later stop. The test simulates
-// the crash by starting the next executor on a copy of the journal.
+// This test checks which processes a new executor kills after the previous executor has crashed. It must kill the
+// child processes of an unfinished start action, and no other processes. When an executor dies, its agents usually
+// die of SIGPIPE, but their children keep running. The children of a start action could then bring the service up
+// after the cluster has stopped it. The test simulates the crash by starting the new executor on a copy of the
+// journal.
 func TestOrphanedChildrenOfAgentAreKilledAfterExecutorCrash(t *testing.T) {
 	unchanged := func(line string) string { return line }
 	for name, c := range map[string]orphanCase{

@@ -34,10 +34,10 @@ func kernelBoot() string {
 // The argument identifies the executor process (see Boot in [lrmd.Snapshot]).
 func (e *Executor) envMark(boot string) string { return "QUORATE_EXECUTOR=" + boot }
 
-// markOfNode returns an environment entry that marks the child processes of every executor that uses this
-// journal directory. With it, those processes can be found even if a full file system has left the journal
-// empty. The entry includes the directory's device and inode numbers, because a container may use the same
-// path.
+// markOfNode returns an environment entry that is set for the child processes of every executor that uses the
+// journal directory dir. The entry makes it possible to find those processes even if the journal is empty because
+// the file system was full. The entry includes the directory's device and inode numbers, because an executor in a
+// container might use the same path for a different directory.
 func markOfNode(dir string) string {
 	var st syscall.Stat_t
 	_ = syscall.Stat(dir, &st) // This should not fail, because the journal has just been opened in this directory.
@@ -48,8 +48,8 @@ func markOfNode(dir string) string {
 // not yet recorded in the journal. It does not kill services that the agents started. It also spares the agents of
 // stops, promotions and demotions that this executor takes over; see [Executor.isHandedOver].
 //
-// The agents are killed in parallel, because killLeftOvers has to wait for each agent that cannot be killed. The
-// total wait must be short, because the controller cannot feed the watchdog until the executor has started.
+// The agents are killed in parallel, because each unkillable agent causes a wait, and these waits must not add up.
+// The controller cannot feed the watchdog until the executor has finished starting.
 func (e *Executor) killLeftOvers(old journal.State) {
 	if old.Boot == "" {
 		return
@@ -71,9 +71,9 @@ func (e *Executor) killLeftOvers(old journal.State) {
 			continue
 		}
 		// An agent usually dies of SIGPIPE when the executor crashes, but the agent's children could still
-		// complete the operation. Kill the children only if the run is known to be unfinished, because the
-		// children of a finished run might be the service itself. If a record is missing from the journal, no run
-		// is known to be unfinished.
+		// complete the operation. Kill the children only if the journal shows that the operation is unfinished. If
+		// the operation has finished, the children might be the service that it started. If the journal has lost a
+		// record, any operation might have finished, so no children are killed.
 		interrupted := origin.Run != 0 && len(origin.Changes) > 0 && !old.Gap
 		kills.Go(func() {
 			if exec.KillLeftOver(p) || interrupted && exec.KillOrphans(p, mark) {
@@ -112,8 +112,9 @@ func findAgents(old journal.State, mark string) map[agents.Process]journal.Origi
 	return origins
 }
 
-// originOf uses a process's arguments and environment to determine which resources the process might change. ok is
-// true only if the process is fencing a node or is the agent for one of the given operations.
+// originOf uses a process's arguments and environment to determine which resources the process might change. The
+// boolean result is true only if the process is a fence agent that is fencing a node, or is the agent of one of
+// the given operations.
 func originOf(ops []queue.Pending, args, env []string) (origin journal.Origin, ok bool) {
 	if isFencing(args, env) {
 		return origin, true

@@ -142,9 +142,9 @@ func (e *Executor) loop() {
 	e.shutDown()
 }
 
-// shutDown sends the final report for every remaining operation and removes all results from
-// the journal. An administrator may start or stop resources before the next executor
-// starts, so the resources must be probed again.
+// shutDown reports a final result for every remaining operation, and removes all results from the journal. The
+// removal makes the cluster probe the resources again. The probes are needed because an administrator might start
+// or stop resources before the next executor starts.
 func (e *Executor) shutDown() {
 	for _, o := range e.core.End(e.cfg.Clock.Wall()) {
 		if r, ok := o.(queue.Report); ok {

@@ -117,9 +117,9 @@ func TestExecutorDisconnectsOnlySlowClients(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	// Wait until the event loop has tried to send the last result to the slow client. Reading earlier would make room
-	// in that client's queue and prevent the overflow. Closing the fast watch serves as the wait, because Close runs
-	// on the event loop.
+	// Before reading from the slow client, wait until the event loop has tried to send it the last result. Reading
+	// earlier would make room in the slow client's queue, and the queue would not overflow. To wait, close the
+	// fast client's watch: Close runs on the event loop, so it returns only after that attempt.
 	if err := fast.Close(); err != nil {
 		t.Fatal(err)
 	}

@@ -13,8 +13,8 @@ import (
 	"github.com/quorate/quorate/lrmd/queue"
 )
 
-// A stop must fail while the agent of a timed-out start cannot be killed. The test fakes the unkillable agent, so it
-// needs neither root nor FUSE.
+// This test checks that a stop fails if an earlier start has timed out and its agent cannot be killed. The test
+// fakes the unkillable agent, so it needs neither root privileges nor FUSE.
 func TestStopFailsWhileTimedOutStartIsStillRunning(t *testing.T) {
 	for _, stuck := range []bool{false, true} {
 		dir := t.TempDir()

@@ -123,8 +123,9 @@ func installAgent(t *testing.T, dir, name, script string) {
 	}
 }
 
-// A start action that cannot be killed must block only its own resource, and a monitor that cannot be
-// killed must block nothing. Both must remain true however often the executor restarts.
+// This test checks which resources are blocked by agents that cannot be killed. The agent of a start action must
+// block only the resource that it was starting. The agent of a monitor must not block any resource. The test
+// checks both after each of two restarts of the executor.
 func TestUnkillableAgentBlocksOnlyItsOwnResource(t *testing.T) {
 	if !inMountNamespace(t) {
 		return
@@ -155,8 +156,9 @@ func TestUnkillableAgentBlocksOnlyItsOwnResource(t *testing.T) {
 	}
 }
 
-// A new executor's startup time must not grow with the number of unkillable agents that a crashed executor left
-// behind. Startup must be fast because the controller cannot feed the watchdog in the meantime.
+// This test checks that an executor starts quickly even if a crashed executor has left many unkillable agents
+// behind. The startup time must not grow with the number of agents, because the controller cannot feed the
+// watchdog until the executor has started.
 func TestManyUnkillableAgentsDoNotSlowStartup(t *testing.T) {
 	if !inMountNamespace(t) {
 		return

@@ -108,7 +108,8 @@ func isLate(ctx context.Context, deadline *durationpb.Duration) bool {
 	return ctx.Err() != nil || deadline != nil && clock.Boottime().Now() > deadline.AsDuration()
 }
 
-// Feed feeds the watchdog unless the request is late. A late request to disarm the watchdog is still valid.
+// Feed feeds the watchdog, unless the request has been canceled or has missed its deadline. A request to disarm
+// the watchdog is executed even then.
 func (s *service) Feed(ctx context.Context, req *lrmdv1.FeedRequest) (*lrmdv1.FeedResponse, error) {
 	timeout := req.GetTimeout().AsDuration()
 	if timeout != 0 && isLate(ctx, req.GetDeadline()) {
@@ -120,9 +121,9 @@ func (s *service) Feed(ctx context.Context, req *lrmdv1.FeedRequest) (*lrmdv1.Fe
 
 // Vouch passes the controller's report on the node's health to the SBD disk watcher.
 //
-// A report that has missed its deadline is refused, because the controller might have left the cluster after
-// sending the report. The exception is a report that announces the controller's departure. Such a report is passed
-// on even if it is late, but then marks the node as not healthy.
+// A report that has missed its deadline is refused, because the node might have left the cluster after the report
+// was sent. The exception is a report that says that the node has left the cluster. A late report of that kind is
+// still passed on, but with its Sound field set to false.
 func (s *service) Vouch(ctx context.Context, req *lrmdv1.VouchRequest) (*lrmdv1.VouchResponse, error) {
 	if s.power.Vouch == nil {
 		return &lrmdv1.VouchResponse{}, nil
