@@ -326,8 +326,9 @@ func BenchmarkSealOpen1400(bm *testing.B) {
 	}
 }
 
-// Node 1 restarts while node 2 keeps running. Node 1 must reject the packets that node 2
-// sent before that restart, even though node 2's boot ID and key have not changed.
+// This test checks that a restarted node rejects packets that were sent to it before the restart. Node 1 restarts
+// while node 2 keeps running. Node 1 must reject node 2's earlier packets, even though node 2's boot ID and key
+// have not changed.
 func TestRestartedReceiverRejectsEarlierPackets(t *testing.T) {
 	a, b := newGuard(t, 1, 7, "c"), newGuard(t, 2, 7, "c")
 	runHandshake(t, a, b)

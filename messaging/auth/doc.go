@@ -8,19 +8,20 @@
 // # Keys
 //
 // The content of the key file is never used directly as a key. Instead, HKDF derives a root key from the file's
-// content, the cluster name and the format version. Two things are derived from the root key: the cluster ID in
-// the cleartext header, and a separate AES-256-GCM key for each boot of each sender. A boot is one run of the
-// daemon, identified by 16 random bytes. The nonce is a per-boot packet counter, so a nonce is never reused with
-// the same key. The AES key changes every 2³² packets, because the upper half of the counter is an input to the
-// key derivation.
+// content, the cluster name and the format version. The root key yields the cluster ID that appears in the
+// cleartext header. It also yields an AES-256-GCM key for each run of each sender's daemon. Such a run is called a
+// boot, and is identified by 16 random bytes, the boot ID.
+//
+// The nonce is a packet counter that each boot keeps, so a nonce is never reused with the same key. The AES key
+// changes every 2³² packets, because the upper half of the counter is an input to the key derivation.
 //
 // # Replay protection
 //
-// A receiver keeps a sliding window over each sender's packet counter, so that no packet is accepted twice. The
-// receiver trusts a boot ID only after the sender has answered a challenge that the receiver's current process
-// generated (see [Guard.Hello]). Until then, the only packets with that boot ID that the receiver opens are hellos
-// (handshake packets). An attacker therefore cannot replay packets that were captured during earlier boots, even
-// after both nodes restart, and no state needs to be stored on disk.
+// A receiver tracks each sender's packet counter in a sliding window, so that no packet is accepted twice. In
+// addition, the receiver must verify each boot ID. It sends a fresh challenge in a handshake packet, called a
+// hello, and the sender must answer that challenge (see [Guard.Hello]). Until the sender has answered, the
+// receiver rejects all packets with that boot ID except hellos. An attacker therefore cannot replay packets that
+// were captured during earlier boots, even after both nodes restart. No state needs to be stored on disk.
 //
 // # Versions
 //
@@ -29,9 +30,9 @@
 //
 // # Order of checks
 //
-// The length, magic number, version, cluster ID, recipient, sender, source address and
-// replay window are checked first, then the authentication tag. The content is not
-// examined before that. Every rejection has a [Reason] and is counted.
+// A receiver first checks a packet's length, magic number, version, cluster ID, recipient, sender and source
+// address, and looks up its counter in the replay window. It then verifies the authentication tag. The packet's
+// content is not examined until the tag has been verified. Every rejection has a [Reason] and is counted.
 //
 // All members share one key, so any member could impersonate another member.
 //

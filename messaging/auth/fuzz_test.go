@@ -105,7 +105,8 @@ func (p *pair) acceptedPackets(t testing.TB) [][]byte {
 	return out
 }
 
-// FuzzOpen checks that only packets from the other guard are accepted.
+// FuzzOpen checks that a guard rejects forged and replayed packets, and that such packets do not change its
+// sessions.
 func FuzzOpen(f *testing.F) {
 	p := newPair(f)
 	for _, packet := range p.acceptedPackets(f) {

@@ -62,11 +62,12 @@ type Config struct {
 	Self messaging.NodeID
 	Key  Key
 	Rand io.Reader
-	// Known reports whether a node may send packets from the source address src. If Known is nil,
-	// the Guard accepts any node and any address, but still accepts no more than maxPeers nodes.
+	// The Known function reports whether a node may send packets from the source address src. If the function is
+	// nil, the Guard accepts packets from any node and any address. The limit of maxPeers nodes applies in either
+	// case.
 	Known func(from messaging.NodeID, src netip.Addr) bool
-	// Speaks is the range of protocol versions advertised in hellos. The zero value
-	// selects the range of this release.
+	// The Speaks field is the range of protocol versions that this node advertises during the handshake. The zero
+	// value selects the versions that this release supports.
 	Speaks protocol.Range
 }
 
@@ -110,14 +111,15 @@ type session struct {
 	incompatible bool
 }
 
-// A slot caches the ciphers that decrypt one session's packets under one cluster key.
+// A slot is an entry in a session's cipher cache. It holds the ciphers that are derived from one cluster key to
+// decrypt the session's packets.
 type slot struct {
 	cluster uint64
 	aeads   [2]cipher.AEAD // for the current and the next epoch
 }
 
-// slotFor returns the slot that holds the session's ciphers for a cluster key. If the key has no
-// slot yet, the method reuses the slot of a key that is no longer accepted.
+// slotFor returns the entry of the session's cipher cache that belongs to the given cluster key. If the key has no
+// entry yet, the method reuses an entry whose key is no longer accepted.
 func (s *session) slotFor(cluster uint64, keys []Key) *slot {
 	var free *slot
 	for i := range s.slots {
@@ -257,8 +259,8 @@ type Opened struct {
 	// Proven is true if the handshake has verified the sender's boot ID. The packet then cannot be a replay, so it
 	// proves that the sender is alive. Proven is false for a hello whose sender has not completed the handshake.
 	Proven bool
-	// Believed is true if the peer accepts this node's packets. The peer accepts them once it has verified this
-	// node's boot ID. The peer's hello packets say whether that verification has taken place.
+	// The Believed field is true if the peer has verified this node's boot ID and therefore accepts this node's
+	// packets. This node learns of that verification from the peer's hello packets.
 	Believed bool
 	// NewBoot is true if this packet completed the handshake for a new boot ID. The peer has then
 	// either restarted or made contact for the first time.

@@ -43,9 +43,9 @@ func parseHello(b []byte) (h hello) {
 	return h
 }
 
-// Hello appends an encrypted hello message for the given node. If the node is 0, the hello
-// announces this node to all nodes. That form is used with multicast when the peers are
-// not known yet.
+// Hello creates an encrypted hello (a handshake message) for the given node, and appends it to dst. If the node ID
+// is 0, the hello is addressed to all nodes. Such a hello is sent by multicast to announce this node while its
+// peers are not known yet.
 func (g *Guard) Hello(dst []byte, to messaging.NodeID) ([]byte, error) {
 	var plain [helloLen]byte
 	plain[versionsOffset], plain[versionsOffset+1] = byte(g.cfg.Speaks.Oldest), byte(g.cfg.Speaks.Newest)
@@ -94,9 +94,9 @@ func (g *Guard) Speaks(id messaging.NodeID) protocol.Range {
 // from then on. The method then generates a new challenge, so that an attacker cannot replay the
 // answer.
 //
-// This node replies to a hello as long as either node has not verified the other node's boot ID. This node also
-// replies right after it has verified the sender's boot ID, to tell the sender that the verification succeeded.
-// The whole handshake takes four hellos.
+// This node replies to every hello until both nodes have verified each other's boot IDs. It also replies to the
+// hello that lets it verify the sender's boot ID, to tell the sender that the verification succeeded. The whole
+// handshake takes four hellos.
 func (g *Guard) handleHelloLocked(p *peer, s *session, h hello) (newBoot, reply bool) {
 	p.echo = h.challenge
 	s.versions, s.incompatible = h.speaks, !h.speaks.And(g.cfg.Speaks).Valid()

@@ -90,8 +90,8 @@ func TestRetireDiscardsUnusedStagedKey(t *testing.T) {
 	}
 }
 
-// No sequence of key rotations may make two packets share the same key, epoch and
-// counter.
+// This test checks that no two packets have the same key, epoch and counter, whatever sequence of key rotation
+// steps is performed.
 func TestNonceIsNeverReused(t *testing.T) {
 	keys := []Key{keyOf(t, 1), keyOf(t, 2), keyOf(t, 3)}
 	rapid.Check(t, func(rt *rapid.T) {

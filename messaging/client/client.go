@@ -110,7 +110,8 @@ func (b *Bus) Groups(ctx context.Context) ([]messaging.GroupInfo, error) {
 	return wire.ToGroups(r), b.err(err)
 }
 
-// Reload makes all nodes reload their configuration. If any node cannot, no node changes.
+// Reload makes all nodes reload their configuration. If the reload is not possible on one node, all nodes keep
+// their current configuration.
 func (b *Bus) Reload(ctx context.Context) (messaging.ReloadReport, error) {
 	r, err := b.rpc.Reload(ctx, &pb.ReloadRequest{})
 	return messaging.ReloadReport{Changed: r.GetChanged(), Kept: r.GetKept()}, b.err(err)

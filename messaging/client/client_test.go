@@ -270,9 +270,9 @@ func BenchmarkOrder(b *testing.B) {
 	}
 }
 
-// A process group must use a direct stream, which is a separate connection that bypasses gRPC. This must work even
-// though the generated gRPC client adds its own call options. The test joins the CIB's process group, because that
-// also exercises the server's credential check.
+// This test checks that a process group uses a direct stream, which is a separate connection that bypasses gRPC.
+// The call options that the generated gRPC client adds must not prevent the use of a direct stream. The test joins
+// the CIB's process group, because joining that group also makes the server check the client's credentials.
 func TestGroupsUseDirectStreams(t *testing.T) {
 	_, path := serveOne(t)
 	g, err := dial(t, path).Join(t.Context(), messaging.GroupCIB)

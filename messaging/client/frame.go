@@ -10,9 +10,9 @@ import (
 	"github.com/quorate/quorate/messaging/server/wire"
 )
 
-// A frame is a reference-counted buffer that holds several message bodies. The receiving
-// goroutine holds one reference, and so does the reader of each message. The frame is
-// freed when all references are released.
+// A frame is a reference-counted buffer that holds several message bodies. The goroutine that receives messages
+// from the daemon holds one reference. Each message holds another reference until the caller has finished reading
+// that message. The frame is freed when all references have been released.
 type frame struct {
 	ipc.Memory
 	refs atomic.Int32

@@ -24,9 +24,8 @@ const maxReadAhead = 256
 
 type joinStream = grpc.BidiStreamingClient[pb.JoinRequest, pb.JoinResponse]
 
-// A group is the client's side of one process group member. It talks to the daemon over a
-// stream. One goroutine receives events. If the stream uses gRPC, a second goroutine sends
-// messages.
+// A group is the client's handle for its membership in one process group. It talks to the daemon over a stream.
+// One goroutine receives events. If the stream uses gRPC, a second goroutine sends messages.
 type group struct {
 	bus     *Bus
 	stream  joinStream
@@ -195,8 +194,8 @@ func (g *group) receiveBatch(last wire.Deliveries, f *frame) (wire.Deliveries, e
 	return last, err
 }
 
-// closeError takes the stream error that ended a group membership or a watch, and returns the error to report to
-// the caller.
+// closeError converts the error that ended a stream into the error to return to the caller. It is used for the
+// streams of both process groups and watches.
 func closeError(err error) error {
 	if err == nil || errors.Is(err, io.EOF) {
 		return messaging.ErrClosed

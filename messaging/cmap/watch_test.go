@@ -117,7 +117,8 @@ func TestStalledWatcherIsDisconnected(t *testing.T) {
 	}
 }
 
-// Applying all changes from a watch must reproduce the map.
+// This test checks that a client can rebuild the watched part of the map by applying all changes that a watch
+// reports.
 func TestMapCanBeRebuiltFromWatchEvents(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		m := New()

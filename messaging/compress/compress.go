@@ -31,8 +31,8 @@ const (
 	formatZstd = 7
 )
 
-// A Packer compresses message bodies with one algorithm, which corosync.conf calls a
-// model. It is safe for concurrent use.
+// A Packer compresses message bodies with one compression algorithm. (In corosync.conf, the algorithm is called
+// the "model".) A Packer is safe for concurrent use.
 type Packer struct {
 	format    byte
 	threshold int
@@ -74,7 +74,8 @@ func New(model string, level, threshold int) (*Packer, error) {
 	return p, nil
 }
 
-// levelsLZ4 lists the compression levels of lz4hc. The first level is the default.
+// levelsLZ4 maps a configured compression level to the corresponding level of lz4hc. The entry at index 0 is the
+// default.
 var levelsLZ4 = []lz4.CompressionLevel{
 	lz4.Level9, lz4.Level1, lz4.Level2, lz4.Level3, lz4.Level4, lz4.Level5, lz4.Level6, lz4.Level7,
 	lz4.Level8, lz4.Level9,
