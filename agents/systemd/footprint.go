@@ -124,8 +124,6 @@ func (s *footprintStore) observe(name string, u unit) {
 	s.update(name, func(f *footprint) { f.observe(name, u) })
 }
 
-func (s *footprintStore) forget(name string) { s.update(name, func(f *footprint) { *f = footprint{} }) }
-
 // primaryName returns the name under which systemd knows the unit of a resource, even if an alias has been removed.
 func (c *Class) primaryName(name string) string { return cmp.Or(c.footprints.get(name).Unit, name) }
 
@@ -133,18 +131,9 @@ func (c *Class) primaryName(name string) string { return cmp.Or(c.footprints.get
 // not active is marked as abandoned while one of its recorded processes runs.
 func (c *Class) queryUnit(ctx context.Context, name string) (unit, error) {
 	u, err := c.mgr.unit(ctx, c.primaryName(name))
-	if err != nil || u.active != "inactive" && u.active != "failed" {
+	if err != nil || !hasEnded(u) {
 		return u, err
 	}
-	abandoned, err := c.abandonedProcesses(ctx, name)
-	u.abandoned = u.abandoned || len(abandoned) > 0
-	return u, err
-}
-
-// abandonedProcesses returns the recorded processes of a resource that still run. The resource's unit must not be active.
-// The process of a part that is still active is omitted, because the part's stop job might be waiting for the cluster to
-// shut down.
-func (c *Class) abandonedProcesses(ctx context.Context, name string) (abandoned []knownProcess, err error) {
 	for _, p := range c.footprints.get(name).Processes {
 		if !p.main().isRunning() {
 			continue
@@ -152,14 +141,13 @@ func (c *Class) abandonedProcesses(ctx context.Context, name string) (abandoned 
 		var part unit
 		if p.Part != "" {
 			if part, err = c.mgr.unit(ctx, p.Part); err != nil {
-				return nil, err
+				return u, err
 			}
 		}
-		if !isActive(part) {
-			abandoned = append(abandoned, p)
-		}
+		// A part that is still active is not abandoned. Its stop job might be waiting for the cluster to shut down.
+		u.abandoned = u.abandoned || !isActive(part)
 	}
-	return abandoned, nil
+	return u, nil
 }
 
 // hasAliasChanged reports whether the name that a resource uses no longer stands for the recorded unit. If systemd does
@@ -173,36 +161,58 @@ func (c *Class) hasAliasChanged(ctx context.Context, name, recorded string) bool
 // file as soon as the start has failed.
 const pidFilePoll = 20 * time.Millisecond
 
-// recordStart records that the cluster is about to start the unit u. It watches the PID files of the unit and its parts
-// until the returned function is called.
-func (c *Class) recordStart(ctx context.Context, name string, u unit) (stopWatching func()) {
+// recordStart records that the cluster is about to start the unit u, and watches the PID files of the unit and its parts
+// in the background. A part can still be starting after the start action has ended. The watch therefore lasts until the
+// deadline of ctx, unless all of those units have been seen active or the resource has stopped before then.
+func (c *Class) recordStart(ctx context.Context, name string, u unit) {
 	c.footprints.update(name, func(f *footprint) {
 		if u.id != name {
 			f.Unit = cmp.Or(f.Unit, u.id)
 		}
 		f.PIDFiles, f.StartedAt = maps.Clone(u.pidFiles), uint64(timeSince(0).Microseconds()) //nolint:gosec // It is not negative.
 	})
-	ctx, cancel := context.WithCancel(ctx)
-	var wg sync.WaitGroup
-	wg.Go(func() {
-		for len(u.pidFiles) > 0 && c.pause(ctx, pidFilePoll) {
-			c.footprints.get(name)
-		}
-	})
-	return func() {
-		cancel()
-		wg.Wait()
+	if len(u.pidFiles) == 0 {
+		return
 	}
+	deadline, _ := ctx.Deadline()
+	ctx, cancel := context.WithDeadline(context.WithoutCancel(ctx), deadline)
+	go func() {
+		defer cancel()
+		for c.pause(ctx, pidFilePoll) {
+			if len(c.footprints.get(name).PIDFiles) == 0 {
+				return
+			}
+		}
+	}()
 }
 
 // terminateUnsupervised sends SIGTERM to the daemons that an unsuccessful start has left behind. systemd would do the
-// same if it knew the processes. Call it after the unit's stop job has ended.
+// same if it knew the processes. Call it after the unit's stop job has ended. It first waits for the parts that are still
+// stopping, so that it does not interrupt their stop commands.
 func (c *Class) terminateUnsupervised(ctx context.Context, name string) error {
-	abandoned, err := retry(ctx, c, func(ctx context.Context) ([]knownProcess, error) { return c.abandonedProcesses(ctx, name) })
-	for _, p := range abandoned {
-		if p.IsUnsupervised && p.main().terminate() {
-			c.cfg.Log.Warn("terminating the daemon of a unit whose start has not succeeded", "unit", cmp.Or(p.Part, name), "pid", p.PID)
+	if !slices.ContainsFunc(c.footprints.get(name).Processes, func(p knownProcess) bool { return p.IsUnsupervised }) {
+		return nil
+	}
+	if _, err := c.waitUntil(ctx, name, func(u unit) bool { return u.stoppingPart == "" }); err != nil {
+		return err
+	}
+	for _, p := range c.footprints.get(name).Processes {
+		owner := cmp.Or(p.Part, name)
+		u, err := c.unitState(ctx, owner)
+		if err != nil {
+			return err
+		}
+		if p.IsUnsupervised && hasEnded(u) && !u.hasJob && p.main().terminate() {
+			c.cfg.Log.Warn("terminating the daemon of a unit whose start has not succeeded", "unit", owner, "pid", p.PID)
 		}
 	}
-	return err
+	return nil
+}
+
+// forgetFootprint discards the footprint of a resource that is known to be stopped.
+func (c *Class) forgetFootprint(name string) {
+	if primary := c.primaryName(name); primary != name {
+		c.resources.Delete(primary)
+	}
+	c.footprints.update(name, func(f *footprint) { *f = footprint{} })
 }

@@ -31,12 +31,11 @@ type unit struct {
 	// forgetsFailure is set if systemd unloads the unit as soon as the unit fails. A failed unit then looks like a
 	// unit that has stopped cleanly.
 	forgetsFailure bool
-	// hasFailedUnmount is set for an active mount unit if the last attempt to unmount it has failed.
-	hasFailedUnmount bool
 	// These two fields are set only for an active umbrella unit; see [judgeParts].
 	startingPart, deadPart string
 	// The remaining fields are set only if the unit is not active.
 	leftoverPart string // name of a part or worker that still runs although the unit has ended by itself
+	mountedPart  string // name of a mount that stops along with the unit, but is still mounted
 	killMode     string
 	// pidFiles holds the PID file of the unit itself under the key "", and those of its parts and workers under their names.
 	pidFiles     map[string]string
@@ -144,17 +143,10 @@ func (b *bus) unit(ctx context.Context, name string) (unit, error) {
 	if err := conn.readService(ctx, name, p, &u); err != nil {
 		return unit{}, fmt.Errorf("systemd: cannot read the result of %s: %w", name, conn.wrapIfReplyLost(err))
 	}
-	if filepath.Ext(name) == ".mount" && isActive(u) {
-		mount, err := conn.GetUnitTypePropertiesContext(ctx, name, "Mount")
-		if err != nil {
-			return unit{}, fmt.Errorf("systemd: cannot read the result of %s: %w", name, conn.wrapIfReplyLost(err))
-		}
-		u.hasFailedUnmount = mount["Result"] != "success"
-	}
 	if err := conn.readParts(ctx, name, p, &b.resources, &u); err != nil {
 		return unit{}, fmt.Errorf("systemd: cannot read the parts of %s: %w", name, conn.wrapIfReplyLost(err))
 	}
-	if u.active == "inactive" || u.active == "failed" {
+	if hasEnded(u) {
 		if err := conn.readDependents(ctx, p, &b.resources, &u); err != nil {
 			return unit{}, fmt.Errorf("systemd: cannot read the dependent units of %s: %w", name, conn.wrapIfReplyLost(err))
 		}

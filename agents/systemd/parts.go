@@ -237,8 +237,40 @@ func (c *connection) readDependents(ctx context.Context, properties map[string]a
 		if slices.Contains(related.stoppedUnits(), s.Name) {
 			u.addPIDFile(s.Name, part.pidFiles[""])
 		}
+		if isLeft, err := c.isLeftMounted(ctx, s, related, resources); err != nil {
+			return err
+		} else if isLeft {
+			u.mountedPart = s.Name
+		}
 	}
 	return nil
+}
+
+// isLeftMounted reports whether s describes a mount that is still mounted, although it stops along with a unit that has
+// ended. systemd leaves a busy mount active, and does not report that in the result of the other unit's stop job.
+//
+// The result is false for a mount that has a job, because the job might be waiting for the cluster to shut down. It is
+// also false for a cluster resource, and for a mount with StopWhenUnneeded=yes that another unit still needs.
+func (c *connection) isLeftMounted(ctx context.Context, s sd.UnitStatus, related relatives, resources *resourceSet) (bool, error) {
+	if filepath.Ext(s.Name) != ".mount" || s.ActiveState != "active" || s.JobType != "" {
+		return false, nil
+	}
+	p, err := c.GetUnitPropertiesContext(ctx, s.Name)
+	if err != nil || resources.contains(p) {
+		return false, err
+	}
+	if slices.Contains(related.stoppedUnits(), s.Name) {
+		return true, nil
+	}
+	mount, err := c.GetUnitTypePropertiesContext(ctx, s.Name, "Mount")
+	if err != nil || mount["Result"] == "success" {
+		return false, err
+	}
+	users, err := c.ListUnitsByNamesContext(ctx, namesIn(p, "RequiredBy", "RequisiteOf", "WantedBy", "BoundBy", "UpheldBy"))
+	needsMount := func(user sd.UnitStatus) bool {
+		return user.JobType != "" || user.ActiveState != "inactive" && user.ActiveState != "failed"
+	}
+	return !slices.ContainsFunc(users, needsMount), err
 }
 
 // isManager reports whether s describes pacemaker.service or a controller unit (see managerUnits).

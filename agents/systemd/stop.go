@@ -6,7 +6,6 @@ package systemd
 import (
 	"cmp"
 	"context"
-	"path/filepath"
 	"slices"
 	"time"
 
@@ -87,8 +86,9 @@ func (c *Class) checkStopped(ctx context.Context, name, result string, before un
 	if c.hasFailedStop(name, u) {
 		return failedStopResult(name)
 	}
-	if r := c.checkMounts(ctx, name, before); !isSuccess(r) {
-		return r
+	if u.mountedPart != "" {
+		return agents.Failed(agents.GenericError, agents.StatusDone,
+			"systemd unit %s has stopped, but its part %s is still mounted; see systemctl status", name, u.mountedPart)
 	}
 	if c.mayRunHalfStarted(ctx, before.service, u) {
 		return c.undoStart(ctx, name, before.service.script)
@@ -102,30 +102,6 @@ func (c *Class) checkStopped(ctx context.Context, name, result string, before un
 			"unit", name, "setting", "KillMode="+u.killMode, "pids", u.survivors)
 	}
 	c.warnOfTriggers(ctx, name, u.triggers)
-	return agents.Result{}
-}
-
-// checkMounts checks that the mounts that should have stopped together with a unit are unmounted, and returns a
-// failure otherwise. The check is needed because systemd leaves a busy mount active without reporting an error for
-// the unit's stop job. The last argument is the unit's state before the stop.
-//
-// Two kinds of active mount do not cause a failure. The first is a mount that still has a job, because the job
-// might be waiting for the cluster to shut down. The second is a mount with StopWhenUnneeded=yes, if systemd has
-// not tried to unmount it.
-func (c *Class) checkMounts(ctx context.Context, name string, before unit) agents.Result {
-	for _, m := range before.runningParts {
-		if filepath.Ext(m.name) != ".mount" {
-			continue
-		}
-		mount, err := c.unitState(ctx, m.name)
-		if err != nil {
-			return errorResult("stop", err)
-		}
-		if isActive(mount) && !mount.hasJob && (!m.mayStay || mount.hasFailedUnmount) {
-			return agents.Failed(agents.GenericError, agents.StatusDone,
-				"systemd unit %s has stopped, but its part %s is still mounted; see systemctl status", name, m.name)
-		}
-	}
 	return agents.Result{}
 }
 

@@ -137,13 +137,16 @@ func (c *Class) Run(ctx context.Context, req agents.Request) agents.Result {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	recorded := c.primaryName(name)
+	if recorded != name {
+		c.resources.LoadOrStore(recorded, false) // The unit must count as a resource even if the alias has been removed.
+	}
 	r := c.runAction(ctx, parent, req, name)
 	// A resource can name its unit by an alias. The action above ran on the unit that the alias was last known to
 	// refer to. If that unit has stopped and the alias points to a different unit by now, repeat the action on the
 	// new unit.
 	hasStopped := req.Action == "stop" && isSuccess(r) || r.Exit == agents.NotRunning || r.Status == agents.StatusNotInstalled
 	if recorded != name && hasStopped && c.hasAliasChanged(ctx, name, recorded) {
-		c.footprints.forget(name)
+		c.forgetFootprint(name)
 		r = c.runAction(ctx, parent, req, name)
 	}
 	r.Started, r.Ended = began, c.cfg.Clock.Wall()
@@ -239,8 +242,7 @@ func (c *Class) start(ctx context.Context, verb, name string) agents.Result {
 	if err := c.installDropIn(ctx, name, dropInName, dropInText(name)); err != nil {
 		c.cfg.Log.Warn("cannot install the drop-in file", "unit", name, "error", err)
 	}
-	stopWatching := c.recordStart(ctx, name, u)
-	defer stopWatching()
+	c.recordStart(ctx, name, u)
 	result, err := c.runJob(ctx, verb, name)
 	if err != nil {
 		return errorResult(verb, err)
@@ -298,7 +300,7 @@ func (c *Class) monitor(ctx context.Context, name string) agents.Result {
 	case c.mayRunHalfStarted(ctx, u.service, u):
 		return halfStartedResult(name)
 	case isStopped(u):
-		c.footprints.forget(name)
+		c.forgetFootprint(name)
 		if isMissing(u) {
 			return missingUnitResult(name, u)
 		}
@@ -336,6 +338,9 @@ func isActive(u unit) bool {
 func isStopped(u unit) bool {
 	return !isActive(u) && u.active != "activating" && u.active != "deactivating" && !u.hasJob && !u.abandoned && u.stoppingPart == ""
 }
+
+// hasEnded reports whether a unit is in one of the two states in which systemd runs nothing for it.
+func hasEnded(u unit) bool { return u.active == "inactive" || u.active == "failed" }
 
 func isSettled(u unit) bool { return isActive(u) || isStopped(u) }
 

@@ -153,9 +153,9 @@ func (c *connection) readMemberService(ctx context.Context, properties map[strin
 func (c *connection) readParts(ctx context.Context, name string, properties map[string]any, resources *resourceSet, u *unit) error {
 	// Parts can still be running after the unit has ended. systemd stops the parts when the unit gets a stop job,
 	// but not when the unit's daemon exits by itself.
-	hasEnded := u.active == "failed" || u.active == "inactive" && resources.contains(properties)
+	mayHaveLeftovers := u.active == "failed" || u.active == "inactive" && resources.contains(properties)
 	isActiveUmbrella := u.active == "active" && isUmbrella(name, *u)
-	if !hasEnded && !isActiveUmbrella && (!isActive(*u) || len(dependentsOf(properties)) == 0) {
+	if !mayHaveLeftovers && !isActiveUmbrella && (u.active == "inactive" || len(dependentsOf(properties)) == 0) {
 		return nil
 	}
 	members, err := c.membersOf(ctx, properties, resources)
@@ -167,7 +167,7 @@ func (c *connection) readParts(ctx context.Context, name string, properties map[
 			u.runningParts = append(u.runningParts, m)
 		}
 	}
-	if i := slices.IndexFunc(u.runningParts, func(m member) bool { return !m.mayStay }); hasEnded && i >= 0 {
+	if i := slices.IndexFunc(u.runningParts, func(m member) bool { return !m.mayStay }); mayHaveLeftovers && i >= 0 {
 		u.leftoverPart = u.runningParts[i].name
 	}
 	return err
