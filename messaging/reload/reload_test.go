@@ -119,8 +119,8 @@ func (c *cluster) read(id messaging.NodeID, res Result) {
 	}
 }
 
-// deliver delivers the oldest message to the nodes in its sender's ring. If a list of
-// nodes is given, it delivers the message to just those nodes.
+// deliver delivers the oldest queued message to all nodes that are in the same ring as the sender. If the caller
+// passes a list of nodes, nodes that are not on the list do not get the message.
 func (c *cluster) deliver(only []messaging.NodeID) {
 	if len(c.queue) == 0 {
 		c.out.WriteString("no message\n")

@@ -11,8 +11,9 @@ import (
 	"github.com/quorate/quorate/internal/procstate"
 )
 
-// killedCheckInterval is how often the server checks whether a client process has been killed. Only the members of
-// the process groups that are reserved for the cluster's own daemons are checked.
+// killedCheckInterval is how often the server checks whether a client process has been killed. The server checks a
+// client only if the client has joined a reserved process group. Reserved groups are those of the cluster's own
+// daemons.
 const killedCheckInterval = 3 * time.Second
 
 // closeWhenKilled waits until a client process has been sent SIGKILL, and then closes that client's bus. It

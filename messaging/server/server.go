@@ -109,7 +109,7 @@ func (s *service) Join(stream grpc.BidiStreamingServer[pb.JoinRequest, pb.JoinRe
 	if isReserved && pid != 0 {
 		go closeWhenKilled(ctx, int(pid), bus)
 	}
-	// The goroutine below ends when the stream ends, which is at the latest when this function
+	// The goroutine below does not leak. It exits when the stream ends, and gRPC ends the stream when Join
 	// returns.
 	ms := newMemberStream(stream)
 	go func() { cancel(serveRequests(ctx, ms, g)) }()
@@ -305,7 +305,8 @@ func (s *service) Groups(ctx context.Context, _ *pb.GroupsRequest) (*pb.GroupsRe
 	return wire.FromGroups(gs), nil
 }
 
-// Reload makes all nodes reload their configuration. If any node cannot, no node changes.
+// Reload makes all nodes reload their configuration. If the reload fails on any node, all nodes keep their current
+// configuration.
 func (s *service) Reload(ctx context.Context, _ *pb.ReloadRequest) (*pb.ReloadResponse, error) {
 	r, err := s.shared.Reload(ctx)
 	if err != nil {

@@ -31,7 +31,7 @@ func (r *Record) Token(now time.Duration) {
 	r.last, r.waiting = now, true
 }
 
-// Break records that a ring has ended. The late parameter is true if the cause was a token timeout.
+// Break records that a ring has ended. The argument "late" is true if the ring ended because of a token timeout.
 func (r *Record) Break(now time.Duration, late bool) {
 	if r.waiting && late {
 		r.abandonedGap = now - r.last
@@ -39,9 +39,11 @@ func (r *Record) Break(now time.Duration, late bool) {
 	r.waiting = false
 }
 
-// Formed records that a new ring has formed. The caller passes true if every member of the old ring is also in the
-// new ring. If the old ring ended with a token timeout but lost no member, the token was merely late, so the wait for
-// it is recorded as a gap.
+// Formed records that a new ring has formed. The argument "all" is true if every member of the old ring is also in
+// the new ring.
+//
+// If the old ring ended with a token timeout but lost no member, the token was merely late. Formed then records
+// the time that the node waited for that token as a gap.
 func (r *Record) Formed(now time.Duration, all bool) {
 	if r.abandonedGap > 0 && all {
 		r.addGap(now, r.abandonedGap)

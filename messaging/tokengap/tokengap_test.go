@@ -83,8 +83,9 @@ func TestLongestGapIsKeptForEachHour(t *testing.T) {
 	}
 }
 
-// This test checks when the wait between two rings counts as a gap between tokens. It counts only if the old ring
-// ended with a token timeout and all members of the old ring are also in the new ring.
+// This test checks that a wait for the token counts as a gap even if the ring ended during the wait. Two
+// conditions must hold: the ring ended because of a token timeout, and all of its members are also in the next
+// ring. Otherwise, no gap must be recorded.
 func TestTokenTimeoutCountsAsGapIfNoNodeDied(t *testing.T) {
 	for _, tc := range []struct {
 		name      string

@@ -21,9 +21,9 @@ type Event interface{ event() }
 // if it has never persisted one. Ring IDs must never be reused. If the saved number was
 // lost, pass a value that only increases, such as the Unix time shifted left by 8 bits.
 //
-// A node must write a ring's sequence number to disk before it joins that ring. To avoid one such write at
-// startup, the caller may persist a number well above SavedRingSeq in advance, and pass that number in the Durable
-// field. If the caller has not done so, Durable must be 0.
+// A node must write a ring's sequence number to disk before it joins that ring. The field Durable lets the node
+// join its first ring without waiting for this write. To use the field, write a number well above SavedRingSeq to
+// disk before sending the Start event, and set Durable to that number. Otherwise, leave Durable at 0.
 type Start struct{ SavedRingSeq, Durable uint64 }
 
 // A Recv event carries a packet from another node. The caller must already have decrypted the packet and
@@ -43,9 +43,10 @@ type Timer struct{ ID TimerID }
 // The caller must first check with [Core.Room] that the message fits in the queue.
 type Submit struct {
 	Body []byte
-	// The Flow field identifies the local client that sends the message. Each client's messages stay in order. If a
-	// client has nothing in the regular send queue, its small messages may skip that queue (see Core.Quick). A Flow
-	// of 0 disables this shortcut.
+	// The Flow field identifies the local client that sends the message. The messages of one client are always
+	// sent in order. A small message may overtake the queued messages of other clients, provided that its own
+	// client has no message in the regular send queue (see Core.Quick). A message whose Flow is 0 never overtakes
+	// other messages.
 	Flow uint64
 	// The Sync field marks a sync message, which members use to exchange their state after a new ring is installed.
 	// If Config.HoldForSync is set, only sync messages are sent until a [SyncDone] event arrives. A sync message is
@@ -69,17 +70,17 @@ type SuspectCleared struct{ Node messaging.NodeID }
 // later events.
 type Leave struct{}
 
-// SyncDone reports that the layer above has finished synchronizing after the latest
-// regular configuration.
+// A SyncDone event reports that the layer above has finished synchronizing its state with the other members of the
+// newly installed ring.
 type SyncDone struct{}
 
 // ForceGather makes an operational ring renegotiate its membership, at an
 // administrator's request.
 type ForceGather struct{}
 
-// An Exclude event removes members from an operational ring. It is meant for a member that is reachable, but with
-// which the layer above cannot work. An excluded member may rejoin, but the wait before it can rejoin grows with
-// each repeated exclusion.
+// An Exclude event removes members from an operational ring. The layer above uses this event when a member is
+// reachable but unusable. An excluded member may rejoin the ring. If a member is excluded repeatedly, it has to
+// wait longer and longer before it can rejoin.
 type Exclude struct{ Nodes []messaging.NodeID }
 
 // A Reconfigure event changes the timers and limits while the protocol runs, without
@@ -165,9 +166,9 @@ const (
 // remaining messages are delivered after this configuration and before the next Regular
 // configuration.
 //
-// In a Regular configuration, the Joined field lists the members that did not come from the old
-// ring. A former member that has meanwhile been on another ring is listed in both the Left field
-// and the Joined field.
+// In a Regular configuration, the Joined field lists the members that did not come directly from the old ring. For
+// example, a member of the old ring might have been on a third ring in the meantime. That member appears in the
+// Left field of the Transitional configuration, and then in the Joined field of the Regular configuration.
 type ConfChange struct {
 	Kind    ConfKind
 	Ring    messaging.RingID
@@ -210,7 +211,9 @@ func (*Notice) action()         {}
 //	func (c *Core) Members() []messaging.NodeID // a sorted copy of its members
 //	func (c *Core) Digest() uint64              // a hash of the state, for comparing replays
 //
-// The time that is passed to Step must be monotonic, and must keep advancing while the machine is suspended. Its
-// origin is arbitrary but fixed. Step never blocks. The returned slice and its actions are valid until the next
-// call to Step. The slices inside an action (Packet, Body, Members and so on) remain valid even after the next
-// call.
+// The time argument of Step must come from a monotonic clock that keeps advancing while the host is suspended. The
+// clock may count from any fixed point. Step never blocks.
+//
+// Step reuses the slice that it returns, and the actions in that slice, so they are valid only until the next
+// call. Step does not reuse the data that an action refers to (Packet, Body, Members and so on), so the caller may
+// keep that data.

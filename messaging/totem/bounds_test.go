@@ -95,7 +95,8 @@ func TestRingSelectionIsFastInLargeClusters(t *testing.T) {
 	}
 }
 
-// Node IDs use all 32 bits, so their difference overflows an int on some platforms.
+// This test checks that the connectivity reports stay sorted by node ID when the IDs are very large. Node IDs use
+// all 32 bits, so comparing two IDs by subtraction would overflow an int on some platforms.
 func TestConnectivityReportsStaySortedWithLargeNodeIDs(t *testing.T) {
 	var c Core
 	ids := nodeSet{1, 2, 1<<31 - 1, 1 << 31, 1<<32 - 1}

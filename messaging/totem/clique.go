@@ -11,29 +11,32 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// This file decides which node stays in the ring when two nodes, A and B, can reach all nodes except each other. A
-// and B cannot both be members. Suppose that the first node to report the fault always won. Then A would evict B,
-// B would rejoin through a third node and evict A, and so on forever.
+// This file handles partial connectivity. Suppose that nodes A and B cannot reach each other, but can reach all
+// other nodes. Only one of the two can be a member of the ring, and the protocol has to choose. It cannot simply
+// believe whichever node reports the fault first. If it did, A would evict B, then B would rejoin through a third
+// node and evict A, and so on forever.
 //
 // To keep the membership stable, each node includes a connectivity report in its JOIN and merge detect packets.
 // The report lists the peers that the node cannot hear. If the reports show a broken connection between a joining
 // node and a member, the joining node is admitted only if the ring ends up larger. A ring cannot grow forever, so
 // the membership changes eventually stop.
 //
-// In particular, the ring never swaps one member for one joining node. The cluster may be about to fence the joining
-// node, because that node dropped out earlier. After a swap, the cluster would fence the evicted member as well, or
-// lose quorum.
+// In particular, the ring never evicts one member in order to admit one joining node. Such a swap would be
+// harmful, because the joining node might already be due for fencing after it dropped out earlier. The cluster
+// would then have to fence both nodes, or would lose quorum.
 //
 // The ring waits before it evicts a member in favor of a joining node, because connectivity reports can be out of
-// date. For example, node 1 crashes, and node 2 reports that it cannot hear node 1. When node 1 restarts, that old
-// report suggests a broken link between the two. The wait gives node 2 time to hear node 1 and withdraw the report.
+// date. For example, node 1 crashes, and node 2 reports that it cannot hear node 1. After node 1 has restarted,
+// the old report wrongly suggests that the link between nodes 1 and 2 is broken. During the wait, node 2 can hear
+// from node 1 and withdraw the report.
 
-// minAdmissionWait is how long the ring waits before it evicts a member that cannot communicate with a joining node.
-// If the token timeout is longer, the ring waits for that time instead.
+// minAdmissionWait is the minimum time that the ring waits before it evicts a member in order to admit a joining
+// node. Such an eviction is considered only if the two nodes cannot communicate. The actual wait is
+// minAdmissionWait or the token timeout, whichever is longer.
 //
-// The wait is needed because a node that was just plugged in reaches some neighbors later than
-// others. The kernel retries address resolution for each neighbor only once a second. The wait
-// allows for several such retries, because a member that is evicted by mistake would be fenced.
+// The wait is needed because a node that has just been connected to the network does not reach all peers at the
+// same moment. The reason is that the kernel retries address resolution only once a second for each peer. The wait
+// is long enough for several retries, because a member that was evicted by mistake would be fenced.
 const minAdmissionWait = 3 * time.Second
 
 // A report is another node's latest list of the nodes that it cannot hear.
@@ -42,8 +45,8 @@ type report struct {
 	deaf nodeSet
 }
 
-// A doubt is the record of a joining node that cannot communicate with some member of the ring. The record holds
-// the times at which the broken connection was first and last seen.
+// A doubt records that a joining node cannot communicate with some member of the ring. It holds the times at which
+// the broken connection was first seen and last seen.
 type doubt struct {
 	node        messaging.NodeID
 	since, last time.Duration
@@ -81,8 +84,8 @@ func (c *Core) deniedNodes() (set nodeSet) {
 }
 
 // requestReports asks all nodes for fresh connectivity reports. It is called when a joining node is refused
-// because of a broken connection. The connection might work again, and the report that said so might have been
-// lost.
+// because of a broken connection. The refusal might be based on an outdated report, if the connection has
+// recovered and the newer report was lost.
 func (c *Core) requestReports() {
 	if c.now-c.asked < c.cfg.Token && c.asked > 0 {
 		return
@@ -91,7 +94,8 @@ func (c *Core) requestReports() {
 	c.broadcastMergeDetect(true)
 }
 
-// sendReport sends a connectivity report to a node that has requested one.
+// sendReport broadcasts this node's connectivity report in response to another node's request. It sends at most
+// one response per quarter of a token timeout.
 func (c *Core) sendReport() {
 	if c.state == Operational && c.now-c.answered >= c.cfg.Token/4 {
 		c.answered = c.now
@@ -135,8 +139,9 @@ func (r *reports) archive(a *archive) {
 	}
 }
 
-// brokenPairs finds the pairs of nodes that lack two-way connectivity. It also counts
-// these broken connections for each node. Both results are indexed by position in the set.
+// brokenPairs finds the pairs of nodes in which at least one node cannot hear the other. The first result is a
+// matrix that marks those pairs. The second result is the number of broken connections of each node. In both
+// results, a node's index is its position in the given set.
 func (c *Core) brokenPairs(set nodeSet) (pairs [][]bool, lacks []int) {
 	pairs, lacks = make([][]bool, len(set)), make([]int, len(set))
 	for i := range pairs {
@@ -193,9 +198,10 @@ func (c *Core) connectedSubset(set nodeSet) nodeSet {
 // tryAdmit reports whether this ring should merge with the ring of a joining node. The answer is yes if all nodes of
 // both rings can hear each other.
 //
-// If some connections are broken, tryAdmit picks a fully connected subset of the nodes as the merged ring. The
-// merge must benefit both rings. It benefits the local ring if the merged ring is larger and includes the local
-// node. It benefits the joining ring if the merged ring is larger or includes all members of the joining ring.
+// If some connections are broken, tryAdmit picks a fully connected subset of the nodes as the proposed ring. The
+// merge happens only if both sides gain from it. For the local side, the proposed ring must include the local node
+// and be larger than the local ring. For the joining side, the proposed ring must either be larger than the
+// joining ring or include all of its members.
 //
 // A merge that would leave some nodes out is delayed, because the connections of those nodes might recover (see
 // minAdmissionWait). If the merge goes ahead after the delay, the omitted nodes are marked as failed.
@@ -213,9 +219,9 @@ func (c *Core) tryAdmit(from messaging.NodeID, others nodeSet) bool {
 	}
 	settled := c.trackUnreachable(from)
 	helpsBoth := len(best) > len(c.memb) && (len(best) > len(others) || others.subsetOf(best))
-	// Record which joining nodes are refused, so that this ring's merge detect packets can tell those nodes to
-	// stop trying. A refused node might not have the connectivity reports that would tell it the same. If the
-	// merge would not benefit both rings, all joining nodes are refused.
+	// Record which joining nodes are refused. If the merge would not benefit both rings, all joining nodes are
+	// refused. This ring lists the refused nodes in its merge detect packets, which tells them to stop trying to
+	// join. A refused node cannot always work that out itself, because it might lack some connectivity reports.
 	refused := all.minus(c.memb)
 	if helpsBoth {
 		refused = refused.minus(best)
@@ -254,14 +260,15 @@ func (c *Core) shouldDropMembers(from messaging.NodeID, proc, failed nodeSet) bo
 // node 1 (the accuser) declares nodes 2 and 3 failed, but all other members can still hear them. It is then better to
 // exclude node 1 than to lose two healthy nodes.
 //
-// To find out whether the accused members are alive, this node starts a membership negotiation. One join interval
-// later, when the accuser repeats its JOIN packet, this node counts the accused members that have answered. If at
-// most one has answered, this node believes the accuser. If two or more have answered, this node keeps ignoring
-// the accuser. The accuser is then excluded, either by an accused member or by the consensus timeout.
+// To find out whether the accused members are alive, this node starts a membership negotiation. The accuser
+// repeats its JOIN packet one join interval later. This node then counts the accused members that have answered in
+// the negotiation. If the count is zero or one, this node accepts the accuser's JOIN packet. If the count is two
+// or more, this node keeps ignoring the accuser. In that case, the accuser is excluded when an accused member
+// declares it failed, or when the consensus timeout expires.
 //
-// If two members both report that they cannot hear the same node, this node believes them at once. Excluding one
-// accuser would not save the accused node, because the second accuser cannot withdraw its report. The ring would
-// only lose an extra member.
+// There is no delay if two members both report that they cannot hear the same node: this node accepts that
+// accusation at once. If this node excluded the first accuser instead, the report of the second accuser would
+// still force the accused node out. The ring would then lose the first accuser for nothing.
 func (c *Core) isAccuserInDoubt(from messaging.NodeID, theirFailed nodeSet, repeated bool) bool {
 	if !c.memb.has(from) || theirFailed.has(c.self) {
 		return false

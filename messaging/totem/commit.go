@@ -40,8 +40,8 @@ func (c *Core) onCommit(ct *wire.Commit) {
 	case c.state == Gather && !full && ct.Members[ct.Filled].Node == c.self &&
 		ct.Ring.Seq > c.ring.Seq && members.subsetOf(c.candidates()):
 		// Accept the proposed ring even if it lacks nodes that this node has only just discovered. Those nodes can
-		// join later. If this node dropped the commit token, the members that have already accepted the ring would
-		// stall for a whole token timeout.
+		// join later. Rejecting the proposal would mean discarding the commit token. The members that have already
+		// accepted the ring would then stall for a whole token timeout.
 		c.enterCommit(ct)
 	case c.state == Commit && full && ct.Ring == c.ring && members.equal(c.newMemb):
 		c.enterRecovery(ct)
@@ -67,9 +67,9 @@ func commitNodes(ct *wire.Commit) nodeSet {
 func (c *Core) enterCommit(ct *wire.Commit) {
 	ct.Speaks = ct.Speaks.And(c.cfg.Speaks)
 	if !ct.Speaks.Valid() {
-		// Abandon the proposed ring, because two of its members have no protocol version in common. Incompatible
-		// nodes normally report each other as down, which keeps them in separate rings. These two members have not
-		// reported each other yet.
+		// Abandon the proposed ring, because two of its members have no protocol version in common. This case is
+		// rare, because incompatible nodes normally report each other as down and therefore stay in separate
+		// rings. It occurs only before the two nodes have made those reports.
 		c.notice("no_common_protocol", "", "", "the members of ring "+ct.Ring.String()+" have no protocol version in common")
 		return
 	}

@@ -65,9 +65,8 @@ type Config struct {
 	// other rings.
 	Merge time.Duration
 
-	// FailToReceive is how many token rotations a node may wait for missing messages
-	// without progress. After that, the node leaves the ring, provided that at least one
-	// token timeout has also passed.
+	// FailToReceive limits how long a node waits for missing messages, in token rotations. If the node makes no
+	// progress for that many rotations, and for at least one token timeout, it leaves the ring.
 	FailToReceive int
 	// SeqnoUnchanged is the number of token rotations without new messages after which the ring
 	// counts as idle. On an idle ring, the most recent sender holds the token. The default in
@@ -87,8 +86,8 @@ type Config struct {
 	// MissTime is how long a message must have been missing before its retransmission is requested.
 	MissTime time.Duration
 	// NoHoldOnRetransmit is corosync's cancel_token_hold_on_retransmit. If it is true, no node holds the token
-	// while a member is missing messages. If it is false, a member that loses the retransmission of a message
-	// cannot repeat its request until the holder releases the token.
+	// while a member is missing messages. This speeds up recovery when a retransmitted message is lost too,
+	// because the member needs the token to request the message again.
 	NoHoldOnRetransmit bool
 
 	// MTU is the maximum size of a packet in bytes. In very large clusters, tokens, JOIN

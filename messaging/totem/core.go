@@ -37,9 +37,9 @@ type Core struct {
 	graceUsed     bool          // the token timeout was already extended once after a process pause
 	patient       bool          // Config.Patience has been added to the current token timeout
 
-	// These fields describe the membership. The ring field is the newest ring that this
-	// node has agreed to, whether or not it is installed. The oldRing field is the
-	// installed ring.
+	// These fields describe the membership. The field "oldRing" is the ID of the installed ring. The field "ring"
+	// is the ID of the newest ring that this node has agreed to join. The two IDs differ until that newest ring is
+	// installed.
 	ring, oldRing messaging.RingID
 	deadRings     [4]messaging.RingID // abandoned rings, whose packets are stale
 	deadNext      int
@@ -122,8 +122,9 @@ func New(cfg Config) (*Core, error) {
 	}, nil
 }
 
-// Vital reports whether the packets that result from an event should be sent on all network links, as a guard
-// against packet loss. It returns true while a ring is being formed, and when the token is retransmitted.
+// Vital reports whether the caller should send the packets that result from an event on all network links at once.
+// Sending on all links guards against packet loss. Vital returns true for every event while a ring is being
+// formed. On an operational ring, it returns true only for the expiry of the token retransmission timer.
 func (c *Core) Vital(on Event) bool {
 	t, ok := on.(*Timer)
 	return c.state != Operational || ok && t.ID == TimerRetransmit

@@ -325,7 +325,7 @@ func TestMessageSetBehavesLikePlainMap(t *testing.T) {
 	})
 }
 
-// The packets that all nodes send in one rotation must not exceed the window.
+// This test checks that all nodes together send at most Config.Window packets in one token rotation.
 func TestFlowControlRespectsWindowSize(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		cfg := DefaultConfig(1, 3)

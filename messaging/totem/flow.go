@@ -5,9 +5,9 @@ package totem
 
 import "github.com/quorate/quorate/messaging/totem/wire"
 
-// flow holds a node's flow control state. The token carries two totals over all nodes: the packets
-// sent in the last rotation, and the packets still queued. At each token visit, a node replaces its
-// previous contribution to those totals with its current one.
+// flow holds a node's flow control state. For flow control, the token carries two ring-wide counters: the number
+// of packets sent in the last rotation, and the number of packets that are waiting to be sent. At each token
+// visit, a node subtracts its previous share from each counter and adds its current share.
 type flow struct {
 	sent     int  // packets that this node sent during its latest token visit
 	again    bool // this node has already sent packets during the current token visit

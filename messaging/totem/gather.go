@@ -11,9 +11,9 @@ import (
 	"github.com/quorate/quorate/messaging/totem/wire"
 )
 
-// joinsBeforeAlone is how many join intervals a node waits before it forms a ring alone. One
-// interval is not enough, because the first JOIN packet may be sent before the links are up. The
-// second interval gives other nodes time to answer the second JOIN packet.
+// joinsBeforeAlone is how many join intervals (Config.Join) a node waits for other nodes before it forms a
+// single-node ring. The node sends one JOIN packet per interval. One interval is not enough, because the first
+// packet might be sent before the network links are up.
 const joinsBeforeAlone = 2
 
 // enterGather starts or restarts the negotiation of the next membership.
@@ -87,10 +87,10 @@ func (c *Core) onJoin(from messaging.NodeID, j *wire.Join) {
 		if nodeSet(j.Failed).has(c.self) || (c.memb.has(from) && j.RingSeq < c.ring.Seq) {
 			return
 		}
-		// A restarted node joins with a higher ring number. The local node cannot form a ring with the restarted
-		// node until that number has been written to the local disk. Ignore the restarted node's JOIN packets
-		// during the write, so that the current ring keeps running. The restarted node keeps retrying and is
-		// admitted after the write.
+		// A node that has restarted sends JOIN packets with a higher ring number. The local node must write that
+		// number to its own disk before the two nodes can form a ring. Until the write completes, ignore those
+		// JOIN packets, so that the current ring keeps running. The restarted node keeps retrying, and is admitted
+		// after the write.
 		if !c.memb.has(from) && (j.Leave || c.waitsForDisk(j.RingSeq+4) || c.penalties.isBlocked(from, c.now) ||
 			!c.tryAdmit(from, nodeSet(j.Proc).minus(j.Failed))) {
 			return
@@ -103,8 +103,8 @@ func (c *Core) onJoin(from messaging.NodeID, j *wire.Join) {
 	c.processJoin(from, j, repeated)
 }
 
-// processJoin merges the membership proposed in a JOIN packet into this node's own proposal. The repeated parameter
-// is true if the sender's list of unreachable nodes is the same as in its previous report.
+// processJoin merges the membership that a JOIN packet proposes into this node's own proposal. The argument
+// "repeated" is true if the packet lists the same unreachable nodes as the sender's previous connectivity report.
 func (c *Core) processJoin(from messaging.NodeID, j *wire.Join, repeated bool) {
 	if j.Leave {
 		c.onLeave(from)
@@ -115,16 +115,16 @@ func (c *Core) processJoin(from messaging.NodeID, j *wire.Join, repeated bool) {
 	switch {
 	case c.failed.has(from):
 	case c.isAccuserInDoubt(from, failed, repeated):
-		// Halve the consensus timeout, because the new ring must form before the members' quorum leases expire. Part
-		// of the lease time is already used up: the sender of this JOIN packet needed about one token timeout to
-		// detect the fault.
+		// Halve the consensus timeout, because the new ring must form before the members' quorum leases expire.
+		// Less time than usual is left, because the sender of this JOIN packet has already spent about one token
+		// timeout on detecting the fault.
 		c.shortenTimer(TimerConsensus, c.cfg.Consensus/2)
 	default:
 		changed = c.mergeJoin(from, proc, failed)
 	}
-	// During a membership negotiation, answer a JOIN packet only if it changed this node's proposal. Answering every
-	// packet would cause a packet storm between two nodes that disagree. The consensus timeout ends such a
-	// disagreement by putting the nodes in separate rings.
+	// Restart the membership negotiation, which broadcasts a JOIN packet. If a negotiation is already in progress,
+	// restart it only if this node's proposal has changed. Otherwise, two nodes that disagree would answer each
+	// other's JOIN packets endlessly. When the consensus timeout expires, two such nodes form separate rings.
 	if changed || c.state != Gather {
 		c.enterGather("join from " + nodeName(from))
 	}
@@ -162,9 +162,10 @@ func (c *Core) mergeJoin(from messaging.NodeID, theirProc, theirFailed nodeSet) 
 	case c.memb.has(from):
 		failed = failed.union(theirs)
 	case len(theirs.minus(c.memb)) < len(theirs) && !c.shouldDropMembers(from, theirProc, theirs):
-		// The sender is outside this ring and has declared some members of this ring failed. Keep those members,
-		// because the sender might be misinformed and evicting them would not lead to a larger ring (see
-		// shouldDropMembers). Exclude the sender for now, because it would keep repeating its claim.
+		// The sender is not a member of this ring, and claims that some members have failed. Do not evict those
+		// members: the claim might be wrong, and evicting them would not lead to a larger ring (see
+		// shouldDropMembers). Instead, exclude the sender for now, because the sender would keep repeating the
+		// claim.
 		failed = failed.with(from)
 	default:
 		failed = failed.union(theirs)
@@ -202,9 +203,11 @@ func (c *Core) checkConsensus() {
 	c.createRing(cand)
 }
 
-// onConsensusTimeout restarts the membership negotiation, and leaves out the nodes that have not agreed in time.
-// If all nodes have agreed, the commit token might merely be late, so the method waits for one more token timeout
-// instead. If that wait also expires, the method is called a second time, with the parameter "again" set to true.
+// onConsensusTimeout restarts the membership negotiation without the nodes that have not agreed in time.
+//
+// There is one exception. If all nodes have agreed, the commit token might merely be late, so the method postpones
+// the restart by one token timeout. When that time has passed, the method is called with the argument "again" set
+// to true, and does not postpone the restart a second time.
 func (c *Core) onConsensusTimeout(why string, again bool) {
 	if c.state != Gather {
 		return
@@ -324,8 +327,9 @@ func (c *Core) onNodeReachable(n messaging.NodeID) {
 	case c.state == Operational && !c.memb.has(n) && c.memb[0] == c.self:
 		c.sendMergeDetect()
 	case c.state == Operational && !c.memb.has(n) && !c.penalties.isAnyBlocked(c.now):
-		// Tell the other nodes that this node can hear node n again. Merge detect packets carry that information, so
-		// send one now, although normally only the member with the lowest ID sends them.
+		// Tell the other nodes that this node can hear node n again, by sending a merge detect packet with a new
+		// connectivity report. This is an exception to the rule that only the member with the lowest ID sends
+		// merge detect packets.
 		c.broadcastMergeDetect(false)
 	}
 }

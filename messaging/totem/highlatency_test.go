@@ -12,10 +12,10 @@ import (
 	"github.com/quorate/quorate/internal/sim"
 )
 
-// This test checks that a node does not limit itself to small bursts of packets when the token rotates slowly only
-// because of latency. The simulated links have unlimited bandwidth and a fixed delay, so smaller bursts would not
-// speed up the token. A message of 700 KB must arrive within ten rotations. The cases with a low delay of 20 ms
-// are control cases.
+// This test checks that a node still sends large bursts of packets when high network latency slows the token down.
+// The simulated links have unlimited bandwidth and a fixed delay, so smaller bursts would not speed up the token.
+// A message of 700 KB must arrive within ten token rotations. For comparison, the test also runs with a low delay
+// of 20 ms.
 func TestBurstSizeGrowsOnHighLatencyLinks(t *testing.T) {
 	for _, tc := range []struct{ nodes, delay int }{{3, 20}, {5, 20}, {3, 100}, {5, 70}, {16, 45}} {
 		t.Run(fmt.Sprintf("%d nodes, %d ms", tc.nodes, tc.delay), func(t *testing.T) {

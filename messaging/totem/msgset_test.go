@@ -10,6 +10,7 @@ import (
 	"github.com/quorate/quorate/messaging/totem/wire"
 )
 
+// This test checks that a msgSet does not confuse two sequence numbers that map to the same slot of its buffer.
 func TestMessageSetDistinguishesSequenceNumbersInSameSlot(t *testing.T) {
 	s := newMsgSet(messaging.RingID{})
 	s.put(1, []byte("first"), 1, false)
@@ -18,8 +19,9 @@ func TestMessageSetDistinguishesSequenceNumbersInSameSlot(t *testing.T) {
 	}
 }
 
-// A member that has finished recovery can send a new message while this node is still recovering. This node must
-// store that message with the new ring's messages, not with those of the old ring.
+// This test checks that a node in the recovery state stores a message from the new ring separately from the
+// messages of the old ring. Such a message can arrive because another member might finish recovery first and start
+// sending.
 func TestNewRingMessageDuringRecovery(t *testing.T) {
 	previous, next := messaging.RingID{Rep: 1, Seq: 4}, messaging.RingID{Rep: 1, Seq: 8}
 	c := &Core{state: Recovery, cur: newMsgSet(previous), next: newMsgSet(next)}

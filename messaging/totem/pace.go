@@ -5,10 +5,10 @@ package totem
 
 import "time"
 
-// This file limits the size of a burst, which is the packets that a node sends in one token visit. The token is
-// queued on the link behind the burst. On a slow link, sending Config.MaxMessages packets can take longer than the
-// token timeout, so a large message would break the ring. Each node therefore starts with small bursts, and
-// adjusts the burst size according to how long the token takes to return.
+// This file limits the size of bursts. A burst consists of the packets that a node sends during one token visit.
+// The node forwards the token after the burst, so a long burst delays the token. On a slow link, a burst of
+// Config.MaxMessages packets can take longer than the token timeout, which would break the ring. Each node
+// therefore starts with small bursts, and adjusts the burst size according to how long the token takes to return.
 
 const (
 	// minBurst is the number of packets that a node may send per visit before it has measured a rotation. It equals
@@ -30,9 +30,10 @@ func (p *pace) limit(cfg *Config) int { return min(max(p.burst, minBurst), cfg.M
 // measure adjusts the burst limit when the token returns. It takes the number of packets that were sent in the
 // previous visit and the duration of the rotation.
 //
-// The limit grows to at most twice the size of the previous burst, because a link can absorb a short burst faster
-// than a long one. If no large burst is sent for one token timeout, the limit is reset, because the traffic might
-// have moved to a slower link.
+// The limit grows gradually, to at most twice the size of the previous burst. The reason is that a link can carry
+// a short burst at a higher rate than a long burst. If the node sends no large burst for one token timeout, the
+// limit returns to its initial value. The old measurement is then unreliable, because the traffic might have moved
+// to a slower link.
 func (p *pace) measure(now time.Duration, sent int, rotation time.Duration, cfg *Config) {
 	if sent < minBurst {
 		if now-p.measuredAt > cfg.Token {
@@ -44,8 +45,9 @@ func (p *pace) measure(now time.Duration, sent int, rotation time.Duration, cfg 
 	if p.shortest == 0 || rotation < p.shortest {
 		p.shortest = rotation
 	}
-	// Aim for a rotation that takes a quarter of the token timeout. If even the shortest rotation so far was slow,
-	// allow up to half of the token timeout. The cause might then be latency, which smaller bursts do not reduce.
+	// Choose the burst size so that a token rotation takes a quarter of the token timeout. If all rotations so far
+	// have been slow, allow a rotation to take up to half of the token timeout. Consistently slow rotations might
+	// be caused by network latency, and smaller bursts would not reduce that.
 	budget := min(max(cfg.Token/4, 2*p.shortest), cfg.Token/2)
 	affordable := int64(sent) * int64(budget) / int64(rotation)
 	p.burst, p.measuredAt = int(min(affordable, int64(max(2*sent, p.limit(cfg))))), now

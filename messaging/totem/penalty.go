@@ -13,10 +13,10 @@ import (
 // backoff, a node with one-way connectivity would join and be evicted forever, and would
 // stall the whole ring each time.
 //
-// While an evicted node is in backoff, the local node does not announce its ring with merge detect packets. An
-// announcement would invite the evicted node to join, and the local node would then ignore the attempt. The
-// evicted node would conclude that the local node is faulty, and would impose a backoff of its own. The two nodes
-// could take turns refusing each other forever.
+// While an evicted node is in backoff, the local node sends no merge detect packets. Such a packet would prompt
+// the evicted node to send JOIN packets, which the local node would ignore. The evicted node would then consider
+// the local node faulty, and would put the local node in backoff. The two nodes could take turns refusing each
+// other forever.
 const (
 	penaltyFree   = 4               // evictions per penaltyWindow without backoff
 	penaltyWindow = 2 * time.Minute // measured from the first eviction
@@ -56,9 +56,9 @@ func (p *penalties) recordEviction(n messaging.NodeID, now, unit time.Duration) 
 	}
 }
 
-// cancelEviction stops a recent eviction of node n from counting toward that node's backoff. It is called when the
-// link layer reports that the node is down. Backoff is meant for nodes with faulty connections, so a node that simply
-// crashed may rejoin at once.
+// cancelEviction removes a recent eviction of node n from the count that determines the node's backoff. It is
+// called when the link layer reports that the node is down. Backoff is meant for nodes with faulty connections, so
+// a node that has simply crashed may rejoin at once.
 func (p penalties) cancelEviction(n messaging.NodeID, now, moment time.Duration) {
 	for i := range p {
 		if e := &p[i]; e.node == n && e.last != 0 && now-e.last <= moment {

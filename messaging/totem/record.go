@@ -152,10 +152,12 @@ var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 // sumEdge is the number of bytes at each end of a packet or message that Sum includes.
 const sumEdge = 64
 
-// Sum returns a checksum of the actions from one call of Step, so that a replay can be compared with the recorded
-// run. For speed, Sum hashes only the length, the first bytes and the last bytes of a long packet or message. The
-// skipped bytes are copied unchanged from a recorded event, and they are checked when the replay compares the full
-// state.
+// Sum returns a checksum of the actions that one call of Step returned. The checksum is used to compare a replay
+// with the recorded run.
+//
+// For speed, Sum skips the middle of a long packet or message, and hashes only the length and both ends. The
+// skipped bytes are unlikely to differ, because Step copies them unchanged from a recorded event. The replay also
+// checks them when it compares the full state.
 func Sum(actions []Action) (sum uint32) {
 	var head [32]byte
 	put := func(kind byte, x uint32, y, z uint64, body []byte) {

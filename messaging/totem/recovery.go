@@ -73,10 +73,11 @@ func (c *Core) nextRetrans() *slot {
 	return nil
 }
 
-// recoverCopy stores a message that a member has retransmitted during recovery, if the message belongs to this
-// node's previous ring. The message is stored at once, so that it is not lost if recovery has to restart. When
-// rings merge, this node also receives retransmissions that belong to the other rings, and recoverCopy ignores
-// those.
+// recoverCopy stores a message that a member has retransmitted during recovery. The message is stored at once, so
+// that it is not lost if recovery has to restart.
+//
+// recoverCopy ignores messages that do not belong to this node's previous ring. Such messages arrive when several
+// rings merge, because each member retransmits the messages of its own previous ring.
 func (c *Core) recoverCopy(packet []byte) {
 	m, err := wire.DecodeMcast(packet)
 	if err != nil {
@@ -139,8 +140,8 @@ func (c *Core) install() {
 			LeftClean: left.filter(c.announced.has),
 		})
 	}
-	// Deliver the rest of the old ring's messages, and skip the messages that are missing. After the first gap,
-	// also drop the messages from nodes that have left, because those messages might depend on a missing message.
+	// Deliver the rest of the old ring's messages, which all come after a missing message. Skip the messages from
+	// nodes that have left the ring, because those messages might depend on the missing one.
 	for c.cur.delivered < c.cur.high {
 		c.cur.delivered++
 		if m := c.cur.at(c.cur.delivered); m != nil && m.packet != nil && c.transMemb.has(m.origin) {

@@ -40,9 +40,9 @@ const (
 	maxQuickRun = 32
 )
 
-// Quick reports whether a new message would overtake the messages in the regular send queue. A small message is
-// allowed to overtake if its sender has no message waiting in that queue. The flow parameter identifies the
-// sender.
+// Quick reports whether a new message would overtake the messages in the regular send queue. The argument "flow"
+// identifies the client that sends the message. Only a small message may overtake, and only if the same client has
+// no other message in the regular send queue.
 func (c *Core) Quick(flow uint64, size int) bool {
 	return flow != 0 && c.queue.Len() > 0 && pack.Whole(size, c.payloadSize()) &&
 		c.quick.Bytes()+size <= maxQuick && c.quickRun < maxQuickRun && !c.queue.Holds(flow)
@@ -157,10 +157,10 @@ func (c *Core) onMcast(m *wire.Mcast, packet []byte) {
 	case c.state == Recovery && m.Ring == c.next.ring:
 		s = c.next
 	default:
-		// Drop a data packet from another ring, and do not try to merge with that ring. The packet might be stale.
-		// It also does not prove that the other ring's representative (the member with the lowest ID) is
-		// reachable, and a merge needs the representative. Wait for the representative's merge detect packet
-		// instead; see sendMergeDetect.
+		// Drop a data packet from another ring. Do not try to merge with that ring, because the packet might be
+		// stale. In addition, a merge can succeed only if that ring's representative (its member with the lowest
+		// ID) is reachable, and a data packet does not prove that. A merge begins only when the representative's
+		// merge detect packet arrives; see sendMergeDetect.
 		c.stats.Foreign++
 		return
 	}

@@ -106,17 +106,18 @@ func (c *Core) detectPause() {
 	c.notice("process_paused", "", "", gap.Round(time.Millisecond).String())
 }
 
-// minPauseAllowance limits how far the token timeout is extended after this process was paused. The timeout is
-// extended by the length of the pause, but by no more than minPauseAllowance or one token timeout, whichever is
-// longer.
+// minPauseAllowance limits how far the token timeout is extended after this process was paused. The extension
+// normally equals the length of the pause. The maximum extension is minPauseAllowance or one token timeout,
+// whichever is longer.
 //
-// The allowance is several seconds because suspending or migrating a virtual machine takes that long. If all nodes
-// share a host and were paused together, the extension keeps their ring intact. If the other nodes kept running
-// and formed a new ring, the paused node learns of the new ring from their packets when it resumes.
+// The value is several seconds, because suspending or migrating a virtual machine takes that long. The extension
+// helps when all nodes run on one host and are paused together: their ring stays intact. The extension is harmless
+// when only one node is paused and the other nodes form a new ring. When the paused node resumes, it learns of the
+// new ring from their packets.
 const minPauseAllowance = 4 * time.Second
 
-// extendTokenTimeout extends the token timeout by the time for which this process was paused,
-// since the token could not have been received then. It prevents this failure:
+// extendTokenTimeout extends the token timeout after this process was paused, because a paused process cannot
+// receive the token. Without the extension, the following could happen:
 //
 //  1. An overloaded machine stalls all of its processes for 0.9 s.
 //  2. They resume one at a time. Node 1 had already waited 0.5 s for the token, so it

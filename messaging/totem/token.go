@@ -27,10 +27,10 @@ func (c *Core) onToken(t *wire.Token) {
 	s := c.activeMessages()
 	rep := c.members()[0] == c.self
 	if c.state == Operational {
-		// Free the messages that every member has received, according to the token's Aru ("all received up to")
-		// field. Aru can briefly be too high, because one member can raise Aru before the token reaches a member
-		// that is missing messages. The value is corrected within one rotation, so use the lower of the values
-		// from the last two token visits.
+		// Free the messages that every member has received. The token's Aru ("all received up to") field says
+		// which messages those are, but the field can be too high for up to one rotation. That happens if one
+		// member raises Aru, and the token has not yet reached another member that is missing messages. To be
+		// safe, use the lower of the Aru values from the last two token visits.
 		s.release(min(t.Aru, c.lastAru, s.delivered))
 	}
 	lastAru := c.lastAru
@@ -59,10 +59,10 @@ func (c *Core) onToken(t *wire.Token) {
 	}
 }
 
-// updateAru updates the token's Aru ("all received up to") field, which tracks the member that is furthest behind
-// in receiving messages. A node that is behind lowers Aru to its own position, and puts its ID in AruAddr. Only
-// the node named in AruAddr may then raise Aru. When that node has caught up, it clears AruAddr, and any node may
-// raise Aru again.
+// updateAru updates the token's Aru ("all received up to") field. Aru is meant to be the sequence number up to
+// which every member has received all messages. A node that has received less lowers Aru, and writes its own ID
+// into the token's AruAddr field. From then on, only that node may raise Aru. When the node has caught up, it
+// clears AruAddr, and any node may raise Aru again.
 func (c *Core) updateAru(t *wire.Token, s *msgSet) {
 	if s.aru < t.Aru || t.AruAddr == c.self || t.AruAddr == 0 {
 		t.Aru, t.AruAddr = s.aru, c.self
@@ -93,20 +93,19 @@ func (c *Core) acceptToken(t *wire.Token) {
 	}
 }
 
-// shouldHold reports whether this node should keep the token for a while instead of
-// forwarding it. Once all members have all messages, the most recent sender keeps the
-// token, so that it can send again without waiting. Before the first message, the member
-// with the lowest ID keeps the token.
+// shouldHold reports whether this node should keep the token for a while instead of forwarding it. On an idle
+// ring, the node that sent the most recent message keeps the token, so that it can send again without waiting. If
+// no message has been sent on the ring yet, the member with the lowest ID keeps the token.
 //
-// There is an exception for two nodes that send alternately, such as a client and a server. After the client's
-// request, the server is likely to send next. The token therefore waits at the server first, instead of at the most
-// recent sender.
+// There is an exception for two nodes that take turns sending, such as a client and a server. If the client sent
+// the most recent message, the server is likely to send the next message. The server therefore gets to hold the
+// token before the client does.
 //
 // Normally a node keeps the token only after the token has circulated for a while without new messages. If only one
 // node is sending (see Core.isSoleSender), that node keeps the token right away.
 //
-// As a side effect, shouldHold sets c.held if the token may stop at another node. The flag tells this node that it
-// must ask for the token before its next message (see Core.cancelHold).
+// As a side effect, shouldHold sets the field c.held if another node might hold the token. While c.held is set,
+// this node must request the token when it has a message to send (see Core.cancelHold).
 func (c *Core) shouldHold(t *wire.Token, rep, lone, missing bool) bool {
 	wanted := c.wanted
 	c.wanted, c.held = false, false
@@ -139,11 +138,12 @@ func (c *Core) shouldHold(t *wire.Token, rep, lone, missing bool) bool {
 // These constants apply when a single node sends one message at a time. That node keeps the token
 // between messages, so each message costs one packet instead of a full rotation.
 const (
-	// maxTokenStay limits how long one node may keep the token while it sends messages. The token must circulate now
-	// and then, because it is the only way for a member to discover that it has missed the latest message.
+	// maxTokenStay limits how long one node may keep the token while it sends messages. The token must circulate
+	// now and then, because a member that has missed the latest message can detect the loss only from the token.
 	maxTokenStay = 20 * time.Millisecond
-	// If a node submits messages less than streamGap apart, it forwards the token instead of keeping it. The messages
-	// then accumulate until the token returns, so several of them can share a packet.
+	// streamGap is the minimum interval between messages at which the sending node still keeps the token. If
+	// messages are submitted faster, the node forwards the token. The messages then accumulate until the token
+	// returns, and several of them can share a packet.
 	streamGap = 30 * time.Microsecond
 )
 
@@ -157,10 +157,10 @@ func (c *Core) isSoleSender(t *wire.Token) bool {
 		t.Seq == c.lastMine && t.Aru == t.Seq && len(t.Missing) == 0
 }
 
-// lossyIdleRotations is the number of rotations that the token of an idle ring must make before any node may hold
-// it, if a member is missing messages. That member needs the token to request a retransmission. The number is high
-// because the member waits briefly before it makes the request, and a fast network completes many rotations in
-// that time.
+// lossyIdleRotations applies when the ring is idle but a member is missing messages. It is the number of rotations
+// that the token must then make before any node may hold it. The token has to keep moving, because the member
+// needs the token to request a retransmission. The number is high because the member delays its request briefly,
+// and on a fast network the token makes many rotations during that delay.
 const lossyIdleRotations = 30
 
 // firstHold is how long a node holds the token when the ring first becomes idle. The hold time doubles with each
@@ -256,10 +256,11 @@ func (c *Core) trackLossyMember(n messaging.NodeID, resent int) {
 	}
 }
 
-// requestMissing adds the messages that this node is missing to the token's retransmission list,
-// oldest first. A message may only appear to be missing, because the token can overtake
-// data. It is therefore requested only after Config.MissCount token visits and the time
-// Config.MissTime. The request is repeated after another MissTime.
+// requestMissing adds the messages that this node is missing to the token's retransmission list, oldest first.
+//
+// A message that seems to be missing might still be on its way, because the token can overtake data packets.
+// requestMissing therefore waits until Config.MissCount token visits and the time Config.MissTime have both
+// passed. It repeats the request if the message is still missing after another Config.MissTime.
 func (c *Core) requestMissing(t *wire.Token, s *msgSet) {
 	if s.aru >= t.Seq {
 		return
@@ -336,19 +337,20 @@ func (c *Core) sendStored() {
 	c.out.send(c.storedTo, c.stored, true)
 }
 
-// These constants speed up token retransmission on a lossy network. The normal retransmission interval is
-// Config.TokenRetransmit. It is longer than any node may hold the token, so that a held token is not mistaken for a
-// lost one.
+// These constants speed up token retransmission on a lossy network. A node normally retransmits the token after
+// the interval Config.TokenRetransmit. That interval is longer than the maximum hold time, so a node does not
+// retransmit a token that another node is merely holding.
 //
 // The normal retransmission interval is too long for a lossy network. Only a few retransmissions fit into one
 // token timeout, and a network that has lost one packet is likely to lose more. With the normal interval, three
 // nodes with 30% packet loss would form a new ring six times a minute. With 50% loss, they would hardly ever have
 // a ring.
 //
-// A node that has had to retransmit the token therefore switches to a shorter interval, which is the normal
-// interval divided by lossyRetransmitFactor. The node switches back after lossyVisits token visits without a
-// retransmission. A retransmission after the shorter interval does not count as a sign of loss if another node
-// might simply be holding the token. A ring without packet loss always uses the normal interval.
+// After a node has had to retransmit the token, it therefore divides its retransmission interval by
+// lossyRetransmitFactor. The node returns to the normal interval after lossyVisits token visits without a
+// retransmission. The shorter interval can expire while another node is merely holding the token. If that might be
+// the case, the retransmission does not restart the count of visits. A ring without packet loss always uses the
+// normal interval.
 const (
 	lossyRetransmitFactor = 8
 	lossyVisits           = 32
@@ -385,8 +387,8 @@ func (c *Core) retransmitToken() {
 	c.setTimer(TimerRetransmit, c.retransmitDelay())
 }
 
-// releaseHold ends this node's hold on the token: it sends any queued messages and forwards the token. There is
-// one exception. If the argument "stay" is true and no other node is sending, this node may keep the token for its
+// releaseHold sends any queued messages with the token that this node is holding, and then normally forwards the
+// token. If the argument "stay" is true and no other node is sending, this node may instead keep the token for its
 // next message.
 func (c *Core) releaseHold(stay bool) {
 	c.stopTimer(TimerHold)
@@ -394,8 +396,8 @@ func (c *Core) releaseHold(stay bool) {
 		return
 	}
 	if c.state == Operational && c.canSend() && wire.DecodeToken(c.stored, &c.token) == nil {
-		// Send the messages that were submitted while the token was held. This node may send until
-		// it forwards the token.
+		// Send the messages that were submitted while this node was holding the token. This is allowed because the
+		// node has not forwarded the token yet.
 		if c.flow.sent == 0 {
 			c.stayEnd = c.now + min(maxTokenStay, c.cfg.Hold/2)
 		}
@@ -407,9 +409,9 @@ func (c *Core) releaseHold(stay bool) {
 		c.deliverContiguous()
 		return
 	}
-	// Record whether another node might hold the token next. If so, this node must ask for the token before it can
-	// send. Another node can hold the token before the ring's first message, and just after the ring has become
-	// idle.
+	// Record whether another node might hold the token after this node forwards it. That is possible if no message
+	// has been sent on the ring yet, or if the ring has just become idle. In both cases, this node has to request
+	// the token when it has a message to send.
 	c.held = c.storedSeq == 0 || c.unchanged == c.cfg.SeqnoUnchanged
 	c.sendStored()
 	c.awaitTokenArrival()
@@ -429,9 +431,10 @@ func (c *Core) cancelHold() {
 		return
 	}
 	if c.lastMine > 0 && c.lastMine == c.storedSeq {
-		// This node sent the last message, so it would normally hold the token at the next visit. Prevent that
-		// hold. The HoldCancel packet below makes the other nodes assume that the token keeps moving, so they
-		// would wait for a held token instead of asking for it.
+		// This node sent the last message, so it would normally hold the token at the next visit. It must not hold
+		// the token this time. After the other nodes receive the HoldCancel packet below, they assume that no node
+		// holds the token. They would therefore not request the token when they need it, and would have to wait
+		// until the hold expires.
 		c.wanted = true
 	}
 	c.stats.HoldCancels++

@@ -14,10 +14,10 @@ import (
 
 // This file keeps the ring's ports open while systemd restarts a daemon that has crashed.
 //
-// Peers treat a closed port as evidence that the daemon is gone, and stop waiting for the daemon after about a
-// second. A restart on a busy machine can take longer. The daemon therefore puts its sockets into systemd's file
-// descriptor store, which keeps the ports open for as long as systemd intends to restart the daemon. The peers
-// then apply the normal timeout for a node that does not respond.
+// When a node's port is closed, its peers conclude that the daemon is gone, and wait for the daemon for only about
+// a second. On a busy machine, a restart can take longer than that. The daemon therefore puts its sockets into
+// systemd's file descriptor store. The ports then stay open for as long as systemd intends to restart the daemon.
+// While the ports are open, the peers apply the normal timeout for an unresponsive node.
 
 // KeepPorts controls whether the ports of the active links stay open if this process dies. It must
 // be called again after [UDP.Switch]. Without systemd, it has no effect.
@@ -55,8 +55,8 @@ func storedName(at netip.AddrPort) string { return strings.ReplaceAll(at.String(
 // inheritedSockets holds the sockets that systemd has kept for this process, by their stored names.
 type inheritedSockets map[string]*os.File
 
-// inherit returns the sockets that systemd has kept from the daemon's previous run. Later calls
-// return no sockets.
+// inherit returns the sockets that systemd has kept open from the daemon's previous run. Only the first call
+// returns the sockets; the result of any later call is empty.
 func inherit() inheritedSockets { return fdstore.Inherit() }
 
 // take returns the inherited socket that is bound to an address, or nil if there is none.

@@ -80,8 +80,9 @@ func TestRestartedDaemonReusesSocketAndDiscardsOldPackets(t *testing.T) {
 		t.Errorf("got packet %q, want the one that was sent after the restart", got)
 	}
 
-	// The link is open (staged) but is not used for sending, as happens when a reload removes a link. The link's
-	// socket must be removed from systemd's file descriptor store.
+	// At this point, the link is open but is not used for sending. A link is in that state when a reload removes
+	// it from the configuration. KeepPorts must remove the socket of such a link from systemd's file descriptor
+	// store.
 	second.KeepPorts(true)
 	if state, _ := next(); state != "FDSTOREREMOVE=1\nFDNAME="+storedName(link.Bind) {
 		t.Errorf("got notification %q, want the removal of the unused socket", state)

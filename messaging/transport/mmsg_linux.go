@@ -14,10 +14,12 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// The system calls in this file never block. When a socket is empty or full, package net does the waiting. A call
-// that is expected to be short is made without notifying Go's scheduler. Otherwise, on a ring with little traffic,
-// the scheduler would wake another thread for each packet, and that costs more than handling the packet. A call
-// that is expected to be long does notify the scheduler, so that other goroutines can run meanwhile.
+// The system calls in this file never block. When a socket is empty or full, package net waits for the socket to
+// become ready.
+//
+// This file notifies Go's scheduler only of system calls that are expected to take long, so that other goroutines
+// can run meanwhile. Short system calls bypass the scheduler. If they did not, the scheduler would wake another
+// thread for each packet on a ring with little traffic. Waking a thread costs more than handling the packet.
 
 // A send call counts as long if it has more than maxShortSendPackets packets. A receive
 // call counts as long if the previous call returned more than maxShortReceiveBytes bytes.
@@ -53,8 +55,8 @@ type mmsghdr struct {
 // sockaddr is a socket address in the kernel's format.
 type sockaddr [unix.SizeofSockaddrInet6]byte
 
-// A message is one entry of a sendmmsg call: a run of packets to one destination, each
-// in its own buffer.
+// A message is one entry of a sendmmsg call. It holds one or more consecutive packets for the same destination.
+// Each packet is in a separate buffer.
 type message struct {
 	to    *sockaddr
 	size  uint32 // length of the destination address

@@ -60,7 +60,8 @@ func TestLinkAddressesCanChangeAtRunTime(t *testing.T) {
 	}
 	send(p, at(2), "on")
 	expect(mine, "on", at(9))
-	// Abandoning a staged link must release its address.
+	// Stage the old link again, and then call Stage with no links. The second call must close the old link, so
+	// that another Wire can bind to the address.
 	if err := u.Stage([]LinkConfig{fresh, old}); err != nil {
 		t.Fatal(err)
 	}

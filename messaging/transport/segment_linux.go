@@ -15,9 +15,9 @@ import (
 // controlSize is the buffer size for the control data of one received message.
 const controlSize = 128
 
-// canSegment reports whether the kernel supports segmentation offload (UDP_SEGMENT). It
-// also enables coalescing of received packets (UDP_GRO), which is invisible to the
-// sender.
+// canSegment reports whether the kernel supports segmentation offload (UDP_SEGMENT). As a side effect, it asks the
+// kernel to coalesce the packets that the socket receives (UDP_GRO). Coalescing needs no support from the sending
+// node.
 func canSegment(c *net.UDPConn) bool {
 	rc, err := c.SyscallConn()
 	if err != nil {

@@ -44,8 +44,8 @@ func bindUDP(at netip.AddrPort, group bool, dscp int) (net.PacketConn, error) {
 	return net.FilePacketConn(f)
 }
 
-// reuseUDP creates a connection from a socket that was inherited from the daemon's previous run,
-// and closes the file. It discards any queued packets, because they are old and do not prove that
+// reuseUDP creates a connection from a socket that systemd has kept open from the daemon's previous run. It closes
+// the file f. It also discards the packets that are queued on the socket, because old packets do not prove that
 // their senders are still alive.
 func reuseUDP(f *os.File, at netip.AddrPort, dscp int) (net.PacketConn, error) {
 	defer func() { _ = f.Close() }() // the connection has its own copy of the descriptor
@@ -140,9 +140,9 @@ func interfaceOf(a netip.Addr) (*net.Interface, error) {
 	return nil, fmt.Errorf("no interface has the address %s", a)
 }
 
-// setMulticastSender sets the interface and TTL for outgoing multicast packets. It enables local delivery of those
-// packets (multicast loopback) only if the link has a loopback address, because several nodes might then share one
-// machine.
+// setMulticastSender sets the interface and TTL for outgoing multicast packets. If the link has a loopback
+// address, several nodes might be running on this machine. Only in that case does the function enable multicast
+// loopback, which delivers the outgoing packets to local sockets too.
 func setMulticastSender(s *socket) error {
 	ifi, err := interfaceOf(s.cfg.Bind.Addr())
 	if err != nil {
@@ -200,8 +200,9 @@ func isPendingICMPError(err error) bool {
 // maxErrors limits how many queued errors are read at once.
 const maxErrors = 64
 
-// icmpError is an ICMP or local error for a packet that this node sent. A size of 0 means
-// "port unreachable". Otherwise the packet was too large, and the size is the MTU.
+// icmpError describes an error for a packet that this node sent. The error comes from an ICMP message or from the
+// local kernel. If the field "size" is 0, the error is "port unreachable". Otherwise, the packet was too large,
+// and the field holds the MTU.
 type icmpError struct {
 	dst  netip.Addr
 	size int

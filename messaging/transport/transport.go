@@ -44,12 +44,12 @@ type Wire interface {
 // from the goroutine that calls Send.
 type Rewirer interface {
 	Wire
-	// Stage opens the given links if they are not open yet, and starts receiving on them.
-	// It closes any other staged links that are not in use. If Stage fails, no new link is
-	// left open.
+	// Stage prepares the given links for a later call of Switch. It opens the links that are not open yet, and
+	// starts receiving on them. It closes the links that are neither in the list nor used for sending. If Stage
+	// fails, it closes all links that it has just opened.
 	Stage(links []LinkConfig) error
-	// Switch starts sending on these links, which must be in use or staged. The
-	// previous links keep receiving.
+	// Switch starts sending on the given links. Each link must already be in use, or must have been opened by
+	// Stage. The links that were used before the call keep receiving.
 	Switch(links []LinkConfig)
 	// Retire closes all links that are not in use.
 	Retire() error

@@ -77,9 +77,10 @@ type socket struct {
 	addrs   map[netip.AddrPort]socketName
 	rejoin  func() error
 	closed  chan struct{}
-	// drainMu is held while a goroutine drains the socket's error queue. Senders wait for the mutex, because sends
-	// keep failing until the error queue is empty. Each time an error is read, the kernel makes the next queued
-	// error pending. A pending error causes the next send to fail, whatever its destination.
+	// drainMu is held while a goroutine drains the socket's error queue. Senders wait for this mutex, because
+	// sending cannot succeed until the error queue is empty. The reason is that the kernel sets the socket's
+	// pending error again whenever one error is read and another remains in the queue. While an error is pending,
+	// the next send fails, even if it goes to a different destination.
 	drainMu sync.Mutex
 }
 
@@ -169,9 +170,10 @@ type packetRun struct {
 }
 
 // Send transmits datagrams on a best-effort basis. Datagrams to the same destination stay in order and are sent
-// together, so that the kernel can process them as one unit. The last datagram of the batch might be a token,
-// which must not overtake the data. The destination of the last datagram is therefore served after all other
-// destinations.
+// together, so that the kernel can process them as one unit.
+//
+// The last datagram of the batch might be a token, and a token must not overtake the data packets. Send therefore
+// transmits to the destination of the last datagram after all other destinations.
 func (u *UDP) Send(batch []Datagram) {
 	for i, d := range batch {
 		s := u.byLink[d.Link]
@@ -192,8 +194,8 @@ func (u *UDP) Send(batch []Datagram) {
 
 // runFor returns the list of packets for a destination, and creates it if needed.
 func (s *socket) runFor(to netip.AddrPort) *packetRun {
-	// First try the entry that follows the one that the previous call returned. When packets go to all nodes, the
-	// destinations always come in the same order, so this guess usually avoids a lookup.
+	// The previous call returned the entry at index s.lastRun, so try the next entry first. This guess usually
+	// saves a map lookup, because packets for all nodes always list the destinations in the same order.
 	s.lastRun++
 	if s.lastRun >= len(s.runs) {
 		s.lastRun = 0
@@ -333,9 +335,9 @@ func (u *UDP) flush(s *socket) {
 	}
 	switch {
 	case tooBig:
-		// The kernel also adds this error to the socket's error queue, where it uses up receive
-		// buffer space. The kernel does not wake the reading goroutine for this error. Wake that
-		// goroutine here, so that it drains the queue.
+		// When a packet is too big, the kernel also adds an entry to the socket's error queue, and the entry uses
+		// up receive buffer space. The kernel does not wake the receiving goroutine for such an entry. Wake the
+		// goroutine by setting a read deadline in the past, so that it drains the error queue.
 		_ = s.conn.SetReadDeadline(longAgo)
 	case wasSplit:
 		s.segment = false // the packets were not too big, so the device lacks offload

@@ -91,8 +91,8 @@ func TestSocketSurvivesPortUnreachableError(t *testing.T) {
 		t.Errorf("refused by %s, want %s", got, nobody.Addr())
 	}
 	openAt(t, b, LinkConfig{Bind: netip.MustParseAddrPort("127.0.0.45:15405")})
-	// Pending errors on the socket must not cause packets to other destinations to be
-	// lost.
+	// Send packets alternately to a closed port and to an open port. The errors from the closed port must not
+	// cause the loss of any packet for the open port.
 	const rounds = 500
 	for range rounds {
 		ua.Send([]Datagram{{To: nobody, Data: []byte("x")}, {To: netip.MustParseAddrPort("127.0.0.45:15405"), Data: []byte("y")}})
@@ -137,6 +137,8 @@ func TestSocketOpensBeforeAddressExists(t *testing.T) {
 	}
 }
 
+// This test checks how many packets are combined into one message for segmentation offload. The packets must have
+// the same length, except that the last packet may be shorter. The kernel's limits on size and count also apply.
 func TestSegmentationAllowsOnlyLastPacketToBeShorter(t *testing.T) {
 	packets := func(sizes ...int) (out [][]byte) {
 		for _, n := range sizes {

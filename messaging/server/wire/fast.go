@@ -14,18 +14,18 @@ import (
 	pb "github.com/quorate/quorate/proto/messaging/v1"
 )
 
-// The requests of group members and the events delivered to them make up most of the
-// daemon's traffic, so they are encoded by hand. The code produces the same bytes as the
-// protobuf library, but does not copy each body or allocate the nested messages. The field
-// numbers are those in proto/messaging/v1.
+// This file contains a hand-written protobuf codec for the requests and events of process group members, which
+// make up most of the daemon's traffic. The codec produces the same bytes as the protobuf library. Unlike the
+// library, it does not copy each message body or allocate nested protobuf messages. The field numbers are defined
+// in proto/messaging/v1.
 
 var (
 	_ ipc.Framed = (*Request)(nil)
 	_ ipc.Framed = (*Deliveries)(nil)
 )
 
-// A Request is a pb.JoinRequest that follows the initial request of a stream. It carries a
-// message, a part of a message, or a request to leave.
+// A Request is the hand-encoded equivalent of a pb.JoinRequest. It is used for every request on a Join stream
+// except the first. A Request carries a message, a part of a message, or a request to leave the group.
 type Request struct {
 	Body  []byte
 	More  bool // parts of the same message follow

@@ -81,8 +81,8 @@ func (q *Queue) Restart() {
 	q.offset = 0
 }
 
-// Contents returns the queued messages. The offset result says how many bytes have already been
-// packed from the first message. The returned slice aliases the queue's storage.
+// Contents returns the queued messages, and the number of bytes of the first message that have already been
+// packed. The returned slice aliases the queue's storage.
 func (q *Queue) Contents() (msgs []Item, offset int) { return q.msgs[q.head:], q.offset }
 
 // Refill restores the queue from the values that [Queue.Contents] returned. It returns false if the offset lies
@@ -103,8 +103,9 @@ func (q *Queue) Refill(msgs []Item, offset int) bool {
 // Clear drops all messages.
 func (q *Queue) Clear() { *q = Queue{} }
 
-// Admit moves all messages from the other queue to the front of q. If the first message of q is already partly
-// sent, that message stays first. The other queue must not contain a partly sent message.
+// Admit moves all messages from the queue "other" to the front of the queue q. If the first message of q has been
+// partly sent, the moved messages go directly behind that message instead. The queue "other" must not contain a
+// partly sent message.
 func (q *Queue) Admit(other *Queue) {
 	at := q.head
 	if q.offset > 0 {
@@ -151,8 +152,9 @@ func (q *Queue) Next(b []byte, capacity int) []byte {
 			b = q.packWhole(b, msg)
 			continue
 		}
-		// If the packet is nearly full, leave a new message for the next packet instead of splitting off a tiny
-		// fragment. A partly sent message is always continued, because the receiver is waiting for the rest.
+		// If the packet is nearly full, do not begin a new message with a tiny fragment; leave the message for the
+		// next packet. This rule does not apply to a message that has been partly sent, because the receiver is
+		// waiting for the rest.
 		if q.offset == 0 && room < capacity && room < MinCapacity {
 			break
 		}

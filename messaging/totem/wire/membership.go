@@ -92,9 +92,9 @@ func DecodeJoin(b []byte) (Join, error) {
 // MaxRingSeq limits ring sequence numbers, and MaxSeq limits message and token sequence numbers, so that incrementing
 // them never overflows.
 //
-// The decoders reject a ring number above MaxRingSeq as corrupt. Real ring numbers are far lower, because their
-// initial value is at most 256 times the Unix time. If a corrupt number were accepted, it would spread to all
-// nodes and survive their restarts.
+// The decoders treat a ring number above MaxRingSeq as corrupt and reject the packet. Genuine ring numbers are far
+// lower, because a node starts counting from at most 256 times the current Unix time. If a node accepted a corrupt
+// number, the number would spread to all nodes, and they would keep it even after a restart.
 const (
 	MaxRingSeq = 1 << 48
 	MaxSeq     = math.MaxUint64 >> 1

@@ -13,10 +13,12 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// Version is the version of the packet formats. Every packet carries its version, so a node that supports several
-// versions can read packets in any of them. A node sends packets in the version that its ring has negotiated. JOIN
-// packets, merge detect packets and commit tokens are sent before that negotiation, so their formats may change
-// only by appending fields.
+// Version is the version of the packet formats. Every packet states its own version, so a node can decode packets
+// of any version that it supports. A node sends packets in the version that the members of its ring have
+// negotiated.
+//
+// JOIN packets, merge detect packets and commit tokens are sent before a version has been negotiated. The only
+// change allowed to their formats is therefore to append fields.
 const Version = 1
 
 // Limits on the counts and sizes in a packet.

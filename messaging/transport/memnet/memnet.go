@@ -21,10 +21,9 @@ const queueLen = 4096
 
 // A Hub is an in-process network that connects the [Wire] of each node.
 type Hub struct {
-	// Delay is the time that a node takes to receive each packet. It must be set before
-	// nodes are attached. Tests that combine a fake clock with packet loss need a delay.
-	// Without one, the token would circulate forever and the fake time would never
-	// advance.
+	// Delay is the time that a node takes to receive each packet. It must be set before nodes are attached. A test
+	// that combines a fake clock with packet loss must set a nonzero delay. With no delay, the token would
+	// circulate endlessly without any wait, and the fake clock would never advance.
 	Delay time.Duration
 
 	mu    sync.Mutex
