@@ -48,9 +48,9 @@ admin_epoch="0" have-quorum="1" dc-uuid="1"><configuration><crm_config>%s</crm_c
 		options, nodes, resources, constraints, defaults, states))
 }
 
-// failContainer injects a failure into an active remote connection, or into the container resource that launches a
-// guest node. The connections and containers of bundles are candidates too. It returns a description of the
-// failure.
+// failContainer injects a random failure that affects a remote or guest node, and returns a description of the
+// failure. The failed resource is either an active remote connection or a resource that launches a guest node. It
+// can also be the connection or the container of a bundle replica.
 func failContainer(t *rapid.T, root *etree.Element) string {
 	var failures []string
 	for _, r := range primitives(unpack(t, root)) {
@@ -74,9 +74,9 @@ func failContainer(t *rapid.T, root *etree.Element) string {
 	return failure
 }
 
-// This test checks the invariants after the failure of a guest or remote node that runs resources. The
-// general-purpose cluster generator (drawCluster) rarely leads to that situation, so this test creates it
-// directly.
+// This test checks that the invariants hold after a guest or remote node fails while it is running resources. The
+// test sets up that situation directly, because the clusters from the general-purpose generator (drawCluster)
+// rarely reach it.
 func TestInvariantsHoldAfterContainerFails(t *testing.T) {
 	setMinChecks(t, 200)
 	rapid.Check(t, func(t *rapid.T) {

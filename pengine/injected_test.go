@@ -20,8 +20,8 @@ type injectedBug struct {
 	fault                                   func(g *graph.Graph)
 }
 
-// historyXML returns an operation history as XML. The arguments are pairs of a resource ID and
-// that resource's last successful operation.
+// historyXML returns an operation history as XML. It takes two arguments for each resource: the ID of the
+// resource, and the name of its last successful operation.
 func historyXML(pairs ...string) string {
 	var b strings.Builder
 	for i := 0; i+1 < len(pairs); i += 2 {
@@ -147,9 +147,9 @@ func TestInvariantsDetectInjectedBugs(t *testing.T) {
 	}
 }
 
-// This test checks that compareWithCIB detects a mismatch. The tests keep their own model of which resources are
-// active, and compareWithCIB compares that model with the CIB. It must return an error if a resource is active
-// only in the model or only in the CIB.
+// This test checks the test helper compareWithCIB. The property tests keep their own model of which resources are
+// active, and the helper compares that model with the CIB. The helper must return an error if the two disagree in
+// either direction about whether a resource is active.
 func TestMismatchBetweenModelAndCIBIsDetected(t *testing.T) {
 	const text = `<cib have-quorum="1" dc-uuid="1"><configuration><crm_config><cluster_property_set id="o"><nvpair id="o1" name="fencing-enabled" value="false"/></cluster_property_set></crm_config>` +
 		`<nodes><node id="1" uname="node1"/></nodes><resources>` + plainA + `</resources></configuration>` +

@@ -10,9 +10,10 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// This test checks that an ordering between two promotions never stops the dependent clone. The promotion of clone
-// "b" is ordered after the promotion of clone "a". The test then changes the configuration so that "a" cannot be
-// promoted. Clone "b" must be demoted, but must keep running.
+// This test checks that a promote-then-promote ordering constraint never stops the dependent clone. The promotion
+// of clone "b" is ordered after the promotion of clone "a". Once both clones are promoted, the test changes the
+// configuration so that "a" cannot be promoted. The constraint only forbids the promoted role of "b", so "b" must
+// not be stopped.
 func TestPromotionOrderingDoesNotStopDependentClone(t *testing.T) {
 	for _, interleave := range []string{"false", "true"} {
 		for _, edit := range []string{"promoted-max=0", "promotable=false"} {

@@ -13,8 +13,8 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// invariants lists the conditions that must hold before each action in every legal
-// execution of a graph.
+// invariants lists the conditions that must hold before each action of a graph runs. They must hold in every order
+// of execution that the graph allows.
 var invariants = []invariant{
 	{"managed", checkManaged},
 	{"node", checkNode},
@@ -32,9 +32,9 @@ var invariants = []invariant{
 
 // lacksNodeState reports whether a node is a remote or guest node that has no node_state yet.
 //
-// Nodes without a node_state have no #uname attribute, so colocations cannot tell them apart. As in Pacemaker,
-// colocated resources can then end up on different nodes. A real cluster is not affected, because the controller
-// writes the node_state before it connects to a node.
+// A node without a node_state has no #uname attribute, so a colocation constraint cannot distinguish two such
+// nodes. Colocated resources can then end up on different nodes, as they do in Pacemaker. This happens only in
+// generated test clusters. In a real cluster, the controller writes the node_state before it connects to the node.
 func (w *walk) lacksNodeState(node string) bool {
 	n := w.c.FindNode(node)
 	return n != nil && n.Attrs["#uname"] == ""
@@ -101,9 +101,9 @@ func checkBan(w *walk, a *graph.Action, r *status.Resource) string {
 		return ""
 	}
 	for x := r; x != nil; x = x.Parent {
-		// Check the bans of the resource and of its ancestors. A ban that names a clone's child
-		// applies only to the first clone instance. Skip bundles, because a ban on a bundle applies
-		// only to the bundle's containers.
+		// The loop checks the bans of the resource and of each ancestor. It skips a bundle, because a ban on a
+		// bundle applies only to the containers and not to the resource inside them. Note that a ban on the child
+		// of a clone applies only to the first clone instance.
 		if w.plan.bans[x.ID][a.OnNode] && x.Variant != status.BundleVariant {
 			return r.ID + " is banned from " + a.OnNode
 		}
@@ -138,7 +138,8 @@ func checkOnce(w *walk, a *graph.Action, r *status.Resource) string {
 }
 
 // checkLimit checks that a clone does not exceed clone-max or promoted-max. Instances that are about to stop do
-// not count toward clone-max, because, as in Pacemaker, one instance may start before another has stopped.
+// not count toward clone-max. As in Pacemaker, a new instance may start before the instance that it replaces has
+// stopped.
 func checkLimit(w *walk, a *graph.Action, r *status.Resource) string {
 	if r == nil || a.Kind != graph.RscOp || r.Top(false).Variant != status.Clone || r.Is(status.Removed) {
 		return ""
@@ -406,9 +407,10 @@ func checkQuorum(w *walk, a *graph.Action, r *status.Resource) string {
 	return ""
 }
 
-// checkCapacity checks that starting a resource never exceeds a node's capacity. It ignores unmanaged resources.
-// The reason is that, as in Pacemaker, the utilization of an unmanaged resource limits only the resources that the
-// scheduler assigns after it.
+// checkCapacity checks that starting a resource never exceeds a node's capacity. It ignores the utilization of
+// unmanaged resources, because the scheduler does not always respect that utilization. As in Pacemaker, the
+// scheduler assigns resources one at a time, and counts an unmanaged resource only after it has assigned that
+// resource.
 func checkCapacity(w *walk, a *graph.Action, r *status.Resource) string {
 	if r == nil || !isActivation(a) || w.c.Options.Placement == "default" {
 		return ""

@@ -17,10 +17,10 @@ import (
 	"testing"
 )
 
-// The scheduler's result must depend only on its input, but Go iterates over maps in
-// random order. Every loop over a map in the packages sched and status must therefore
-// explain why the order does not matter, in a comment on the same line that starts with
-// "any order:".
+// This test checks that every loop over a map in the packages sched and status has a comment that explains why the
+// iteration order does not matter. The comment must be on the same line as the loop and must start with "any
+// order:". The rule exists because Go iterates over maps in random order, but the scheduler's result must depend
+// only on its input.
 func TestMapLoopsExplainWhyOrderIsIrrelevant(t *testing.T) {
 	list, err := exec.Command("go", "list", "-export", "-deps", "-f", "{{.ImportPath}}={{.Export}}", "./status", "./sched").Output()
 	if err != nil {

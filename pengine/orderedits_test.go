@@ -15,9 +15,11 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// resourceEdits returns the changes that an administrator can make to the definition of a running resource, keyed
-// by a name for each change. None of the changes renames a primitive, because a renamed resource is stopped under
-// its old ID without regard to its orderings; see docs/operations/limits.md.
+// resourceEdits returns changes that an administrator can make to the definition of a running resource. The map
+// key is the name of the change.
+//
+// Renaming a primitive is deliberately omitted. After a rename, the scheduler stops the resource under its old ID
+// and ignores the ordering constraints; see docs/operations/limits.md.
 func resourceEdits(kind resourceKind, id string) map[string]func(e *etree.Element) {
 	last := func(e *etree.Element) *etree.Element {
 		if e.Tag == "primitive" {

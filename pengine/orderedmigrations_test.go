@@ -26,8 +26,9 @@ func isOperationOn(a *graph.Action, resource string, operations ...string) bool 
 	return a.Kind == graph.RscOp && strings.HasPrefix(a.Primitive.ID, resource) && slices.Contains(operations, a.Operation)
 }
 
-// migrateAsEarlyAsPossible executes a transition, and delays the given operations of resource "a" until no other
-// action can run. It fails the test if resource "b" begins to migrate before those operations have run.
+// migrateAsEarlyAsPossible executes a transition in the order that is most likely to expose a premature migration
+// of resource "b". It postpones the given operations of resource "a" until no other action can run. It fails the
+// test if "b" begins to migrate before those operations have run.
 func (p *orderedPair) migrateAsEarlyAsPossible(operations ...string) *walk {
 	p.t.Helper()
 	w := newWalk(p.root, unpack(p.t, p.root), schedule(p.t, p.root))
@@ -50,9 +51,9 @@ func (p *orderedPair) migrateAsEarlyAsPossible(operations ...string) *walk {
 	return w
 }
 
-// This test checks that a live migration waits for every action that is ordered before the resource's stop or
-// start. A migration deactivates the resource on one node and activates it on another, so it counts as both a stop
-// and a start.
+// This test checks that a live migration obeys the ordering constraints on both the stop and the start of the
+// migrating resource. A migration deactivates the resource on one node and activates it on another. The migration
+// must therefore wait for every action that the stop or the start would wait for.
 func TestMigrationObeysStartAndStopOrderings(t *testing.T) {
 	for _, a := range resourceKinds("a") {
 		ending := map[string]string{"start": "stop", "promote": "demote"}[a.action]
@@ -83,10 +84,12 @@ func TestMigrationObeysStartAndStopOrderings(t *testing.T) {
 	}
 }
 
-// This test checks that an asymmetrical ordering blocks the action that it names, and nothing else. The start,
-// stop or demotion of resource "b" is ordered after the start of resource "a", and "a" is disabled. If "b" has to
-// move or restart, the blocked action must not run, and "b" must not bypass the ordering by migrating. If "b" has
-// no reason to change, it must be left alone.
+// This test checks that an asymmetrical ordering blocks only its "then" action. One action of resource "b" (start,
+// stop or demote) is ordered after the start of resource "a". The test disables "a", which blocks that action.
+//
+// In some test cases, "b" then has to move or restart. The blocked action must not run, and "b" must not bypass
+// the ordering by migrating. In the other test cases, nothing else happens, and the scheduler must leave "b"
+// alone.
 func TestAsymmetricalOrderingWithDisabledPrerequisite(t *testing.T) {
 	for _, b := range resourceKinds("b") {
 		for _, then := range []string{"start", "stop", "demote"} {
@@ -119,9 +122,10 @@ func TestAsymmetricalOrderingWithDisabledPrerequisite(t *testing.T) {
 	}
 }
 
-// This test checks that no second instance is promoted while an ordering blocks the demotion of the promoted
-// instance. The demotion or stop of clone "b" is ordered after the start of resource "a". The test disables "a"
-// and bans "b" from node1, where "b" is promoted.
+// This test checks that the scheduler does not promote a second clone instance while the first one cannot be
+// demoted. Clone "b" is promoted on node1, and its demotion or stop is ordered after the start of resource "a".
+// The test bans "b" from node1 and disables "a". No other instance of "b" may be promoted unless the instance on
+// node1 is demoted.
 func TestBlockedDemotionPreventsSecondPromotion(t *testing.T) {
 	for kind, instance := range map[string]string{"primitive": pairPrimitive("b1"), "group": pairGroup("bg", "b")} {
 		for _, option := range []string{"promotable", "notify", "ordered", "interleave"} {
@@ -147,8 +151,9 @@ func TestBlockedDemotionPreventsSecondPromotion(t *testing.T) {
 	}
 }
 
-// This test checks that no second instance is promoted after a failed demotion, as long as an ordering blocks the
-// stop of the failed instance. An instance whose demotion has failed counts as promoted until it has stopped.
+// This test checks that the scheduler does not promote a second clone instance after the demotion of the first one
+// has failed. An instance whose demotion has failed counts as promoted until it has stopped. In this test, an
+// ordering constraint prevents the failed instance from stopping.
 func TestBlockedStopAfterFailedDemotionPreventsPromotion(t *testing.T) {
 	for kind, instance := range map[string]string{"primitive": pairPrimitive("b1"), "group": pairGroup("bg", "b")} {
 		t.Run(kind, func(t *testing.T) {

@@ -22,8 +22,9 @@ import (
 type orderedPair struct {
 	t    *testing.T
 	root *etree.Element
-	// The field "needed" is a role of resource "a", and the field "dependent" is a role of resource "b". The
-	// ordering allows "b" to have the dependent role only while "a" has the needed role on some node.
+	// These two roles describe the ordering constraint. The field "needed" is the role that resource "a" must
+	// reach first. The field "dependent" is the role that resource "b" may have only after that, and only for as
+	// long as "a" has its role on some node.
 	needed, dependent status.Role
 }
 
@@ -89,9 +90,10 @@ func (p *orderedPair) settle() {
 	p.t.Fatal("the cluster does not become stable")
 }
 
-// isFirstAvailable reports whether all primitives of resource "a" have the role that the ordering requires. If "a"
-// is a clone, the primitives must all have that role on the same node. If "a" is a group, the primitives may be on
-// different nodes, because group members migrate one at a time.
+// isFirstAvailable reports whether resource "a" currently satisfies the ordering constraint. Every primitive in
+// "a" must have the required role. If "a" is a clone, there must be one node on which all of its primitives have
+// that role. If "a" is a group, the primitives may be on different nodes, because group members migrate one at a
+// time.
 func (p *orderedPair) isFirstAvailable(w *walk) bool {
 	completeOn := func(nodes ...string) bool {
 		return !slices.ContainsFunc(w.primitivesOf("a"), func(r *status.Resource) bool {
@@ -167,10 +169,12 @@ func TestDependentStopsWhileSoleCloneInstanceMoves(t *testing.T) {
 	}
 }
 
-// This test checks that a dependent resource stops while the clone instance that it needs is restarting. Clone "a"
-// has only one started or promoted instance, and is ordered after resource "c". Resource "b" is ordered after "a"
-// and runs on another node. When "c" fails, "a" restarts, and "b" must stay stopped during that restart. The test
-// lists the three resources in the configuration in every possible order.
+// This test checks that a resource is stopped while the only clone instance that it depends on restarts. The
+// ordering is: first resource "c", then clone "a", then resource "b". Clone "a" has only one started or promoted
+// instance, and "b" runs on a different node than that instance. The test makes "c" fail, which restarts "a".
+// Resource "b" must not be active during that restart.
+//
+// The test is repeated for every order in which the three resources can appear in the configuration.
 func TestDependentStopsWhileSoleCloneInstanceRestarts(t *testing.T) {
 	for action, meta := range map[string][]string{"promote": {"promotable", "true"}, "start": {"clone-max", "1"}} {
 		for _, sequence := range []string{"abc", "acb", "bac", "bca", "cab", "cba"} {

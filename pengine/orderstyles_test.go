@@ -13,17 +13,18 @@ import (
 	"github.com/quorate/quorate/pengine/simulate"
 )
 
-// replaceOrder replaces the order from "a" to "b" with the given constraint.
+// replaceOrder removes the ordering constraint between resources "a" and "b", and adds the given constraint
+// instead.
 func (p *orderedPair) replaceOrder(xml string) {
 	list := document.At(p.root, "configuration", "constraints")
 	list.RemoveChild(document.ChildWith(list, "rsc_order", "id", "order"))
 	list.AddChild(parse(p.t, xml))
 }
 
-// minimumOrders returns ordering constraints with require-all=false, in which resource "b" needs only one of
-// several prerequisites. In the constraint named "set", the prerequisites are resource "a" and a resource named
-// "off" that never runs. If "a" is a clone, there is a second constraint, in which the prerequisites are the
-// instances of "a".
+// minimumOrders returns ordering constraints with require-all=false, by name. With each constraint, resource "b"
+// needs only one of several prerequisites. The constraint named "set" has two prerequisites: resource "a", and the
+// resource "off", which never runs. The constraint named "instances" is included only if "a" is a clone, and its
+// prerequisites are the instances of "a".
 func minimumOrders(a, b resourceKind) map[string]string {
 	orders := map[string]string{"set": fmt.Sprintf(`<rsc_order id="order">
 <resource_set id="any" sequential="false" require-all="false" action="%s"><resource_ref id="a"/><resource_ref id="off"/></resource_set>
@@ -66,9 +67,10 @@ func TestDependentKeepsRunningWhileEnoughInstancesRemain(t *testing.T) {
 	}
 }
 
-// This test checks that a clone instance that cannot start does not cause dependent resources to restart. An
-// interleaved ordering blocks some instances of clone "a" forever, but the scheduler still schedules their starts
-// in every transition. Resource "b" is ordered after "a" and must keep running.
+// This test checks that resource "b", which is ordered after clone "a", does not restart because of instances of
+// "a" that can never start. Clone "a" is itself ordered after clone "c", and is interleaved with it. Clone "c" is
+// started or promoted on only one node, so the instances of "a" on the other nodes are blocked. The scheduler
+// nevertheless plans to start those instances in every transition. Resource "b" must keep running.
 func TestBlockedInstanceDoesNotRestartDependents(t *testing.T) {
 	for action, meta := range map[string][]string{"start": {"clone-max", "1"}, "promote": {"promotable", "true"}} {
 		for name, instance := range map[string]string{"primitive": pairPrimitive("a1"), "group": pairGroup("ag", "a")} {

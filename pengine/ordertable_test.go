@@ -60,8 +60,8 @@ func (p *orderedPair) migrateHalfway() {
 	if err := w.run(); err != nil || !w.took("migrate_to") {
 		p.t.Fatalf("no migration has begun: %v", err)
 	}
-	// The simulated clock does not advance. Backdate the history by one second, so that later results
-	// are newer than the migrate_to.
+	// Make all existing history entries one second older, so that the results of later operations are newer than
+	// the migrate_to entry. This is necessary because the simulated clock does not advance.
 	for op := range document.All(p.root, "lrm_rsc_op") {
 		document.Set(op, "last-rc-change", fmt.Sprint(testTime.Unix()-1))
 	}
@@ -113,8 +113,8 @@ func TestOrderHoldsBetweenAllKindsOfResources(t *testing.T) {
 	}
 }
 
-// An ordering constraint must not turn a live migration into a restart if the prerequisite resource stays available
-// throughout.
+// This test checks that resource "b" can migrate live although it is ordered after resource "a". Resource "a"
+// stays available throughout the transition, so there is no need to stop and start "b".
 func TestDependentMigratesIfPrerequisiteStaysAvailable(t *testing.T) {
 	for _, a := range resourceKinds("a") {
 		for _, b := range resourceKinds("b") {

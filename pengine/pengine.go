@@ -23,8 +23,8 @@ type Request struct {
 	// CIB is the XML text of the CIB, including the status section and the have-quorum and dc-uuid
 	// attributes. The caller must not modify it afterward.
 	CIB []byte
-	// Now is the time at which rules are evaluated. The caller must set it. If it is zero, the scheduler does not
-	// consider any node a cluster member.
+	// The Now field is the time at which rules are evaluated. The caller must set it. With the zero time, the
+	// scheduler would treat all nodes as being outside the cluster.
 	Now time.Time
 	// Reference identifies the request in log messages.
 	Reference string
@@ -42,8 +42,8 @@ type Reply struct {
 	Actions  int
 	Warnings []string // problems with the configuration or the cluster state
 	Errors   []string
-	// RecheckBy is the earliest time at which the result could change without a change to the CIB,
-	// because of a failure-timeout or a rule. It is zero if there is no such time.
+	// RecheckBy is the time at which the scheduler must run again even if the CIB has not changed. At that time, a
+	// failure-timeout or a time-based rule might change the result. RecheckBy is zero if no such run is needed.
 	RecheckBy time.Time
 	// FenceNodes are the names of the nodes that the graph fences.
 	FenceNodes []string

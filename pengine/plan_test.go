@@ -125,9 +125,10 @@ func (p *constraintModel) parseColocation(e *etree.Element) {
 	}
 }
 
-// parseOrder parses an rsc_order element. It records optional orderings too, but only to detect duplicates. As in
-// Pacemaker, if two orderings link the same two actions, only the earlier one takes effect. An optional ordering
-// can therefore hide a mandatory one.
+// parseOrder parses an rsc_order element. The invariants check only mandatory orderings, but parseOrder also
+// records optional orderings in order to detect duplicates. As in Pacemaker, if two orderings link the same two
+// actions, only the ordering that is listed first takes effect. An optional ordering can therefore cancel a
+// mandatory duplicate.
 func (p *constraintModel) parseOrder(e *etree.Element) {
 	if document.Get(e, "kind") != "Mandatory" {
 		p.orders = append(p.orders, pairConstraint{a: document.Get(e, "first"), b: document.Get(e, "then")})

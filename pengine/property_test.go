@@ -67,9 +67,9 @@ func schedule(t interface{ Fatal(...any) }, root *etree.Element) *sched.Result {
 // maxRounds limits the number of rounds of random events and recovery.
 const maxRounds = 3
 
-// TestInvariantsHoldInEveryAllowedActionOrder generates small clusters and executes their
-// transitions in random orders that the graph allows, with failures and interruptions. It then
-// applies random events and repeats. The invariants are checked before every action.
+// This test checks the invariants before every action in small random clusters. It executes the actions of each
+// transition in a random order that the graph allows, and injects action failures and interruptions. It runs
+// several rounds, and applies random events to the cluster between the rounds.
 func TestInvariantsHoldInEveryAllowedActionOrder(t *testing.T) {
 	setMinChecks(t, 1000)
 	rapid.Check(t, func(t *rapid.T) {
@@ -121,9 +121,9 @@ func randomWalk(t *rapid.T, root *etree.Element, round int) error {
 	return w.compareWithCIB(unpack(t, root))
 }
 
-// maxTransitionsToStabilize is the maximum number of transitions that a cluster may need to
-// become stable. A cluster needs more than one if a transition brings up nodes that then have
-// to be probed or receive resources.
+// maxTransitionsToStabilize is the maximum number of transitions that a cluster may need to become stable. One
+// transition is not enough if it brings nodes online. Further transitions then have to probe those nodes and place
+// resources on them.
 const maxTransitionsToStabilize = 3
 
 // TestClusterBecomesStable checks that nothing is left to do after a few transitions. It excludes:

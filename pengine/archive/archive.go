@@ -35,8 +35,8 @@ const (
 )
 
 const (
-	// Most is the maximum number of files in a series that is configured as unlimited (with a negative number).
-	// Pacemaker lets such a series grow until the disk is full.
+	// The constant Most limits the number of files in a series even if the configured limit is negative, which
+	// means "unlimited". Pacemaker lets an unlimited series grow until the disk is full.
 	Most = 5000
 
 	queueSize = 16 // maximum number of inputs waiting to be written
@@ -45,8 +45,8 @@ const (
 	pauseFactor = 3
 	// warnInterval is the minimum time between two warnings about dropped inputs.
 	warnInterval = time.Minute
-	// closeTimeout limits how long Close waits for queued inputs to be written. It must stay below the 10 s after
-	// which systemd kills a daemon that is stopping.
+	// closeTimeout limits how long Close waits for queued inputs to be written. It must be less than 10 s, because
+	// systemd kills a daemon that takes longer than that to stop.
 	closeTimeout = 5 * time.Second
 )
 
@@ -60,9 +60,9 @@ type Item struct {
 	// Idle is true if the scheduler produced no actions for this input. If the archive cannot keep
 	// up, it drops idle inputs first.
 	Idle bool
-	// Private restricts who can read the input. If it is true, only root and the daemons can read this input and
-	// all inputs that were archived earlier, as is then the case for the CIB itself. If it is false, the
-	// operators' group can also read this input.
+	// Private restricts who can read the input. If Private is false, root, the daemons and the operators' group
+	// can read the input. If Private is true, the operators' group loses access, both to this input and to all
+	// inputs that were archived earlier. The caller sets the field when ACLs are enabled in the CIB.
 	Private bool
 }
 
@@ -159,8 +159,8 @@ func (a *Archive) Save(in Item) string {
 	return j.path
 }
 
-// restrictAccess removes group access from the archived files. It does so only when [Item.Private]
-// changes from false to true.
+// restrictAccess makes all archived files unreadable for the operators' group when [Item.Private] changes from
+// false to true. At all other times, it leaves the files alone.
 func (a *Archive) restrictAccess(private bool) {
 	a.mu.Lock()
 	defer a.mu.Unlock()

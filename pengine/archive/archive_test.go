@@ -103,7 +103,8 @@ func TestUnlimitedSeriesIsCapped(t *testing.T) {
 	}
 }
 
-// If inputs arrive too fast, some are dropped, starting with those that resulted in no actions.
+// This test checks that the archive drops some inputs if they arrive faster than they can be written. The archive
+// must first drop idle inputs, for which the scheduler produced no actions.
 func TestOverloadedArchiveDropsIdleInputsFirst(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := open(t, t.TempDir())

@@ -116,8 +116,8 @@ func (e *Engine) upgrade(root *etree.Element, reference string) (*etree.Element,
 	return up.CIB, nil
 }
 
-// schedule runs the scheduler and recovers from panics. An input that the scheduler cannot handle
-// then causes an error and a stack trace in the log instead of crashing the daemon.
+// schedule runs the scheduler. If the scheduler panics, schedule logs a stack trace and returns an error, so that
+// a bad input cannot crash the daemon.
 func (e *Engine) schedule(in sched.Input, reference string) (res *sched.Result, err error) {
 	defer func() {
 		if fault := recover(); fault != nil {

@@ -52,8 +52,10 @@ func (x *search) addQuorumCause(r *status.Resource) {
 	})
 }
 
-// explainClearedFlag finds the actions that made the given action required or unrunnable, by clearing one of its
-// flags. Pass the flag "optional" to learn why the action is required, or "runnable" to learn why it cannot run.
+// explainClearedFlag finds out why the given action is required, or why it cannot run. The scheduler makes an
+// action required by clearing its "optional" flag, and unrunnable by clearing its "runnable" flag. The caller
+// passes the name of one of these flags. explainClearedFlag then finds the other actions that caused the scheduler
+// to clear that flag.
 func (x *search) explainClearedFlag(t *sched.ResourceTrace, a *sched.ActionTrace, flag string, depth int) {
 	for _, l := range a.Losses {
 		if l.Flag == "optional" && l.Resource == t.Resource.ID && l.Task == "" {
@@ -91,9 +93,9 @@ func (x *search) explainClearedFlag(t *sched.ResourceTrace, a *sched.ActionTrace
 	}
 }
 
-// explainViaOwnAction follows a chain of causes within one resource. An action can be required or unrunnable
-// because of a second action, which belongs to the same resource or to one of its ancestors. This function finds
-// the causes of that second action.
+// explainViaOwnAction continues the search for causes when an action is required or unrunnable because of a second
+// action of the same resource. The second action may also belong to an ancestor of the resource, such as its
+// group. The function finds out why the second action is required or unrunnable.
 func (x *search) explainViaOwnAction(other *sched.ResourceTrace, l sched.LossTrace, flag string, depth int) {
 	for i := range other.Actions {
 		if b := &other.Actions[i]; b.Task == l.Task && (l.Node == "" || b.Node == l.Node) {
@@ -126,8 +128,8 @@ func (x *search) lossText(t *sched.ResourceTrace, a *sched.ActionTrace, l sched.
 	return what + " is required because of the " + task + " of " + l.Resource
 }
 
-// explainDependencyActions finds out why actions are scheduled for a resource that the queried resource
-// depends on.
+// explainDependencyActions finds out why a dependency has scheduled actions. A dependency is a resource that the
+// queried resource depends on.
 func (x *search) explainDependencyActions(t *sched.ResourceTrace, depth int) {
 	if t == nil || x.shouldSkip("touched "+t.Resource.ID, depth) {
 		return

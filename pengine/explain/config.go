@@ -98,9 +98,9 @@ func configID(r *status.Resource) string {
 	return r.ID
 }
 
-// findMetaOwner returns the resource whose configuration sets the named meta-attribute for r. It
-// checks r first and then r's ancestors, nearest first. If none of them sets the attribute, it
-// returns r.
+// findMetaOwner finds out where a meta-attribute of resource r is configured. It checks r first and then the
+// ancestors of r, nearest first, and returns the first resource that sets the attribute. If no resource sets the
+// attribute, it returns r.
 func findMetaOwner(r *status.Resource, name string) *status.Resource {
 	for h := r; h != nil; h = h.Parent {
 		for b := range document.Children(h.XML, "meta_attributes") {
@@ -112,8 +112,8 @@ func findMetaOwner(r *status.Resource, name string) *status.Resource {
 	return r
 }
 
-// ruleEdits suggests edits to a node's attributes. Each edit might change how the
-// constraint's rule evaluates on that node.
+// ruleEdits returns edits that change the given node's attributes. The edits cover the attributes that the
+// constraint's rule tests, so each edit might change the result of the rule on that node.
 func (x *search) ruleEdits(k *constraint, node *status.Node) []Edit {
 	var out []Edit
 	for e := range document.All(k.e, "expression") {
@@ -142,9 +142,9 @@ func (x *search) ruleEdits(k *constraint, node *status.Node) []Edit {
 	return out
 }
 
-// setAttr returns an edit that changes a node attribute. The edit normally changes the permanent attribute. It
-// changes the transient attribute instead if one of that name exists, or if the node is missing from the nodes
-// section.
+// setAttr returns an edit that sets a node attribute. The edit sets a transient attribute in two cases: the node
+// already has a transient attribute of that name, or the CIB's <nodes> section lacks the node. Otherwise, the edit
+// sets a permanent attribute.
 func (x *search) setAttr(node, name, value string) Edit {
 	e := Edit{Kind: SetNodeAttr, Node: node, Name: name, Value: value}
 	for p := range document.All(document.Child(nodeState(x.in.CIB, node), "transient_attributes"), "nvpair") {

@@ -25,8 +25,9 @@ const (
 	wantChanges = 90 // questions that get a change
 )
 
-// The corpus test asks only a sample of the questions: one in sampleEvery normally, and one in
-// sampleShort with -short. The environment variable EXPLAIN_EVERY overrides both values.
+// The corpus test asks only a sample of the possible questions. It asks one question out of every sampleEvery, or
+// one out of every sampleShort if the -short flag is set. The environment variable EXPLAIN_EVERY overrides both
+// numbers.
 const sampleEvery, sampleShort = 61, 401
 
 type corpusCase struct {

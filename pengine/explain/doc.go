@@ -4,10 +4,10 @@
 // Package explain answers questions about the scheduler's decisions: why a resource does or does
 // not run on a node, why it moves, stops or restarts, and which change would alter that.
 //
-// [Explain] runs the scheduler with tracing enabled (sched.Input.Trace) and finds the causes that
-// are relevant to the question. From these it derives candidate changes, such as removing a
-// constraint, clearing a fail count or taking a node out of standby. Each change is verified before
-// it is suggested: it is applied to a copy of the CIB, and the scheduler is run again on the copy.
+// [Explain] runs the scheduler with tracing enabled (sched.Input.Trace), and searches the trace for causes that
+// are relevant to the question. From the causes, Explain derives candidate changes, such as removing a constraint,
+// clearing a fail count or taking a node out of standby. Before Explain suggests a change, it verifies the change
+// by applying it to a copy of the CIB and running the scheduler on that copy.
 //
 // The package is pure: it runs no commands, reads no clock and does not modify its input.
 package explain

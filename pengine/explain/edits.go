@@ -32,8 +32,8 @@ const (
 	RegainQuorum     EditKind = "regain-quorum"      //
 	Prefer           EditKind = "prefer"             // Resource, Node: add a location score of INFINITY
 	Ban              EditKind = "ban"                // Resource, Node: add a location score of -INFINITY
-	// An Allow edit adds a location constraint with a score of 0 for Resource on Node. The edit's Value
-	// field holds the constraint's resource-discovery setting.
+	// An Allow edit lets a resource run on a node by adding a location constraint with a score of 0. It uses the
+	// fields Resource and Node, and takes the constraint's resource-discovery setting from the field Value.
 	Allow EditKind = "allow"
 )
 
@@ -99,9 +99,10 @@ func (e Edit) setScore(cib *etree.Element) bool {
 	return true
 }
 
-// setPair sets an nvpair under the parent element, and reports whether anything changed. The tag argument selects
-// the type of attribute block, such as "meta_attributes". Among the blocks of that type, setPair uses the first
-// one that has no rule and is not overridden by another block. An empty value deletes the nvpair.
+// setPair sets an nvpair under the parent element, and reports whether anything changed. The argument "tag"
+// selects the type of attribute block, such as "meta_attributes". setPair first removes the existing nvpairs of
+// that name from all blocks of that type. If the value is not empty, it then adds a new nvpair. The nvpair goes
+// into the first block that has no rule and that no other block overrides.
 func setPair(parent *etree.Element, tag, name, value string) bool {
 	if parent == nil {
 		return false
@@ -241,8 +242,8 @@ func stripInstance(id string) string {
 	return id
 }
 
-// cleanUp removes failed operations and fail counts. This simulates a cleanup after which the
-// resource is found to be healthy.
+// cleanUp removes the resource's failed operations and fail counts from the CIB. This simulates a resource
+// cleanup, on the assumption that the resource turns out to be healthy.
 func (e Edit) cleanUp(cib *etree.Element) bool {
 	changed := false
 	for _, h := range e.findHistories(cib) {
@@ -302,8 +303,8 @@ func isFailedOp(op *etree.Element) bool {
 	return true
 }
 
-// forget removes the resource's whole operation history. This simulates a refresh after
-// which the resource is found to be stopped.
+// forget removes the resource's whole operation history from the CIB. This simulates a resource refresh, on the
+// assumption that the resource turns out to be stopped.
 func (e Edit) forget(cib *etree.Element) bool {
 	changed := false
 	for _, h := range e.findHistories(cib) {

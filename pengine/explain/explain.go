@@ -30,9 +30,8 @@ const (
 // A Question asks about a resource and, optionally, about a specific node.
 type Question struct {
 	Resource, Node string
-	// Promoted selects the question to ask about an unpromoted instance. If the field is true, the question is
-	// "why is the instance not promoted?". If it is false, the question is "why does the instance run on this
-	// node?".
+	// The Promoted field chooses between two possible questions about an unpromoted clone instance. True means
+	// "why is the instance not promoted?", and false means "why does the instance run on this node?".
 	Promoted bool
 }
 
@@ -207,9 +206,9 @@ func rankOf(f Fate, name, node string) int {
 	return rank
 }
 
-// outcomesAt returns the outcomes to include in the answer. The list begins with f, the outcome of the instance
-// that the answer describes. It continues with the outcomes of the other instances that run on the given node
-// before or after the transition.
+// outcomesAt returns the outcomes to include in the answer. The first element is the argument f, which belongs to
+// the instance that the answer is about. The remaining elements belong to other instances of the resource. An
+// instance is included if it runs on the given node before or after the transition.
 func (x *search) outcomesAt(f Fate, node string) []Fate {
 	out := []Fate{f}
 	for _, o := range x.outcomes {
@@ -233,5 +232,5 @@ func (x *search) add(f finding) {
 	x.found = append(x.found, f)
 }
 
-// instance looks up the scheduler trace for the resource instance named in f.
+// instance returns the scheduler's trace of the resource instance whose ID is f.Instance.
 func (x *search) instance(f Fate) *sched.ResourceTrace { return x.v.byID[f.Instance] }

@@ -185,8 +185,8 @@ func (x *search) explainNegativeScore(t *sched.ResourceTrace, p *sched.PlaceTrac
 	}
 }
 
-// explainLowerScore finds out why the scheduler preferred the resource's assigned node to another node. The
-// argument p is the score trace of the node that was not chosen.
+// explainLowerScore finds out why the scheduler assigned a resource to one node rather than to an alternative
+// node. The argument p is the trace of the resource's score on the alternative node.
 func (x *search) explainLowerScore(t *sched.ResourceTrace, p *sched.PlaceTrace, depth int) {
 	best := scoreOnNode(t, t.Assigned)
 	if best == nil || best == p || x.shouldSkip("worse "+t.Resource.ID+" "+p.Node, depth) {
@@ -220,9 +220,9 @@ func (x *search) explainLowerScore(t *sched.ResourceTrace, p *sched.PlaceTrace, 
 	x.addUtilizationCause(t.Resource, p.Node)
 }
 
-// suggestHigherScore suggests raising the score of a location constraint, so that the resource would prefer a
-// different node. The argument p is the score trace of the desired node, and the argument "best" is the score
-// trace of the node that the scheduler chose.
+// suggestHigherScore suggests raising the score of a location constraint, so that the resource would prefer the
+// desired node to the node that the scheduler chose. The argument p is the trace of the resource's score on the
+// desired node. The argument "best" is the trace of its score on the chosen node.
 func (x *search) suggestHigherScore(t *sched.ResourceTrace, p, best *sched.PlaceTrace) {
 	need := best.Score - p.Score + 1
 	for i := range p.Steps {
@@ -438,8 +438,8 @@ func (x *search) failCount(f finding, r *status.Resource, node string) finding {
 	return f
 }
 
-// explainHistoryScore fills in the text and the suggested edits of a finding. It handles the node
-// scores that result from the resource's operation history.
+// explainHistoryScore explains a node score that results from the resource's operation history, for example from a
+// failure. It fills in the text and the suggested edits of the given finding, and returns the finding.
 func (x *search) explainHistoryScore(f finding, r *status.Resource, node string) finding {
 	f.Text = f.ID
 	switch {

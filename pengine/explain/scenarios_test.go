@@ -183,7 +183,8 @@ What would change that:
 	}
 }
 
-// If a resource cannot start until a lost node has been fenced, the answer must name that fencing as its first cause.
+// This test checks the explanation for a resource that cannot start until a lost node has been fenced. The pending
+// fencing must be the first cause in the explanation.
 func TestExplanationMentionsPendingFencing(t *testing.T) {
 	const device = `<primitive id="fence" class="stonith" type="fence_pdu"/>`
 	for requires, waits := range map[string]bool{"fencing": true, "quorum": false, "nothing": false} {
@@ -203,11 +204,14 @@ func TestExplanationMentionsPendingFencing(t *testing.T) {
 	}
 }
 
-// This test checks that the answer does not suggest a change whose transition could not be completed. The cluster
-// has no quorum, the resource "base" has failed, and a group is ordered after "base". Restoring quorum would
-// schedule a restart of the group member "last", but the start of "last" could never run. That start must wait for
-// "base" to recover, and the recovery must wait for the whole group to stop. The group cannot stop, because its
-// member "first" is unmanaged.
+// This test checks that a change is not suggested if the resulting transition could never complete.
+//
+// The cluster has no quorum, and the resource "base" has failed. A group with the members "first" and "last" is
+// ordered after "base", and "first" is unmanaged. The test asks for an explanation of what happens to "last".
+//
+// Restoring quorum would be a bad suggestion. The scheduler would then plan to restart "last", but the start would
+// have to wait until "base" has recovered. That recovery has to wait until the whole group has stopped, and the
+// unmanaged member "first" never stops.
 func TestChangeWithBlockedTransitionIsNotSuggested(t *testing.T) {
 	s := scenario{
 		rsc:       dummy("base", "") + `<group id="g">` + dummy("first", "is-managed=false") + dummy("last", "") + `</group>`,

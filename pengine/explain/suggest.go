@@ -49,9 +49,9 @@ func (x *search) suggestChanges() []Change {
 	return out
 }
 
-// candidateEdits returns the edits that were suggested for all causes, without duplicates. The least
-// invasive edits come first (see [Edit.invasiveness]). Ties are broken by taking the first edit of
-// every cause, then the second edit of every cause, and so on.
+// candidateEdits collects the edits that might remove the causes found so far, and returns them without
+// duplicates. The least invasive edits come first (see [Edit.invasiveness]). Equally invasive edits are in
+// round-robin order: the first edit of each cause, then the second edit of each cause, and so on.
 func (x *search) candidateEdits() []Edit {
 	var out []Edit
 	for rank, more := 0, true; more; rank++ {
@@ -69,8 +69,8 @@ func (x *search) candidateEdits() []Edit {
 	return out
 }
 
-// invasiveness ranks an edit. From least to most invasive, the ranks are repairing the
-// cluster's state, changing constraints, changing settings and moving resources.
+// invasiveness returns a number from 0 to 3 that says how invasive an edit is. The number is 0 for repairing the
+// cluster's state, 1 for changing a constraint, 2 for changing a setting, and 3 for moving a resource.
 func (e Edit) invasiveness() int {
 	switch e.Kind {
 	case CleanUp, BringUp, GrantTicket, RegainQuorum, SetNodeAttr:
@@ -138,8 +138,9 @@ func (x *search) tryCombinedEdits(edits []Edit) []Change {
 	return []Change{{Edits: list, Effect: effect}}
 }
 
-// tryEdits applies edits to a copy of the CIB and runs the scheduler on the copy. It reports whether the result meets
-// the search's goal. It returns false if the new transition has actions for the queried resource that can never run.
+// tryEdits applies edits to a copy of the CIB and runs the scheduler on the copy. It reports whether the result
+// meets the goal of the search. The goal does not count as met if the queried resource has a scheduled action that
+// can never run.
 func (x *search) tryEdits(edits ...Edit) (Effect, bool) {
 	v := x.scheduleWithEdits(edits...)
 	if v == nil {
@@ -166,8 +167,8 @@ func (x *search) scheduleWithEdits(edits ...Edit) *view {
 	return newView(r)
 }
 
-// changesToManage returns changes that make the queried resource managed again. These changes do
-// not have to affect where the resource runs.
+// changesToManage returns changes that make the queried resource managed again. A change qualifies even if the
+// resource would stay where it is.
 func (x *search) changesToManage(edits []Edit) []Change {
 	isManaged := func(s *subject) bool {
 		return !slices.ContainsFunc(s.prims,
@@ -192,8 +193,8 @@ func (x *search) changesToManage(edits []Edit) []Change {
 	return out
 }
 
-// changesToLiftBan returns changes that allow the queried resource on the node, even if
-// the resource would still not run there.
+// changesToLiftBan returns changes that allow the queried resource to run on the node that the question names. A
+// change qualifies even if the scheduler would still place the resource elsewhere.
 func (x *search) changesToLiftBan(edits []Edit) []Change {
 	banned := func(v *view, s *subject) bool {
 		for _, t := range s.prims {

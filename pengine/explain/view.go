@@ -63,9 +63,9 @@ func scoreOnNode(t *sched.ResourceTrace, node string) *sched.PlaceTrace {
 // A Fate is the outcome of a transition for one resource instance.
 type Fate struct {
 	Instance string
-	// Now and Next are the instance's nodes before and after the transition. Each is empty
-	// if the instance is stopped at that time. NowRole and NextRole are the instance's
-	// roles on those nodes.
+	// The field Now is the node on which the instance runs before the transition, and the field Next is its node
+	// after the transition. An empty name means that the instance is stopped. The fields NowRole and NextRole are
+	// the instance's roles before and after the transition.
 	Now, Next         string
 	NowRole, NextRole status.Role
 	// Verb is the action as shown in a transition summary, such as "Move" or "Restart". It is empty
@@ -215,9 +215,9 @@ func (v *view) addBundle(list []subject, b *status.Resource) []subject {
 	return append(list, s)
 }
 
-// replaceWithContainers replaces each resource that runs inside a bundle with that bundle's containers. It is used
-// when a question names a host node, because the containers run on the hosts, whereas the resources inside them
-// run on guest nodes.
+// replaceWithContainers replaces each listed resource that runs inside a bundle with the containers of that
+// bundle. It is used when a question asks about a host node. Only the containers are placed on host nodes; the
+// resource inside a container is placed on a guest node.
 func (v *view) replaceWithContainers(list []subject) []subject {
 	var out []subject
 	for _, s := range list {

@@ -13,10 +13,12 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// This test checks that a resource is not mistaken for a part of a bundle merely because its ID begins with the
-// bundle's ID, as "web-addr" begins with "web". The resource "app" is ordered after the resource under test. The
-// administrator disables the resource under test, and enables it again while its stop is in progress. The new plan
-// must not start "app" yet.
+// This test checks that replanning does not mistake a resource for a part of a bundle because of a similar ID. For
+// example, the primitive "web-addr" is unrelated to the bundle "web".
+//
+// The resource "app" is ordered after "web-addr" (or after a different resource, depending on the test case). The
+// test disables "web-addr", and enables it again while its stop is in progress. The new plan must not start "app"
+// while that stop is still running.
 func TestResourceIDBeginningWithBundleID(t *testing.T) {
 	for name, c := range map[string]struct{ config, id, active string }{
 		"control":   {"primitive addr", "addr", "addr"},

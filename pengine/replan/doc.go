@@ -1,8 +1,8 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package replan lets a new transition begin while actions of the previous one are
-// still running. The DC uses it, and it performs no I/O.
+// Package replan lets the DC begin a new transition while actions of the previous transition are still running.
+// The package performs no I/O.
 //
 // A [Ledger] tracks one transition. The DC reports each action that it fires
 // ([Ledger.Fired]) and each result ([Ledger.Ended]). When an event requires a new
@@ -14,9 +14,10 @@
 //	engine.Begin(plan.Graph, transition.Options{Running: plan.Running…})
 //	ledger = plan.Ledger
 //
-// In the scheduler's input, a start that is in progress appears as pending, and every other running action appears
-// as not yet begun. The new graph therefore contains each running action that is still needed. [Ledger.Next] then
-// handles each set of related resources in one of two ways:
+// [Ledger.Show] prepares the scheduler's input. It marks each running start as pending, and hides every other
+// running action, as if that action had not begun. The scheduler therefore puts a running action into the new
+// graph again if the action is still needed. [Ledger.Next] then handles each set of related resources in one of
+// two ways:
 //
 //   - If the new graph contains all running actions of the set, and none of them has to wait
 //     for an unfinished action, the new graph takes those actions over. This is safe because

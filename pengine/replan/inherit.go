@@ -9,9 +9,9 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// Inherit adds an action to the ledger that is already running but was not fired by this transition. It returns a
-// new ID for the action. Until the caller passes that ID to [Ledger.Ended], new plans schedule nothing for the
-// action's resource or for related resources.
+// Inherit makes the ledger track a running action that the current transition did not fire. It assigns a new ID to
+// the action and returns that ID. When the action finishes, the caller must pass the ID to [Ledger.Ended]. Until
+// then, new plans contain no new actions for the action's resource or for related resources.
 func (l *Ledger) Inherit(a *graph.Action) int {
 	a.ID = 1
 	for id := range l.acts {

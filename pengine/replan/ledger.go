@@ -45,8 +45,8 @@ type trackedAction struct {
 	// previousEntry is the operation history entry that this action overwrites, or nil if there is
 	// none.
 	previousEntry *etree.Element
-	// outcomeUnknown is true if the scheduler's input lacks this action's result, because the result
-	// had not arrived when [Ledger.Show] was last called.
+	// outcomeUnknown is true if the action's result had not arrived yet when [Ledger.Show] last prepared the
+	// scheduler's input. The scheduler therefore did not see the result.
 	outcomeUnknown bool
 	set            int // 1-based index into Ledger.unfinishedBySet; 0 for an action of the current plan
 }
@@ -89,9 +89,9 @@ func (l *Ledger) Find(key graph.Key) (id int, ok bool) {
 	return id, ok
 }
 
-// Ended records the result of an action, and reports whether the DC must run the scheduler again. A
-// new run is needed if the result unblocks actions that were omitted from the plan. An action that
-// was never fired is recorded as failed.
+// Ended records the result of an action, and reports whether the DC must run the scheduler again. That is the case
+// if other actions were omitted from the plan to wait for this result, and those actions can now be planned. If
+// the action was never fired, Ended records it as failed.
 func (l *Ledger) Ended(id int, failed bool) (again bool) {
 	a := l.acts[id]
 	if a == nil || a.state >= Done {
@@ -117,9 +117,9 @@ func (l *Ledger) State(id int) State {
 	return Waiting
 }
 
-// Show returns the CIB to use as the scheduler's input. In that CIB, a start that is in progress appears as
-// pending, and every other running action appears as not yet begun. The returned CIB shares elements with the
-// original, so the caller may only serialize or clone it.
+// Show returns the CIB to use as the scheduler's input. It marks each running start as pending, and hides every
+// other running action, as if that action had not begun. The returned CIB shares XML elements with the original
+// CIB. The caller may serialize or clone the returned CIB, but must not use it in any other way.
 func (l *Ledger) Show(cib *etree.Element) *etree.Element {
 	var running []*trackedAction
 	for _, s := range l.graph.Synapses {
@@ -146,9 +146,9 @@ func (l *Ledger) Show(cib *etree.Element) *etree.Element {
 	return cib
 }
 
-// copyForEditing returns a copy of the CIB in which the histories of running actions can be
-// modified. It clones the node_state of each node that takes part in a running action, and shares the other
-// nodes and sections with the original.
+// copyForEditing returns a partial copy of the CIB, so that the caller can modify the history entries of running
+// actions. Only the node_state elements of the nodes that take part in a running action are cloned. All other
+// node_state elements and all other sections are shared with the original CIB.
 func copyForEditing(cib *etree.Element, running []*trackedAction) *etree.Element {
 	busy := map[string]bool{}
 	for _, a := range running {
@@ -195,12 +195,14 @@ func (a *trackedAction) restoreHistoryEntry(cib *etree.Element) {
 	}
 }
 
-// hideArrival helps to hide a migrate_to that is in progress from the scheduler. It removes the resource from the
-// target node's list of possibly active resources. If the entry stayed, the scheduler would probe the target node
-// first, and the new plan could not take over the migration.
+// hideArrival hides the effect that a running migrate_to has on the target node. The CIB has a list of possibly
+// active resources for each node, and hideArrival removes the migrating resource from the target node's list. If
+// the resource stayed on the list, the scheduler would plan to probe the target node first. The new plan could
+// then not take over the running migration.
 //
-// Hiding the entry is safe even if the new plan abandons the migration. The new plan then waits for the result of
-// the migrate_to, and the following plan is computed from the complete list.
+// Removing the resource from the list is safe even if the new plan does not continue the migration. In that case,
+// the new plan waits for the result of the migrate_to. The scheduler then runs again, and sees the unmodified
+// list.
 func (a *trackedAction) hideArrival(cib *etree.Element) {
 	if a.src.Operation != "migrate_to" {
 		return

@@ -13,9 +13,9 @@ import (
 // infinity is the priority of the synapses that still fire after an abort.
 const infinity = 1000000
 
-// remainingSynapses returns the synapses that the transition would still execute after an abort. These
-// include all running actions. They also include each pseudo event or notification that has infinite
-// priority and follows a running or completed action.
+// remainingSynapses returns the synapses that the transition would still execute after an abort. These are the
+// synapses of all running actions, and the synapses of the pseudo events and notifications that follow running or
+// completed actions. A notification is included only if its priority is infinite.
 func (l *Ledger) remainingSynapses() map[*graph.Synapse]bool {
 	most := len(l.graph.Synapses)
 	left := map[*graph.Synapse]bool{}
@@ -158,9 +158,9 @@ func (m *merger) carryOver(s *graph.Synapse) {
 	m.out.Synapses = append(m.out.Synapses, c)
 }
 
-// copyNewActions copies the new graph's actions into the plan. It omits actions that must
-// wait for a later plan, along with their dependents. It also omits actions that have
-// completed since the graph was computed.
+// copyNewActions copies the actions of the new graph into the plan. It omits the actions that must wait for a
+// later plan, and all actions that depend on them. It also omits the actions that have already completed, because
+// their results arrived after the scheduler's input was prepared.
 func (m *merger) copyNewActions() {
 	n := m.n
 	out := map[int]bool{} // the actions that are deferred to a later plan

@@ -23,25 +23,26 @@ type Plan struct {
 	Running []Moved
 	// The Ledger field tracks the actions of this plan's graph while they execute.
 	Ledger *Ledger
-	// The Again field is true if the DC must rerun the scheduler at once. That happens if an action's result arrived
-	// too late for the scheduler's input (see [Ledger.Show]) and contradicts the new graph. The affected actions are
-	// omitted from this plan.
+	// The Again field is true if the DC must rerun the scheduler at once. That happens if an action finished after
+	// [Ledger.Show] prepared the scheduler's input, and the new graph is inconsistent with the action's result.
+	// This plan then omits the new actions for the affected resources.
 	Again bool
-	// The Held field lists the sets of related resources that get no new actions until their running
-	// actions finish. Each set is represented by the name of one member.
+	// The Held field lists the sets of related resources that are blocked. A blocked set gets no new actions until
+	// all of its running actions have finished. Each string is the name of one resource, which stands for the
+	// whole set.
 	Held []string
 }
 
-// A Moved holds the old and new IDs of a running action that a plan takes over from the previous
-// transition.
+// A Moved value describes a running action that a plan takes over from the previous transition. It holds the old
+// and the new ID of the action.
 type Moved struct {
 	ID     int // the ID in the new graph
 	Former int // the ID in the former graph
 }
 
-// Next returns the plan that replaces the ledger's transition. The scheduler must have computed the
-// graph g from the CIB that [Ledger.Show] last returned. Next reads only the configuration section
-// of the cib argument. The caller must not use the ledger afterward.
+// Next returns the plan that replaces the ledger's transition. The argument g is the new graph. The scheduler must
+// have computed that graph from the most recent result of [Ledger.Show]. Of the argument "cib", Next reads only
+// the configuration section. The caller must not use the ledger after this call.
 func (l *Ledger) Next(cib *etree.Element, g *graph.Graph) *Plan {
 	n := &planner{
 		l:              l,
@@ -81,8 +82,8 @@ type planner struct {
 	blocked        map[string]bool                  // the sets of related resources that get no new actions
 	blockedNodes   map[string]bool                  // nodes whose fencing or shutdown is in progress but not in the new graph
 	again          bool
-	// migrationNodes holds the source and target nodes of the running migrations that the new graph
-	// does not take over.
+	// migrationNodes is the set of nodes that are the source or the target of a running migration. It covers only
+	// the migrations that the new graph does not take over.
 	migrationNodes map[string]bool
 }
 
@@ -130,8 +131,9 @@ func (n *planner) findBlockedSets() {
 		}
 	}
 	for _, a := range begun {
-		// The new graph cannot take over a running action if it orders an unfinished action before the running
-		// one. Fencing is an exception, because fencing a node earlier than planned does no harm.
+		// Suppose that the new graph says that a running action must wait for another action, which has not
+		// finished. The running action has then begun too early, so the new graph cannot take it over. Fencing is
+		// an exception, because fencing a node earlier than planned does no harm.
 		if !isFencing(a) && !n.areInputsSatisfied(n.synapse[a.ID], map[int]bool{}) {
 			n.block(n.counterparts[a.ID])
 		}
@@ -145,10 +147,10 @@ func (n *planner) findBlockedSets() {
 	}
 }
 
-// block keeps new actions that could conflict with the given action out of the plan. These are the actions for the
-// same resource and for all related resources (see [relations.affectedSets]). If the given action is a node
-// action, such as fencing or shutdown, block also keeps out new node actions for the same node. If the given
-// action has already finished, block requests another scheduler run.
+// block marks the resources of an action from the previous transition as blocked, so that the plan contains no new
+// actions that could conflict with it. It blocks the action's own resource and all related resources (see
+// [relations.affectedSets]). For a node action, such as fencing or shutdown, it also blocks new node actions for
+// the same node. If the given action has already finished, the method requests another scheduler run.
 func (n *planner) block(a *trackedAction) {
 	n.again = n.again || a.state >= Done
 	for _, s := range n.rel.affectedSets(a.src) {
@@ -204,9 +206,10 @@ func params(a *graph.Action) map[string]string {
 
 func isFencing(a *graph.Action) bool { return a.Operation == "stonith" }
 
-// areInputsSatisfied reports whether a synapse of the new graph has nothing left to wait for. An input
-// is satisfied if its action has already completed. A pseudo event is satisfied if all of its own
-// inputs are. The "seen" map detects cycles among pseudo events.
+// areInputsSatisfied reports whether a synapse of the new graph has nothing left to wait for. An input that refers
+// to a real action is satisfied if that action has completed. An input that refers to a pseudo event is satisfied
+// if all inputs of the pseudo event are satisfied. The argument "seen" is used to detect cycles among pseudo
+// events.
 func (n *planner) areInputsSatisfied(s *graph.Synapse, seen map[int]bool) bool {
 	for _, in := range s.Inputs {
 		if a := n.counterparts[in.ActionID]; a != nil && a.state == Done {
@@ -234,13 +237,14 @@ func (n *planner) mustWait(a *graph.Action) bool {
 		// A fencing action waits only for another fencing action against the same node.
 		return n.hasRunningAction(a.OnNode, func(o *trackedAction) bool { return isFencing(o.src) && n.isCarriedOver(o) })
 	case isProbe(a) && n.hasRunningAction(a.OnNode, func(o *trackedAction) bool { return isFencing(o.src) }):
-		// The node has rejoined while its fencing is still in progress, so the node might go down at any moment.
-		// Probe the node right away to learn which resources run there. If the node went down before the probes,
-		// the DC would have to fence it a second time.
+		// The node has rejoined the cluster while a fencing action against it is still running, so the node might
+		// go down at any moment. Do not delay the probes, which show what resources run on the node. If the node
+		// went down without having been probed, the DC would have to fence it a second time.
 		return n.isBlocked(a)
 	case isProbe(a) && a.RouterNode != "" && a.RouterNode != a.OnNode:
-		// Probe a remote node as early as possible. If the node loses its connection before it has been probed, it
-		// might have to be fenced. The probe therefore waits only for actions that affect the remote node itself.
+		// Probe a remote node as early as possible. If the connection to the remote node were lost before the
+		// probe, the node might have to be fenced. The probe therefore waits only for actions that affect the
+		// remote node itself.
 		return n.blockedNodes[a.OnNode] || n.blocked[n.rel.setOf(a.OnNode)] ||
 			n.isBlocked(a) && (n.migrationNodes[a.OnNode] || n.hasRunningAction(a.OnNode, n.isCarriedOver))
 	case a.Operation == "do_shutdown":

@@ -65,8 +65,8 @@ func namesOf(actions []*graph.Action) []string {
 	return names
 }
 
-// planTwice begins a transition and replans before any action has finished. It returns the actions
-// that the first transition fires and the actions that the second one fires.
+// planTwice begins a transition, and replaces it with a second transition before any action has finished. It
+// returns the names of the actions that each of the two transitions fires at its beginning.
 func planTwice(t *testing.T, root *etree.Element) (first, second []string) {
 	t.Helper()
 	g := graphOf(t, root)
@@ -117,10 +117,12 @@ ran n2 app monitor rc=7`))
 	}
 }
 
-// This test checks that a promotion waits for a probe on a remote node, even while the connection to that node
-// moves to another host. The remote node "far" is in maintenance mode and runs the promoted instance of db. A
-// refresh has just erased that instance's history, so the scheduler does not know about the instance. Promoting db
-// on n2 before the probe on "far" could result in two promoted instances.
+// This test checks that a promotion waits until a remote node has been probed. The promotion must wait even if the
+// connection to the remote node is moving to another host.
+//
+// The remote node "far" is in maintenance mode and runs the promoted instance of the resource "db". A refresh has
+// just erased the history of "db" on "far", so the scheduler does not know about that instance. If the scheduler
+// promoted "db" on node n2 before probing "far", two instances could be promoted at once.
 func TestPromotionWaitsForRemoteProbeWhileConnectionMoves(t *testing.T) {
 	for _, tc := range []struct{ name, holder string }{
 		{"control with a connection that stays", "attr.standby=false"},
@@ -150,9 +152,10 @@ ran n2 db start`)
 	}
 }
 
-// This test checks that a new plan does not repeat the stop of a resource that is recovering. The resource has
-// failed and has been stopped, and its start is in progress. The pending start has overwritten the stop in the
-// operation history, so the history does not show that the stop has run.
+// This test checks that replanning does not stop a failed resource a second time. The first plan is recovering the
+// resource: the stop has finished, and the start is in progress. The entry for the pending start has replaced the
+// entry for the stop in the operation history. The scheduler therefore sees the failure but not the stop. The new
+// plan must nevertheless begin with the start.
 func TestReplanDuringRecoveryDoesNotStopResourceAgain(t *testing.T) {
 	for _, failure := range []string{"monitor interval=10s rc=1", "start rc=1 last-rc-change=1700000000"} {
 		root := ownCIB(t, `option fencing-enabled=false start-failure-is-fatal=false
