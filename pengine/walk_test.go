@@ -114,10 +114,10 @@ func (w *walk) checkLiveness() error {
 	if w.aborted {
 		return nil
 	}
-	// Check that the unfired synapses do not wait for each other in a cycle. As in Pacemaker, a synapse is allowed
-	// to wait for an unrunnable action that is not in the graph. Cycles that involve a guest node or a live
-	// migration are tolerated, because Pacemaker's graphs have such cycles too. One example is a resource inside a
-	// guest that is ordered before the guest's own launcher.
+	// Check that the synapses that have not fired do not wait for each other in a cycle. As in Pacemaker, a
+	// synapse is allowed to wait for an unrunnable action that is not in the graph. Cycles that involve a guest
+	// node or a live migration are tolerated, because Pacemaker's graphs have such cycles too. For example, a
+	// cycle arises if a resource runs inside a guest and is ordered before the guest's own container.
 	left := w.unfiredSynapses()
 	for more := true; more; {
 		more = false
@@ -252,16 +252,17 @@ func (w *walk) apply(a *graph.Action, r *status.Resource, bad bool) {
 	case a.Kind == graph.RscOp && r != nil && a.Attr("CRM_meta_interval") == "":
 		w.applyOperation(a, r, bad)
 	case a.Kind == graph.RscOp && r != nil:
-		// Like Pacemaker's graphs, ours might run a resource's monitor on a restarting guest node even though the
-		// resource has moved away. The resource's state on that node is then uncertain.
+		// While a guest node restarts, the graph might still monitor a resource on that node even though the
+		// resource has moved to another node. Pacemaker's graphs do the same. The resource's state on the guest
+		// node is then uncertain.
 		if _, here := w.roles[placement{historyName(r), a.OnNode}]; !here {
 			w.unsure[placement{historyName(r), a.OnNode}] = true
 		}
 	}
 }
 
-// applyCleanup updates the status section in the ways that a real controller does but the
-// simulator does not.
+// applyCleanup deletes from the status section the records that a real controller would delete for this action.
+// The simulator does not delete those records itself.
 func (w *walk) applyCleanup(a *graph.Action) {
 	st := document.ChildWith(document.Child(w.root, "status"), "node_state", "uname", a.OnNode)
 	rsc, _, _, err := graph.ParseOpKey(a.OperationKey)

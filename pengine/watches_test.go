@@ -34,7 +34,8 @@ func TestAttributesUsedInConfigurationAreWatched(t *testing.T) {
 	}
 }
 
-// Setting an attribute that Watches reports as unwatched must not change the scheduler's result.
+// This test checks that the scheduler's result does not change when an unwatched node attribute is set. An
+// attribute is unwatched if status.Watches reports that it cannot affect scheduling.
 func TestUnwatchedAttributesDoNotAffectResult(t *testing.T) {
 	setMinChecks(t, 300)
 	rapid.Check(t, func(t *rapid.T) {

@@ -123,8 +123,9 @@ func (r *rsc) parentScoreOn(n *node) *nodeScore {
 	return r.parent.allowed.get(n)
 }
 
-// compareNodes ranks two nodes for a resource. The result is negative if the first node is
-// better. If the nodes are otherwise equal, the preferred node wins.
+// compareNodes compares two nodes as candidates for running a resource. The result is negative if node a is the
+// better candidate. The argument "preferred" may be nil. It breaks a tie between two equally good nodes, unless
+// the placement strategy is "minimal".
 func (s *scheduler) compareNodes(a, b *nodeScore, preferred *node) int {
 	x, y := -infinity, -infinity
 	if isAvailable(a.node) {

@@ -56,9 +56,9 @@ func (t *hashTable) put(key string, i int) {
 	}
 }
 
-// grow enlarges the table so that it can hold a third more entries. It then rehashes the entries in
-// place, starting with the first slot. If an entry lands in an occupied slot, the displaced entry
-// is moved next.
+// grow enlarges the table to at least 4/3 of the current number of entries. It then rehashes the entries in place,
+// starting with the first slot. If an entry's new slot holds an entry that has not been rehashed yet, the
+// displaced entry is rehashed next.
 func (t *hashTable) grow() {
 	shift := minShift
 	for n := int(float64(t.used) * 1.333); n >= 1<<shift; {

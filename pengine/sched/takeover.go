@@ -9,11 +9,13 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// awaitRemotePrerequisites delays a start or promotion if one of its prerequisites appears to run on a
-// remote or guest node that is being reconnected. The action waits for the new connection, because the node's
-// history may be out of date. The cluster node that hosted the old connection may have stopped or
-// demoted the prerequisite while it was isolated, or a guest may have crashed during maintenance.
-// Reconnecting updates the history, and any change aborts the transition.
+// awaitRemotePrerequisites makes a start or promotion wait until a remote or guest node has been reconnected, if
+// the node's history shows that a prerequisite of the action runs there.
+//
+// The wait is needed because that history might be out of date. For example, the cluster node that hosted the old
+// connection might have been isolated and might then have stopped or demoted the prerequisite. A guest node might
+// also have crashed during maintenance. Reconnecting updates the history, and any change in the history aborts the
+// transition.
 //
 // Pacemaker does not wait for the remote node to be reconnected. For compatibility, the orderings are omitted for a
 // CIB that comes from Pacemaker.
@@ -43,8 +45,8 @@ func (s *scheduler) awaitRemotePrerequisites() {
 	}
 }
 
-// connectionStartsByResource maps the resources on remote nodes and disconnected guest nodes to the planned starts of
-// those nodes' connections.
+// connectionStartsByResource finds the remote nodes and disconnected guest nodes whose connection is about to
+// start. It maps each resource that runs on such a node to the start action of the node's connection.
 func (s *scheduler) connectionStartsByResource() map[*rsc][]*action {
 	connects := map[*rsc][]*action{}
 	for _, n := range s.nodes {

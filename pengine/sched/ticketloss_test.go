@@ -12,8 +12,9 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// When a ticket is revoked, its resources must be stopped or demoted even if a dependent may be running on an
-// unreachable node. Another site is about to take those resources over.
+// This test checks that a resource is stopped or demoted as soon as its ticket is revoked, even if a dependent of
+// the resource might be running on an unreachable node. The cluster must not wait for that node, because another
+// site is about to take over the resource.
 func TestUnreachableNodeDoesNotDelayTicketLoss(t *testing.T) {
 	const dependent = "clone b\n  primitive bp\nlocation l c n3 -INFINITY\ngranted T true\n"
 	for kind, tc := range map[string]struct{ config, step string }{
@@ -39,9 +40,9 @@ func TestUnreachableNodeDoesNotDelayTicketLoss(t *testing.T) {
 	}
 }
 
-// This test checks that the resource base stops when its ticket is revoked, even though a dependent of base might
-// be running on a guest node that cannot be probed. The stop must not wait, because another site is about to start
-// base.
+// This test checks that the resource "base" stops when its ticket is revoked. A dependent of "base" might be
+// running on a guest node that cannot be probed. The stop must not wait for that guest, because another site is
+// about to start "base".
 func TestUnreachableGuestDoesNotDelayTicketLoss(t *testing.T) {
 	w := scheduleOnTwoNodes(t, "", `primitive base
 ran n2 base start

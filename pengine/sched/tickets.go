@@ -129,8 +129,8 @@ func (r *rsc) applyTicket(t *ticketRef) {
 	}
 }
 
-// banForTicket bans a primitive from all nodes because it lacks a ticket. In a Quorate cluster, the
-// primitive is also kept from running inside a bundle's container.
+// banForTicket bans a primitive from all nodes because a ticket that the primitive needs is not held. In a Quorate
+// cluster, the ban also applies to a primitive that runs inside a bundle's container.
 func (r *rsc) banForTicket(why *Cause) {
 	r.adjustScore(nil, -infinity, why)
 	if r.s.c.IsRunByQuorate() {
@@ -138,8 +138,9 @@ func (r *rsc) banForTicket(why *Cause) {
 	}
 }
 
-// requirePromotionTickets prevents promotion if the promoted role needs a ticket that is not held. Pacemaker
-// overlooks the tickets of the bundle that contains the clone.
+// requirePromotionTickets prevents the promotion of a clone if the promoted role needs a ticket that is not held.
+// If the clone is part of a bundle, the bundle's ticket constraints count too. Pacemaker ignores the bundle's
+// ticket constraints here.
 func (r *rsc) requirePromotionTickets() {
 	tickets := r.tickets
 	if r.parent != nil && r.s.c.IsRunByQuorate() {

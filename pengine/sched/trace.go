@@ -83,8 +83,8 @@ func (a *nodeScore) recordContribution(v score, c *Cause, set bool) {
 	a.why = &scoreHistory{previous: a.why, step: Contribution{Cause: *c, Score: v, Set: set}}
 }
 
-// traceAllowed records the initial contributions to a node score in the trace. Package status made
-// these contributions while it unpacked the CIB.
+// traceAllowed adds the initial contributions of a node score to the trace. These are the node's base score and
+// the adjustments that the status package made while it unpacked the CIB.
 func traceAllowed(a *nodeScore, from *status.Allowed) {
 	if a.node.Base != 0 {
 		a.recordContribution(a.node.Base, &Cause{Kind: CauseNode}, false)
@@ -94,8 +94,8 @@ func traceAllowed(a *nodeScore, from *status.Allowed) {
 	}
 }
 
-// clearedFlag records that a flag of an action was cleared because of another action or a
-// colocation.
+// A clearedFlag records why the scheduler cleared one of an action's flags. The cause is either another action or
+// a colocation.
 type clearedFlag struct {
 	flag  actionFlags
 	cause *action

@@ -6,8 +6,9 @@ package sched_test
 import "testing"
 
 // This test checks that the resource w keeps running when the remote or guest node "far" is disconnected. The
-// resource w depends on the unmanaged resource p, which runs on "far" and is not affected by the disconnection.
-// Only if the guest's container stops must w stop too.
+// resource w depends on the unmanaged resource p, which runs on "far". Disconnecting the node does not stop p, so
+// w has no reason to stop. The exception is the case in which the guest's container is disabled. Then p stops with
+// the container, and w must stop too.
 func TestDependentOfUnmanagedResourceSurvivesDisconnection(t *testing.T) {
 	const (
 		remote = "primitive far ocf:pacemaker:remote"
@@ -47,9 +48,9 @@ ran n2 w start
 	}
 }
 
-// This test checks that the resource q does not move to the disconnected remote node "far" yet, although q prefers
-// that node. The node runs only an unmanaged resource, and is about to be reconnected. The test verifies that w,
-// which depends on q, is not stopped.
+// This test checks that the resource q does not move to the remote node "far" while that node is still
+// disconnected. The resource q prefers "far", which runs only an unmanaged resource and is about to be
+// reconnected. Moving q would stop its dependent w, so the test verifies that no stop of w is scheduled.
 func TestResourceDoesNotMoveToDisconnectedRemoteNode(t *testing.T) {
 	const config = `primitive far ocf:pacemaker:remote
 primitive p meta.is-managed=false

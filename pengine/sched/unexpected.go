@@ -5,9 +5,10 @@ package sched
 
 import "slices"
 
-// With multiple-active=stop_unexpected, a resource that is active on several nodes keeps running on its assigned node
-// and is stopped on the others. This file detects when the resource cannot safely keep running on the assigned node
-// either. It is then stopped everywhere and started again. Pacemaker does not check for this.
+// With multiple-active=stop_unexpected, a resource that is active on several nodes keeps running on its assigned
+// node and is stopped on all other nodes. This file detects the cases in which it is unsafe to keep even the copy
+// on the assigned node. In those cases, the resource is stopped on every node and then started again. Pacemaker
+// does not detect these cases.
 
 // mayKeepExpectedCopy reports whether the resource runs on its assigned node and does not have to stop there.
 func (r *rsc) mayKeepExpectedCopy() bool {
@@ -21,8 +22,8 @@ func (r *rsc) mayKeepExpectedCopy() bool {
 	return r.activeOn(r.node()) && !mustStop && r.guestToReset() == nil && !slices.Contains(r.s.noMigration, r.ID)
 }
 
-// interruptedCopies checks the resources that multiple-active=stop_unexpected leaves running in the finished graph.
-// It returns the IDs of those that must stop after all, because one of their prerequisites stops or restarts.
+// interruptedCopies returns the IDs of the resources that multiple-active=stop_unexpected would leave running, but
+// that have to stop because a prerequisite stops or restarts. Call it after the graph is finished.
 func (s *scheduler) interruptedCopies() []string {
 	var ids []string
 	for _, a := range s.actions {

@@ -101,8 +101,10 @@ node n2 transient.unfenced=` + unfenced + " transient.master-db=100\n" + storage
 	}
 }
 
-// This test checks that a probe does not wait for unfencing if that would deadlock the transition. The node's
-// unfencing waits for the stop of base, and that stop waits for the probe of app, which depends on base.
+// This test checks that a probe does not wait for unfencing if the wait would deadlock the transition. The
+// resource "app" depends on the running resource "base" and has not been probed. The node can be unfenced only
+// after "base" has stopped, and "base" can stop only after "app" has been probed. The probe must therefore run
+// before the unfencing.
 func TestUnprobedDependentDoesNotBlockUnfencing(t *testing.T) {
 	root, err := terse.CIB(`option dc-version=2.1.5-quorate
 node n1

@@ -8,13 +8,13 @@ import "github.com/quorate/quorate/pengine/status"
 // awaitRelatedProbes makes the stops, demotions, promotions and migrations of a resource
 // wait for the probes of all resources that are connected to it by constraints.
 //
-// The scheduler assumes that an unprobed resource is stopped. If that resource is in fact running, the transition
-// might stop one of its prerequisites, or needlessly stop one of its dependents. Waiting for the probes prevents
-// both mistakes, because an unexpected probe result aborts the transition.
+// The scheduler assumes that an unprobed resource is stopped. If the resource is in fact running, the transition
+// might wrongly stop a prerequisite or a dependent of that resource. Waiting for the probes prevents both
+// mistakes, because an unexpected probe result aborts the transition.
 //
-// A start waits only for the probes of resources that a node lists as possibly active, so that a cold start of the
-// cluster is not delayed. Without this wait, a prerequisite could start again while an unprobed dependent is still
-// running, and the dependent would then never be restarted.
+// Starts also wait for probes, but only for the probes of resources that a node has reported as possibly active.
+// Waiting for all probes would delay a cold start of the cluster. If starts did not wait at all, a prerequisite
+// could start again while an unprobed dependent was still running. The dependent would then never be restarted.
 //
 // Pacemaker does not wait for these probes. For compatibility, this step is skipped for a CIB that
 // comes from Pacemaker.
@@ -40,9 +40,9 @@ func (s *scheduler) awaitRelatedProbes() {
 	s.orderAfterRelatedProbes("probed-active-", probesOfActive, starts)
 }
 
-// orderAfterRelatedProbes orders each action in the list "waiting" after the probes of related resources. Two
-// resources are related if constraints link them. The orderings pass through new pseudo actions, whose names begin
-// with the prefix.
+// orderAfterRelatedProbes makes each action in the argument "waiting" wait for the probes of all related
+// resources. Two resources are related if constraints link them. The actions wait indirectly, through new pseudo
+// actions. The name of each pseudo action begins with the given prefix.
 func (s *scheduler) orderAfterRelatedProbes(prefix string, probes, waiting []*action) {
 	if len(probes) == 0 || len(waiting) == 0 || !s.c.IsRunByQuorate() {
 		return
@@ -54,8 +54,9 @@ func (s *scheduler) orderAfterRelatedProbes(prefix string, probes, waiting []*ac
 		s.walk++
 		open[set] = s.appendProbesWithoutInputs(probe, open[set])
 	}
-	// Order the probes and the waiting actions through one pseudo action for each set of related
-	// resources. Ordering them pairwise would need a quadratic number of graph inputs.
+	// Create one pseudo action for each set of related resources. The pseudo action waits for the set's probes,
+	// and the other actions wait for the pseudo action. Ordering every action after every probe would need a
+	// quadratic number of graph inputs.
 	barriers := map[*status.Resource]*action{}
 	for _, a := range waiting {
 		set := sets.find(a.rsc)
@@ -75,10 +76,12 @@ func (s *scheduler) orderAfterRelatedProbes(prefix string, probes, waiting []*ac
 
 func (a *action) isProbe() bool { return a.task == taskMonitor && a.intervalMS() == 0 }
 
-// appendProbesWithoutInputs searches an action and all of its predecessors for probes that have no
-// inputs, and appends those probes to the list. Such probes can run immediately, so waiting for them
-// cannot create a cycle. For a probe on a remote node, the search finds the probes of the node's
-// connection resource instead. An unreachable remote node therefore cannot prolong the wait.
+// appendProbesWithoutInputs searches an action and all of its predecessors for probes that have no inputs, and
+// appends those probes to the list. Such probes can run immediately, so waiting for them cannot create a cycle.
+//
+// A probe on a remote node has inputs, so it is not appended. The search continues through those inputs and finds
+// the probes of the node's connection resource instead. As a result, no action has to wait for an unreachable
+// remote node.
 func (s *scheduler) appendProbesWithoutInputs(a *action, list []*action) []*action {
 	if a.walk == s.walk {
 		return list
@@ -120,8 +123,9 @@ func (f resourceSets) join(a, b *rsc) {
 	}
 }
 
-// relatedSets groups the resources that are connected by orderings or colocations. It follows an
-// ordering only if counts returns true for both of its resources.
+// relatedSets divides the resources into sets that are connected by orderings or colocations. The argument
+// "counts" is a filter function. An ordering connects two resources only if the filter returns true for both
+// resources.
 func (s *scheduler) relatedSets(counts func(*rsc) bool) resourceSets {
 	sets := resourceSets{}
 	for _, o := range s.orderings {

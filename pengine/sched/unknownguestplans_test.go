@@ -5,8 +5,8 @@ package sched_test
 
 import "testing"
 
-// This test checks that maintenance mode prevents the fencing of the lost node n1, even if the parameters of the
-// unfencing device have changed after n1 was unfenced.
+// This test checks that the lost node n1 is not fenced in maintenance mode. That must hold even if the parameters
+// of the unfencing device have changed since the last time that n1 was unfenced.
 func TestChangedUnfencingDeviceCausesNoFencingInMaintenanceMode(t *testing.T) {
 	const config = `option maintenance-mode=true
 primitive disks stonith:fence_scsi meta.provides=unfencing
@@ -19,9 +19,9 @@ primitive p
 	}
 }
 
-// This test checks that the cluster connects to the guest node g after the guest's node_state was deleted. The
-// guest's container is running. Either the container or a resource that prefers g is ordered after the resource
-// base, which has to migrate. In the control case, the node_state still exists.
+// This test checks that the cluster connects to the guest node g even though the node_state of g has been deleted.
+// The guest's container "vm" is running, and the resource p prefers g. The resource "base" has to migrate, and
+// either "vm" or p is ordered after "base". The control case is the same scenario with the node_state intact.
 func TestGuestWithoutNodeStateConnectsWhilePrerequisiteMigrates(t *testing.T) {
 	const config = `primitive vm meta.remote-node=g
 primitive base meta.allow-migrate=true
@@ -51,9 +51,10 @@ ran n2 base monitor rc=7
 	}
 }
 
-// This test checks that the promotion in replica b-1 waits until the container of replica b-0 has been probed on
-// n1. Replica b-0 was down, and an administrator has refreshed its container. Before the refresh, the
-// administrator might have started the container on n1 by hand and promoted the instance in it.
+// This test checks that the instance in bundle replica b-1 is promoted only after the container of replica b-0 has
+// been probed on node n1. The history shows b-0 as stopped, but a refresh has erased the history of its container
+// on n1. An administrator might have started that container by hand before the refresh and promoted the instance
+// inside it. Only the probe can rule out a second promoted instance.
 func TestPromotionWaitsForProbeOfStoppedReplica(t *testing.T) {
 	const config = `bundle b podman.image=i podman.replicas=2 podman.promoted-max=1 network.control-port=9999
   primitive p

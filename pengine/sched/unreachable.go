@@ -25,10 +25,11 @@ func (s *scheduler) fencingOf(n *node) *action {
 	return nil
 }
 
-// awaitFencingOfPromotedReplicas handles promoted bundle replicas that are being fenced. Every action
-// that is ordered after the bundle's demotion must also wait for the fencing. Making the demotion
-// itself wait would create a cycle: a replica is fenced by stopping its container, and that stop
-// follows the demotion.
+// awaitFencingOfPromotedReplicas adds orderings for each promoted bundle replica that is about to be fenced. Every
+// action that is ordered after the bundle's demotion is also ordered after the fencing of the replica.
+//
+// The demotion itself cannot wait for the fencing, because that would create a cycle. The cluster fences a replica
+// by stopping its container, and the container stops only after the demotion.
 func (s *scheduler) awaitFencingOfPromotedReplicas() {
 	for _, demotion := range s.actions {
 		if demotion.task != taskDemote || !demotion.is(pseudo) || !demotion.node.IsGuest() || !demotion.rsc.InBundle() {
@@ -40,8 +41,8 @@ func (s *scheduler) awaitFencingOfPromotedReplicas() {
 		}
 		for _, o := range s.orderings {
 			for _, then := range o.actionsAfterDemotionOf(demotion.rsc) {
-				// Skip the ordering if it would form a cycle. Other constraints might already make the container's
-				// stop, and thus the fencing, wait for the action "then".
+				// Skip the ordering if it would form a cycle. The fencing waits for the container to stop, and
+				// other constraints might already order that stop after the action in the variable "then".
 				s.walk++
 				if !s.comesAfter(f, then) {
 					order(f, then, relOrdered|relUnrunnableFirstBlocks)
@@ -52,10 +53,11 @@ func (s *scheduler) awaitFencingOfPromotedReplicas() {
 	}
 }
 
-// awaitHiddenDependents protects an unprobed resource that might be running on a lost or disconnected node. The
-// resource's prerequisites are not stopped or demoted until the node has been probed or fenced. If the node is a
-// guest that is going to be stopped without being probed, one more rule applies: the resource is not started or
-// promoted elsewhere until the guest is down.
+// awaitHiddenDependents adds orderings for each unprobed resource that might be running on a lost or disconnected
+// node. The resource's prerequisites are stopped or demoted only after the node has been probed or fenced.
+//
+// A second rule applies if the node is a guest node that will be stopped without being probed. In that case, the
+// resource is started or promoted on another node only after the guest is down.
 func (s *scheduler) awaitHiddenDependents() {
 	var needs requirements
 	for _, n := range s.nodes {
@@ -86,9 +88,10 @@ func (s *scheduler) awaitHiddenDependents() {
 	}
 }
 
-// proofsOfStateOn returns the actions in the graph that will establish whether a primitive is running on a node.
-// Examples are a probe and the fencing of the node. It returns nil if the graph has none, or if the state is already
-// known. On a cluster node, the state counts as known unless the node has reported the resource as possibly active.
+// proofsOfStateOn returns the actions in the graph that will reveal whether a primitive is running on node n. Such
+// an action is, for example, a probe of the primitive or the fencing of n. The result is nil if the graph has no
+// such action, or if the primitive's state on n is already known. On a cluster node, the state counts as unknown
+// only if the node has reported the primitive as possibly active.
 func (r *rsc) proofsOfStateOn(n *node) []*action {
 	if r.knownOn(n) || n.Remote && !r.mayBeActiveOn(n) || !n.Remote && !r.isReportedBy(n) {
 		return nil
@@ -125,9 +128,9 @@ func (r *rsc) probeOn(n *node) *action {
 	return nil
 }
 
-// actionsEnding returns the actions in the graph that must complete before a container is known to be
-// down. These are the container's stops and the fencing of its lost hosts. If the container is not
-// known to be active, they also include its probes.
+// actionsEnding returns the actions in the graph that must complete before the container resource r is known to be
+// down. These actions are the stops of the container and the fencing of any lost node that hosted it. If the
+// container is not known to be active, the result also includes the container's probes.
 func (r *rsc) actionsEnding() []*action {
 	steps, _ := r.actionsProvingStopped()
 	for _, stop := range r.interruptions() {
@@ -149,7 +152,7 @@ func (r *rsc) stopsOfPrerequisites(prerequisites []*rsc) (actions []*action) {
 	return actions
 }
 
-// holdUntil makes each of the given actions wait for the action "first". It skips an action if that
+// holdUntil makes each action in the list wait for the action in the argument "first". It omits any ordering that
 // would create a cycle.
 func (s *scheduler) holdUntil(first *action, actions []*action) {
 	for _, a := range actions {

@@ -109,8 +109,9 @@ order o base b then-action=promote
 	scheduleOnTwoNodes(t, "", config+"ran n1 b-1 monitor interval=30s rc=1").checkOrder(t, "b-podman-1_stop_0@n1", "base_stop_0@n2")
 }
 
-// This test checks that the resource base stops only after an unreachable remote or guest node has been fenced or
-// reconnected. A dependent of base has not been probed on that node and might be running there.
+// This test checks that the resource "base" stops only after an unreachable remote or guest node has been fenced
+// or reconnected. The wait is needed because a dependent of "base" has not been probed on that node and might be
+// running there.
 func TestPrerequisiteStopWaitsForUnreachableNode(t *testing.T) {
 	const (
 		primitive = stoppingBase + "primitive p\norder o base p\n"
@@ -147,9 +148,9 @@ func TestUnprobedResourceWaitsForRemovedGuest(t *testing.T) {
 
 const oneReplica = "bundle b podman.image=i podman.promoted-max=1 network.control-port=9999\n  primitive p\nlocation l b n2 100\n"
 
-// This test checks that no instance is promoted if the promoted instance is on a guest node that was removed from
-// the configuration while its host is in maintenance. The maintenance lets the instance on the guest keep its
-// role.
+// This test checks that the cluster does not promote a second instance of a clone while the first cannot be
+// demoted. The promoted instance runs on a guest node that has been removed from the configuration. The guest's
+// host is in maintenance, so the guest keeps running and the instance stays promoted.
 func TestRemovedGuestInMaintenanceBlocksPromotion(t *testing.T) {
 	const maintenance = "attr.maintenance=true"
 	scheduleOnTwoNodes(t, maintenance, promotableClone+"ran n2 p start\n"+runningGuest+"ran g p promote").checkAbsent(t, "p_promote")

@@ -9,14 +9,16 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// This file handles failures that the plan does not repair by starting the resource again. For compatibility, it
-// changes nothing for a CIB that comes from Pacemaker.
+// This file handles failed resources that the transition does not restart. For compatibility, none of this
+// handling applies to a CIB that comes from Pacemaker.
 
-// withholdDependentsOfUnrecovered blocks the starts and promotions that depend on a failed unmanaged resource. Two
-// kinds of failure count: a failed start, probe, promotion or demotion, and a monitor that has found the resource
-// demoted. To prevent a second copy, the scheduler assumes that such a resource is started or promoted, but the
-// resource might not really have that role. The result is true if any action was newly blocked, in which case the
-// scheduler must run another round.
+// withholdDependentsOfUnrecovered blocks the starts and promotions that depend on a failed, unmanaged resource. It
+// reports whether it has blocked any new action, in which case the scheduler must run another round.
+//
+// The function applies if a start, probe, promotion or demotion of the resource has failed, or if a monitor has
+// unexpectedly found the resource unpromoted. After such a failure, the scheduler assumes that the resource is
+// started or promoted, in order to prevent a second copy. The resource might not really have that role, so its
+// dependents must not rely on it.
 func (s *scheduler) withholdDependentsOfUnrecovered() bool {
 	before := len(s.withheld)
 	for _, failure := range s.c.Failed {
@@ -33,8 +35,8 @@ func (s *scheduler) withholdDependentsOfUnrecovered() bool {
 
 func (r *rsc) isUnrecovered() bool { return r.Is(status.Failed) && !r.Is(status.Managed) }
 
-// roleInDoubt determines whether a failure makes it uncertain that r has the role that its dependents need. If so,
-// it returns that role and true.
+// roleInDoubt reports whether, after the given failure, r might lack the role that its dependents need. If the
+// second result is true, the first result is that role.
 func (r *rsc) roleInDoubt(failure *status.FailedOp) (status.Role, bool) {
 	isProbe := status.IsProbe(failure.Task, failure.IntervalMS)
 	changesRole := failure.Task == taskPromote || failure.Task == taskDemote
@@ -57,8 +59,9 @@ func (r *rsc) hasStandIns(role status.Role) bool {
 	return standIns >= max(1, r.top().cloneMin())
 }
 
-// withholdDependentsOf blocks the starts and promotions that are ordered after a failed resource. If other instances
-// can stand in for that resource, only the actions on the node of the failure are blocked.
+// withholdDependentsOf blocks the starts and promotions that are ordered after the failed resource r. The argument
+// hasStandIns is true if other instances of the same clone can satisfy the orderings. In that case, the function
+// blocks only the actions on the node where r failed.
 func (s *scheduler) withholdDependentsOf(r *rsc, failure *status.FailedOp, hasStandIns bool) {
 	warning := "resources that depend on " + r.PrintableID() + " are not started or promoted, " +
 		"because that resource is unmanaged and its " + failure.Task + " has failed; repair and clean up the resource, " +
@@ -74,9 +77,11 @@ func (s *scheduler) withholdDependentsOf(r *rsc, failure *status.FailedOp, hasSt
 	}
 }
 
-// replanAfterStopOfFailed requests another scheduler run after a failed resource has stopped, if the transition
-// does not start the resource again. The failure might be cleared while the transition runs. In that case, the
-// result of the stop overwrites the last record of the failure, and the next scheduler run can start the resource.
+// replanAfterStopOfFailed finds the failed resources that the transition stops and does not start again. It
+// requests another scheduler run after each of those stops.
+//
+// The extra run is needed because the failure might be cleared while the transition is running. The result of the
+// stop then overwrites the last record of the failure, which allows the scheduler to start the resource.
 func (s *scheduler) replanAfterStopOfFailed() {
 	for _, failure := range s.c.Failed {
 		r := s.of[failure.Rsc]

@@ -9,10 +9,10 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// This file blocks actions that are unsafe because a probe or demotion on a remote, guest or pending node
-// cannot run. Orderings alone do not block them, because an ordering after an unrunnable action is usually
-// ignored. Whether the probe or demotion can run is known only once the graph is finished. The finished
-// graph is therefore checked, and the scheduler runs again without the unsafe actions.
+// This file blocks actions that are unsafe because a probe or demotion cannot run on a remote, guest or pending
+// node. Orderings are not enough to block these actions, because an action usually does not wait for an unrunnable
+// predecessor. The scheduler knows whether the probe or demotion can run only after it has finished the graph. It
+// therefore checks the finished graph, and then runs another round that leaves out the unsafe actions.
 //
 // Pacemaker does not block actions because of an unrunnable probe or demotion on these nodes. For compatibility, this
 // file blocks nothing for a CIB that comes from Pacemaker.
@@ -25,9 +25,9 @@ type placedKey struct{ key, node string }
 
 func (a *action) placedKey() placedKey { return placedKey{a.key, a.node.Name} }
 
-// withholdActions marks actions as unrunnable if an earlier scheduling round found them to be unsafe.
-// It also requests another scheduler run after each action that connects, stops or fences a node, because the
-// withheld actions may then be safe.
+// withholdActions marks the actions that an earlier scheduling round found unsafe as unrunnable. These actions
+// might become safe once a node has been connected, stopped or fenced. The function therefore also requests a new
+// scheduler run after each action that connects, stops or fences a node.
 func (s *scheduler) withholdActions() {
 	if len(s.withheld) == 0 {
 		return
@@ -48,8 +48,9 @@ func (s *scheduler) withholdActions() {
 	}
 }
 
-// updateWithheldActions checks the finished graph for actions that are unsafe because a remote or guest node stays
-// unreachable, and blocks them. It reports whether it found any, in which case the scheduler must run another round.
+// updateWithheldActions searches the finished graph for actions that are unsafe because a remote or guest node
+// remains unreachable, and blocks those actions. It reports whether it has blocked any new action. If so, the
+// scheduler must run another round.
 func (s *scheduler) updateWithheldActions() bool {
 	if !s.c.HaveRemoteNodes || !s.c.IsRunByQuorate() {
 		return false
@@ -80,8 +81,9 @@ func (s *scheduler) updateWithheldActions() bool {
 	return len(s.withheld) > before
 }
 
-// The withhold method keeps actions out of the graph in the next scheduling round. If it blocks the demotion of a
-// clone instance (or the stop after a failed demotion), it also blocks the promotion of the clone's other instances.
+// The withhold method blocks the given actions, so that the next scheduling round leaves them out of the graph.
+// One of the actions might be the demotion of a clone instance, or a stop that follows a failed demotion. In that
+// case, the method also blocks the promotions of the clone's other instances.
 func (s *scheduler) withhold(actions []*action, warning string) {
 	for _, a := range actions {
 		if a.is(inGraph) && !a.is(pseudo) && !a.is(optional) {
@@ -138,18 +140,21 @@ func (s *scheduler) mayRunUnseen(n *node) bool {
 	return s.c.Options.StartupFencing && n.HistoryLost(s.c)
 }
 
-// hiddenOn returns the primitives that might be running on the unprobed node n, and so must not become active
-// elsewhere. The prerequisites of the node's connection are left out of this list, because blocking their starts
-// would keep the node unreachable forever. The second result lists those prerequisites whose promotion the
-// connection does not need. They may start, but their promotion can be blocked.
+// hiddenOn returns two lists of primitives that might be running on the unprobed node n.
+//
+// The primitives in the first list must not become active on any other node. That list excludes the prerequisites
+// of n's connection, because the cluster could never connect to n if their starts were blocked.
+//
+// The second list holds the excluded prerequisites that do not have to be promoted for the connection to start.
+// The caller must let these primitives start, but may block their promotion.
 func (s *scheduler) hiddenOn(n *node, needs requirements) (hidden, startOnly []*rsc) {
 	if n.IsGuest() && len(n.Connection.Launcher.ActiveOn) == 0 {
 		return nil, nil // see awaitUnknownGuests
 	}
 	prerequisites, inUse := needs.of(s.of[n.Connection]), s.c.WasInUse(n)
-	// A node in maintenance is not fenced, so blocking its resources is the only protection. Therefore also block
-	// resources that are never probed on the node. Block those that are banned from it too, because a ban does not
-	// stop a resource during maintenance.
+	// A node in maintenance is not fenced, so the only protection is to block the resources that might run there.
+	// For such a node, include even the resources that are never probed on it. Also include the resources that are
+	// banned from the node, because a ban does not stop a resource during maintenance.
 	unfenced := s.c.IsUnknownInMaintenance(n)
 	// When the cluster connects to a node, the node reports its active resources, including those that are never
 	// probed there. Wait for that report, unless the node is being fenced.
@@ -187,9 +192,11 @@ func (r *rsc) conflictsOfHidden() []*action {
 	return r.activations()
 }
 
-// withholdWhileHiddenOn blocks the actions that would be unsafe if r were running on node n. Normally these
-// include the stops of r's prerequisites. The prerequisites are allowed to stop if the cluster has no quorum, or
-// if r or the node is unmanaged. In those cases, the prerequisites would stop even if r were known to be active.
+// withholdWhileHiddenOn blocks the actions that would be unsafe if r were running on node n. The blocked actions
+// normally include the stops of r's prerequisites.
+//
+// Those stops are not blocked if the cluster has no quorum, if r or the node is unmanaged, or if a prerequisite
+// has lost its ticket. In these cases, the prerequisites would stop even if r were known to be active.
 func (r *rsc) withholdWhileHiddenOn(n *node, needs requirements) {
 	s, warning := r.s, r.s.hiddenWarning(n)
 	s.withhold(r.conflictsOfHidden(), warning)

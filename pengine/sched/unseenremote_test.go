@@ -5,8 +5,9 @@ package sched_test
 
 import "testing"
 
-// entryOfFar is the entry of the remote node "far" in the nodes section. In the tests in this file, "far" has no
-// node_state. The entry shows that the cluster had connected to "far" before the status section was lost.
+// entryOfFar is the XML entry for the remote node "far" in the CIB's nodes section. The tests in this file give
+// "far" no node_state. A test adds this entry to indicate that the cluster was once connected to "far", and that
+// the status section has been lost since then.
 const entryOfFar = `xml nodes <node id="far" uname="far" type="remote"/>` + "\n"
 
 func TestNewRemoteNodeWithDisabledConnectionIsNotFenced(t *testing.T) {

@@ -84,9 +84,10 @@ func contains(list []*rsc, r *rsc) bool {
 
 // banUndersizedNodes bans the resource from nodes with too little capacity.
 //
-// If some node has room for the resource and everything colocated with it, all nodes without that much
-// room are banned, and the result is nil. Otherwise, only the nodes without room for the resource alone
-// are banned, and the result is the node with the most free capacity.
+// The function first looks for a node that has room for the resource together with all resources that are
+// colocated with it. If such a node exists, the function bans the resource from all nodes that lack this much
+// room, and returns nil. Otherwise, it bans the resource only from the nodes that cannot hold the resource by
+// itself, and returns the node with the most free capacity.
 func (r *rsc) banUndersizedNodes() *node {
 	s := r.s
 	if s.c.Options.Placement == "default" {

@@ -23,8 +23,8 @@ func Methods() ipc.MethodTable {
 	return ipc.MethodTable{penginev1.Engine_Compute_FullMethodName: ipc.AccessWrite}
 }
 
-// Errors returns the table of errors that clients can still match with errors.Is after the
-// errors have crossed the socket.
+// Errors returns the table of errors that keep their identity when the server sends them to a client. A client can
+// test for these errors with errors.Is.
 func Errors() ipc.ErrorTable {
 	return ipc.ErrorTable{
 		{Err: pengine.ErrBadInput, Code: codes.InvalidArgument, Reason: "BAD_INPUT"},
@@ -46,8 +46,9 @@ type service struct {
 	administers func(ctx context.Context) bool
 }
 
-// Compute implements the gRPC method. Requests from operators are treated as what-if runs, so that
-// the archive contains only the cluster's own inputs.
+// Compute implements the gRPC method. A request from anyone other than root or the daemons' user is treated as a
+// what-if run. The archive of scheduler inputs therefore contains only the inputs that the cluster itself has
+// submitted.
 func (s *service) Compute(ctx context.Context, req *penginev1.ComputeRequest) (*penginev1.ComputeResponse, error) {
 	r, err := s.e.Compute(ctx, pengine.Request{
 		CIB: req.GetCib(), Now: timeOf(req.GetNow()), Reference: req.GetReference(), Trial: !s.administers(ctx),

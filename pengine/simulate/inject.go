@@ -18,9 +18,9 @@ import (
 
 // Injections are the events to apply to the CIB before scheduling.
 type Injections struct {
-	// Quorum and Watchdog are the new values of have-quorum and have-watchdog. An empty
-	// value leaves the setting unchanged. As in Pacemaker's crm_simulate, Quorum takes
-	// effect only together with another injection.
+	// Quorum and Watchdog are the new values of have-quorum and have-watchdog. An empty value leaves the setting
+	// unchanged. As in Pacemaker's crm_simulate, the Quorum field is ignored unless at least one other field is
+	// set.
 	Quorum, Watchdog                       string
 	Up, Down, Fail                         []string
 	Grant, Revoke, TicketStandby, TicketOn []string

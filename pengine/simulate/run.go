@@ -28,8 +28,8 @@ type Run struct {
 	// Failures lists the operations that should fail, in the form RSC_OP_INTERVAL@NODE=RC.
 	Failures []string
 
-	// Tell and Complain are optional callbacks. Tell receives each simulated action. Complain
-	// receives an error message for each invalid entry in the Failures field.
+	// The fields Tell and Complain are optional callbacks. The Tell callback is called for each simulated action.
+	// The Complain callback is called with an error message for each invalid entry in the Failures field.
 	Tell     func(Item)
 	Complain func(string)
 
@@ -187,8 +187,8 @@ func (r *Run) runResourceAction(a *graph.Action) {
 	bumpNumUpdates(r.CIB)
 }
 
-// recordedParams returns the attributes to record in an action's history entry. These are all of
-// the action's parameters and the meta-attributes that recordedMeta lists.
+// recordedParams returns the attributes to record in an action's history entry. The result includes all of the
+// action's parameters. It includes a meta-attribute only if the recordedMeta map contains its name.
 func recordedParams(a *graph.Action) map[string]string {
 	params := map[string]string{}
 	for _, list := range [][]graph.Attr{a.Attributes, a.Params} {

@@ -5,16 +5,17 @@ package status
 
 import "slices"
 
-// An arrival is a live migration that has succeeded but still needs the cleanup stop on its source node.
+// An arrival describes a successful live migration after which the resource still has to be stopped on the source
+// node to clean up.
 type arrival struct {
 	r              *Resource // the resource that received the source's history
 	source, target *Node
 }
 
-// assignSourceStops makes sure that the cleanup stop on a migration's source belongs to the clone instance that
-// has migrated. In an anonymous clone, each node's history is matched to an instance separately, so the stop might
-// have been attributed to a different instance. The migrated instance could then move back to the source while the
-// stop is still running there.
+// assignSourceStops assigns the cleanup stop that follows a live migration to the clone instance that has
+// migrated. For an anonymous clone, the history of each node is matched to an instance independently of the other
+// nodes. The stop on the source node might therefore have been assigned to a different instance. Without this
+// correction, the migrated instance could move back to the source while the stop was still in progress there.
 func (c *Cluster) assignSourceStops() {
 	for _, a := range c.arrivals {
 		clone := a.r.Top(false)

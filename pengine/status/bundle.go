@@ -56,8 +56,8 @@ func (rep *BundleReplica) Parts() []*Resource {
 	return out
 }
 
-// isActive reports whether the bundle is active. If the argument is true, all of the bundle's
-// resources must be active. Otherwise, one is enough.
+// isActive reports whether the bundle is active. If the argument is true, the bundle counts as active only if all
+// of its resources are active. If the argument is false, one active resource is enough.
 func (b *Bundle) isActive(all bool) bool {
 	for _, rep := range b.Replicas {
 		for _, r := range rep.Parts() {
@@ -92,10 +92,12 @@ func (b *Bundle) activeNode(r *Resource) (node *Node, all, clean int) {
 	return node, all, clean
 }
 
-// instanceOn returns the bundle's clone instance for the guest node n, so that the node's operation
-// history can be applied to it. If no replica has that node, for example because the replica was
-// removed, it creates an instance that is marked as removed. The new instance belongs to the clone, so
-// the clone's orderings apply to it.
+// instanceOn returns the bundle's clone instance that runs on the guest node n. The caller applies the node's
+// operation history to that instance.
+//
+// The node might belong to no replica, for example because its replica was removed. In that case, instanceOn
+// creates an instance and marks it as removed. The new instance is part of the bundle's clone, so the clone's
+// orderings apply to the instance.
 func (b *Bundle) instanceOn(n *Node) *Resource {
 	for _, rep := range b.Replicas {
 		if rep.Node == n {

@@ -27,15 +27,16 @@ func MarkCanceled(failure *etree.Element, recovered bool) {
 // IsCanceled reports whether a history entry is the failure of a monitor that no longer runs.
 func IsCanceled(op *etree.Element) bool { return namesItself(op, canceledAttr) }
 
-// namesItself reports whether the given attribute of a failure entry holds that entry's own failure ID. If it holds
-// another ID, the attribute is a stale leftover from an earlier failure.
+// namesItself reports whether the given attribute of a failure entry holds the ID of that same failure. An
+// attribute that holds a different ID is left over from an earlier failure.
 func namesItself(failure *etree.Element, attr string) bool {
 	id := document.Get(failure, attr)
 	return id != "" && id == failureID(failure)
 }
 
-// erasedSuccess reconstructs the successful result that followed the failure of a canceled monitor. It returns nil if
-// there was no such result.
+// erasedSuccess reconstructs a history entry for a monitor that failed, then succeeded again, and was finally
+// canceled. The argument is the monitor's failure entry, and the result is the entry of the later success. The
+// result is nil if the monitor did not succeed again before it was canceled.
 func erasedSuccess(failure *etree.Element) *etree.Element {
 	if !namesItself(failure, RecoveredAttr) {
 		return nil

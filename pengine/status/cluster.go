@@ -31,9 +31,9 @@ type Cluster struct {
 	Quorate         bool
 	HaveFencing     bool // a fence device or a watchdog is configured
 	HaveRemoteNodes bool
-	// The Postponed field lists the containers and bundles whose configuration change cannot take
-	// effect yet. The change waits until the guest or remote node of the old configuration has stopped
-	// its resources or has been fenced.
+	// The Postponed field lists the containers and bundles that have a configuration change that cannot take
+	// effect yet. Such a change replaces a guest or remote node. It takes effect once the old node has stopped its
+	// resources or has been fenced.
 	Postponed       []string
 	EnableUnfencing bool
 	Sanitized       bool // private parameters were removed, so compare secure digests
@@ -104,9 +104,10 @@ type Intent struct {
 	Task       string
 	IntervalMS uint
 	Reason     string
-	// PriorityDelay is set on a fencing intent if priority-fencing-delay applies. AfterRemoteFencing is
-	// set on an intent to clear a remote connection's fail count. It delays the clearing until the
-	// remote node has been fenced.
+	// PriorityDelay is true for a fencing intent to which priority-fencing-delay applies.
+	//
+	// AfterRemoteFencing is used for an intent that clears the fail count of a remote connection. If the field is
+	// true, the fail count is cleared only after the remote node has been fenced.
 	PriorityDelay, AfterRemoteFencing bool
 	// Managed is true if the resource was managed when the intent was recorded. Unpacking may mark
 	// the resource as unmanaged later, if the resource turns out to run on a node in maintenance

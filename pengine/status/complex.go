@@ -503,8 +503,9 @@ func (c *Cluster) mergeTemplate(r *Resource) error {
 	return nil
 }
 
-// TemplateOpKey returns the name and role of an operation, as they are compared when a template is merged. An operation
-// of a primitive overrides all operations of the template with the same key, whatever their intervals.
+// TemplateOpKey returns the key by which operations are matched when a template is merged into a primitive. The
+// key consists of the operation's name and role. An operation of the primitive overrides every template operation
+// that has the same key, even if the intervals differ.
 func TemplateOpKey(op *etree.Element) string {
 	role := document.Get(op, "role")
 	switch ParseRole(role) {

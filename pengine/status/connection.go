@@ -16,12 +16,13 @@ import (
 
 // Attributes in the status of a remote or guest node.
 const (
-	// AddressAttr, on node_state, holds the [ConnectionAddress] of the machine that the node's history describes.
+	// AddressAttr is an attribute of the node_state element. It holds the [ConnectionAddress] of the machine on
+	// which the operations in the node's history ran.
 	AddressAttr = "address"
-	// ReleasedByAttr is set if the remote daemon shut down without stopping its resources because a node was in
-	// maintenance. The value is the name of the node in maintenance, which is either the host of the connection or
-	// the remote or guest node itself. Like [CleanDisconnectAttr], ReleasedByAttr is an attribute of the lrm
-	// element.
+	// ReleasedByAttr is an attribute of the lrm element, like [CleanDisconnectAttr]. It is set if the remote
+	// daemon shut down during maintenance and therefore left its resources running. The value is the name of the
+	// node that was in maintenance. That node is either the remote or guest node itself, or the cluster node that
+	// hosted the connection.
 	ReleasedByAttr = "released_by"
 )
 
@@ -74,8 +75,8 @@ func (c *Cluster) IsReaddressed(n *Node) bool {
 // is in maintenance. This prevents the remote node from being fenced because of the resources that still run
 // there.
 //
-// Maintenance is extended for a remote node only if the node has active or unprobed resources. It is always extended for a
-// guest node, because the guest would be restarted if its connection failed to start.
+// For a remote node, the connection stays unmanaged only if the node has active or unprobed resources. For a guest
+// node, the connection stays unmanaged in any case, because a failed attempt to connect would restart the guest.
 func (c *Cluster) extendHolderMaintenance() {
 	for state := range document.Children(c.statusXML, "node_state") {
 		name := document.Get(document.Child(state, "lrm"), ReleasedByAttr)
@@ -99,10 +100,13 @@ func (c *Cluster) extendHolderMaintenance() {
 	}
 }
 
-// ConnectedNode returns the cluster node that can forward actions through a connection resource, or nil. It returns
-// nil during a migration and after a failed one: the resource then counts as active on two nodes, but neither is
-// connected. A node whose monitor of the connection has failed still counts as connected, because it reconnects for
-// the next action.
+// ConnectedNode returns the cluster node that currently hosts a connection and can forward actions through it, or
+// nil.
+//
+// The result is nil while the connection is migrating, and after its migration has failed. The connection resource
+// then counts as active on two cluster nodes, but neither node is connected. In contrast, a cluster node still
+// counts as connected after the connection's monitor has failed, because the node reconnects when it forwards the
+// next action.
 func (c *Cluster) ConnectedNode(conn *Resource) *Node {
 	for _, n := range conn.ActiveOn {
 		ops, start, stop := SortedHistory(c.History(n.Name, conn.ID))
@@ -124,8 +128,9 @@ func leavesDisconnected(op *etree.Element) bool {
 	return false
 }
 
-// lostMigrationTarget reports whether a remote connection needs recovery only because it was migrating to a cluster
-// node that has been lost. In that case, nothing suggests that the remote node itself is unreachable.
+// lostMigrationTarget reports whether the connection to the remote node n was interrupted only by the loss of a
+// migration target. That is, the connection was migrating to another cluster node, and that cluster node was lost.
+// The connection then needs recovery, but nothing suggests that n itself is unreachable.
 func (c *Cluster) lostMigrationTarget(n *Node) bool {
 	conn := n.Connection
 	if !n.RemoteInUse || !conn.Is(Failed|Managed) {

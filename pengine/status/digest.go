@@ -180,14 +180,16 @@ func (c *Cluster) RestartDigest(op *etree.Element) (string, bool) {
 
 // CompareDigest compares the parameters of a history entry with the configured ones.
 //
-// Like Pacemaker, CompareDigest computes an operation's digests for the first history entry that it sees, and reuses
-// them for later entries of the same operation. As a result, a later entry's own lists of excluded parameters are
-// ignored. A later entry's restart digest is also ignored if the first entry had none. In a Quorate cluster, only
-// entries with the same list of non-reloadable parameters share their digests.
+// Like Pacemaker, CompareDigest caches digests. It computes them for the first history entry of an operation, and
+// reuses them for later entries of the same operation. This has two consequences for a later entry. Its own lists
+// of excluded parameters are ignored, and its restart digest is ignored if the first entry had no restart digest.
+// In a Quorate cluster, the cached digests are reused only if both entries list the same non-reloadable
+// parameters.
 //
-// Quorate's executor can report a probe result with the parameters of the running service. These include the
-// parameters of the operation that last started or reloaded the service, such as trace_ra. A probe therefore also
-// counts as unchanged if its digest matches that of a start, migrate_from or reload.
+// When Quorate's executor reports the result of a probe, it can report the parameters with which the service is
+// running. If the service was started or reloaded with operation parameters such as trace_ra, the report includes
+// those parameters too. The parameters of a probe therefore also count as unchanged if the recorded digest matches
+// the digest of a start, migrate_from or reload.
 func (c *Cluster) CompareDigest(r *Resource, op *etree.Element, n *Node) *Digest {
 	task, intervalMS := document.Get(op, "operation"), uintAttr(op, "interval")
 	d := c.compareDigestAs(r, op, n, task, intervalMS)

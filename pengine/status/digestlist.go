@@ -28,9 +28,9 @@ type ParamsDigest struct {
 	Params    map[string]string
 }
 
-// Digests computes the digests of a primitive on a node. It uses the history entry that best
-// represents the resource's parameters, or assumes a start if there is no history. The overrides
-// replace configured parameters.
+// Digests computes the parameter digests of a primitive on a node. The digests are computed for the operation
+// whose history entry best represents the resource's parameters. If the resource has no history, they are computed
+// for a start. Values in the overrides map replace the configured values.
 func (c *Cluster) Digests(r *Resource, n *Node, overrides map[string]string) DigestList {
 	list := DigestList{Task: "start"}
 	op := c.bestDigestEntry(r, n)

@@ -111,8 +111,9 @@ func LastOp(history *etree.Element) *etree.Element {
 	return last
 }
 
-// NewestOp returns the entry with the highest call ID among entries of one node, some of which may be nil. A pending
-// entry has no call ID and is the newest.
+// NewestOp returns the newest of the given history entries, which must all come from one node. Nil entries are
+// ignored. The newest entry is the one with the highest call ID. A pending entry has no call ID, and counts as
+// newer than all others.
 func NewestOp(ops ...*etree.Element) (last *etree.Element) {
 	latest := 0
 	for _, op := range ops {
@@ -189,11 +190,12 @@ func (h *entry) historyID() string { return document.ID(h.xml.Parent()) }
 
 func (h *entry) isRecordedByQuorate() bool { return document.Get(h.xml, SequenceAttr) != "" }
 
-// findUniqueOp returns the history entry for a task of a resource on a node. Several entries can
-// match, for example for recurring monitors. The result is then nil, because there is no way to
-// tell which entry is reliable. Two optional arguments narrow the search. A non-empty peer names
-// the other node of a migration. A non-negative wantExit is the exit code with which the operation
-// must have completed.
+// findUniqueOp returns the history entry for a task of a resource on a node. It returns nil if several entries
+// match, as can happen for recurring monitors, because there is no way to tell which entry is reliable.
+//
+// Two arguments can narrow the search. If the argument peer is not empty, only migrations to or from the node with
+// that name match. If the argument wantExit is not negative, the operation must have completed with that exit
+// code.
 func (c *Cluster) findUniqueOp(rsc, task, node, peer string, wantExit ExitCode) *etree.Element {
 	var only *etree.Element
 	for op := range document.Children(c.History(node, rsc), "lrm_rsc_op") {

@@ -17,8 +17,9 @@ import (
 // executor. Such a resource is normally probed again. A resource that has been removed from the
 // configuration cannot be probed, so it is assumed to be active and is stopped.
 
-// unpackActiveList reads a node's list of active resources. Call it before any history is unpacked,
-// because the histories add removed resources to the cluster.
+// unpackActiveList reads a node's list of active resources. It must be called before any history is unpacked.
+// Unpacking a history creates resources that are no longer configured, and this function would mistake them for
+// configured resources.
 func (c *Cluster) unpackActiveList(n *Node, state *etree.Element) {
 	for _, e := range activelist.Parse(document.Get(document.Child(state, "lrm"), activelist.Attr)) {
 		switch {
@@ -31,9 +32,9 @@ func (c *Cluster) unpackActiveList(n *Node, state *etree.Element) {
 	}
 }
 
-// unpackArrivals marks resources as unprobed on node n if they might have migrated to n after n was fenced from
-// its storage; see [activelist.ArrivalsAttr]. The marked resources are probed before the node is unfenced. The
-// node must be online.
+// unpackArrivals handles the resources that were migrating to node n when n was cut off from its storage; see
+// [activelist.ArrivalsAttr]. Those migrations might have finished, so the function marks the resources as unprobed
+// on n. The scheduler then probes them before it unfences n. Call this function only for an online node.
 func (c *Cluster) unpackArrivals(n *Node, state *etree.Element) {
 	for id := range strings.FieldsSeq(document.Get(state, activelist.ArrivalsAttr)) {
 		if !c.hasResult(n, id) && c.isProbedOn(id, n) && !slices.Contains(n.Unprobed, id) {
@@ -42,9 +43,11 @@ func (c *Cluster) unpackArrivals(n *Node, state *etree.Element) {
 	}
 }
 
-// unpackActiveListOfRemovedGuest reads the list of active resources of a guest node that was removed from the
-// configuration, and records the resources that cannot be probed there. This is a separate step because such a
-// node is created from its connection's history, which happens after the lists of the other nodes have been read.
+// unpackActiveListOfRemovedGuest reads the list of active resources for a guest node that is no longer configured.
+// It records the listed resources that cannot be probed on that node.
+//
+// The lists of all other nodes are read in an earlier step. A removed guest node does not exist yet at that point,
+// because it is created only when the history of its connection is unpacked.
 func (c *Cluster) unpackActiveListOfRemovedGuest(n *Node, state *etree.Element) {
 	if !n.IsGuest() || !n.Connection.Is(Removed) || len(n.removedUnprobed) > 0 || !c.WasInUse(n) {
 		return
@@ -62,8 +65,9 @@ func (c *Cluster) hasResult(n *Node, id string) bool {
 	return len(ops) > 0 && !slices.ContainsFunc(ops, isPendingEntry)
 }
 
-// withoutNotifications returns the entries of an lrm_resource element, except for those of notifications. A
-// notification may end after the history was erased, and its result says nothing about the resource's state.
+// withoutNotifications returns all history entries of an lrm_resource element except the entries of notify
+// operations. A notify operation can finish after the history has been erased, and its result says nothing about
+// the resource's state.
 func withoutNotifications(history *etree.Element) []*etree.Element {
 	return slices.DeleteFunc(historyEntries(history), func(op *etree.Element) bool { return document.Get(op, "operation") == "notify" })
 }
@@ -72,10 +76,11 @@ func isPendingEntry(op *etree.Element) bool {
 	return ExecStatus(intAttr(op, "op-status", 0)) == ExecPending
 }
 
-// IsConfigured reports whether an ID from a node's history names a configured primitive that can be probed on that
-// node. The argument remote is true for a remote or guest node. The result can be false even if the configuration
-// contains the ID. For example, the ID may now belong to a group, or to a globally unique clone instance beyond
-// clone-max.
+// IsConfigured reports whether a resource ID from a node's history refers to a configured primitive that can be
+// probed on that node. Pass true for the argument "remote" if the node is a remote or guest node.
+//
+// It is not enough that the ID appears in the configuration. For example, the result is false if the ID belongs to
+// a group, or to an instance of a globally unique clone that exceeds clone-max.
 func (c *Cluster) IsConfigured(historyID string, remote bool) bool {
 	r := c.FindResource(historyID, MatchExact)
 	if r == nil {
@@ -94,9 +99,10 @@ func (c *Cluster) isProbedOn(historyID string, n *Node) bool {
 	return c.IsConfigured(historyID, r != nil && r.InBundle() && r.Top(true).Bundle.HasNode(n))
 }
 
-// withAssumedHistories adds a simulated start to the history of each resource in n.removedUnprobed, so that the
-// scheduler stops the resource. The node reports these resources as active, but they cannot be probed, because
-// they have been removed from the configuration. A resource whose history already shows its state is skipped.
+// withAssumedHistories returns a node_state in which each resource in n.removedUnprobed has a simulated start in
+// its history. The simulated start causes the scheduler to stop the resource. The node has reported these
+// resources as active, but they cannot be probed, because they are no longer configured. If a resource's real
+// history already shows whether the resource is running, that history is kept.
 //
 // The state argument is the node's node_state element. It is never modified; the additions are made in a copy.
 // Nothing is added if the node is known to be down.
@@ -122,12 +128,12 @@ func (c *Cluster) withAssumedHistories(n *Node, state *etree.Element) *etree.Ele
 	return state
 }
 
-// assumedHistory builds an lrm_resource element that shows a resource as started or promoted. It returns nil for
-// the connection to a remote node, because that node's state is tracked separately.
+// assumedHistory builds an lrm_resource element that shows a resource as started or promoted. If the resource is
+// the connection to a remote node, the result is nil, because the state of a remote node is tracked separately.
 //
-// If the resource is the connection to a guest node, the history also gets a failed monitor, so that the guest is
-// fenced. The connection is presumed to be broken, because a refresh does not erase the history of a working
-// connection.
+// If the resource is the connection to a guest node, the function also adds a failed monitor, which causes the
+// guest to be fenced. The connection can be assumed to be broken: if it were working, a refresh would not have
+// erased its history.
 func assumedHistory(e activelist.Entry, n *Node) *etree.Element {
 	history := document.New("lrm_resource", "id", e.ID, "class", e.Class, "type", e.Type)
 	if e.Provider != "" {

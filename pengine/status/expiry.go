@@ -75,10 +75,11 @@ func (h *entry) checkExpiry() bool {
 	return expired
 }
 
-// resultTime returns the time at which the entry's failure timeout begins. For a one-shot operation, that is the
-// time at which the operation ended. The entry itself records when the operation began. If that time were used,
-// the failure of a slow operation could already be expired when it is recorded. For compatibility, the recorded
-// time is used unchanged for a CIB that comes from Pacemaker.
+// resultTime returns the time from which the failure timeout of a history entry is measured.
+//
+// The entry of a one-shot operation records when the operation began, but the timeout is measured from when the
+// operation ended. Otherwise, the failure of a slow operation could expire before it was even recorded. For
+// compatibility, the timeout is measured from the recorded time if the CIB comes from Pacemaker.
 func (h *entry) resultTime() (time.Time, bool) {
 	at, ok := unixAttr(h.xml, "last-rc-change")
 	if h.intervalMS == 0 && h.c.IsRunByQuorate() {
@@ -87,9 +88,11 @@ func (h *entry) resultTime() (time.Time, bool) {
 	return at, ok
 }
 
-// demandsFencing reports whether the entry is an unrecovered failure of a one-shot operation whose policy is to
-// fence the node. Such a failure must not expire while the fencing is delayed or keeps failing. A second stop is
-// no substitute for the fencing, because it might not clean up what the failed operation left behind. For
+// demandsFencing reports whether the entry is a failure that still requires the node to be fenced. That is the
+// case if a one-shot operation with on-fail=fence has failed and the resource has not been recovered since then.
+//
+// Such a failure must not expire, even if the fencing is delayed or keeps failing. Retrying a failed stop cannot
+// replace the fencing, because the retry might not clean up what the failed operation left behind. For
 // compatibility, the result is always false for a CIB that comes from Pacemaker.
 func (h *entry) demandsFencing() bool {
 	hasFailed := h.status != ExecDone || h.exit != h.target
@@ -100,8 +103,8 @@ func (h *entry) demandsFencing() bool {
 	return strategy == OnFailFence
 }
 
-// waitsForFencing reports whether this failure of a remote connection must not expire yet, because the remote node
-// has to be fenced first. It returns false if the node has already been fenced or has shut down.
+// waitsForFencing reports whether the entry is a failure of a remote connection that must not expire until the
+// remote node has been fenced. The result is false if the remote node has already been fenced or has shut down.
 func (h *entry) waitsForFencing() bool {
 	if h.r.ReconnectMS == 0 || !h.c.Options.FencingEnabled || h.intervalMS == 0 || h.task != "monitor" {
 		return false
@@ -110,8 +113,9 @@ func (h *entry) waitsForFencing() bool {
 	return n != nil && !n.RemoteFenced && !n.RemoteAbsent && !h.wasRestarted()
 }
 
-// wasRestarted reports whether the connection has been recovered on the same node since this failure.
-// For compatibility, the result is always false for a CIB that comes from Pacemaker.
+// wasRestarted reports whether a connection has been recovered after the failure in this entry, on the same
+// cluster node on which it failed. For compatibility, the result is always false for a CIB that comes from
+// Pacemaker.
 func (h *entry) wasRestarted() bool {
 	last := document.ChildWith(h.xml.Parent(), "lrm_rsc_op", "id", h.historyID()+"_last_0")
 	if last == nil || !h.c.IsRunByQuorate() {
@@ -121,10 +125,9 @@ func (h *entry) wasRestarted() bool {
 	return restarted || Annotation(last, RecoveredAttr) == failureID(h.xml)
 }
 
-// isStillFailing reports whether a recurring operation of the resource has failed on the node and is
-// still running, with no newer result. In that case, the resource's failures must not expire. The
-// operation does not report the same result twice, so expiry would delete the only record of an ongoing
-// failure.
+// isStillFailing reports whether the resource has a recurring operation on the node that is still active and whose
+// latest result is a failure. If so, the resource's failures must not expire. A recurring operation reports a
+// result only when the result changes, so expiry would delete the only record of an ongoing failure.
 //
 // Pacemaker lets a failure expire even if the operation is still failing. For compatibility, the result is always
 // false for a CIB that comes from Pacemaker.
@@ -193,10 +196,9 @@ func (h *entry) handleExpiredFailure(old ExitCode, lastFailure **etree.Element, 
 	return false
 }
 
-// keepEffectOfExpired updates the resource's state for an expired failure of a non-recurring
-// operation. Once the failure has expired, its bans and its on-fail policy no longer apply.
-// However, the failed operation may still have changed the resource. The resource therefore counts
-// as failed until it has been recovered.
+// keepEffectOfExpired updates the resource's state for an expired failure of a non-recurring operation. The bans
+// and the on-fail policy of an expired failure no longer apply. However, the operation might have changed the
+// resource's state before it failed. The resource therefore counts as failed until it has been recovered.
 //
 // Pacemaker instead skips the expired history entry and infers the state from older entries. For
 // compatibility, this function does nothing for a CIB that comes from Pacemaker.

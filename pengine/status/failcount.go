@@ -91,8 +91,9 @@ func (n *Node) HasFailCounts() bool {
 
 // FailCount returns how often the resource has failed on the node, and the time of the last failure.
 //
-// Failures do not expire if an operation with on-fail=block has failed. FailCount looks for such an
-// operation in the history entry op, or in all entries if op is nil.
+// The resource's failures never expire if an operation with on-fail=block has failed. If the argument op is not
+// nil, FailCount checks only that history entry for such a failure. Otherwise, it checks all of the resource's
+// history entries.
 func (c *Cluster) FailCount(n *Node, r *Resource, f FailFlags, op *etree.Element) (count Score, last time.Time) {
 	name, unique := r.failName(), r.Is(Unique)
 	var lastUnix int64

@@ -12,19 +12,21 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// This file postpones configuration changes that reassign the name of a running remote or guest node to a different
-// container. The node's history describes the old machine, and the new container's state says nothing about the
-// resources on that machine. The name therefore keeps referring to the old machine until no resources run there.
+// This file postpones a configuration change that gives the name of a running remote or guest node to the guest in
+// a different container. The history under that name describes the old machine, and the state of the new container
+// says nothing about the resources on the old machine. The name therefore keeps referring to the old machine until
+// no resources run there.
 //
-// Renaming a container's guest node is postponed too, until the connection with the old name has stopped. The reason
-// is that a guest accepts only one of the two connections at a time.
+// A change that renames the guest node of a container is postponed too, because a guest accepts only one
+// connection at a time. The new name takes effect once the connection with the old name has stopped.
 //
 // Pacemaker applies a change of a guest's name or container at once. For compatibility, this scheduler does the same
 // for a CIB that comes from Pacemaker.
 
-// isFormerMachineInUse reports whether the name that is configured for a container's guest node is
-// still in use by another guest or by a remote node. If so, the caller treats the old node as removed,
-// so that its resources are stopped or it is fenced.
+// isFormerMachineInUse reports whether another machine still uses the name that is configured for a container's
+// guest node. The other machine can be a remote node or the guest of another container. If the result is true, the
+// caller treats the other machine as a removed node. The cluster then either stops the resources on that machine
+// or fences the machine.
 func (c *Cluster) isFormerMachineInUse(name, container string) bool {
 	if !c.IsRunByQuorate() {
 		return false
@@ -50,8 +52,8 @@ func (c *Cluster) isFormerMachineInUse(name, container string) bool {
 		return false
 	}
 	if former != "" {
-		// If the old container was deleted from the configuration, wait until it has stopped, even if
-		// it is idle. Otherwise, the new connection might reach the old container.
+		// If the old container was deleted from the configuration, wait until that container has stopped, even if
+		// no resources run inside it. Otherwise, the new connection might reach the old container.
 		deleted := document.ByID(c.resourcesXML, "primitive", former) == nil
 		return (deleted || mayHoldResources(state)) && slices.ContainsFunc(c.historiesOf(former), showsActive)
 	}
@@ -110,7 +112,8 @@ func (c *Cluster) keepFormerContainer(r *Resource) {
 	}
 }
 
-// connectedGuests maps the ID of each container to the names of its guest nodes whose connections may be active.
+// connectedGuests finds the guest nodes whose connection might be active. The result maps a container's ID to the
+// names of such guest nodes in that container.
 func (c *Cluster) connectedGuests() map[string][]string {
 	guests := map[string][]string{}
 	if !c.IsRunByQuorate() {

@@ -84,9 +84,9 @@ func (c *Cluster) unpackResourceHistory(n *Node, e *etree.Element) *Resource {
 	return r
 }
 
-// showsFailedDemotion reports whether a sorted history shows that an instance may still be promoted
-// after a failed demotion. The history ends either with that demotion, or with a pending or failed stop
-// that has overwritten the demotion's entry.
+// showsFailedDemotion reports whether a sorted history shows that a demotion has failed, which means that the
+// instance might still be promoted. Such a history ends in one of two ways. The last operation is either the
+// failed demotion itself, or a pending or failed stop whose entry has overwritten the demotion's entry.
 func showsFailedDemotion(ops []*etree.Element) bool {
 	for _, op := range slices.Backward(ops) {
 		switch document.Get(op, "operation") {
@@ -119,8 +119,8 @@ func (c *Cluster) recordRecurringOps(n *Node, r *Resource, start, stop int, ops 
 	}
 }
 
-// firstResultGracePeriod is the grace period for the first result of a delayed operation. If
-// no result arrives within this period, the operation counts as lost.
+// firstResultGracePeriod is the extra time to wait for the first result of a recurring operation, after its start
+// delay and its timeout have passed. If no result arrives within this time, the operation counts as lost.
 const firstResultGracePeriod = time.Minute
 
 // isAwaitingStartDelay reports whether a pending recurring operation has a start delay and is not
@@ -181,9 +181,9 @@ func (c *Cluster) resourceOfHistory(n *Node, id string) *Resource {
 	return r
 }
 
-// anonymousInstance selects the instance of an anonymous clone that gets the clone's operation
-// history on node n. The first choice is an instance that is already on that node, and the second
-// is an inactive instance. If neither exists, a new instance is created and marked as removed.
+// anonymousInstance decides which instance of an anonymous clone the operation history on node n belongs to. It
+// prefers an instance that is migrating to or from n, then an instance that is already on n, and then an inactive
+// instance. If there is no such instance, it creates one and marks it as removed.
 func (c *Cluster) anonymousInstance(n *Node, clone *Resource, id string) *Resource {
 	if r := c.migratingInstance(n, clone, id); r != nil {
 		return r
@@ -271,16 +271,17 @@ func (c *Cluster) applyState(r *Resource, n *Node, onFail OnFail) {
 			}
 		}
 	}
-	// After a migration, the resource is not active on the source but still needs a cleanup stop there. If the
-	// source is a lost remote node, fence it. The node would otherwise count as idle, and the stop could never
-	// run. A lost cluster node needs no such handling, because it is always fenced.
+	// After a migration, the resource is no longer active on the source node, but still has to be stopped there to
+	// clean up. If the source is a lost remote node, fence it. Otherwise, the remote node would count as idle and
+	// would not be fenced, and the stop could never run. A lost cluster node needs no such handling, because it is
+	// always fenced.
 	needsStop := active || n.IsRemote() && slices.Contains(r.DanglingMigrations, n) && c.IsRunByQuorate()
 	if needsStop && !n.Online && !n.Maintenance && r.Is(Managed) {
 		c.fenceLostNode(r, n)
 	}
 	if active && n.Maintenance && c.IsRunByQuorate() {
-		// Mark the resource as unmanaged. If it stayed managed, a failure would require a stop, and that stop
-		// would cause the node to be fenced if the node is offline.
+		// Mark the resource as unmanaged. If a managed resource has failed, the scheduler stops it, and a stop on
+		// an offline node would cause that node to be fenced.
 		r.Clear(Managed)
 	}
 	seen := onFail
@@ -329,9 +330,10 @@ func (c *Cluster) fenceLostNode(r *Resource, n *Node) {
 	c.FenceNode(n, reason, false)
 }
 
-// mayRevokeFencing reports whether n is an unclean remote node that might be reconnected instead of fenced. Its
-// failed resources then still need recovery, because the fencing may never happen. Pacemaker ignores failures on any
-// unclean node, so the result is always false for a CIB that comes from Pacemaker.
+// mayRevokeFencing reports whether n is an unclean remote node that the cluster might reconnect instead of
+// fencing. The failed resources on such a node still need to be recovered, because the fencing might never happen.
+// Pacemaker ignores the failures on every unclean node, so the result is always false for a CIB that comes from
+// Pacemaker.
 func (c *Cluster) mayRevokeFencing(n *Node) bool {
 	return n.IsRemote() && !n.Seen && c.IsRunByQuorate()
 }

@@ -12,10 +12,12 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// InUseAttr is a permanent node attribute that marks a remote node as possibly running resources. The controller sets
-// it when it connects to the node. It deletes the attribute once the connection has been removed from the
-// configuration and the node is known to be idle. The node's entry in the nodes section cannot serve this purpose,
-// because removed nodes and guest nodes can have entries too.
+// InUseAttr is a permanent node attribute that indicates that a remote node might be running resources. The
+// controller sets the attribute when it connects to the node. The controller deletes the attribute once the
+// connection has been removed from the configuration and the node is known to be idle.
+//
+// An entry in the nodes section is not enough to show that a remote node is in use, because removed nodes and
+// guest nodes can have such entries too.
 //
 // The attribute's value is the result of [InUseValue] for the node's address.
 const InUseAttr = "remote-in-use"
@@ -23,9 +25,11 @@ const InUseAttr = "remote-in-use"
 // IsMarkedInUse reports whether the node with the given ID has [InUseAttr] in a CIB. The value does not matter.
 func IsMarkedInUse(root *etree.Element, id string) bool { return InUseMark(root, id) != nil }
 
-// InUseValue returns the value of [InUseAttr] for a [ConnectionAddress]. If the address is unknown, pass "", and
-// the result is "true". Otherwise, the result is a digest of the address. A digest is used so that the value stays
-// unchanged if an administrator replaces every occurrence of the address in a saved configuration.
+// InUseValue returns the value of [InUseAttr] for a [ConnectionAddress]. The value is a digest of the address, or
+// "true" if the address is unknown and therefore empty.
+//
+// The value is not the address itself, because an administrator might edit a saved configuration and replace every
+// occurrence of the address. That edit must not change the attribute.
 func InUseValue(address string) string {
 	if address == "" {
 		return "true"
@@ -49,9 +53,9 @@ func InUseMark(root *etree.Element, id string) *etree.Element {
 	return nil
 }
 
-// IsAbandoned reports whether the cluster has lost track of a remote node that was still in use: its connection
-// resource has been deleted, and its history is gone. Any resource may be running on the node, and the node cannot be
-// probed.
+// IsAbandoned reports whether the cluster has lost track of a remote node that was still in use. That happens if
+// both the node's connection resource and the node's history have been deleted. Any resource might then be running
+// on the node, and the cluster cannot probe the node to find out.
 func (c *Cluster) IsAbandoned(n *Node) bool {
 	return n.Connection == nil && n.HistoryLost(c) && IsMarkedInUse(c.Root, string(n.ID))
 }

@@ -12,9 +12,11 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// migrationNodes returns the source and target nodes named in a migration's history entry. It also
-// checks that the right node recorded the entry. Pass "migrate_source" for a migrate_to entry, which
-// only the source may record, and "migrate_target" for a migrate_from entry.
+// migrationNodes returns the names of the source and target nodes from a migration's history entry. It also
+// verifies that the entry is in the history of the correct node.
+//
+// The argument is the attribute that must name the node whose history contains the entry. Pass "migrate_source"
+// for a migrate_to entry and "migrate_target" for a migrate_from entry.
 func (h *entry) migrationNodes(mine string) (source, target string, ok bool) {
 	source, ok1 := document.Lookup(h.xml, "migrate_source")
 	target, ok2 := document.Lookup(h.xml, "migrate_target")
@@ -36,8 +38,9 @@ func (h *entry) handlePendingMigrateTo() {
 	switch {
 	case target == nil:
 	case h.n.Unclean && h.r.Is(IsConnection) && h.isRecordedByQuorate():
-		// Do not request a stop on the target. The migrate_to of a connection resource has no effect on the
-		// target, and a stop there would close the new connection that has replaced the lost one.
+		// Do not request a stop on the migration's target. For a connection resource, migrate_to does nothing on
+		// the target, so there is nothing to clean up. Moreover, the target might already host a new connection,
+		// and a stop would close that connection.
 	case h.n.Unclean && h.isUnreadRemote(target):
 		h.r.FailedSource, h.r.FailedTarget = h.n, target
 		h.c.pendingMigrations = append(h.c.pendingMigrations, pendingMigration{resource: h.r, target: target})
@@ -78,8 +81,9 @@ func (h *entry) handleMigrateToSuccess() {
 	}
 	r.Role = RoleStarted
 	t := c.FindNode(target)
-	// If the source has run a newer operation, the migration is over. In that case, a target without a
-	// history needs no special handling and is simply probed.
+	// The migration is over if the source node has run a newer operation on the resource. If, in addition, the
+	// target node has no history for the resource, no special handling is needed, because the target will be
+	// probed.
 	if !targetNewer && h.isUnreadRemote(t) && (!sourceNewer || !h.isUnknownOn(target)) {
 		c.pendingMigrations = append(c.pendingMigrations, pendingMigration{resource: r, target: t})
 	}
@@ -97,9 +101,9 @@ func (h *entry) handleMigrateToSuccess() {
 		return
 	}
 	if t != nil && t.Online && h.isUnknownOn(target) {
-		// The resource has left the source, and its state on the target is unknown, so schedule a recovery. The
-		// recovery does not disturb a resource that has arrived safely: the probe on the target would find the
-		// resource running, and would abort the transition before the stop.
+		// The resource has left the source node, and its state on the target node is unknown, so schedule a
+		// recovery. If the resource has in fact arrived safely, the recovery does not affect it. The probe on the
+		// target then finds the resource running, which aborts the transition before the resource is stopped.
 		if from == nil && !sourceNewer && h.isRecordedByQuorate() {
 			r.Set(Failed | StopIfFailed)
 			r.Clear(Migratable)
@@ -127,14 +131,18 @@ func (c *Cluster) isOnlyMigrating(r *Resource) bool {
 	return !slices.ContainsFunc(r.ActiveOn, isThird) && c.IsRunByQuorate()
 }
 
-// wasLostAfterMigration reports whether an unclean node was lost during the cleanup stop that follows a successful
-// migration, so that the resource no longer runs there. The node's sorted history must end with that pending stop.
+// wasLostAfterMigration reports whether the resource had already migrated away from the unclean node n when n was
+// lost. If so, the resource no longer runs on n. The function detects only the case in which n was lost during the
+// cleanup stop that follows a successful migration. The last entry in the sorted history of n is then that pending
+// stop.
 //
-// A pending stop overwrites any earlier start in the history, so it could hide that the resource came back to the
-// node after migrating away. Either of two facts rules that out. The first is that the stop, the migrate_to and the
-// migrate_from all belong to one transition. The second is that the resource has been running on the target ever
-// since the migration. That second fact is not accepted for a clone, whose instances share one history, or for a
-// resource that may start without waiting for fencing.
+// A pending stop overwrites the entry of any earlier start. The history therefore does not show whether the
+// resource returned to n after the migration. The function rules out a return in two cases. In the first case, the
+// stop, the migrate_to and the migrate_from all belong to one transition. In the second case, the resource has
+// been running on the target ever since the migration.
+//
+// The second case does not apply to a clone, because the clone's instances share one history. Nor does it apply to
+// a resource that is allowed to start without waiting for fencing.
 func (c *Cluster) wasLostAfterMigration(r *Resource, n *Node, ops []*etree.Element) bool {
 	if !n.Unclean || len(ops) == 0 {
 		return false
@@ -159,10 +167,12 @@ func (c *Cluster) wasLostAfterMigration(r *Resource, n *Node, ops []*etree.Eleme
 	return isExclusive && !hasChangeAfter(from, nil) && !hasChangeAfter(to, stop)
 }
 
-// leaveSource updates the source node after both migrate_to and migrate_from have succeeded. Normally the source
-// still needs a cleanup stop. If the source has shut down, the stop is skipped, so that the node is not fenced, and
-// the resource's history on the source is deleted. If that history were kept, the migration would look unfinished as
-// soon as the target's history was erased.
+// leaveSource updates the resource's state on the source node after both migrate_to and migrate_from have
+// succeeded. Normally the resource still has to be stopped on the source to clean up.
+//
+// If the source has shut down, that stop is skipped, because it would cause the source to be fenced. Instead, the
+// resource's history on the source is deleted. If that history were kept and the history on the target were later
+// erased, the migration would look unfinished.
 func (h *entry) leaveSource() {
 	r, n := h.r, h.n
 	r.Role = RoleStopped
@@ -229,10 +239,13 @@ func (h *entry) handleMigrateFromFailure() {
 	}
 }
 
-// migratingInstance returns the instance of an anonymous clone that is migrating to or from node n, or nil. It
-// finds the instance only if a probe has detected it on the migration's target, and if the history of the
-// migration's other node has already been unpacked. The histories of both nodes describe one service and must be
-// assigned to one instance. If a second instance were used, it would be stopped as surplus.
+// migratingInstance returns the instance of an anonymous clone that is migrating to or from node n, or nil. The
+// instance is found only under two conditions. A probe must have found the instance running on the migration's
+// target. In addition, the history of the other node in the migration must already have been unpacked.
+//
+// The histories of the source and the target describe the same running service, so both must be assigned to the
+// same instance. If they were assigned to two instances, the scheduler would stop one of those instances as
+// surplus.
 func (c *Cluster) migratingInstance(n *Node, clone *Resource, id string) *Resource {
 	isFound := func(source, target *Node) bool {
 		to := document.ChildWith(c.History(source.Name, id), "lrm_rsc_op", "operation", "migrate_to")

@@ -54,8 +54,8 @@ func (h *entry) newerStateAfterMigrate(node string, to, from *etree.Element) boo
 // migrate_to entry, or nil. The target may still have a migrate_from entry from an earlier
 // migration between the same nodes. Such an entry is ignored.
 //
-// A migrate_from entry normally names its migrate_to. If it does not, the pairing is inferred from
-// the order of the entries, which may depend on the clocks of both nodes.
+// A migrate_from entry normally records the transition key of the matching migrate_to. If that key is missing, the
+// function pairs the entries by their order, which can depend on the clocks of the two nodes.
 func (h *entry) findMigrateFrom(source, target string, done ExitCode) *etree.Element {
 	from := h.c.findUniqueOp(h.historyID(), "migrate_from", target, source, done)
 	if belongs, known := BelongsToMigration(from, document.Get(h.xml, "transition-key")); known {
@@ -82,19 +82,19 @@ func (h *entry) findMigrateFrom(source, target string, done ExitCode) *etree.Ele
 	if sameTransition(from, h.xml) || !h.changedAfter(target, from) {
 		return from
 	}
-	// The migrate_from entry belongs to an earlier migration: the resource left the target after that
-	// migrate_from, and the source has done nothing since its migrate_to. Treat the current migration as
-	// unfinished. At worst, that causes one extra stop.
+	// The migrate_from entry belongs to an earlier migration, because the resource left the target after that
+	// migrate_from, and the source has run no newer start, stop or migration. Treat the current migration as
+	// unfinished. At worst, this causes one extra stop.
 	return nil
 }
 
 // followsMigration reports whether this migrate_to is newer than the given migrate_from entry. If so, the
 // migrate_from belongs to an earlier migration.
 //
-// If different DCs initiated the two operations, the entries are compared by timestamp. Because the nodes' clocks
-// can differ, a later timestamp alone is not enough: the target must also have started, stopped or migrated the
-// resource after the migrate_from. For compatibility, the result is always false for an entry that comes from
-// Pacemaker.
+// If different DCs initiated the two operations, the entries are compared by timestamp. The clocks of the two
+// nodes can differ, so a later timestamp on the migrate_to is not enough. The target must also have started,
+// stopped or migrated the resource after the migrate_from. For compatibility, the result is always false for an
+// entry that comes from Pacemaker.
 func (h *entry) followsMigration(target string, from *etree.Element) bool {
 	if !h.isRecordedByQuorate() || sameTransition(from, h.xml) || NewerOp(from, h.xml) >= 0 {
 		return false
@@ -108,9 +108,10 @@ func (h *entry) followsMigration(target string, from *etree.Element) bool {
 // active there.
 func (h *entry) hasTargetActed(source, target string, from *etree.Element) bool {
 	if from == nil && !h.changedAfter(source, h.xml) && h.isRecordedByQuorate() {
-		// Order the entries by transition, because their timestamps come from two different clocks.
-		// If the order is unknown, assume that the target has not acted. That costs only an extra
-		// stop on the target, and the resource has to be stopped on the source anyway.
+		// Compare the entries by their transitions, because their timestamps come from the clocks of two different
+		// nodes. If the transitions do not reveal the order, assume that the target has run no newer operation. A
+		// wrong assumption costs only an extra stop on the target, because the resource has to be stopped on the
+		// source in any case.
 		for op := range document.Children(h.c.History(target, h.historyID()), "lrm_rsc_op") {
 			if order, known := compareTransitions(op, h.xml); known && order > 0 && changesState(op) {
 				return true
@@ -145,9 +146,9 @@ func (h *entry) isLatest() bool {
 }
 
 // MayStillMigrate reports whether a failed migrate_to could still move the resource to the target node. The agent
-// or a hypervisor might continue the migration after the failure. That risk lasts until a later operation on the
-// source shows whether the resource is running there. A pending or failed stop does not show that. The migrate_to
-// entry may be nil.
+// or a hypervisor might continue the migration after the failure. This risk ends when a later operation on the
+// source node reveals whether the resource is running there. A pending or failed stop reveals nothing, so it does
+// not end the risk. The migrate_to entry may be nil.
 //
 // The history argument is the <lrm_resource> element that contains the entry. It must be passed explicitly, because
 // parent pointers are unreliable in the controller's CIB (see [document.Draft]).
@@ -160,8 +161,8 @@ func MayStillMigrate(history, to *etree.Element) bool {
 	})
 }
 
-// endsMigration reports whether a history entry proves that an earlier migration away from the entry's node is
-// over.
+// endsMigration reports whether a history entry from the source node of an earlier migration proves that the
+// migration is over.
 func endsMigration(op *etree.Element) bool {
 	rc := ExitCode(intAttr(op, "rc-code", 1))
 	switch document.Get(op, "operation") {
@@ -186,10 +187,12 @@ func (h *entry) isImpliedBySource() bool {
 	return to != nil && !h.changedAfter(source.Name, to) && !h.isUnknownOn(h.n.Name)
 }
 
-// isMigrationObsolete reports whether an unfinished migration is obsolete. A migration is
-// obsolete if both nodes have run newer operations since the migrate_to. Treating it as
-// still in progress would restart the resource in every transition. Timestamps are not
-// compared, because they are whole seconds from two different clocks.
+// isMigrationObsolete reports whether both the source and the target of an unfinished migration have run newer
+// operations than the migrate_to. Such a migration is obsolete. If it were treated as still in progress, the
+// resource would be restarted in every transition.
+//
+// The function does not compare the timestamps of the two nodes, because they come from different clocks and have
+// a resolution of only one second.
 func (h *entry) isMigrationObsolete(source, target string, targetNewer bool) bool {
 	last := func(node string) (*etree.Element, graph.Key) {
 		op := document.ChildWith(h.c.History(node, h.historyID()), "lrm_rsc_op", "id", h.historyID()+"_last_0")

@@ -15,10 +15,12 @@ import (
 // This file deals with the target of an unfinished migration. The resource may be active there although that node's
 // history does not show it.
 
-// MigrationsTo returns the resources that might have migrated live to a node, or might still arrive there. The
-// arguments are the status section and the node's node_state element. The function reads the other nodes'
-// histories, because the target has no record of a migration until migrate_from begins. The result is empty for a
-// node that has no history, such as a fenced node.
+// MigrationsTo returns the IDs of the resources that might have migrated live to a target node, or that might
+// still arrive there. The arguments are the status section and the target's node_state element.
+//
+// The function reads the histories of the other nodes, because the target has no record of a migration until
+// migrate_from begins. The result is empty if the target has no history at all, as is the case after it has been
+// fenced.
 func MigrationsTo(section, target *etree.Element) []string {
 	if document.Child(target, "lrm") == nil {
 		return nil
@@ -45,9 +47,9 @@ func MigrationsTo(section, target *etree.Element) []string {
 // resource's last operation on the source, or if the migrate_to is newer than the resource's last operation on the
 // target.
 //
-// The operations on the two nodes are ordered by their recorded transition keys if possible; see [NamesMigration]
-// and [PrecedesMigration]. Timestamps are compared only if the keys do not give the order and different DCs
-// requested the operations.
+// To decide which operation is newer, the function uses the transition keys in the history entries if possible;
+// see [NamesMigration] and [PrecedesMigration]. It compares timestamps only as a last resort, when different DCs
+// requested the two operations.
 func isUnsettled(onSource, to, target *etree.Element) bool {
 	if LastOp(onSource) == to {
 		return true
@@ -65,10 +67,9 @@ func isUnsettled(onSource, to, target *etree.Element) bool {
 	return NewerOp(last, to) < 0
 }
 
-// unpackUnseenArrivals marks the resources that might have migrated to a remote node while the cluster had no
-// working connection to that node. The remote node's history cannot show such a migration. That history is written
-// by the cluster node that hosts the connection, and the host might have been lost before it learned of the
-// migration.
+// unpackUnseenArrivals marks resources as unprobed on a disconnected remote node if they might have migrated to
+// that node. The remote node's own history might not show such a migration. The cluster node that hosts the
+// connection writes this history, and that cluster node might have been lost before it learned of the migration.
 //
 // Call this function after determining whether the remote node is online, and before unpacking the remote node's
 // history.
@@ -88,13 +89,13 @@ func (c *Cluster) unpackUnseenArrivals(n *Node, state *etree.Element) {
 	}
 }
 
-// A pendingMigration is an unfinished migration to a remote or guest node. It is saved for later
-// processing, because whether the target is online becomes known only after the source's
-// history has been read.
+// A pendingMigration is an unfinished migration to a remote or guest node. The migration is found while the
+// history of its source node is read. At that point, it is not yet known whether the target node is online, so the
+// migration is saved and processed later.
 type pendingMigration struct {
 	resource *Resource
 	target   *Node
-	// ifDeparting is set if the resource has to be stopped on the target only if the target is shutting down.
+	// If ifDeparting is true, the resource is stopped on the target node only when that node is shutting down.
 	ifDeparting bool
 }
 
@@ -102,8 +103,8 @@ func (h *entry) isUnreadRemote(target *Node) bool {
 	return target != nil && target.Remote && !target.unpacked && h.isRecordedByQuorate()
 }
 
-// stopOnMigrationTargets stops resources on the remote nodes that an unfinished migration may
-// have reached.
+// stopOnMigrationTargets handles the unfinished migrations to remote and guest nodes. It requests a stop of each
+// migrating resource on the target node, because the resource might have arrived there.
 func (c *Cluster) stopOnMigrationTargets() {
 	for _, a := range c.pendingMigrations {
 		if a.ifDeparting && (!a.target.Online || !a.target.Shutdown) {
@@ -115,12 +116,12 @@ func (c *Cluster) stopOnMigrationTargets() {
 	}
 }
 
-// recoverFailedMigrations handles the resources whose migrate_to has failed. It marks each of them as failed until
-// the resource has been stopped on the migration's target. A resource is skipped if any node's history already
-// shows it as active.
+// recoverFailedMigrations marks a resource as active and failed if a failed migrate_to might have left the
+// resource on the target node. The resource stays failed until it has been stopped on the target. The function
+// skips a resource that is already active according to the history of some node.
 //
-// Call this function after all histories have been read, because reading a stop on the source would clear the
-// failed flag again.
+// Call this function only after all histories have been read. Otherwise, a stop in the history of the source node
+// would clear the resource's Failed flag again.
 func (c *Cluster) recoverFailedMigrations() {
 	for _, r := range c.failedMigrations {
 		if r.Role <= RoleStopped && c.IsRunByQuorate() {
@@ -130,10 +131,10 @@ func (c *Cluster) recoverFailedMigrations() {
 	}
 }
 
-// isAbsentTarget reports whether the target of an unfinished migration is a cluster node that is offline but might
-// still run the resource. Even a clean shutdown does not prove that the resource has stopped, because the target
-// did not know that the resource had arrived. The result is false for a node that has no history, because such a
-// node has already been fenced.
+// isAbsentTarget reports whether the target of an unfinished migration is an offline cluster node that might still
+// run the resource. The resource might be running even if the target has shut down cleanly, because the target did
+// not know of the resource and so did not stop it. The result is false for a node that has no history, because
+// such a node has already been fenced.
 func (c *Cluster) isAbsentTarget(target *Node) bool {
 	if target == nil || target.Remote || target.Online || !c.Options.FencingEnabled {
 		return false
@@ -155,9 +156,12 @@ func (c *Cluster) secureAbsentTarget(r *Resource, target *Node) {
 	}
 }
 
-// secureUnprobedTargets calls [Cluster.secureAbsentTarget] for the targets of interrupted migrations. It reads the
-// targets from [UnprobedMigrationsAttr], because the migration has been erased from the source node's history. It
-// also marks the resources in heldMigrations as active, so it must be called after all histories have been read.
+// secureUnprobedTargets calls [Cluster.secureAbsentTarget] for the target node of each interrupted migration. The
+// source node's history no longer shows these migrations, so the function reads the targets from
+// [UnprobedMigrationsAttr].
+//
+// The function also marks the resources in the heldMigrations field as active. For that reason, it must be called
+// after all histories have been read.
 func (c *Cluster) secureUnprobedTargets() {
 	for state := range document.Children(c.statusXML, "node_state") {
 		for pair := range strings.FieldsSeq(document.Get(state, UnprobedMigrationsAttr)) {
@@ -179,9 +183,9 @@ func (c *Cluster) secureUnprobedTargets() {
 }
 
 // stopOnDepartingTarget requests a stop of the resource on the target of an unfinished migration, if the target is
-// shutting down. The migration can still complete even if a probe has found the resource stopped on the target.
-// Normally a later transition deals with the target, but a node that is shutting down would have left the cluster
-// by then.
+// shutting down. The stop is needed even if a probe has found the resource stopped on the target, because the
+// migration can still complete after the probe. Normally a later transition would stop the resource on the target.
+// However, a node that is shutting down will have left the cluster before that transition runs.
 func (h *entry) stopOnDepartingTarget(target *Node) {
 	switch {
 	case h.isUnreadRemote(target):

@@ -35,13 +35,14 @@ func (h *entry) isStopOfNeverActive() bool {
 }
 
 // isFaultOfFewNodes reports whether the resource's agent fails on only a few nodes, which means that the resource
-// can be recovered elsewhere. A node counts as working if the agent has confirmed that the resource is stopped
-// there. The result is true if working nodes outnumber broken ones, or if there is exactly one of each.
+// can be recovered on other nodes. A node counts as working if the agent has confirmed that the resource is
+// stopped there. A node counts as broken if the resource's last operation there has any other result. The function
+// returns true if there are more working nodes than broken nodes, or if there is exactly one of each kind.
 //
-// This check matters after a reboot or a cold start, when the history does not show that the resource ever ran. A
-// failed stop then normally blocks the resource instead of fencing the node (see [entry.isStopOfNeverActive]).
-// Without this check, one broken node could therefore keep the service down even though the other nodes can run
-// it.
+// This check matters after a reboot or a cold start, when the history does not show that the resource has ever
+// run. In that situation, a failed stop normally blocks the resource, and the node is not fenced (see
+// [entry.isStopOfNeverActive]). One broken node could then keep the service down even though the other nodes can
+// run it. If this function returns true, the broken node is therefore fenced as usual.
 func (h *entry) isFaultOfFewNodes() bool {
 	id := document.ID(h.xml.Parent())
 	working, broken := 0, 0

@@ -37,10 +37,11 @@ type Node struct {
 	// ResetReason says why a guest node must be fenced. It is empty if the cause is a failure of the
 	// guest's container resource.
 	ResetReason string
-	// RemoteAbsent is set if the remote node was fenced or has shut down. The node gets no
-	// resources until it is connected again. Pacemaker has no such flag. In Pacemaker, a resource
-	// that prefers the absent node stays stopped until every cluster node has tried to connect to
-	// that node.
+	// RemoteAbsent is set if the remote node was fenced or has shut down. The scheduler assigns no resources to
+	// the node until the node is connected again.
+	//
+	// Pacemaker has no such flag, and does assign resources to an absent node. Those resources then stay stopped
+	// until every cluster node has tried to connect to the absent node.
 	RemoteAbsent      bool
 	RemoteMaintenance bool
 	// RemoteTracked is set if this remote node's node_state has an "absent" attribute. Quorate's
@@ -67,11 +68,13 @@ type Node struct {
 	// Reconnecting is set if the connection to a remote or guest node is about to be
 	// started again. Such a node counts as online.
 	Reconnecting bool
-	// MigratingTo lists the targets of this node's failed migrations that may still complete. If this node is
-	// unclean, it also lists the targets of its pending migrations.
+	// MigratingTo lists the nodes to which resources might still be migrating from this node. These are the
+	// targets of failed migrations that might yet complete. If this node is unclean, the targets of pending
+	// migrations are listed too.
 	MigratingTo []*Node
-	// MigrationPending is set while a migrate_to with this node as its target is running. The
-	// scheduler also sets it if the migration's source is about to be fenced.
+	// MigrationPending is set while a migrate_to operation is moving a resource to this node. The scheduler also
+	// sets the field if this node is shutting down and the source of an unfinished migration to this node is about
+	// to be fenced.
 	MigrationPending   bool
 	FeatureSet         string
 	Member, Controller int64 // when the node joined the membership and the controller group

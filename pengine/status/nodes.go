@@ -74,7 +74,8 @@ func (c *Cluster) unpackNodeAttrs(e *etree.Element, n *Node, overwrite bool) {
 }
 
 // completeNodeAttrs adds the built-in attributes to the remote and guest nodes that have no entry in the CIB yet.
-// Otherwise, the first plan would ignore rules such as a ban from a whole site.
+// Without these attributes, the first transition would ignore rules that test them, such as a rule that bans a
+// resource from a whole site.
 func (c *Cluster) completeNodeAttrs() {
 	for _, n := range c.Nodes {
 		if _, isUnpacked := n.Attrs["#is_dc"]; !isUnpacked {

@@ -97,8 +97,8 @@ func splitRules(e *etree.Element) []*etree.Element {
 func foldLifetime(e *etree.Element) *etree.Element {
 	life := document.Child(e, "lifetime")
 	if life == nil {
-		// The upgrade to schema 4.0 also merges a lifetime into the constraint's rule. It leaves the resulting
-		// outer rule without a score, so copy the score from the inner rule.
+		// The upgrade to schema 4.0 might already have merged a lifetime and the constraint's rule into one outer
+		// rule. The upgrade gives that outer rule no score, so copy the score from the inner rule.
 		if both := document.Child(e, "rule"); strings.HasSuffix(document.ID(both), "-lifetime-and-rule") {
 			inheritScore(both, document.Child(both, "rule"))
 		}

@@ -244,9 +244,9 @@ func (c *Cluster) checkOnFail(r *Resource, task string, op *etree.Element, meta 
 	}
 }
 
-// isInheritedByDemote reports whether a demote operation inherits an on-fail value from the monitor
-// of the promoted role. Unlike in Pacemaker, "ignore" is not inherited. Ignoring a failed demotion
-// would let the cluster promote a second instance.
+// isInheritedByDemote reports whether the given on-fail value of the promoted role's monitor is also the default
+// on-fail value for the demote operation. Unlike in Pacemaker, the result is false for "ignore". If the cluster
+// ignored a failed demotion, it could promote a second instance.
 func isInheritedByDemote(onFail string) bool {
 	switch strings.ToLower(onFail) {
 	case "demote", "ignore", "nothing":

@@ -19,10 +19,10 @@ func IsDegraded(op *etree.Element) bool {
 	return exit == ExitDegraded && target == ExitOK || exit == ExitDegradedPromoted && target == ExitPromoted
 }
 
-// followsOngoingFailure reports whether a different monitor of the resource failed before this entry was recorded,
-// and has not succeeded since then. In that case, the success of this entry's monitor must not cancel the
-// recovery, because the failing monitor does not report its failure a second time. For compatibility, the result
-// is always false for a CIB that comes from Pacemaker.
+// followsOngoingFailure reports whether another monitor of the same resource failed before this entry was recorded
+// and is still failing. If so, the success in this entry must not cancel the resource's recovery, because the
+// failing monitor will not report its failure again. For compatibility, the result is always false for a CIB that
+// comes from Pacemaker.
 func (h *entry) followsOngoingFailure() bool {
 	if !h.c.IsRunByQuorate() {
 		return false

@@ -12,26 +12,30 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// migrateToAttr links a migrate_from entry to the migrate_to of the same migration. The value has the form
-// CHECKSUM;KEY, where KEY is the transition key of the migrate_to and CHECKSUM covers the entry's own transition key.
-// The keys of earlier migrations to the node may follow, separated by spaces. They are needed because a node has only
-// one migrate_from entry for a resource, whereas every former source keeps its migrate_to.
+// migrateToAttr is an attribute of a migrate_from entry that identifies the migrate_to of the same migration. The
+// value has the form CHECKSUM;KEY. KEY is the transition key of the migrate_to, and CHECKSUM is a checksum of the
+// migrate_from's own transition key.
 //
-// The checksum lets readers detect a value that is left over from an earlier migration. [runAttr] cannot serve
-// that purpose. An older release that does not know migrateToAttr might update runAttr when it merges a new entry
-// into the old one, and yet leave the stale migrateToAttr in place.
+// KEY may be followed by the keys of earlier migrations to the same node, separated by spaces. These keys are
+// needed because each migrate_from entry overwrites the previous one, whereas the migrate_to entries remain in the
+// histories of the former source nodes.
+//
+// The checksum lets readers detect a value that is left over from an earlier migration. The checksum in [runAttr]
+// is not enough for that, because some older Quorate releases know runAttr but not migrateToAttr. When such a
+// release merges a new entry into the previous entry, it updates runAttr and leaves the stale migrateToAttr in
+// place.
 const migrateToAttr = "op-migrate-to"
 
-// SetMigrateToKey records in a migrate_from entry the transition key of the migrate_to that began the migration. The
-// keys of earlier, finished migrations to the node may follow that key, separated by spaces. The entry must already
-// have its own transition key.
+// SetMigrateToKey links a migrate_from entry to the migrate_to that began the migration. The argument "key" is the
+// transition key of that migrate_to. The argument may also list the keys of earlier, finished migrations to the
+// same node, separated by spaces. The migrate_from entry must already have its own transition key.
 func SetMigrateToKey(from *etree.Element, key string) {
 	document.Set(from, migrateToAttr, runChecksum(from)+";"+key)
 }
 
 // BelongsToMigration reports whether a migrate_from entry belongs to the migrate_to with the given transition key.
-// It does not matter whether the migrate_from succeeded. Both belongs and known are false if the entry is nil or
-// does not name its migrate_to. Entries from older releases and from Pacemaker never name it.
+// It does not matter whether the migrate_from succeeded. Both results are false if the entry is nil or does not
+// record the key of any migrate_to. Pacemaker and older Quorate releases never record that key.
 func BelongsToMigration(from *etree.Element, toKey string) (belongs, known bool) {
 	keys := migrateToKeys(from)
 	if len(keys) == 0 {
@@ -40,9 +44,10 @@ func BelongsToMigration(from *etree.Element, toKey string) (belongs, known bool)
 	return keys[0] == toKey, true
 }
 
-// NamesMigration reports whether a migrate_from entry lists the given transition key of a migrate_to. The entry
-// lists the key if it belongs to that migration, or if it has overwritten the migrate_from entry of that
-// migration. In both cases the entry is newer than the migrate_to. The entry may be nil.
+// NamesMigration reports whether a migrate_from entry lists the given transition key of a migrate_to. An entry
+// lists the key of its own migration. It also lists the keys of earlier migrations whose migrate_from entries it
+// has overwritten. In both cases, a true result means that the migrate_from entry is newer than the migrate_to.
+// The entry may be nil.
 func NamesMigration(from *etree.Element, toKey string) bool {
 	return slices.Contains(migrateToKeys(from), toKey)
 }
@@ -60,15 +65,15 @@ func migrateToKeys(from *etree.Element) []string {
 // [migrateToAttr].
 const targetLastAttr = "op-target-last"
 
-// SetTargetLastKey records in a migrate_to entry the transition key of the last operation on the migration's target.
-// The entry must already have its own transition key.
+// SetTargetLastKey stores a transition key in a migrate_to entry. The key identifies the resource's last operation
+// on the target node before the migration. The migrate_to entry must already have its own transition key.
 func SetTargetLastKey(to *etree.Element, key string) {
 	document.Set(to, targetLastAttr, runChecksum(to)+";"+key)
 }
 
-// PrecedesMigration reports whether onTarget is the operation that the migrate_to entry recorded as the target's last
-// one; see [SetTargetLastKey]. If so, onTarget is older than the migration, whatever the timestamps say. A false result
-// proves nothing.
+// PrecedesMigration reports whether the history entry onTarget is known to be older than a migration, regardless
+// of timestamps. That is the case if the migrate_to entry identifies onTarget as the last operation on the target
+// node before the migration; see [SetTargetLastKey]. A false result means only that the order is unknown.
 func PrecedesMigration(onTarget, to *etree.Element) bool {
 	return document.Get(to, targetLastAttr) == runChecksum(to)+";"+document.Get(onTarget, "transition-key")
 }

@@ -10,10 +10,13 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// This test checks that a migrate_from is paired with its migrate_to by transition key, even though the target's
-// slow clock makes the migrate_from look older. Three different DCs initiated the operations in the history. The
-// resource has been stopped on both nodes, and the target has shut down. The target must be fenced only if its
-// migrate_from does not name the source's migrate_to.
+// This test checks that a migrate_from is paired with its migrate_to by transition key rather than by timestamp. A
+// resource has migrated from node "a" to node "b" and was later stopped on both nodes. Then "b" shut down. The
+// clock of "b" is slow, so the migrate_from looks older than the migrate_to. Transition numbers do not reveal the
+// order either, because three different DCs initiated the operations.
+//
+// If the migrate_from lists the key of the migrate_to, the migration is known to be finished, and "b" must not be
+// fenced. Otherwise, "b" must be fenced.
 func TestMigrationIsPairedByKeyDespiteSlowClock(t *testing.T) {
 	key := func(dc int) string { return fmt.Sprintf("1:1:0:%08d-0000-0000-0000-000000000000", dc) }
 	op := func(node, id, task string, call, dc, at int) string {

@@ -12,9 +12,10 @@ import (
 	"github.com/quorate/quorate/internal/value"
 )
 
-// CleanDisconnectAttr is an attribute of a guest node's lrm element. It is true if the guest's connection was
-// still working when the cluster stopped it, and no connection attempt has finished since then. The attribute
-// cannot become stale, because every release of Quorate replaces the lrm element when it connects to the guest.
+// CleanDisconnectAttr is an attribute of a guest node's lrm element. It is true if the cluster stopped the guest's
+// connection while the connection was still working. It stays true until the next attempt to connect has finished.
+// The attribute cannot become stale, because every release of Quorate replaces the lrm element when it connects to
+// the guest.
 const CleanDisconnectAttr = "clean_disconnect"
 
 // canReconnect reports whether the cluster can reconnect to a disconnected guest node instead of treating the node
@@ -22,8 +23,8 @@ const CleanDisconnectAttr = "clean_disconnect"
 // running. This state occurs during a live migration of the container, and when the guest's remote daemon restarts
 // in maintenance mode.
 //
-// [Cluster.outlivedHolder] describes a second case in which a guest can be reconnected. For a remote node, the
-// result is that of [Cluster.lostMigrationTarget].
+// The cluster can also reconnect to a guest node in the case that [Cluster.outlivedHolder] describes. If n is a
+// remote node rather than a guest node, [Cluster.lostMigrationTarget] determines the result.
 func (c *Cluster) canReconnect(n *Node) bool {
 	if n.RemoteFenced || n.RemoteReset || slices.Contains(c.noReconnect, n.Name) {
 		return false
@@ -34,10 +35,12 @@ func (c *Cluster) canReconnect(n *Node) bool {
 	return n.Connection.Is(Managed) && (c.runsAfterCleanDisconnect(n) || c.outlivedHolder(n)) && !n.isOnHostInMaintenance()
 }
 
-// outlivedHolder reports whether a guest node is still running although the cluster node that hosted its
-// connection was lost. The guest's container and resources are then active, but no node has recorded the end of
-// the connection. This happens if an administrator migrates the guest by hand, and the former host is lost while
-// it still hosts the connection. The result is false once an attempt to connect has failed.
+// outlivedHolder reports whether a guest node is still running after the loss of the cluster node that hosted its
+// connection. In this state, the guest's container and resources are active, and no node has recorded that the
+// connection has ended.
+//
+// The state arises if an administrator migrates the guest to another host by hand. The connection stays on the
+// former host, which is then lost. The result is false once an attempt to connect has failed.
 func (c *Cluster) outlivedHolder(n *Node) bool {
 	if !c.Options.FencingEnabled || n.Connection.Launcher.Is(ReplicaContainer) || !c.runsOnHealthyHost(n) {
 		return false
@@ -50,9 +53,9 @@ func (c *Cluster) outlivedHolder(n *Node) bool {
 		document.Get(document.Child(state, "lrm"), CleanDisconnectAttr) == ""
 }
 
-// isOnHostInMaintenance reports whether a guest node's connection cannot start because the container's host is in
-// maintenance. The connection must run on the same host as the container. That rule does not apply to a bundle's
-// replica, so the result is false for a replica.
+// isOnHostInMaintenance reports whether the container of a guest node runs on a host that is in maintenance. The
+// guest's connection then cannot start, because it must run on the same host as the container. The result is
+// always false for a bundle replica, whose connection may run on any host.
 func (n *Node) isOnHostInMaintenance() bool {
 	container := n.Connection.Launcher
 	isAvailable := func(host *Node) bool { return !host.Maintenance }
@@ -110,10 +113,12 @@ func (c *Cluster) keepsResourcesUnconnected(n *Node) bool {
 	return n.RemoteTracked && !n.RemoteAbsent
 }
 
-// markReconnecting makes the cluster reconnect to remote nodes that still run resources although their connection
-// is stopped. This state occurs, for example, while a connection restarts. The function acts only if fencing is
-// disabled, because the scheduler would then ignore such a node's history and start a second copy of the node's
-// resources. A node is not marked if its connection has already failed to start.
+// markReconnecting sets the Reconnecting flag of each remote node that still runs resources although its
+// connection is stopped. This state occurs, for example, while a connection restarts. The flag is not set if the
+// connection has already failed to start.
+//
+// The function does nothing if fencing is enabled. If fencing is disabled, the scheduler ignores the history of a
+// disconnected node. Without the flag, it would therefore start a second copy of the node's resources.
 func (c *Cluster) markReconnecting() {
 	if c.Options.FencingEnabled {
 		return
@@ -148,11 +153,12 @@ func (c *Cluster) hasFailed(r *Resource) bool {
 // obsolete if the connection has been restarted on some node after the failure. If reconnect_interval is set, an
 // obsolete failure must be ignored, because it would otherwise cause the remote node to be fenced.
 //
-// An obsolete connection failure can remain in the history for three reasons: reconnect_interval was configured after
-// the failure, a member runs Quorate's first release, or the node recorded the failure while it was isolated.
+// An obsolete connection failure can remain in the history in three cases. First, reconnect_interval might have
+// been configured only after the failure. Second, a cluster node might be running Quorate's first release. Third,
+// the cluster node might have recorded the failure while it was isolated from the cluster.
 //
-// The result is false for failed starts and probes. They can simply expire, because their only effect is to keep the
-// connection off this node.
+// The result is false for a failed start or probe. Such a failure can be left to expire, because its only effect
+// is to ban the connection from the cluster node on which it failed.
 func (h *entry) isPastConnectionFailure() bool {
 	c, r := h.c, h.r
 	if r.ReconnectMS == 0 || h.task == "start" || IsProbe(h.task, h.intervalMS) {
@@ -161,10 +167,12 @@ func (h *entry) isPastConnectionFailure() bool {
 	return h.wasRestarted() || c.IsRecordedStopped(r, h.n) && c.hasWorkingHolder(r)
 }
 
-// withoutFailuresOfDepartedHolder returns the sorted history of a remote connection on cluster node n without its
-// old failures. It removes all entries before the last stop, but only if the connection has a reconnect_interval,
-// and n has stopped the connection and then shut down. Failures cannot be cleared on a node that is down, so they
-// would otherwise keep the connection stopped until n returns.
+// withoutFailuresOfDepartedHolder removes obsolete failures from the sorted history of a remote connection on
+// cluster node n. If the connection has a reconnect_interval and n has shut down after stopping the connection,
+// the function returns only the entries from the last stop onward. Otherwise, it returns the history unchanged.
+//
+// The cluster cannot clear failures on a node that is down. If the failures were not removed here, they would keep
+// the connection stopped until n rejoined the cluster.
 func (c *Cluster) withoutFailuresOfDepartedHolder(r *Resource, n *Node, ops []*etree.Element) []*etree.Element {
 	if r.ReconnectMS == 0 || n.Online && !n.Pending || n.Unclean || !c.IsRunByQuorate() || !c.IsRecordedStopped(r, n) {
 		return ops
@@ -173,10 +181,10 @@ func (c *Cluster) withoutFailuresOfDepartedHolder(r *Resource, n *Node, ops []*e
 	return ops[max(stop, 0):]
 }
 
-// hasLostConnectionToPeer reports whether another cluster node has taken over a remote connection that
-// failed on node n. The sorted history on n must end with a failed monitor, optionally followed by a
-// pending stop. As with [entry.isPastConnectionFailure], the remote node is not at fault. The
-// connection only has to be stopped on n.
+// hasLostConnectionToPeer reports whether a remote connection has failed on cluster node n and is now working on
+// another cluster node. The result is true only if the sorted history on n ends with a failed monitor, which may
+// be followed by a pending stop. The remote node is not at fault in this case (see also
+// [entry.isPastConnectionFailure]). The only recovery that is needed is to stop the connection on n.
 func (c *Cluster) hasLostConnectionToPeer(r *Resource, n *Node, ops []*etree.Element) bool {
 	if !r.Is(IsConnection) || r.Launcher != nil || !n.Online || n.Unclean || n.Maintenance {
 		return false

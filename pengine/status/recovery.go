@@ -9,9 +9,10 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// This file keeps track of the failures from which a resource has already recovered. A failure stays in the
-// history, but the next operation overwrites the entry of the stop or start that recovered the resource. To
-// preserve the evidence of the recovery, the new entry names the failure in its [RecoveredAttr] attribute.
+// This file keeps track of the failures from which a resource has already recovered. The evidence of a recovery is
+// the history entry of a successful stop or start. The resource's next operation overwrites that entry, whereas
+// the entry of the failure stays in the history. To preserve the evidence, the entry of the next operation stores
+// the failure's ID in its [RecoveredAttr] attribute.
 
 // RecoveredAfter computes the value of [RecoveredAttr] for a new history entry. The first argument
 // is the entry that is being overwritten, and the second is the resource's last failure. Either

@@ -22,7 +22,8 @@ const UnprobedAttr = "unprobed"
 // "container" for a guest node, like the node attribute #kind.
 const KindAttr = "kind"
 
-// ContainerAttr is an attribute of a guest node's node_state. It names the container that the node's history describes.
+// ContainerAttr is an attribute of a guest node's node_state. It names the container in which the operations in
+// the node's history ran.
 const ContainerAttr = "container"
 
 // StartFailedAttr is an attribute of a guest node's node_state. It is true if a start of the guest's container or
@@ -30,9 +31,9 @@ const ContainerAttr = "container"
 const StartFailedAttr = "start_failed"
 
 // unpackRecordedRemotes creates the remote nodes that appear in the status section but are no longer configured.
-// Deleting a node from the configuration does not stop its resources. The cluster therefore tracks the node until
-// two conditions are met: the node's resources have stopped or the node has been fenced, and the history of the
-// node's connection has been deleted.
+// Deleting a node from the configuration does not stop the node's resources, so the cluster keeps tracking the
+// node. The tracking ends when both of two conditions are met. First, the node must have stopped its resources or
+// must have been fenced. Second, the history of the node's connection must have been deleted.
 func (c *Cluster) unpackRecordedRemotes() {
 	for state := range document.Children(c.statusXML, "node_state") {
 		name := document.Get(state, "uname")
@@ -45,10 +46,12 @@ func (c *Cluster) unpackRecordedRemotes() {
 	}
 }
 
-// unpackRecordedGuests creates the guest nodes that are no longer configured but might still run resources. It is
-// needed if the history of a guest's connection has been lost, which happens when the cluster software restarts on
-// the host. A guest is considered down, and is skipped, if its container is neither configured nor mentioned in
-// any history. Call this function after the containers' histories have been unpacked.
+// unpackRecordedGuests creates the guest nodes that are no longer configured but might still run resources. Such a
+// node is normally created from the history of its connection. This function handles the case in which that
+// history was lost because the cluster software restarted on the guest's host.
+//
+// The function skips a guest whose container appears neither in the configuration nor in any history, because such
+// a guest is considered down. Call the function after the containers' histories have been unpacked.
 func (c *Cluster) unpackRecordedGuests() {
 	for state := range document.Children(c.statusXML, "node_state") {
 		name, container := document.Get(state, "uname"), document.Get(state, ContainerAttr)
@@ -63,12 +66,14 @@ func (c *Cluster) unpackRecordedGuests() {
 	c.linkRemovedGuests()
 }
 
-// unprobedOn returns the resources in a node's [UnprobedAttr] that still need a probe. It checks each resource
-// against the history, because the attribute is not updated while the connection's host runs an older release.
+// unprobedOn returns the resources that are listed in a node's [UnprobedAttr] and still need a probe. It omits
+// each resource that already has a result in the node's history. This check is needed because the attribute can be
+// out of date: a cluster node that runs an older Quorate release does not update the attribute while it hosts the
+// connection.
 //
-// UnprobedAttr is also not updated if the connection's host stops the connection while the remote node is
-// unreachable. For a disconnected node that is not known to be idle, the result therefore also includes the
-// resources in [activelist.Attr].
+// UnprobedAttr is also out of date if the connection was stopped while the remote node was unreachable. The
+// function therefore adds the resources in [activelist.Attr] if the node is disconnected and is not known to be
+// idle.
 func (c *Cluster) unprobedOn(n *Node, state *etree.Element) []string {
 	ids := strings.Fields(document.Get(state, UnprobedAttr))
 	if document.Get(state, "in_ccm") == "false" && document.Get(state, "absent") == "false" {
@@ -89,7 +94,8 @@ func (c *Cluster) WasInUse(n *Node) bool {
 	if !n.IsGuest() {
 		return n.RemoteInUse
 	}
-	// Read the XML, because the state of a node that was removed from the configuration is not unpacked.
+	// Read the node_state element directly. If the guest node was removed from the configuration, its node_state
+	// has not been unpacked into the fields of n.
 	state := document.ChildWith(c.statusXML, "node_state", "uname", n.Name)
 	if document.Get(state, "absent") != "false" || intAttr(state, "node_fenced", 0) != 0 {
 		return false
@@ -108,16 +114,18 @@ func (c *Cluster) IsUntracked(n *Node) bool {
 // assigned resources. If the result is false, the scheduler assigns resources right away,
 // and their starts wait for the connection.
 //
-// The scheduler normally assigns resources to an unconnected node only during the first attempt to reach a new
-// node. If it did so on every attempt and the node were powered off, the resources that prefer the node would stay
-// stopped for as long as the cluster kept trying to connect.
+// The result is normally false for a new remote node, but only during the first attempt to connect. Later attempts
+// are treated differently because the node might be powered off. If the scheduler assigned resources to such a
+// node, they would stay stopped for as long as the cluster kept trying to connect.
 //
-// A guest node is expected to answer as soon as its container starts, so the result is true for a guest only after
-// a failed start. In addition, the guest must either be known to be idle or be about to be fenced. Otherwise,
-// resources could start on other nodes before they have been probed in the guest.
+// A guest node is expected to answer as soon as its container starts. The result is therefore true for a guest
+// only if two conditions are met. First, a start of the guest's container or connection has failed. Second, the
+// guest is known to be idle or is about to be fenced. Without the second condition, a resource could start on
+// another node before it had been probed in the guest.
 //
-// The result is false for a node that already runs resources, because those resources would otherwise be moved
-// away. Healthy unmanaged resources are ignored here, because they never move.
+// The result is always false for a node that already runs resources, because a true result would make the
+// scheduler move those resources away. A resource that is unmanaged and has not failed is ignored here, because it
+// never moves.
 func (n *Node) AwaitsConnection() bool {
 	needsNode := func(r *Resource) bool { return r.Any(Managed | Failed) }
 	return n.Connection != nil && n.awaitsConnection(n.Connection) && !slices.ContainsFunc(n.Running, needsNode)
@@ -131,8 +139,8 @@ func (n *Node) awaitsConnection(connection *Resource) bool {
 }
 
 // fenceUnansweredGuest fences a guest node whose connection has failed to start, unless the guest is known to be
-// idle. The fencing restarts the guest's container, which the failed start requires anyway. In addition, the
-// fencing leaves a record that no resources run in the guest.
+// idle. Fencing a guest means restarting its container, and the container has to be restarted after such a failure
+// in any case. The benefit of fencing is that it records in the CIB that no resources run in the guest.
 func (c *Cluster) fenceUnansweredGuest(n *Node) {
 	if n.IsGuest() && n.startFailed && !n.isKnownIdle && n.Connection.Is(Managed) && n.Connection.Is(Failed) {
 		c.FenceNode(n, "its connection failed to start", false)
@@ -152,9 +160,10 @@ func (n *Node) HistoryLost(c *Cluster) bool {
 	return document.Child(document.ChildWith(c.statusXML, "node_state", "uname", n.Name), "lrm") == nil && c.IsRunByQuorate()
 }
 
-// IsUnknownInMaintenance reports whether n is a remote node that has no history and is in maintenance. An unmanaged
-// connection counts as maintenance too. The maintenance protects the node from fencing, whether or not its history is
-// intact. The node stays unclean, and the scheduler blocks the resources that may be running there.
+// IsUnknownInMaintenance reports whether n is a remote node that is in maintenance and has no history. A node
+// whose connection is unmanaged also counts as being in maintenance. The cluster does not fence a node in
+// maintenance, even if the node's state is unknown. Instead, the node stays unclean, and the scheduler blocks the
+// resources that might be running there.
 func (c *Cluster) IsUnknownInMaintenance(n *Node) bool {
 	if !n.IsRemote() || !n.Unclean {
 		return false
@@ -170,8 +179,9 @@ func (c *Cluster) IsRecordedStopped(r *Resource, n *Node) bool {
 	return showsStopped(history) && !c.isOutdated(history, n)
 }
 
-// UnprobedMigrationsAttr is a node_state attribute on the source node of interrupted migrations. It lists
-// the migrations whose target has yet to be probed, as space-separated RESOURCE=TARGET pairs.
+// UnprobedMigrationsAttr is an attribute of node_state. It lists the interrupted migrations away from the node for
+// which the resource has not yet been probed on the target node. The value is a space-separated list of
+// RESOURCE=TARGET pairs.
 const UnprobedMigrationsAttr = "unprobed_migrations"
 
 // isOutdated reports whether a remote node's history shows a resource as stopped, although a later, interrupted
@@ -212,9 +222,9 @@ func (n *Node) hasActiveHistory(c *Cluster) bool {
 	return false
 }
 
-// linkRemovedGuests links the connection of each removed guest node to the guest's container. It runs
-// as a separate step because the container may be known only from another node's history: a bundle's
-// container and its connection can run on different nodes.
+// linkRemovedGuests links the connection of each removed guest node to the guest's container. This is a separate
+// step, because the container might not have been created yet when the connection's history is read. A bundle's
+// container and its connection can run on different nodes, so they can appear in the histories of different nodes.
 //
 // Pacemaker links a removed connection to its container only if it already knows the container when it reads the
 // connection's history.

@@ -10,11 +10,12 @@ import (
 	"github.com/quorate/quorate/cib/rule"
 )
 
-// These constants let the cluster remember a resource's stop timeout after the resource has been removed from the
-// configuration. A resource that is deleted or renamed while it runs has no configured operations. If its stop
-// used the default timeout, a slow stop would time out and the node would be fenced. The scheduler therefore adds
-// the stop timeout as a parameter to each non-recurring operation of the resource, and the controller stores the
-// value in the history.
+// These constants let the cluster remember the stop timeout of a resource that is deleted or renamed while it is
+// running. Such a resource no longer has any configured operations. If the cluster stopped it with the default
+// timeout, a slow stop would time out and the node would be fenced.
+//
+// To prevent that, the scheduler adds the configured stop timeout as a parameter to each non-recurring operation.
+// The controller then stores the value in the resource's history.
 const (
 	// StopTimeoutParam is the parameter of an operation that holds the result of [Cluster.StopTimeoutMS].
 	StopTimeoutParam = "CRM_meta_stop_timeout"

@@ -11,10 +11,10 @@ import (
 
 // unpackOps updates a resource's state from its sorted history on one node. It returns the on-fail policy that applies.
 //
-// If a resource was started and never stopped, a monitor for the Stopped role is not accepted as proof that the
-// resource has stopped. The reason is that the resource's parameters might have changed while the resource was
-// unmanaged. The monitor uses the new parameters, so it would miss an instance that still runs with the old
-// parameters. Such a resource therefore counts as failed once it is managed again.
+// If the history shows a start but no later stop, the resource counts as active even if a monitor for the Stopped
+// role has found it stopped. That monitor can be wrong if the resource's parameters were changed while the
+// resource was unmanaged. The monitor uses the new parameters, so it would miss an instance that still runs with
+// the old parameters. The resource therefore counts as failed, and is recovered, once it is managed again.
 func (c *Cluster) unpackOps(r *Resource, n *Node, ops []*etree.Element) OnFail {
 	var lastFailure *etree.Element
 	onFail := OnFailIgnore

@@ -228,8 +228,8 @@ func (r *Resource) SetNextRole(role Role, why string) {
 	}
 }
 
-// Active reports whether the resource is active. If the argument is true, all primitives in the
-// resource must be active. Otherwise, one is enough.
+// Active reports whether the resource is active. If the argument is true, the resource counts as active only if
+// all of its primitives are active. If the argument is false, one active primitive is enough.
 func (r *Resource) Active(all bool) bool {
 	if r.Variant == Primitive {
 		for _, n := range r.ActiveOn {

@@ -56,8 +56,8 @@ func (c *Cluster) newEntry(r *Resource, n *Node, op *etree.Element) (h entry, ok
 	switch h.task {
 	case "monitor", "start", "stop", "promote", "demote", "migrate_to", "migrate_from", "asyncmon":
 	default:
-		// Treat every recurring action as a check of the resource's state, whatever the action's name. Pacemaker 3
-		// ignores all actions that are not listed above.
+		// Treat every recurring action like a monitor, whatever its name is. Pacemaker 3 instead ignores all
+		// actions other than those in the previous case.
 		if h.intervalMS == 0 || !c.IsRunByQuorate() {
 			return h, false
 		}
@@ -144,9 +144,12 @@ func (c *Cluster) unpackOp(r *Resource, n *Node, op *etree.Element, lastFailure 
 	}
 }
 
-// inheritsPromotedRole reports whether the instance was promoted before this entry's operation, and the operation
-// left that role unchanged. A last_failure entry stays in the history even after a later demotion, so the role in
-// such an entry is trusted only if the history has no other result. Stops are handled by [showsFailedDemotion].
+// inheritsPromotedRole reports whether the instance was already promoted when this entry's operation began, and is
+// still promoted afterward.
+//
+// A last_failure entry stays in the history even if the instance is demoted later. The role in a last_failure
+// entry is therefore trusted only if the history has no other result. The function returns false for a stop, which
+// [showsFailedDemotion] handles.
 func (h *entry) inheritsPromotedRole() bool {
 	if Annotation(h.xml, RoleAttr) != RolePromoted.String() || h.task == "stop" || !h.r.Top(false).Is(Promotable) {
 		return false
@@ -158,20 +161,20 @@ func (h *entry) inheritsPromotedRole() bool {
 	return last == nil || isPendingEntry(last) && isProbeEntry(last)
 }
 
-// beganUnpromoted reports whether this entry proves that the instance was not promoted when the operation began,
-// even if older entries show the promoted role. The role in older entries can be outdated, because a monitor's
-// entry stays in the history after the entries of the demotion and the stop have been overwritten.
+// beganUnpromoted reports whether this entry proves that the instance was not promoted when the entry's operation
+// began. Such a proof overrides older entries that show the promoted role. For example, the entry of a monitor for
+// the promoted role stays in the history, whereas the entries of a later demotion and stop can be overwritten.
 //
-// The entry of a start, stop, reload or simulated failure is such a proof if it has no [RoleAttr]. An entry from
-// an older release or from Pacemaker is never a proof.
+// The entry of a start, stop, reload or simulated failure proves that the instance was not promoted if the entry
+// has no [RoleAttr]. This rule does not apply to an entry that Pacemaker or an older Quorate release has written.
 func (h *entry) beganUnpromoted() bool {
 	if h.intervalMS > 0 || Annotation(h.xml, SequenceAttr) == "" || Annotation(h.xml, RoleAttr) != "" {
 		return false
 	}
 	isReload := h.task == "monitor" && h.target == ExitOK
 	recordsRole := isReload || h.task == "start" || h.task == "stop" || h.task == "asyncmon"
-	// A recurring monitor keeps its call ID, so even its newer results are replayed before this entry. Check
-	// whether such a result shows the instance as promoted.
+	// All results of a recurring monitor have the same call ID. A monitor result can therefore be newer than this
+	// entry and yet be sorted before it. Check whether such a newer result shows that the instance is promoted.
 	return recordsRole && !WasSeenPromotedAfter(h.xml, document.Children(h.xml.Parent(), "lrm_rsc_op"))
 }
 
@@ -443,7 +446,8 @@ func (h *entry) handlePending(lastFailure *etree.Element) {
 	r := h.r
 	switch h.task {
 	case "monitor":
-		// A pending reload is recorded as a probe that expects success, and overwrites the start in the history.
+		// The history records a pending reload as a probe whose expected result is success. That entry overwrites
+		// the entry of the start, so it implies that the resource is active.
 		if h.intervalMS == 0 && h.target == ExitOK && h.c.IsRunByQuorate() {
 			r.Set(ProbePending)
 			if r.Role < RoleStarted {
@@ -470,8 +474,8 @@ func (h *entry) handlePending(lastFailure *etree.Element) {
 		r.Set(DemotePending)
 		r.Role = RolePromoted
 	case "migrate_from":
-		// Make sure that the resource counts as starting on this node. The history of the
-		// migration's source node usually implies that, but the source's entry may be missing or
+		// A pending migrate_from means that the resource is starting on this node. The migrate_to entry on the
+		// source node usually shows that already. Record the pending start here if that entry is missing or
 		// outdated.
 		if !h.isImpliedBySource() {
 			r.Set(StartPending)
@@ -485,8 +489,11 @@ func (h *entry) handlePending(lastFailure *etree.Element) {
 	}
 }
 
-// IsRunning reports whether op, an entry of the given lrm_resource element, still awaits its first result. A recurring
-// operation whose first run has failed keeps its pending entry, because the failure is recorded separately.
+// IsRunning reports whether the operation in the history entry op has yet to return its first result. The history
+// argument is the lrm_resource element that contains op.
+//
+// A pending entry is not enough for a true result. If the first run of a recurring operation fails, the failure
+// gets a separate entry, and the pending entry stays in the history.
 func IsRunning(history, op *etree.Element) bool {
 	failure := document.ChildWith(history, "lrm_rsc_op", "id", document.ID(history)+"_last_failure_0")
 	hasFailed := failure != nil && HistoryInterval(op) > 0 &&
@@ -494,8 +501,8 @@ func IsRunning(history, op *etree.Element) bool {
 	return isPendingEntry(op) && !hasFailed
 }
 
-// failedSince reports whether the failure entry f is for the same operation as this history entry,
-// and is the newer of the two.
+// failedSince reports whether f records a failure that is newer than this history entry and belongs to the same
+// operation.
 func (h *entry) failedSince(f *etree.Element) bool {
 	if f == nil || document.Get(f, "operation") != h.task || uintAttr(f, "interval") != h.intervalMS {
 		return false
@@ -518,8 +525,8 @@ func changedAt(op *etree.Element) (at int64, ok bool) {
 	return value.Int(v)
 }
 
-// FailedProbe returns the history entry of a probe that showed that the resource cannot
-// run on the node, or nil. An empty node name matches any node.
+// FailedProbe looks for a failed probe that shows that the resource cannot run on the node. It returns the failed
+// probe, or nil if there is none. An empty node name matches any node.
 func (c *Cluster) FailedProbe(r *Resource, node string) *FailedOp {
 	id := r.ID
 	if top := r.Top(false); top.Variant == Clone {

@@ -20,9 +20,10 @@ import (
 // testTime is the current time in all scripts: 2027-01-15 08:00:00 UTC.
 var testTime = time.Unix(1_800_000_000, 0).UTC()
 
-// TestScripts unpacks the terse CIBs in testdata and prints what the arguments select: nodes,
-// resources, intents, failed, errors, warnings, options, tags, tickets or recheck, or the meta,
-// params, scores, failcount or xml of a resource (or resource@node).
+// TestScripts runs the scripts in testdata. Each command in a script unpacks a CIB that is written in the terse
+// format, and prints the parts of the result that the command's arguments name. The arguments nodes, resources,
+// intents, failed, errors, warnings, options, tags, tickets and recheck describe the whole cluster. The arguments
+// meta, params, scores, failcount and xml describe one resource, which is given as "resource" or "resource@node".
 //
 // The "each" command runs variations of one CIB. Every input line that starts with a question mark
 // is one variation. The CIB is unpacked once per variation, with that line added.

@@ -23,17 +23,19 @@ const (
 	// SequenceAttr holds a history entry's sequence number, which shows the order in which entries
 	// were written. Each resource has a separate sequence on each node.
 	SequenceAttr = "op-sequence"
-	// RoleAttr records the role that a clone instance might have had during an operation. It is used if the
-	// operation's result does not reveal the role: for a reload, a simulated failure, a failed probe, or a pending
-	// or failed stop. If such an entry lacks the attribute, that can prove that the instance was not promoted; see
-	// [entry.beganUnpromoted].
+	// RoleAttr records the role that a clone instance might have had during an operation. The attribute is needed
+	// for operations whose result does not reveal the role. These are a reload, a simulated failure, a failed
+	// probe, and a pending or failed stop. The absence of the attribute can prove that the instance was not
+	// promoted; see [entry.beganUnpromoted].
 	RoleAttr = "op-role"
-	// RecoveredAttr holds the ID of a failure from which the resource had already recovered when the entry's
-	// operation began. The attribute has a second use in the failure entry of a canceled monitor. If it holds the
-	// ID of that same failure, the monitor succeeded again before it was canceled.
+	// RecoveredAttr holds the ID of a failure. It shows that the resource had already recovered from that failure
+	// when the entry's operation began.
+	//
+	// The attribute has a second use in the failure entry of a canceled monitor. There, it can hold the ID of the
+	// monitor's own failure, which shows that the monitor succeeded again before it was canceled.
 	RecoveredAttr = "op-recovered"
-	// canceledAttr is set in the failure entry of a monitor that is no longer running. It holds the ID of that
-	// failure.
+	// canceledAttr is set in a monitor's failure entry once the monitor has been canceled. The value is the ID of
+	// the failure that the entry records.
 	canceledAttr = "op-canceled"
 	// StartedPrefix marks the attributes that preserve data about a resource's start. A promotion
 	// or demotion overwrites the start's history entry. The new entry therefore keeps the start's
@@ -70,9 +72,9 @@ func hasSequence(status *etree.Element) bool {
 // BindAnnotations ties the annotations of a history entry, such as [SequenceAttr], to the entry's
 // operation. Readers can then detect stale annotations.
 //
-// Annotations can become stale because the CIB merges each new history entry into the previous one. An older
-// release of Quorate does not write annotations, so an entry that it writes keeps the annotations of the previous
-// operation.
+// Annotations can become stale because the CIB merges each new history entry into the previous entry. Older
+// releases of Quorate do not write annotations. If such a release writes an entry, the annotations of the previous
+// operation therefore remain in that entry.
 func BindAnnotations(op *etree.Element) {
 	document.Set(op, runAttr, runChecksum(op))
 }
@@ -92,15 +94,17 @@ func runChecksum(op *etree.Element) string {
 	return strconv.FormatUint(uint64(sum), 16)
 }
 
-// StartedAttrs lists the attributes that a promotion, a demotion or the probe after a refresh copies from the start's
-// history entry. The copies have names that begin with [StartedPrefix].
+// StartedAttrs lists the attributes of a start's history entry that are preserved when the entry is overwritten.
+// The entry of a promotion, of a demotion, or of the probe after a refresh gets a copy of each attribute. The
+// names of the copies begin with [StartedPrefix].
 var StartedAttrs = []string{
 	"operation", "op-digest", "op-force-restart", "op-restart-digest", "op-secure-params", "op-secure-digest",
 }
 
-// StartedWith reconstructs the history entry that op has overwritten, where op is the entry of a promotion, a
-// demotion, or the probe after a refresh. The overwritten entry is usually a start, and records the parameters
-// that the instance runs with. The result is nil if op has no [StartedPrefix] attributes.
+// StartedWith reconstructs the history entry that was overwritten by the entry op. The argument op must be the
+// entry of a promotion, of a demotion, or of the probe after a refresh. The overwritten entry usually belongs to a
+// start, and records the parameters with which the instance is running. The result is nil if op has no
+// [StartedPrefix] attributes.
 func StartedWith(op *etree.Element) *etree.Element {
 	task := document.Get(op, "operation")
 	if !KeepsParameters(task) && task != "monitor" || Annotation(op, StartedPrefix+"operation") == "" {
@@ -140,9 +144,9 @@ func compareSequence(a, b *etree.Element) (order int, known bool) {
 	return cmp.Compare(sa, sb), sa > 0 && sb > 0 && sa != sb
 }
 
-// WasSeenPromotedAfter reports whether a recurring monitor has found an instance promoted since the given entry was
-// written. That is the only sign of a promotion that an administrator has made by hand. The history argument yields all
-// entries of the instance on one node.
+// WasSeenPromotedAfter reports whether a recurring monitor has found a clone instance in the promoted role after
+// the given entry was written. If an administrator promotes the instance by hand, such a monitor result is the
+// only evidence of the promotion. The history argument yields all entries of the instance on one node.
 func WasSeenPromotedAfter(entry *etree.Element, history iter.Seq[*etree.Element]) bool {
 	for op := range history {
 		order, _ := compareSequence(op, entry)
@@ -173,9 +177,9 @@ func transitions(a, b *etree.Element) (ta, tb int, sameDC bool) {
 	return ka.TransitionID, kb.TransitionID, sameDC
 }
 
-// KeepsParameters reports whether an action leaves the resource's parameters as they were at the start, but
-// overwrites the start's history entry. The history entry of such an action keeps the digests of the start; see
-// [StartedWith].
+// KeepsParameters reports whether an action overwrites the history entry of the start without applying new
+// parameters to the resource. The resource then still runs with the parameters of its start. The history entry of
+// such an action therefore keeps the digests of the start; see [StartedWith].
 func KeepsParameters(action string) bool {
 	return action == "promote" || action == "demote" || action == "asyncmon"
 }

@@ -6,9 +6,10 @@ package status
 // MergeSort is a stable merge sort that makes the same comparisons as GLib's list sort,
 // which Pacemaker's scheduler uses.
 //
-// The algorithm matters because comparing history entries by age is not always transitive. A
-// pending entry can be older than an entry from its own controller and newer than an entry from
-// another controller. Different stable sorts can then produce different orders.
+// The choice of algorithm matters because the comparison of history entries by age is not always transitive. A
+// pending entry is compared by transition number with the entries that the same DC initiated, but always counts as
+// newer than the entries from other DCs. These comparisons can form a cycle, and different stable sorts can then
+// produce different orders.
 func MergeSort[T any](list []T, cmp func(a, b T) int) {
 	if len(list) < 2 {
 		return

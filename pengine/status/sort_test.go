@@ -32,9 +32,9 @@ func TestSortingIsStable(t *testing.T) {
 	})
 }
 
-// This test checks that history entries are sorted in the same order as in Pacemaker's scheduler, even if they
-// have no consistent order. The history includes a promotion, a monitor and a pending notification. Comparing
-// these three entries by age gives a cycle.
+// This test checks that history entries are sorted in the same order as in Pacemaker's scheduler, even if the
+// comparison by age is not transitive. The history includes a promotion, a monitor and a pending notification.
+// Each of these three entries counts as newer than one of the other two, so the comparisons form a cycle.
 func TestPendingHistoryEntrySortsAsInPacemaker(t *testing.T) {
 	var ops []*etree.Element
 	add := func(id string, call, transition int, controller string) {

@@ -73,10 +73,10 @@ func (c *Cluster) unpackStatus() {
 // isUnknownButUnused reports whether a remote node's state is unknown only because the node has never been connected.
 // Such a node is exempt from startup fencing, even if its connection is disabled or banned.
 //
-// The exemption always applies once an attempt to connect has failed. Before such a failure, it applies only if
-// the node's connection is managed. If the connection is unmanaged, the cluster might have lost its records of the
-// node without stopping the resources there. For a CIB that comes from Pacemaker, only a failed attempt exempts
-// the node.
+// The node is always exempt once an attempt to connect has failed. Until then, the node is exempt only if its
+// connection is managed. An unmanaged connection is treated differently because the cluster might have lost its
+// records of the node while resources were still running there. For a CIB that comes from Pacemaker, the node is
+// exempt only after a failed attempt to connect.
 func (c *Cluster) isUnknownButUnused(n *Node) bool {
 	if !n.IsRemote() || !c.wasNeverUsed(n) {
 		return false
@@ -116,8 +116,9 @@ func (c *Cluster) unpackTicket(e *etree.Element) {
 	t.Standby = value.True(t.State["standby"])
 }
 
-// JoinedWithoutQuorumAttr is a node_state attribute that exempts a node from no-quorum-policy=fence. The DC sets it in
-// the scheduler's input for each idle node that has joined since quorum was lost.
+// JoinedWithoutQuorumAttr is a node_state attribute that exempts a node from no-quorum-policy=fence. The DC sets
+// the attribute for each idle node that joined the cluster after quorum was lost. It adds the attribute to the CIB
+// that it passes to the scheduler.
 const JoinedWithoutQuorumAttr = "joined_without_quorum"
 
 func (c *Cluster) unpackNodeState(e *etree.Element) {
@@ -128,8 +129,8 @@ func (c *Cluster) unpackNodeState(e *etree.Element) {
 	}
 	n := c.findNodeAny(id, document.Get(e, "uname"))
 	if n == nil {
-		// Warn about the node_state of a removed node, unless it is marked "absent". An absent
-		// node_state is normal: one remains whenever a guest node is stopped and deleted.
+		// Warn about the node_state of a removed node, unless its "absent" attribute is true. A node_state with
+		// that attribute is expected, because one is left behind whenever a guest node is stopped and deleted.
 		if !value.True(document.Get(e, "absent")) {
 			c.warnf("ignoring recorded state for removed node %s", id)
 		}
@@ -177,8 +178,9 @@ func (c *Cluster) unpackNodeState(e *etree.Element) {
 const noQuorumReason = "cluster does not have quorum"
 
 // fenceDepartingNodesWithoutQuorum applies no-quorum-policy=fence to the nodes that are shutting down. It fences
-// these nodes only if some cluster node is offline and unclean. Otherwise, stopping the whole cluster would cause
-// fencing, because the last nodes to stop always lose quorum. Pacemaker fences them in either case.
+// these nodes only if some cluster node is offline and unclean. Without this condition, an orderly shutdown of the
+// whole cluster would cause fencing, because the last nodes to stop always lose quorum. Pacemaker has no such
+// condition, and always fences these nodes.
 func (c *Cluster) fenceDepartingNodesWithoutQuorum() {
 	if !slices.ContainsFunc(c.Nodes, func(n *Node) bool { return !n.Remote && !n.Online && n.Unclean }) {
 		return
@@ -366,8 +368,8 @@ func (c *Cluster) determineRemoteOnline(n *Node) {
 	case host != nil && !host.Online && host.Unclean:
 		n.Online, n.RemoteReset = false, true
 		if c.WasInUse(n) && !slices.Contains(l.ActiveOn, host) {
-			// The connection's host is lost, but the bundle's container runs on another node. Fencing
-			// the host will not stop the container, so fence the guest too.
+			// The cluster node that hosts the connection is lost, but the bundle's container runs on a different
+			// node. Fencing the lost node will not stop the container, so fence the guest node too.
 			c.FenceNode(n, "the cluster node that runs its connection is lost", false)
 		}
 	}
@@ -428,9 +430,9 @@ func (c *Cluster) unpackHistories(ready func(*Node) bool) bool {
 	return any
 }
 
-// historyReady reports whether a node's history can be unpacked yet. A remote or guest node is ready
-// only once its connection is known to be started. That is recorded in the history of the connection's
-// host, which may come later in the status section.
+// historyReady reports whether a node's history can be unpacked yet. The history of a remote or guest node can be
+// unpacked only once the node's connection is known to be started. The start of the connection is recorded in the
+// history of the cluster node that hosts it, and that history might come later in the status section.
 func (c *Cluster) historyReady(n *Node) bool {
 	r := n.Connection
 	switch {

@@ -45,9 +45,9 @@ type UnfencingDigest struct {
 
 // UnfencingDigest compares a fence device's parameters with those that were used to unfence the node.
 //
-// A disabled device is not used for unfencing, so it never counts as changed. Its digest summaries get a suffix,
-// so that they do not match the summaries of the enabled device. A node that was unfenced while the device was
-// disabled is therefore unfenced again once the device is enabled.
+// A disabled device is not used for unfencing, so its parameters never count as changed. The digest summaries of a
+// disabled device get the suffix ":disabled", so they stop matching once the device is enabled. As a result,
+// enabling the device causes a new unfencing of each node that was unfenced without the device.
 func (c *Cluster) UnfencingDigest(r *Resource, n *Node) *UnfencingDigest {
 	d := &UnfencingDigest{Digest: *c.digest(r, n, "stonith-on", 0, nil, true)}
 	agent := r.ID + ":" + r.Meta["type"] + ":"
@@ -56,7 +56,7 @@ func (c *Cluster) UnfencingDigest(r *Resource, n *Node) *UnfencingDigest {
 	all, has := n.Attrs["#digests-all"]
 	switch {
 	case r.Disabled() && c.IsRunByQuorate():
-		// The suffix is compatible with older releases. They compare summaries by substring, so they detect no
+		// Older Quorate releases compare summaries by substring, so they do not mistake the suffix for a parameter
 		// change.
 		d.Summary, d.SecureSummary = d.Summary+":disabled", d.SecureSummary+":disabled"
 	case !has:

@@ -58,8 +58,9 @@ func drawConfiguration(t *rapid.T) *etree.Element {
 // This test checks that the schema upgrade succeeds and does not change any option or parameter. That matters
 // because the scheduler daemon reads an upgraded copy of the CIB, whereas the controller reads the stored CIB.
 //
-// The random configurations never use the deprecated value "#default". The two CIBs can differ if an attribute set
-// has the same name twice and the first occurrence has that value.
+// The random configurations avoid the deprecated value "#default", because the upgrade does not always preserve
+// its meaning. The stored CIB and the upgraded CIB can differ if a name occurs twice in an attribute set and its
+// first value is "#default".
 func TestUpgradedCIBHasTheSameSettings(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		settings := func(root *etree.Element) []map[string]string {

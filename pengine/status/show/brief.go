@@ -11,8 +11,8 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// writeBrief prints the number of active primitives for each agent and node. If inactive is
-// set, it also prints a line for each agent that is not active on any node.
+// writeBrief prints the number of active primitives for each combination of agent and node. If the argument
+// "inactive" is true, it also prints a line for each agent that has no active primitive on any node.
 func writeBrief(t List, list []*status.Resource, inactive, nodes bool) bool {
 	total, active := map[string]int{}, map[string]map[string]int{}
 	for _, r := range list {

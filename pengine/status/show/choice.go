@@ -104,8 +104,8 @@ func (o Options) passesNodeFilter(r *status.Resource) bool {
 	return slices.ContainsFunc(r.Nodes(false), func(n *status.Node) bool { return o.Nodes.Has(n.Name) })
 }
 
-// shownMembers returns the members of a group that should be shown: the selected members and,
-// if the group itself is selected, its active members.
+// shownMembers returns the members of a group that should be shown. A member is shown if the resource filter names
+// it. If the filter selects the whole group, every active member is shown too.
 func (o Options) shownMembers(r *status.Resource) []*status.Resource {
 	whole := o.Resources.selectsByID(r)
 	var out []*status.Resource

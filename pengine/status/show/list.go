@@ -3,8 +3,8 @@
 
 package show
 
-// A List receives nested lists. It is implemented by [Text] and by other output formats. Calling
-// Begin with an empty header starts a list without a header.
+// A List is a writer for nested lists. It is implemented by [Text] and by other output formats. Calling Begin with
+// an empty header starts a list without a header.
 type List interface {
 	Begin(header string)
 	Item(line string)

@@ -17,8 +17,8 @@ type Options struct {
 	Implicit bool // include implicit resources
 	Brief    bool // show counts of primitives instead of their names
 	ByNode   bool // group resources by node
-	// Descriptions shows each resource's description. Alone also shows the description, and omits the node on
-	// which the resource runs.
+	// The Descriptions option adds each resource's description to the output. The Alone option adds the
+	// description too, but also omits the node on which the resource runs.
 	Alone, Descriptions bool
 	// Nodes and Resources limit the output to the selected nodes and resources.
 	Nodes, Resources Choice
@@ -71,8 +71,8 @@ func NodeState(n *status.Node) string {
 	return "OFFLINE"
 }
 
-// NodeName returns a node's name. If detail is set, it adds the node's ID and the host of a guest
-// node.
+// NodeName returns a node's name. If the argument "detail" is true, the result also includes the node's ID and,
+// for a guest node, the name of its host.
 func NodeName(n *status.Node, detail bool) string {
 	name := n.Name
 	if detail && n.IsGuest() {
