@@ -35,9 +35,8 @@ func TestXMLOutputMatchesAPISchema(t *testing.T) {
 	for i, file := range files {
 		s := newSubject(t, file, i)
 		for k := range optionSets {
-			// Skip the combinations of options whose output is known to violate the schema. The schema does not
-			// allow fail counts in the revised cluster status. Nor does it allow attributes that are set during
-			// the transition.
+			// Skip the combinations of options whose output is known to violate the schema. In the revised cluster
+			// status, the schema allows neither fail counts nor the attributes that the transition has set.
 			set := &optionSets[k]
 			line := set.args(s)
 			if !strings.HasPrefix(set.name, "xml") || k%3 != i%3 || set.name == "xml all" || set.name == "xml op fails" {

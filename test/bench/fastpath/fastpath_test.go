@@ -221,7 +221,8 @@ func startNode(b *testing.B, tool string) (root string, pids []int) {
 	return root, pids
 }
 
-// command prepares a program to run in root, without the caller's Go runtime settings.
+// command returns a command that runs a program with QUORATE_ROOT set to the given directory. The program gets no
+// other environment variables, so the caller's Go runtime settings do not affect it.
 func command(root, program string, args ...string) *exec.Cmd {
 	cmd := exec.Command(program, args...) //nolint:noctx // tools exit by themselves; startNode kills daemons
 	cmd.Env = []string{"QUORATE_ROOT=" + root}

@@ -5,6 +5,7 @@
 // two programs alternately on the same file. It looks for Pacemaker's program in
 // $QUORATE_REAL_SIMULATE and then in $PATH, and skips all benchmarks if the program is not found.
 //
-// The measurements come from the kernel's resource accounting. The benchmark process itself must use little
-// memory, because the kernel never reports a lower peak memory use for a child process than for its parent.
+// The measurements come from the kernel's resource accounting. The peak memory use that the kernel reports for a
+// child process is never lower than that of the parent process. The benchmark process itself must therefore use
+// little memory.
 package peer

@@ -110,7 +110,7 @@ func compare(b *testing.B, option string, cases []bench.Case) {
 
 func BenchmarkRun(b *testing.B) { compare(b, "--run", bench.Cases) }
 
-// BenchmarkSimulate compares crm_simulate --simulate, which also executes the transition.
-// It uses only the smallest cases, because Pacemaker needs over a minute to simulate a
-// transition that it schedules in half a second.
+// BenchmarkSimulate compares the two programs with the --simulate option, which also executes the transition. It
+// uses only the smallest cases, because Pacemaker's simulation is slow. A transition that Pacemaker schedules in
+// half a second takes it over a minute to simulate.
 func BenchmarkSimulate(b *testing.B) { compare(b, "--simulate", bench.Cases[:2]) }

@@ -11,9 +11,9 @@ import (
 	"time"
 )
 
-// selfComparison returns a comparison that works without Pacemaker, for testing the comparison
-// itself. The given function stands in for Pacemaker's crm_simulate. The only input is the test CIB
-// of package mutate.
+// selfComparison returns a comparison that does not need Pacemaker, so that the comparison code itself can be
+// tested. The given function stands in for Pacemaker's crm_simulate. The only input is the CIB in the testdata
+// directory of the mutate package.
 func selfComparison(t *testing.T, real crmSimulate) *comparison {
 	t.Helper()
 	text, err := os.ReadFile("../mutate/testdata/cluster.xml")
