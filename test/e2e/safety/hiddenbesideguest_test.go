@@ -5,11 +5,13 @@ package safety
 
 import "testing"
 
-// This test checks that a prerequisite does not stop while its dependent service might still be running in a
-// disconnected guest node. The service is ordered after app on node2, and app is ordered after a clone that runs
-// on every node. During maintenance, an administrator refreshes the service, and a network outage disconnects the
-// guest before the probe has finished. The administrator then disables app and the guest, and ends the
-// maintenance. The guest must stop before app does.
+// This test checks that the cluster does not stop the resource "app" while a service that depends on app might
+// still be running in a disconnected guest node. The resource app runs on node2, and is itself ordered after a
+// clone that runs on every node.
+//
+// In maintenance mode, an administrator refreshes the service. A network outage disconnects the guest before the
+// probe of the service has finished. The administrator then disables both app and the guest's container, and ends
+// maintenance mode. The container must stop before app stops.
 func TestDisconnectedGuestStopsBeforePrerequisiteOfUnprobedService(t *testing.T) {
 	const (
 		guest = serviceInGuest + "primitive app ocf:test:traced params serves=up.svc\nlocation near app inf: node2\n" +

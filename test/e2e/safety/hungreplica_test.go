@@ -145,7 +145,8 @@ func TestUnkillableCIBDaemonOnIdleNodeAllowsRecovery(t *testing.T) {
 	}
 }
 
-// In a cluster of two nodes, the CIB daemon of the active node hangs and cannot be killed. The peer must take over.
+// This test checks that node1 takes over the service in a two-node cluster if the CIB daemon of node2, the active
+// node, hangs and cannot be killed.
 func TestUnkillableCIBDaemonOnActiveNodeCausesFailover(t *testing.T) {
 	c := newCluster(t, 2)
 	c.start(1)

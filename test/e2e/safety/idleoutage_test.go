@@ -13,8 +13,8 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// beyondWithdrawal is longer than the time for which an idle node stays in the cluster while one of its daemons is
-// down.
+// beyondWithdrawal is how long a test waits to see whether an idle node leaves the cluster. An idle node normally
+// leaves some time after one of its daemons has gone down, and this duration is longer than that time.
 const beyondWithdrawal = 25 * time.Second
 
 // This test checks that a refresh fails while a node is unable to run the probe. In maintenance mode, an
@@ -44,9 +44,10 @@ func TestRefreshFailsWhileIdleNodeCannotProbe(t *testing.T) {
 	}
 }
 
-// This test checks that the cluster does not wait indefinitely for a start or a probe on a node that lacks one of
-// its daemons. The idle node3 has not left the cluster during this outage, because the configuration has an
-// unmanaged resource. Node3 must be fenced, and the service must run on node1.
+// This test checks that the cluster does not wait indefinitely for a start or a probe on a node on which a daemon
+// is down. A daemon of node3 stops while node3 is idle. Node3 stays in the cluster, because the configuration has
+// an unmanaged resource. The cluster then needs to run a start or a probe on node3. Node3 must be fenced, and the
+// service must run on node1.
 func TestIdleNodeWithFailedDaemonDoesNotBlockRecovery(t *testing.T) {
 	for action, send := range map[string]func(*cluster){
 		"start": func(c *cluster) { c.run(1, "crm resource move svc node3") },

@@ -9,8 +9,8 @@ import (
 	"time"
 )
 
-// This test checks that crm_attribute either changes a cluster option or prints a message if the option takes its
-// value from another nvpair through an id-ref.
+// This test checks that crm_attribute does not silently fail to set a cluster option. The option takes its value
+// from another nvpair through an id-ref. The command must change the option, fail, or print a message.
 func TestOptionWithReferencedValueCanBeSet(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := clusterWithService(t)

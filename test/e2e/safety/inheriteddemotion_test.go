@@ -5,11 +5,13 @@ package safety
 
 import "testing"
 
-// This test checks that a demotion is repeated if it reports "not running" after a crash of the executor. A
-// promotion restarts the service in the background, gives up waiting for it, and fails. The following demotion
-// does not see a running service, and the background process then completes the promotion. The disk that the
-// promoted role needs must not be stopped while the instance is promoted. The executor crashes during the
-// demotion, except in the control case.
+// This test checks that the cluster repeats a demotion that returns "not running", even if the executor has
+// crashed during that demotion.
+//
+// The promote action on node3 restarts the service in a background process, and fails before the service is back.
+// The cluster then demotes the instance, and the demote action returns "not running". Meanwhile, the background
+// process brings the service up in the promoted role. The promoted role depends on a disk resource, which must not
+// stop while the instance is promoted. In the control case, the executor does not crash.
 func TestInconclusiveDemotionIsRepeatedAfterExecutorCrash(t *testing.T) {
 	for _, fault := range []string{"nothing", "crash"} {
 		t.Run(fault, func(t *testing.T) {
@@ -34,8 +36,8 @@ func TestInconclusiveDemotionIsRepeatedAfterExecutorCrash(t *testing.T) {
 }
 
 // This test checks that the failure of a demotion is not lost if the executor crashes during the demotion. The
-// demotion removes the file by which the agent finds the service, and then fails with "not installed". A second
-// run would report "not running", and that result must not replace the failure.
+// demote action removes the service's state file, and then fails with "not installed". Without that file, a second
+// demote action would return "not running". That result must not replace the failure.
 func TestDemotionFailureSurvivesExecutorCrash(t *testing.T) {
 	c := newHookedCluster(t, "")
 	c.setPromotionScore(3, "100")
@@ -55,8 +57,8 @@ func TestDemotionFailureSurvivesExecutorCrash(t *testing.T) {
 }
 
 // addDiskBelowPromotedRole configures the given promotable clone, and a resource "disk" that is a prerequisite of
-// the promoted role. The disk's agent creates the file "broken" if it is stopped while the instance on its node is
-// promoted.
+// the promoted role. If the disk is stopped on a node whose clone instance is still promoted, the disk's agent
+// creates the file "broken".
 func (c *cluster) addDiskBelowPromotedRole(clone string) {
 	c.write("ocf/test/disk", 0o755, `#!/bin/sh
 cd `+c.dir+`

@@ -22,8 +22,9 @@ func TestInterruptedRecoveryRestartsAllDependents(t *testing.T) {
 	})
 }
 
-// The node of the promoted instance is fenced, and reboots while the dependent group is stopping. The whole group must be
-// restarted, because the promoted role was lost. No administrator is involved.
+// This test checks that a whole group is restarted after the loss of the promoted instance that the group depends
+// on. Node3, which runs the promoted instance, loses power and is fenced. Node3 boots again while the group is
+// still stopping. No administrator is involved.
 func TestRebootDuringFailoverRestartsAllDependents(t *testing.T) {
 	const config = tracedDatabase + "clone dbs db meta promotable=true\nlocation top dbs role=Promoted 200: node3\n" +
 		"primitive one ocf:test:traced\nprimitive two ocf:test:traced\nprimitive three ocf:test:traced\n" +

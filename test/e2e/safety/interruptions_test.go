@@ -96,9 +96,10 @@ func TestFailedPromotionCannotCompleteAfterFailover(t *testing.T) {
 	}
 }
 
-// This test checks that an interrupted start cannot activate the service after the service has moved to another
-// node. The executor crashes during a start whose child process has its own session, as it would under "su -c".
-// That process is still waiting when the repeated start finishes.
+// This test checks that an interrupted start cannot activate the service on node3 after the service has moved to
+// node1. The start action has a child process that runs in a separate session, as under "su -c", and waits before
+// it activates the service. The executor of node3 crashes during the start, and the start is repeated. The child
+// process of the first start is still waiting when the second start finishes.
 func TestInterruptedStartCannotCompleteAfterMove(t *testing.T) {
 	for _, migrate := range []string{"allow-migrate=false", "allow-migrate=true"} {
 		t.Run(migrate, func(t *testing.T) {
@@ -184,9 +185,9 @@ func TestInterruptedMigrationDoesNotDuplicateService(t *testing.T) {
 	}
 }
 
-// This test checks that the order of a group holds if the executor crashes or restarts during a slow start or
-// stop. Like the apache and mysql agents, the Delay agent returns at once if an earlier call has begun the same
-// action.
+// This test checks that the members of a group start and stop in order if the executor crashes or restarts during
+// a slow start or stop. The slow member uses the Delay agent. Like the apache and mysql agents, Delay returns at
+// once if an earlier call has already begun the same action.
 func TestOrderHoldsIfExecutorInterruptsDelayAgent(t *testing.T) {
 	const (
 		agent = "/usr/lib/ocf/resource.d/heartbeat/Delay"

@@ -10,7 +10,8 @@ import (
 	"time"
 )
 
-// restartCIBAroundOutage starts the stopped CIB daemon of node3 before, during or after a network outage.
+// restartCIBAroundOutage simulates a network outage, and starts the CIB daemon of node3, which the caller has
+// stopped. The first argument selects whether the daemon starts before, during or after the outage.
 func (c *cluster) restartCIBAroundOutage(when string, whileSplit func()) {
 	if when == "before" {
 		c.startDaemons(3, "cibd")
@@ -50,7 +51,8 @@ func TestCIBDaemonRestartInIsolationDoesNotRestoreStandby(t *testing.T) {
 				if out := c.run(1, "attrd_updater -Q -N node3 -n standby"); !strings.Contains(out, `value="off"`) {
 					t.Errorf("the standby is back: %s", out)
 				}
-				// A node that is isolated before it has learned of the change acts on the old value until the merge.
+				// If node3 is isolated before it has learned that its standby has ended, node3 behaves as a
+				// standby node until the partitions merge.
 				if policy == "freeze" && when == "before" {
 					c.wantNoInstanceStopped()
 				}

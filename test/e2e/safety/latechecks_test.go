@@ -11,9 +11,9 @@ import (
 	"time"
 )
 
-// This test checks that a cold start of the cluster nodes does not promote a second instance. The promoted
-// instance keeps running on the remote node node4. The connection to node4 is colocated with the same clone, in
-// any role.
+// This test checks that a cold start of the cluster nodes does not cause the promotion of a second clone instance.
+// The promoted instance keeps running on the remote node node4. The connection resource of node4 is colocated with
+// that clone, and the colocation does not specify a role.
 func TestColdStartWithConnectionColocatedWithPromotableClone(t *testing.T) {
 	steps := func(colocation string) string {
 		return tracedRemote + tracedDatabase + "clone dbs db meta promotable=true\nlocation lead dbs role=Promoted 200: node4" +
@@ -65,7 +65,7 @@ func TestRoleCheckTimeoutCausesNoSecondPromotion(t *testing.T) {
 	})
 }
 
-// A failure is reported while a reload waits for the agent's metadata. The resource must be recovered.
+// This test checks that a resource is recovered if it fails while its reload is waiting for the agent's metadata.
 func TestFailureIsRecoveredWhileReloadAwaitsMetadata(t *testing.T) {
 	const change = "PLAIN; write slow-meta-data; SET size -v 2 &; pause 1 &;"
 	runSizedScenarios(t, map[string]string{
@@ -75,8 +75,10 @@ func TestFailureIsRecoveredWhileReloadAwaitsMetadata(t *testing.T) {
 	})
 }
 
-// This test checks that the shutdown of node2 does not end the dampening delay of an attribute of node3. Earlier,
-// node2 has deleted the same attribute, although node2 did not have a value for it.
+// This test checks that the shutdown of node2 does not cut short the dampening delay of an attribute on node3.
+// First, node2 deletes the attribute, although the attribute is not set on node2. Later, node3 sets the attribute
+// with a delay of 10 s, and node2 shuts down. Node3 deletes the attribute again within the delay, so the value
+// must never take effect.
 func TestOldDeletionDoesNotEndDampening(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := clusterWithService(t)
@@ -123,10 +125,12 @@ func TestNewDCIgnoresResultOfReconfiguredFenceDevice(t *testing.T) {
 	}
 }
 
-// This test checks that an instance is restarted instead of migrated if a commit both moves it and changes a
-// parameter. A migration would not apply the change. The instance arrived on its node by an earlier live migration
-// with mode=A, and was then restarted with mode=B. The commit sets mode=A again, which matches the record of that
-// earlier migration.
+// This test checks that a clone instance is restarted instead of migrated if one commit both moves the instance
+// and changes a parameter. A migration would not apply the new value.
+//
+// First, the instance migrates live with mode=A, and is then restarted with mode=B. The commit under test sets
+// mode=A again. That value matches the history entry of the earlier migration, but the running instance uses
+// mode=B.
 func TestRevertedParameterPreventsLiveMigration(t *testing.T) {
 	steps := func(mode string) string {
 		return "CLONE meta allow-migrate=true | clone dbs db meta promotable=true clone-max=2 | location l dbs -inf: node1;" +

@@ -20,8 +20,9 @@ primitive a stonith:fence_outlets params unit=a pcmk_host_map=node3:3
 primitive b stonith:fence_outlets params unit=b pcmk_host_map=node3:3
 `
 
-// This test checks that the second fencing level switches off both power supplies of node3 if the first level, a
-// management controller, is broken. The cases write the same levels in different ways.
+// This test checks that the second fencing level switches off both power supplies of node3 after the first level
+// has failed. The first level consists of a broken management controller. Each test case configures the same
+// levels with a different syntax.
 func TestSecondFencingLevelCutsBothPowerSupplies(t *testing.T) {
 	for title, levels := range map[string]string{
 		"control":           "fencing_topology node3: bmc a,b",
@@ -48,8 +49,9 @@ func TestSecondFencingLevelCutsBothPowerSupplies(t *testing.T) {
 	}
 }
 
-// This test checks that a level of two fabric switches does not switch the ports of node3 on again after the
-// fencing, even if the DC lacks the fence agent. Node3 is still running, so it must not regain its disks.
+// This test checks that the storage ports of node3 stay off after node3 has been fenced by a level that has two
+// fabric switches. This must hold even if the fence agent is not installed on the DC. Node3 is still running, so
+// it must not regain access to its disks.
 func TestFabricFencingLevelLeavesPortsOff(t *testing.T) {
 	for title, nodes := range map[string][]int{"control": {1, 2, 3}, "DC lacks the agent": {2, 3}} {
 		t.Run(title, func(t *testing.T) {
@@ -110,9 +112,10 @@ property stonith-enabled=true fencing-check-interval=0`)
 	}
 }
 
-// This test checks that the service is recovered whatever the order of the devices in a fencing level is. The
-// level has a storage device and a heuristic device, which does not switch anything (like fence_heuristics_ping).
-// The controller of node3 dies, but node3 stays in the ring.
+// This test checks that the order of the devices in a fencing level does not affect the recovery of a service. The
+// level has a storage device and a heuristic device. Like fence_heuristics_ping, the heuristic device does not
+// switch anything. The controller of node3 dies, but node3 stays in the ring. The service must then be recovered
+// on node1.
 func TestLevelWithStorageAndHeuristicDevicesRecoversService(t *testing.T) {
 	for title, level := range map[string]string{"control": "disk,ping", "check first": "ping,disk"} {
 		t.Run(title, func(t *testing.T) {

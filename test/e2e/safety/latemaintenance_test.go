@@ -11,9 +11,10 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// If fencing is disabled and a node's CIB daemon stays down, the node stops its resources and leaves the cluster.
-// This test puts the node into maintenance while the resources are stopping. The node must either stay in the cluster
-// or finish stopping them. Otherwise a resource would run on two nodes.
+// This test checks that a resource does not run twice if its node is put into maintenance while the node is
+// leaving the cluster. Fencing is disabled, and the CIB daemon of node3 stays down, so node3 begins to stop its
+// resources in order to leave. An administrator puts node3 into maintenance during those stops. Node3 must either
+// stay in the cluster or finish stopping its resources.
 func TestMaintenanceOnLeavingNodeDoesNotDuplicateService(t *testing.T) {
 	for _, kind := range []string{"control", "scenario"} {
 		t.Run(kind, func(t *testing.T) {

@@ -51,11 +51,13 @@ func TestRebootRequestIsNotConfirmedByEarlierReboot(t *testing.T) {
 	})
 }
 
-// This test checks that a fencing request is not satisfied by the fencing of an earlier boot of the target. Node3
-// crashes, and boots again before the fence agent has returned. It joins the quorate ring, where it could take
-// locks, and is isolated before its controller starts. A client such as a lock manager then requests the fencing
-// of node3 while the agent is still running, or in the control case after it has returned. The request must not
-// succeed unless the fence device has run again.
+// This test checks that a fencing that began before its target rebooted does not satisfy a later fencing request.
+//
+// Node3 crashes, and the cluster begins to fence it. Node3 boots again before the fence agent has returned, and
+// joins the quorate ring, where it could take locks. Node3 is then isolated before its controller starts. A
+// client, such as a lock manager, requests the fencing of node3 while the agent is still running. That request
+// must not succeed unless the fence device has run again. In the control case, the request is made after the agent
+// has returned.
 func TestEarlierRebootDoesNotCountAsFencingOfRejoinedNode(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := startedCluster(t, fenceDevice+service+preferNode3)

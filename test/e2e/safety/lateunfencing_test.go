@@ -10,9 +10,10 @@ import (
 )
 
 // This test checks that a delayed unfencing request does not undo a later fencing. Node2 starts without its CIB
-// daemon, so it does not know a DC. An administrator on node2 requests the unfencing of node3, which is a healthy
-// member at that time. Node3 is then lost and fenced, and the CIB daemon of node2 starts. Node3 must stay cut off
-// from its disks. In the control case, the command runs on node1.
+// daemon, and therefore does not know which node is the DC. An administrator on node2 requests the unfencing of
+// node3, which is a healthy member at that time. Node3 is then disconnected and fenced. After that, the CIB daemon
+// of node2 starts. Node3 must stay cut off from its disks. In the control case, the administrator makes the
+// request on node1.
 func TestDelayedUnfencingRequestDoesNotUndoLaterFencing(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := portClusterWithLateCIBDaemon(t)
@@ -36,8 +37,8 @@ func TestDelayedUnfencingRequestDoesNotUndoLaterFencing(t *testing.T) {
 	})
 }
 
-// portClusterWithLateCIBDaemon starts five nodes behind a fabric switch, and a service on node3 that takes long to stop.
-// It then restarts the stack of node2 without its CIB daemon.
+// portClusterWithLateCIBDaemon starts five nodes that use a fabric switch for fencing. Node3 runs a service whose
+// stop is slow. The function then restarts all daemons of node2 except the CIB daemon, which stays down.
 func portClusterWithLateCIBDaemon(t *testing.T) *cluster {
 	t.Helper()
 	c := newCluster(t, 5)

@@ -34,8 +34,8 @@ monitor) exit "$(cat "$file" 2>/dev/null || echo 7)" ;;
 esac
 `
 
-// A promoted instance on a remote node must stay promoted after a reload, an upgrade of the cluster nodes and a
-// period in maintenance mode.
+// This test checks that a promoted instance on a remote node stays promoted through three events. The instance is
+// reloaded, the cluster nodes are upgraded, and maintenance mode is turned on and off.
 //
 // The risk comes from an older release, which records a reload as a plain start. That history entry survives the
 // upgrade because it belongs to a remote node. Only the monitor's entry then shows that the instance is promoted, and
@@ -104,9 +104,10 @@ clone dbs db meta promotable=true`)
 	}
 }
 
-// A change of DC must not restart resources when an unfencing device is disabled. When a DC unfences a node, it
-// records a digest for each unfencing device. The next DC must accept the digest recorded for the disabled device.
-// Otherwise it would unfence the nodes again, which restarts all their resources.
+// This test checks that a change of DC does not restart any resource if the configuration has a disabled unfencing
+// device. When a DC unfences a node, the DC records a digest for each unfencing device. The next DC must accept
+// the digest that was recorded for the disabled device. Otherwise that DC would unfence the nodes again, and all
+// their resources would restart.
 func TestDisabledUnfencingDeviceRestartsNothingWhenDCChanges(t *testing.T) {
 	old, present := releasePrograms(t), os.Getenv("QUORATE_SAFETY")
 	for title, tc := range map[string]struct{ dc, others string }{

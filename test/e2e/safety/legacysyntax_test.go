@@ -25,8 +25,8 @@ func TestLocationConstraintAppliesDuringLifetime(t *testing.T) {
 	})
 }
 
-// addRenamedReference adds an nvpair that refers to another nvpair by id-ref but has a different name. If faulty
-// is set, that name contains a space, which is not valid in an XML ID.
+// addRenamedReference adds two nvpairs. The second refers to the first by id-ref, but has its own name. If the
+// argument faulty is true, that name contains a space, which is not valid in an XML ID.
 func (c *cluster) addRenamedReference(faulty bool) {
 	alias := "ab"
 	if faulty {

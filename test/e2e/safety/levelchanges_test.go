@@ -36,8 +36,9 @@ func (c *cluster) checkRecoveryFollowsPowerLoss(supplies ...string) {
 	c.t.Errorf("the service is active on %v, but %v were never off together:\n%s", c.activeNodes(), supplies, c.read("outlets.log"))
 }
 
-// This test checks that a device in a fencing level runs again if its outlet or unit changes after it has run,
-// while the level is still in progress. The first run switched a different outlet, so it must not count.
+// This test checks that a device in a fencing level runs a second time if the device is reconfigured before the
+// level has finished. After the first device has run, an administrator changes its outlet or its power strip. The
+// first run switched the wrong outlet, so that run must not count.
 func TestFencingLevelRerunsReconfiguredDevice(t *testing.T) {
 	for title, before := range map[string]string{
 		"unchanged":         powerStrip("first", "a", 3) + powerStrip("second", "b", 3),
@@ -55,8 +56,8 @@ func TestFencingLevelRerunsReconfiguredDevice(t *testing.T) {
 	}
 }
 
-// This test checks that a device that is added to a fencing level during a fencing is run too, whichever of the
-// level's other devices is running at that time.
+// This test checks that a fencing also uses a device that is added to the fencing level while the level is in
+// progress. The device is added while either the first or the last of the original devices is running.
 func TestDeviceAddedDuringLastPowerOffIsUsed(t *testing.T) {
 	for title, unit := range map[string]string{"first device": "a", "last device": "b"} {
 		t.Run(title, func(t *testing.T) {
@@ -94,9 +95,9 @@ func TestSchemaUpgradeKeepsWorkingLevels(t *testing.T) {
 	}
 }
 
-// This test checks that both power supplies are off at the same time however stonith-action is spelled. The
-// standard fence agents ignore the case of the action. The cluster must therefore split every spelling of "reboot"
-// into "off" and "on" steps.
+// This test checks that both power supplies are off at the same time, regardless of how the value of
+// stonith-action is spelled. The standard fence agents treat the action as case-insensitive. The cluster must
+// therefore split "Reboot" into an "off" step and an "on" step, just as it splits "reboot".
 func TestEverySpellingOfFencingActionCutsBothSupplies(t *testing.T) {
 	for _, action := range []string{"reboot", "Reboot", "poweroff"} {
 		t.Run(action, func(t *testing.T) {

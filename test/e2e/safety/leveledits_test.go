@@ -76,8 +76,9 @@ func TestFencingLevelIsKeptInCIBWithoutNodes(t *testing.T) {
 	}
 }
 
-// This test checks that two fencing-level elements with the same target and index still form one level after the
-// output of "crm configure show" has been loaded again.
+// This test checks that dumping the configuration with "crm configure show" and loading the dump preserves a
+// fencing level. The level consists of two fencing-level elements that have the same target and index. Afterward,
+// the two elements must still form one level.
 func TestDumpAndLoadKeepFencingLevelsWithSameIndex(t *testing.T) {
 	c := outletCluster(t, sharedStrips+"fencing_topology node3: a")
 	c.addFirstLevel("supply-b", "node3", "b")
@@ -85,7 +86,8 @@ func TestDumpAndLoadKeepFencingLevelsWithSameIndex(t *testing.T) {
 	c.checkFencingCutsBothSupplies()
 }
 
-// A management controller whose host list names only its own machine must not be used for another node.
+// This test checks that a fence device is used only for the nodes in its host list, regardless of pcmk_host_check.
+// Each device is the management controller of one machine, and lists only that machine.
 func TestHostListAppliesRegardlessOfHostCheck(t *testing.T) {
 	for _, check := range []string{"static-list", "status"} {
 		t.Run(check, func(t *testing.T) {
@@ -133,7 +135,8 @@ func TestPriorityDelayProtectsServiceInSplit(t *testing.T) {
 	}
 }
 
-// An unconfirmed commit adds a level for node1. Its rollback must keep a later change to the level of node3.
+// This test checks that the rollback of an unconfirmed commit keeps a later change to another fencing level. The
+// unconfirmed commit adds a level for node1, and the later change adds a device to the level of node3.
 func TestRollbackKeepsLaterChangeOfAnotherLevel(t *testing.T) {
 	for title, form := range map[string]struct{ shell, tool string }{
 		"control":    {"nodeN:", "node3"},
@@ -162,7 +165,8 @@ func TestRollbackKeepsLaterChangeOfAnotherLevel(t *testing.T) {
 	}
 }
 
-// addFirstLevel adds a fencing-level element with index 1, even if the target has one already.
+// addFirstLevel adds a fencing-level element with index 1, even if the target already has an element with that
+// index.
 func (c *cluster) addFirstLevel(id, target, device string) {
 	c.write("level.xml", 0o644, `<fencing-level id="`+id+`" target="`+target+`" index="1" devices="`+device+`"/>`)
 	c.run(1, "cibadmin --create --scope fencing-topology --xml-file "+c.path("level.xml"))

@@ -107,8 +107,9 @@ func TestFenceDeviceNamedManualIsNotManualConfirmation(t *testing.T) {
 	}
 }
 
-// This test checks that undoing a change to the fencing level of node2 does not alter a level that was added for
-// node3 after that change.
+// This test checks that "cib undo" does not affect a fencing level that was added later for another node. An
+// administrator changes the level of node2, adds a level for node3, and then undoes the change for node2. The
+// level of node3 must stay intact.
 func TestFencingLevelSurvivesUndoForAnotherNode(t *testing.T) {
 	const later = "fencing_topology node3: a,b node2: a,b"
 	for title, addLevel := range map[string]func(*cluster){

@@ -49,8 +49,9 @@ func (c *cluster) loadConfigWithoutNode3() {
 	c.awaitIdle(1)
 }
 
-// Five nodes have the default timeouts and slow links. The administrator starts a node that was stopped. Nothing fails, so
-// the service must keep running and no node may be fenced.
+// This test checks that the start of a node does not disturb a cluster that has slow links. The cluster has five
+// nodes and the default timeouts. An administrator starts node3, which was stopped. Nothing fails, so the service
+// must keep running and the cluster must not fence any node.
 func TestNodeStartOnSlowLinksFencesNoNode(t *testing.T) {
 	t.Parallel()
 	for title, tc := range map[string]struct {

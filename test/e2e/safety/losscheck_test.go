@@ -10,9 +10,9 @@ import (
 	"time"
 )
 
-// This test checks that a node that loses most of its incoming packets, node3, does not get a healthy node fenced.
-// This must hold even if the messagingd of node2 has recently restarted, and therefore numbers its heartbeats from
-// 1 again.
+// This test checks that no healthy node is fenced when node3 loses most of its incoming packets. This must hold
+// even if the messagingd of node2 has recently restarted, which resets the sequence numbers of its heartbeats to
+// 1.
 func TestPacketLossDoesNotFenceRecentlyRestartedPeer(t *testing.T) {
 	for _, kind := range []string{"control", "scenario"} {
 		t.Run(kind, func(t *testing.T) {
@@ -66,7 +66,8 @@ func (c *cluster) recordFenceTargets() {
 	}
 }
 
-// The whole network loses 70% of its packets for two token timeouts. No node may be fenced, and no service stopped.
+// This test checks that brief congestion does not cause the cluster to fence a node or stop a service. The whole
+// network loses 70% of its packets for the duration of two token timeouts.
 func TestBriefCongestionStopsNothing(t *testing.T) {
 	for _, kind := range []string{"control with the latest release", "scenario"} {
 		t.Run(kind, func(t *testing.T) {

@@ -21,11 +21,13 @@ fi
 	return strings.ReplaceAll(strings.Replace(agent, "cd @DIR@\n", gate, 1), "@DIR@", c.dir)
 }
 
-// This test checks that a refresh tells the cluster that a service runs with new parameters, even around a restart
-// of the cluster stack. In maintenance mode, an administrator stops the stack on node3, adds item b to the
-// service's parameters, and restarts the service by hand. The administrator refreshes the resource, as the guide
-// requires, before, during or after the probe of the restarted node. The next stop must use the new parameters, so
-// that it deactivates item b.
+// This test checks that a refresh makes the cluster accept that a service is running with new parameters. This
+// must hold even if the cluster stack on the service's node restarts at about the same time.
+//
+// In maintenance mode, an administrator stops the stack on node3, adds item b to the service's parameters, and
+// restarts the service by hand. The stack then starts again and probes the service. As the documentation requires,
+// the administrator also refreshes the resource. Depending on the test case, the refresh comes before, during or
+// after the probe. The next stop must use the new parameters, and thus deactivate item b.
 func TestStopUsesNewParametersAfterRefreshAndStackRestart(t *testing.T) {
 	for _, moment := range []string{"after the probe", "during the probe", "while the stack is stopped"} {
 		t.Run(moment, func(t *testing.T) {
@@ -146,10 +148,13 @@ if [ "$1" = monitor ] && [ -e degraded ]; then touch recovered; fi
 	}
 }
 
-// This test checks that a refresh tells the cluster that a service runs with new parameters if its node is in
-// maintenance only indirectly. A remote node is in maintenance if its connection resource is, and a guest node if
-// its host is. An administrator adds item b to the service's parameters, restarts the service by hand, and
-// refreshes it. The next stop must use the new parameters, so that it deactivates item b.
+// This test checks that a refresh makes the cluster accept that a service is running with new parameters. This
+// must hold even if the service's node is in maintenance only indirectly. A remote node is indirectly in
+// maintenance if its connection resource is in maintenance. A guest node is indirectly in maintenance if its host
+// is in maintenance.
+//
+// An administrator adds item b to the service's parameters, restarts the service by hand, and refreshes the
+// resource. The next stop must use the new parameters, and thus deactivate item b.
 func TestStopUsesNewParametersAfterRefreshInIndirectMaintenance(t *testing.T) {
 	for title, tc := range map[string]struct{ begin, end string }{
 		"remote node":       {"crm -w node maintenance node4", "crm node ready node4"},

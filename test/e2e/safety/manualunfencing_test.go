@@ -67,8 +67,8 @@ func (c *cluster) disconnectNode3() {
 	c.dropPackets("ip daddr 127.0.0.13 meta l4proto udp")
 }
 
-// checkNode3StaysCutOff waits until the service has been recovered on node1. It then checks that the copy on node3
-// does not get access to the unit.
+// checkNode3StaysCutOff waits until the service has been recovered on node1. For the given period, it then checks
+// that node3 has no access to the given storage unit while the old copy of the service is running there.
 func (c *cluster) checkNode3StaysCutOff(unit string, period time.Duration) {
 	c.t.Helper()
 	c.awaitText("actions.log", "start node1")
@@ -81,10 +81,10 @@ func (c *cluster) checkNode3StaysCutOff(unit string, period time.Duration) {
 	c.t.Log(c.read("ports.log"))
 }
 
-// This test checks that a node that has lost quorum does not repeat a manual unfencing of itself. An administrator
-// requests the unfencing of node3 while node3 is a quorate member, and node3 is disconnected while node2 runs the
-// agent. Node3 must not run the action "on" itself, because the majority would not know of that run and fences
-// node3 in the meantime.
+// This test checks that a node does not retry its own manual unfencing after it has lost quorum. An administrator
+// requests the unfencing of node3 while node3 is a quorate member. Node3 is disconnected while node2 is running
+// the fence agent. Node3 must not run the action "on" itself. The majority fences node3 in the meantime, and would
+// not know that node3 has restored its own access.
 func TestManualUnfencingIsNotRepeatedAfterLossOfQuorum(t *testing.T) {
 	for title, client := range map[string]int{"control with the command on node1": 1, "command on node3": 3} {
 		t.Run(title, func(t *testing.T) {
@@ -100,9 +100,10 @@ func TestManualUnfencingIsNotRepeatedAfterLossOfQuorum(t *testing.T) {
 	}
 }
 
-// This test checks that a node that has lost quorum does not run the next device of a manual unfencing. The level
-// has two devices whose agents run on the target, as fence_scsi does. An administrator on node1 requests the
-// unfencing of node3, and node3 is disconnected while the first device is running.
+// This test checks that a manual unfencing does not continue with the next device after the target has lost
+// quorum. The fencing level has two devices. As with fence_scsi, their action "on" runs on the target itself. An
+// administrator on node1 requests the unfencing of node3, and node3 is disconnected while the first device is
+// running.
 func TestManualUnfencingStopsAfterLossOfQuorum(t *testing.T) {
 	for title, unit := range map[string]string{"control that is lost during the last device": "b", "lost during the first device": "a"} {
 		t.Run(title, func(t *testing.T) {
@@ -149,7 +150,7 @@ func TestTerminateFencesNodeThatIsShuttingDown(t *testing.T) {
 	}
 }
 
-// A node that is shut down while it runs a fence agent must not leave that agent behind.
+// This test checks that the shutdown of a node kills a fence agent that is still running on that node.
 func TestNodeShutdownKillsRunningFenceAgent(t *testing.T) {
 	c := newCluster(t, 4)
 	for n := 1; n <= 4; n++ {

@@ -10,10 +10,10 @@ import (
 	"time"
 )
 
-// This test checks that node3 keeps its old watchdog timeout while node2 has not seen the new timeout. Node1 is
-// shut down. An administrator raises stonith-watchdog-timeout just after the CIB daemon of node2 has stopped.
-// Node3 is then isolated, and node2 regains quorum together with node1. These two nodes wait only for the old
-// timeout, so node3 must be reset within that time.
+// This test checks that node3 keeps its old watchdog timeout as long as node2 has not seen the new timeout. First,
+// node1 shuts down and the CIB daemon of node2 stops. An administrator on node3 then raises
+// stonith-watchdog-timeout. Node3 is isolated, and node1 returns and forms a quorate partition with node2. Node1
+// and node2 wait only for the old timeout, so node3 must be reset within that time.
 func TestWatchdogKeepsOldTimeoutAfterPeerLosesCIBDaemon(t *testing.T) {
 	bin := fakeWatchdogPrograms(t)
 	withControl(t, func(t *testing.T, faulty bool) {

@@ -119,9 +119,9 @@ location home dbs inf: node4`)
 	}
 }
 
-// In this scenario, node1 fences node2. Then node2 reboots while the network is down, and
-// accepts two CIB writes without quorum. Meanwhile node1 accepts one write with quorum.
-// That write must survive when the nodes merge.
+// mixedSurvivorOfTwo checks that a CIB write that was accepted with quorum survives the return of a fenced node.
+// Node1 fences node2. Node2 then reboots while the network is down, and accepts two writes without quorum.
+// Meanwhile, node1 accepts one write with quorum. The write on node1 must survive when the partitions merge.
 func mixedSurvivorOfTwo(t *testing.T, old string) {
 	c := newCluster(t, 2)
 	c.startWithSeparateDaemon(1, "cibd")
@@ -148,8 +148,8 @@ func mixedSurvivorOfTwo(t *testing.T, old string) {
 	}
 }
 
-// Two nodes are partitioned, and they merge again before the fence device responds. During
-// the partition, only node1 writes to its CIB. That write must survive the merge.
+// mixedSplitOfTwo checks that a CIB write survives a temporary network split between two nodes. During the split,
+// only node1 writes to its CIB. The partitions merge again before the fence device responds.
 func mixedSplitOfTwo(t *testing.T, old string) {
 	c := newCluster(t, 2)
 	c.startWithSeparateDaemon(1, "cibd")
@@ -184,9 +184,9 @@ func mixedPowerLoss(t *testing.T, old string) {
 	}
 }
 
-// This scenario is like mixedRemoteFailure, but the monitor interval is changed after a first
-// failure. The remote executor then still holds a failed result for a monitor that no longer
-// exists.
+// mixedRemoteFailureAfterNewInterval is like mixedRemoteFailure, but changes the monitor interval after a first
+// failure. The remote executor then still holds a failed result for the monitor with the old interval, which is
+// not in the configuration anymore.
 func mixedRemoteFailureAfterNewInterval(t *testing.T, old string) {
 	c := remoteCluster(t, old)
 	c.loadConfig(1, service+" op monitor interval=1s\nlocation home svc inf: node4")

@@ -39,9 +39,9 @@ func (c *cluster) addLargeSets(node int, id string) {
 	c.run(node, "cibadmin --modify --scope status --xml-file "+c.path("large.xml"))
 }
 
-// This test checks that two releases can exchange a large CIB in both directions. The two nodes take turns to
-// stop, and each receives the CIB from a node of the other release when it starts again. Finally, node2 must be
-// able to read its stored CIB with the release that did not write it.
+// This test checks that two releases can exchange a large CIB in both directions. The two nodes restart in turn.
+// After each restart, the node receives the CIB from its peer, which runs a different release. Finally, node2
+// switches back to its original release, which must be able to read the CIB that is stored on disk.
 func TestLargeCIBIsTransferredBetweenReleases(t *testing.T) {
 	old, present := releasePrograms(t), os.Getenv("QUORATE_SAFETY")
 	for title, bins := range map[string][2]string{"upgrade": {old, present}, "downgrade": {present, old}} {

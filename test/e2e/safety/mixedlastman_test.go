@@ -12,8 +12,8 @@ import (
 
 // This test checks that last_man_standing does not create two quorate partitions if node3 runs an older release.
 // The expected votes drop to three while node4 is down. Node3 is then isolated, and node4 returns and replaces
-// node3 as a voter. Finally, the network splits into node1 with node2, and node3 with node4. Node3 must not count
-// its own vote, so that only the first pair has quorum.
+// node3 as a voter. Finally, the network splits into two partitions: node1 and node2 on one side, and node3 and
+// node4 on the other. Only node1 and node2 may have quorum, so node3 must not count its own vote.
 func TestOlderNodeGetsNoSecondQuorumWithLastManStanding(t *testing.T) {
 	older, current := releasePrograms(t), os.Getenv("QUORATE_SAFETY")
 	c := newCluster(t, 4)

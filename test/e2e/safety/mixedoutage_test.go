@@ -14,8 +14,9 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// afterCIBOutageBegins runs a test twice: with this build on all nodes, and with the older release on the idle node3.
-// In both cases, node1 is the DC, and node2 runs an unmanaged service and has just lost its CIB daemon.
+// afterCIBOutageBegins calls the given test function on two clusters. In the first cluster, all nodes run this
+// build. In the second cluster, the idle node3 runs the latest release instead. When the function is called, node1
+// is the DC, node2 runs an unmanaged service, and the CIB daemon of node2 has just been killed.
 func afterCIBOutageBegins(t *testing.T, test func(t *testing.T, c *cluster)) {
 	bins := map[string]string{"all upgraded": os.Getenv("QUORATE_SAFETY"), "one idle older node": releasePrograms(t)}
 	t.Parallel()

@@ -13,7 +13,8 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// drainingAgent serves a port. Its stop is slow only if the port is open.
+// drainingAgent is the agent of a fake service that listens on a port. The stop action is slow if the service is
+// running, and returns at once otherwise.
 const drainingAgent = `#!/bin/sh
 cd @DIR@
 file=port-$OCF_RESKEY_port-${QUORATE_ROOT##*/}
@@ -25,9 +26,9 @@ monitor) [ -e "$file" ] || exit 7 ;;
 esac
 `
 
-// This test checks that a DC of an older release does not fence a node because stops are waiting in that node's
-// queue. A DC of this build requests eight stops on node3, whose executor runs only four actions at once. That DC
-// then loses power, and a node of the older release becomes the DC.
+// This test checks that a DC of an older release waits for stops that are queued on a node, instead of fencing
+// that node. The first DC, node1, runs this build. It requests eight stops on node3, whose executor runs only four
+// actions at once. Node1 then loses power, and a node that runs the older release becomes the DC.
 //
 // Stops are queued only on a machine with at most three processors. The test uses the default cluster-delay, so it
 // takes three minutes.

@@ -5,9 +5,9 @@ package safety
 
 import "testing"
 
-// In the tests in this file, node1 runs this build. It connects to node4 first, and records the address, kind and
-// container of node4. Node2 then takes over the connection. If node2 runs an older release, it does not update
-// those records.
+// In the tests in this file, node1 runs this build and is the first node to connect to node4. Node1 therefore
+// records the address, kind and container of node4. Node2 then takes over the connection. If node2 runs an older
+// release, node2 does not update those records.
 
 const (
 	prefersNode4      = " | primitive a AGENT | location l a 100: node4;"
@@ -49,8 +49,8 @@ func TestOlderReleaseRefreshesGuestInNewContainer(t *testing.T) {
 		" | location c2 vm2 100: node2; runs a-node4; crm_resource --refresh -N node2; pause 4", "nono", "nnnn")
 }
 
-// This test checks that a failure of a guest node's former container, vm, does not affect the guest, which has
-// moved to the container vm2. The resource vm keeps running as an ordinary resource.
+// This test checks that a guest node is not affected when its former container fails. An administrator changes the
+// guest's container from vm to vm2. The resource vm keeps running as an ordinary resource, and later crashes.
 func TestFormerContainerOfGuestFailsUnderOlderRelease(t *testing.T) {
 	inLayouts(t, "load primitive vm AGENT meta migration-threshold=1 | REMOTE meta container=vm | location c vm 100: node1"+
 		prefersNode4+"crm resource stop node4; load location c vm -inf: node1 | location c3 vm -inf: node3;"+
@@ -58,8 +58,9 @@ func TestFormerContainerOfGuestFailsUnderOlderRelease(t *testing.T) {
 		"runs a-node4; crash vm-node2 &; pause 4 &", "nono", "nnnn")
 }
 
-// This test checks that the crm shell does not crash when it previews a change that would place a guest node's
-// former container on that same guest node.
+// This test checks that the crm shell does not crash when it previews the replacement of a guest node's container.
+// After the replacement, the former container is an ordinary resource, which the scheduler would place on the
+// guest node itself.
 func TestPreviewOfContainerReplacementDoesNotCrash(t *testing.T) {
 	inLayouts(t, "load primitive vm AGENT | REMOTE meta container=vm | location c vm 100: node1"+prefersNode4+
 		"crm resource stop node4; load location c vm -inf: node1 | location c3 vm -inf: node3;"+explicitOnNode2+

@@ -29,10 +29,10 @@ if [ $1 = stop ]; then rm -f "up-$id"; fi
 echo "end $1 $id" >>holding.log
 `
 
-// This test checks that a DC of an older release waits while an upgraded node stops a resource whose start was
-// interrupted. The executor of node2 dies while db, the second member of a group, is starting. An administrator
-// then puts node2 in standby. Until db has stopped, the first member must keep running, and the group must not
-// start elsewhere.
+// This test checks that a DC of an older release waits for an upgraded node to stop a resource after an
+// interrupted start. A group consists of the resources fs and db. The executor of node2 dies while db is starting,
+// and an administrator then puts node2 in standby. Until db has stopped, fs must keep running, and the group must
+// not start elsewhere.
 func TestOlderDCWaitsForStopAfterInterruptedStart(t *testing.T) {
 	old, present := releasePrograms(t), os.Getenv("QUORATE_SAFETY")
 	for title, tc := range map[string]struct{ dc, others string }{

@@ -9,8 +9,8 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// Loading a node definition must update an existing attribute, even if the new definition puts that attribute in a
-// second attribute set that the node does not have yet.
+// This test checks that loading a node definition updates an existing attribute of the node. This must hold even
+// if the definition moves the attribute into a new, second attribute set.
 func TestLoadUpdatesNodeAttributeMovedToSecondSet(t *testing.T) {
 	eachCase(t, map[string]string{"control": "", "second set": "attributes "}, func(c *cluster, separator string) {
 		c.loadConfig(1, "node node3 attributes rack=1 standby=off")

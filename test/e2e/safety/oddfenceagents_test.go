@@ -51,7 +51,7 @@ fencing_topology node3: truncated killed polite works`)
 	}
 	c.powerOff(3)
 
-	// A device whose agent has been removed must still stop without getting its node fenced.
+	// Remove the fence agent, and then stop the devices that use it. The stops must not cause any fencing.
 	for n := 1; n <= 2; n++ {
 		c.check(os.Remove(c.path(name(n), "usr/sbin/fence_odd")))
 	}

@@ -10,10 +10,13 @@ import (
 	"testing"
 )
 
-// This test checks that a write that is lost in a merge with an older release is reported and can be restored.
-// Node2 runs only messagingd. While all processes of node3 are paused, node1 acknowledges a write with quorum, and
-// is then upgraded in maintenance mode. When node3 resumes, its outdated CIB wins the merge, which is a known
-// limit (see docs/design/cib.md). The status must report the loss, and "cib restore" must bring the write back.
+// This test checks that a lost CIB write is reported and can be restored. The write is lost in a merge with a node
+// of an older release.
+//
+// Node2 runs only messagingd. All processes of node3 are paused. Node1 acknowledges a write with quorum, and is
+// then upgraded in maintenance mode. When node3 resumes, its outdated CIB wins the merge. That is a known
+// limitation (see docs/design/cib.md). The status must report the loss, and "cib restore" must bring the write
+// back.
 func TestWriteLostToPausedOlderNodeCanBeRestored(t *testing.T) {
 	old, present := releasePrograms(t), os.Getenv("QUORATE_SAFETY")
 	upperDaemons := strings.TrimPrefix(allDaemons, "messagingd,")

@@ -5,10 +5,12 @@ package safety
 
 import "testing"
 
-// The tests in this file fail if all nodes run release 70c3bf3. Their layouts show which nodes must be upgraded
-// for them to pass.
+// The tests in this file fail if all nodes run release 70c3bf3. Each test lists the combinations of releases with
+// which it passes. A combination has one letter for each node: "n" for a node that is upgraded, and "o" for a node
+// that is not.
 
-// A parameter that identifies a service changes in maintenance mode. A refresh must still find the running service.
+// This test checks that a refresh still finds a running service on a remote node after a parameter has changed in
+// maintenance mode. The agent uses that parameter to identify the service.
 func TestUpgradedRemoteNodeFindsServiceAfterParameterChange(t *testing.T) {
 	t.Parallel()
 	const maintenance = "crm_attribute -n maintenance-mode -v "

@@ -48,10 +48,12 @@ func TestMixedOptionNamesDoNotSilentlyDisableFencing(t *testing.T) {
 	}
 }
 
-// This test checks that an erased dump does not replace a CIB that the cluster has taken over from Pacemaker. Only
-// the DC has written to that CIB since the takeover. A replacement for node3 starts in isolation from a dump of
-// the CIB, and an administrator erases the CIB on node3. The erased CIB must not win the merge. In the control
-// case, an administrator writes to the cluster before the dump is taken.
+// This test checks that an erased CIB does not replace a CIB that the cluster has imported from Pacemaker. No
+// administrator has written to the imported CIB; only the DC has.
+//
+// Node3 is reinstalled with a dump of the imported CIB, and starts in isolation. An administrator erases the CIB
+// on node3, and node3 then joins. The erased CIB must not win the merge. In the control case, an administrator
+// changes an option before the dump is taken.
 func TestErasedDumpLosesMergeWithCIBFromPacemaker(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := startedCluster(t, noFencing)

@@ -13,8 +13,9 @@ import (
 )
 
 // buildOlderFakeWatchdog is a build script like buildFakeWatchdog, but builds the release $COMMIT. That release
-// replaces its ring ID file instead of writing to it, so stallFile would have no effect. The script therefore
-// patches the release to open the file before replacing it.
+// saves its ring ID by replacing the file, and never opens the existing file for writing. The function stallFile
+// could therefore not block the save. For that reason, the script patches the release so that it opens the file
+// first.
 const buildOlderFakeWatchdog = `set -e
 mkdir $OUT/source && git -C ../../.. archive $COMMIT | tar -x -C $OUT/source && cd $OUT/source
 sed -i 's/Watchdog: dog.Feed/Watchdog: fakeFeed(env)/; s/^\t"os"/&; "time"/' cmd/internal/lrmd/guard.go
@@ -43,10 +44,10 @@ func (c *cluster) stallFile(file string, lease int) *os.File {
 	return f
 }
 
-// This test checks that a node of this build is reset in time for a DC of an older release. The messaging daemon
-// of node3 crashes while node3's disk is failing. The daemon takes 2 s to restart, and then cannot store its ring
-// number. The older DC does not know about watchdog leases, so node3 must be reset within stonith-watchdog-timeout
-// after it has left the ring.
+// This test checks that the watchdog resets node3, which runs this build, before a DC of an older release recovers
+// the service of node3. The messaging daemon of node3 crashes while the disk of node3 is failing. The daemon takes
+// 2 s to restart, and then cannot store its ring number. The older DC does not know about watchdog leases. Node3
+// must therefore be reset within stonith-watchdog-timeout after leaving the ring.
 func TestWatchdogFiresBeforeOlderDCRecoversService(t *testing.T) {
 	present := fakeWatchdogPrograms(t)
 	old := olderFakeWatchdogPrograms(t)

@@ -45,9 +45,9 @@ func TestJoinDoesNotRestoreDeletedAttribute(t *testing.T) {
 	}
 }
 
-// This test checks that plain, dampened and utilization attributes all survive a network outage during which their
-// node's CIB daemon stops. The ping agent sets a dampened attribute, and transient utilization attributes are
-// stored in a separate set.
+// This test checks that the transient attributes of node3 survive a network outage, even if the CIB daemon of
+// node3 stops during the outage. The cases cover a plain attribute, a dampened attribute (such as the ping agent
+// sets), and a utilization attribute (which is stored in a separate attribute set).
 func TestAllAttributeKindsSurviveNetworkOutage(t *testing.T) {
 	t.Parallel()
 	for title, update := range map[string]string{

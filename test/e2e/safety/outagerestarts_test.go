@@ -37,7 +37,8 @@ func TestAttributeDeletedDuringOutageStaysDeleted(t *testing.T) {
 	}
 }
 
-// A node reboots during a network outage. It must keep the attributes of its new boot, and only those.
+// This test checks the transient attributes of a node that reboots during a network outage. After the merge, the
+// node must have the attributes that were set after the reboot, but not those that were set before the reboot.
 func TestNodeThatRebootsDuringOutageKeepsNewAttributes(t *testing.T) {
 	c := clusterWithAttributes(t, 0, "")
 	c.run(3, "attrd_updater -n earlier -U 1")

@@ -61,10 +61,13 @@ func TestBannedResourceDoesNotAwaitRemoteNode(t *testing.T) {
 	runRemoteScenarios(t, map[string][]remoteStep{"control": steps(""), "rule": steps("location liked db rule 10: rack eq 1")})
 }
 
-// This test checks that a canceled reload does not make the cluster skip the metadata check of a later change. An
-// administrator sets the parameter "port" before the agent declares it, and removes it again while the metadata is
-// being read. The agent is then upgraded to a version in which the port needs a restart, and the port is set
-// again. The service must end up running only once.
+// This test checks that the cluster reads an agent's metadata for a parameter change, even if an earlier reload
+// was canceled.
+//
+// An administrator sets the parameter "port", which the agent does not declare yet. While the cluster is reading
+// the metadata, the administrator deletes the parameter, which cancels the reload. The agent is then upgraded to a
+// version in which a change of the port requires a restart. The administrator sets the port again. In the end,
+// only one copy of the service may be running.
 func TestMetadataIsCheckedAgainAfterCanceledReload(t *testing.T) {
 	steps := func(wait time.Duration) []remoteStep {
 		return []remoteStep{
@@ -95,8 +98,8 @@ func TestFencingThroughWrongOutletIsIgnoredAfterDCCrash(t *testing.T) {
 	})
 }
 
-// This test checks that an attribute value whose dampening delay has not ended is discarded when its node shuts
-// down and reboots.
+// This test checks that the reboot of a node discards an attribute update that is still waiting for the end of its
+// dampening delay.
 func TestDampenedAttributeIsDiscardedAtReboot(t *testing.T) {
 	for title, x := range map[string]struct {
 		delay  string

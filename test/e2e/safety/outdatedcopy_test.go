@@ -31,8 +31,8 @@ func clusterWithSeparateCIBsOf(t *testing.T, size int, config string) *cluster {
 	return c
 }
 
-// restartSlowly kills the given daemons of a node, which their supervisor then restarts. It delays the
-// synchronization of the CIB by pausing the CIB daemon of the peer for 2 s.
+// restartSlowly kills the given daemons of a node, and their supervisor restarts them. To delay the
+// synchronization of the CIB, the function pauses the CIB daemon of the given peer for 2 s.
 func (c *cluster) restartSlowly(node, peer int, daemons ...string) {
 	c.signalProcesses(peer, "cibd", syscall.SIGSTOP)
 	for _, daemon := range daemons {
@@ -66,8 +66,9 @@ func TestCIBDaemonRestartDoesNotRaiseFailCount(t *testing.T) {
 	}
 }
 
-// This test checks that a fencing uses a configuration change that was acknowledged before the request, even if
-// the DC has not received that change.
+// This test checks that a fencing uses the latest acknowledged configuration, even if the DC has not received that
+// configuration. While the CIB daemon of the DC is hung or stopped, an administrator on node2 changes the outlet
+// or the fencing level of node3. The administrator then requests the fencing of node3.
 func TestDCWithOutdatedCIBDoesNotConfirmWrongFencing(t *testing.T) {
 	t.Parallel()
 	for title, tc := range map[string]struct{ before, after, want string }{
@@ -106,8 +107,9 @@ func TestDCWithOutdatedCIBDoesNotConfirmWrongFencing(t *testing.T) {
 	}
 }
 
-// This test checks that a DC whose CIB daemon is down does not continue a transition that an acknowledged change
-// has made obsolete. The service's ticket is revoked while the DC waits for a fencing, so the service must not
+// This test checks that the DC does not continue an obsolete transition while its CIB daemon is down. The
+// transition waits for the fencing of node3, and would then start the service on node2. During that wait, an
+// administrator on node2 revokes the service's ticket. The revocation is acknowledged, so the service must not
 // start afterward.
 func TestDCWithoutCIBDaemonStartsNothingAfterRevocation(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
@@ -132,8 +134,10 @@ func TestDCWithoutCIBDaemonStartsNothingAfterRevocation(t *testing.T) {
 	})
 }
 
-// This test checks that a DC that knows that its CIB might be outdated does not accept a manual fencing through an
-// outdated outlet number. The outlet of node3 was corrected while the DC, node1, was stopped.
+// This test checks that a manual fencing through an outdated outlet number does not count as a success. An
+// administrator corrects the outlet of node3 while node1 is stopped. Node1 then starts and becomes the DC, and
+// knows that its CIB might be outdated. The administrator asks node1 to fence node3. The service must not be
+// recovered until the correct outlet has been switched.
 func TestDCAwaitingCurrentCIBFencesThroughCorrectOutlet(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		const upperDaemons = "cibd,lrmd,pengined,transitiond,crmd"
@@ -157,9 +161,9 @@ func TestDCAwaitingCurrentCIBFencesThroughCorrectOutlet(t *testing.T) {
 	})
 }
 
-// This test checks that a remote node that was cut off from its disks is not unfenced while its old copy of the
-// service is running. This must hold even if the node that takes over the connection has not yet seen the fencing
-// in its CIB.
+// This test checks that a remote node is not unfenced while an old copy of the service is still running on it. The
+// remote node has been cut off from its disks, and node2 then takes over the connection. The CIB daemon of node2
+// is hung or stopped, so the CIB of node2 does not show the fencing yet.
 func TestOutdatedConnectionHostDoesNotUnfenceRemoteNode(t *testing.T) {
 	t.Parallel()
 	for _, title := range []string{"control", "hung", "stopped", "control later", "hung later", "stopped later"} {

@@ -27,8 +27,9 @@ func TestDependentWaitsForUnmanagedServiceInRecreatedContainer(t *testing.T) {
 	})
 }
 
-// A replica runs on a remote node that is in maintenance, or whose connection is unmanaged. If the cluster stops the
-// replica's service nevertheless, the bundle's dependent must have stopped first.
+// This test checks that a resource that depends on a bundle stops before the bundle's service stops. The bundle's
+// replica runs on a remote node. Either that node is in maintenance, or its connection resource is unmanaged. If
+// the cluster nevertheless stops the service in the replica, the dependent resource must have stopped first.
 func TestBundleStopsAfterDependentDuringRemoteNodeMaintenance(t *testing.T) {
 	const (
 		bundle = tracedRemote + "primitive svc ocf:test:traced params serves=up.app op monitor interval=2s\n" + serviceBundle +

@@ -33,9 +33,10 @@ func TestHealthyRemoteNodeIsNotFencedForPastFailedStart(t *testing.T) {
 	})
 }
 
-// This test checks that a service starts on a cluster node if a guest node has never been reachable since the
-// status section was created. This must hold even if the cluster retries the guest forever, because the
-// connection's failures expire or are not fatal.
+// This test checks that a guest node that never answers does not keep a service from starting on a cluster node.
+// The guest has not been reachable at any time after the creation of the status section. In some cases, the
+// cluster retries the guest forever, because the failures of the connection expire or are not fatal. The service
+// must start in those cases too.
 func TestServiceAvoidsGuestThatHasNeverAnswered(t *testing.T) {
 	const (
 		guest = "primitive vm ocf:test:traced params guest=127.0.0.15 " +

@@ -29,7 +29,8 @@ func TestMain(m *testing.M) {
 	os.Exit(code)
 }
 
-// A programVariant is a set of programs other than those under test. It is built once, when a test first needs it.
+// A programVariant is an alternative build of the programs, such as an older release. A variant is built once,
+// when a test first needs it.
 type programVariant struct {
 	build func(dir string) error
 	once  sync.Once
@@ -75,8 +76,8 @@ func (v *programVariant) programs(t *testing.T) string {
 	return v.dir
 }
 
-// latestRelease is an installation of the latest release. The quorate program is linked into the directory of the
-// daemons, because the tests expect all programs in one directory.
+// latestRelease is an installation of the latest release. The tests expect all programs in one directory, so the
+// directory of the daemons gets a hard link to the quorate program.
 var latestRelease = newProgramVariant(func(image string) error {
 	if err := release.Install(context.Background(), "../../..", release.Latest, image); err != nil {
 		return err

@@ -102,8 +102,8 @@ func TestParameterChangeDoesNotDuplicateUnmanagedService(t *testing.T) {
 	}
 }
 
-// This test checks that a healthy clone instance is not stopped because its notification has to wait for a slow
-// but successful monitor of the same instance.
+// This test checks that a delayed notification does not cause the cluster to stop a healthy clone instance. The
+// notification has to wait until a slow but successful monitor of the same instance has finished.
 func TestWaitingNotificationDoesNotFailHealthyInstance(t *testing.T) {
 	for _, seconds := range []string{"3", "28"} {
 		t.Run(seconds, func(t *testing.T) {

@@ -161,9 +161,9 @@ func TestMaintenanceCancelsMonitorOfStoppedRole(t *testing.T) {
 	}
 }
 
-// This test checks that the cluster becomes idle if the first run of a monitor fails with on-fail=block or
-// on-fail=ignore. No stop follows that would cancel the monitor, and the status must not keep showing it as
-// pending.
+// This test checks that the cluster becomes idle after the first run of a monitor has failed with on-fail=block or
+// on-fail=ignore. With these policies, the cluster does not stop the resource, so the monitor is never canceled.
+// The status must nevertheless stop showing the monitor as pending.
 func TestClusterSettlesAfterFirstMonitorFailsWithoutRecovery(t *testing.T) {
 	for _, policy := range []string{"block", "ignore"} {
 		t.Run(policy, func(t *testing.T) {

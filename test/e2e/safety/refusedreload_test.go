@@ -72,7 +72,8 @@ func TestMetadataFailureDuringReloadDoesNotDuplicateService(t *testing.T) {
 	})
 }
 
-// A promoted instance whose reload is refused must be demoted before it stops.
+// This test checks that the cluster demotes a promoted instance before stopping it when a reload of the instance
+// is refused. The reload is refused because the agent's meta-data action fails.
 func TestInstanceIsDemotedBeforeStopAfterRefusedReload(t *testing.T) {
 	c := newHookedCluster(t, "")
 	agent := strings.Replace(c.read("ocf/test/hooked"), "<parameters/><actions/>",

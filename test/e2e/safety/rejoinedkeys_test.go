@@ -8,10 +8,13 @@ import (
 	"testing"
 )
 
-// This test checks that the cluster still revokes a node's former SCSI reservation key after a manual confirmation
-// of its fencing. The key of node3 depends on its position in the nodelist, which changes when node2 is removed.
-// Node3 is then lost, and an administrator confirms the fencing as the status advises. The former key stays on the
-// disk, so the cluster still needs its record of that key when node3 returns and fails again.
+// This test checks that the cluster remembers the former SCSI reservation key of a node after an administrator has
+// manually confirmed a fencing of that node.
+//
+// The key of node3 depends on the position of node3 in the nodelist, and that position changes when node2 is
+// removed. Node3 then loses power, and an administrator confirms the fencing, as the cluster status advises. The
+// confirmation leaves the former key on the disk. When node3 returns and fails again, the cluster must revoke that
+// key.
 func TestFormerReservationKeyIsRevokedAfterManualConfirmation(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := positionalCluster(t, 2)

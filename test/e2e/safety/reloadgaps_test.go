@@ -26,8 +26,8 @@ func wantsActionCount(line string, want int) remoteStep {
 	}
 }
 
-// This test checks that a service is restarted instead of reloaded if an administrator sets a parameter that an
-// upgrade of the agent has added. That parameter identifies the service.
+// This test checks that setting a newly introduced parameter causes a restart instead of a reload. An upgrade of
+// the agent adds the parameter "port", which identifies the service. An administrator then sets that parameter.
 func TestNewParameterIsNeverReloaded(t *testing.T) {
 	slow := editsAgent("\nmeta-data)", "\nmeta-data) sleep 6;")
 	restarts := func(c *cluster) { c.signalProcesses(3, "crmd", syscall.SIGKILL) }

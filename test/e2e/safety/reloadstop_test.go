@@ -50,7 +50,8 @@ esac`)
 	}
 }
 
-// A resource is refreshed while a successful reload adds an item. The next stop must deactivate that item too.
+// This test checks that a refresh during a reload does not make the cluster lose the new parameters. The reload
+// adds item b to a resource, and succeeds. The next stop must deactivate item b too.
 func TestStopUsesReloadedParametersAfterRefreshDuringReload(t *testing.T) {
 	withControl(t, func(t *testing.T, refreshes bool) {
 		c := clusterWithReloadableList(t, "a", `if [ "$1" = reload-agent ]; then sleep 4; fi`)

@@ -97,8 +97,9 @@ func TestReloadableChangeOfUnmanagedServiceCausesNoFencing(t *testing.T) {
 	}
 }
 
-// This test checks that an instance is reloaded if one commit both demotes it and changes a reloadable parameter.
-// The monitor does not check that parameter, so no failure would apply the change in place of the reload.
+// This test checks that an instance is reloaded if one commit both demotes the instance and changes a reloadable
+// parameter. In this test, the monitor does not check that parameter. Otherwise the monitor would fail, and the
+// recovery would apply the new value even without a reload.
 func TestDemotedInstanceIsReloaded(t *testing.T) {
 	const primitive = "primitive svc ocf:test:port op monitor interval=2s op monitor interval=3s role=Promoted\n"
 	withPort := func(port string) string { return strings.Replace(primitive, " op", " params port="+port+" op", 1) }

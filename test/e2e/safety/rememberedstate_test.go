@@ -120,8 +120,9 @@ func TestNewFencingLevelElementSurvivesRollback(t *testing.T) {
 	}
 }
 
-// This test checks that all resources of an upgraded agent are restarted if one commit sets a parameter that the
-// upgrade has added. The cluster must not reload any of them instead.
+// This test checks that setting a newly introduced parameter on many resources restarts all of them. An upgrade of
+// their agent adds the parameter, and a single commit then sets it on every resource. The cluster must not merely
+// reload any of the resources.
 func TestBulkChangeRestartsEveryService(t *testing.T) {
 	defines := func(count int, params string) remoteStep {
 		return func(c *cluster) {

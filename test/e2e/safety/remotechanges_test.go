@@ -25,7 +25,8 @@ func (c *cluster) checkOneCopy() {
 	})
 }
 
-// A guest's container or daemon fails, or its configuration changes. Its service must not run twice.
+// This test checks that the service of a guest node does not run twice after a failure or a reconfiguration of the
+// guest. The failures affect the guest's container or its remote daemon.
 func TestGuestFailuresAndChangesDoNotDuplicateService(t *testing.T) {
 	t.Parallel()
 	const vm = "primitive vm ocf:test:machine meta remote-node=node4 remote-addr=127.0.0.14 "
@@ -103,8 +104,8 @@ func TestGuestFailuresAndChangesDoNotDuplicateService(t *testing.T) {
 	}
 }
 
-// A remote node is cut off, and its service keeps running. The service must not start elsewhere before the
-// node is fenced, whatever the options of the connection are.
+// This test checks that the service of an unreachable remote node does not start elsewhere before that node is
+// fenced. The service keeps running on the remote node. Each case gives the connection resource different options.
 func TestUnreachableRemoteNodeWithVariousConnectionOptions(t *testing.T) {
 	t.Parallel()
 	for title, options := range map[string]string{
@@ -126,9 +127,10 @@ func TestUnreachableRemoteNodeWithVariousConnectionOptions(t *testing.T) {
 	}
 }
 
-// This test checks that the service of a remote node does not start elsewhere before that machine is fenced, even
-// if its name has been given to a guest node. In maintenance mode, an administrator deletes the connection to
-// node4 and defines a container with remote-node=node4. The cluster stack then restarts on all cluster nodes.
+// This test checks that the service of a remote node does not start elsewhere before the remote node is fenced.
+// This must hold even if a guest node has taken over the name of the remote node. In maintenance mode, an
+// administrator deletes the connection to node4 and defines a container with remote-node=node4. The cluster stack
+// then restarts on all cluster nodes.
 func TestRemoteNodeIsFencedBeforeGuestReusesName(t *testing.T) {
 	c := clusterWithService(t)
 	c.moveServiceToRemoteNode()
@@ -148,9 +150,9 @@ func TestRemoteNodeIsFencedBeforeGuestReusesName(t *testing.T) {
 
 const explicitConnection = "primitive node4 ocf:pacemaker:remote params server=127.0.0.14 "
 
-// This test checks that the service of a running remote node does not run twice after its connection resource has
-// been given a "container" meta-attribute that names a stopped resource. Each case adds a different event after
-// that change.
+// This test checks that a service does not run twice if its remote node is redefined as a guest node. While the
+// remote node is running, an administrator adds a "container" meta-attribute to its connection resource. The
+// meta-attribute names a stopped resource. Each case combines that change with a different event.
 func TestAddingContainerToRemoteNodeDoesNotDuplicateService(t *testing.T) {
 	t.Parallel()
 	const change = explicitConnection + "meta container=vm\nprimitive vm ocf:test:service params mark=vm meta target-role=Stopped"

@@ -22,8 +22,9 @@ func TestColdStartWithRemoteNodeAndGuest(t *testing.T) {
 	})
 }
 
-// This test checks that a service starts after all machines have lost power. The connection to a remote node has a
-// mandatory order after the first member of a group, and an optional order after the whole group.
+// This test checks that a service starts after all machines have lost power. The connection to a remote node is
+// part of two order constraints. A mandatory constraint starts the connection after the first member of a group,
+// and an optional constraint starts it after the whole group.
 func TestColdStartWithOptionalOrderAfterGroup(t *testing.T) {
 	const setup = tracedRemote + tracedService + "location home svc 200: node1" + stepsRemoteLink +
 		"|load primitive extra ocf:test:traced\ngroup net link extra|idle|load order route Mandatory: link node4\nlocation here link -inf: node4\n"

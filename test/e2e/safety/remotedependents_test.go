@@ -81,9 +81,9 @@ func (c *cluster) checkOrderOf(action string) {
 	})
 }
 
-// This test checks that a resource that is ordered after a remote node's service does not start once the cluster
-// has noticed the loss of that node. The remote node loses power while its connection resource is unmanaged. In
-// the control case, the connection is in maintenance instead.
+// This test checks that a dependent resource does not start after the cluster has noticed the loss of a remote
+// node. The dependent resource is ordered after a service on that node. The remote node loses power while its
+// connection resource is unmanaged. In the control case, the connection resource is in maintenance instead.
 func TestDependentDoesNotStartAfterUnmanagedRemoteNodeIsLost(t *testing.T) {
 	eachCase(t, map[string]bool{"control": false, "unmanaged": true}, func(c *cluster, unmanaged bool) {
 		c.moveServiceToRemoteNode()
@@ -104,9 +104,9 @@ func TestDependentDoesNotStartAfterUnmanagedRemoteNodeIsLost(t *testing.T) {
 	})
 }
 
-// This test checks that a resource does not start after the unmanaged service that it depends on has died with its
-// guest node. The cluster moves the guest's virtual machine by restarting it. An unrelated change causes another
-// scheduler run while the machine is booting.
+// This test checks that a dependent resource does not start while its prerequisite, an unmanaged service in a
+// guest node, is down. The cluster moves the guest's virtual machine by restarting it on another host, which kills
+// the service. An unrelated change causes another scheduler run while the virtual machine is booting.
 func TestDependentWaitsForUnmanagedServiceInRebootingGuest(t *testing.T) {
 	eachCase(t, map[string]bool{"control": false, "unmanaged": true}, func(c *cluster, unmanaged bool) {
 		c.moveGuestWithDependent(unmanaged)
@@ -116,7 +116,8 @@ func TestDependentWaitsForUnmanagedServiceInRebootingGuest(t *testing.T) {
 	})
 }
 
-// moveGuestWithDependent runs the service in a guest and a dependent outside it. It then puts the guest's host in standby.
+// moveGuestWithDependent starts the service in a guest node, and starts a resource that depends on the service on
+// a cluster node. The function then makes the guest move by putting the guest's host in standby.
 func (c *cluster) moveGuestWithDependent(unmanaged bool) {
 	c.moveServiceToGuestNode()
 	c.addDependent()

@@ -93,7 +93,9 @@ func TestFailedConnectionStartDoesNotDuplicateRemoteService(t *testing.T) {
 	})
 }
 
-// A remote node is unreachable for a while after a cold start. It must be connected or fenced in the end.
+// This test checks that the service runs again if a remote node is unreachable for a while after a cold start. The
+// cluster must eventually either connect to the remote node or fence it, even if the connection's start has
+// on-fail=ignore.
 func TestRemoteNodeRecoversAfterIgnoredStartFailure(t *testing.T) {
 	steps := func(options string) []remoteStep {
 		return []remoteStep{

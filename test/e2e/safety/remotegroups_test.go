@@ -9,9 +9,10 @@ import "testing"
 const followsBase = "primitive base ocf:test:traced\nlocation b base 1: node4|idle|load colocation with inf: svc base\n" +
 	"rsc_defaults resource-stickiness=500\nlocation far svc 0: node4\nlocation b base 10: node1\n"
 
-// This test checks that a cold start of the cluster nodes does not start a second copy of a service that keeps
-// running on the remote node node4. The connection to node4 has a prerequisite that is a member of a group. The
-// service has only an optional order constraint, which puts it before that group.
+// This test checks that a cold start of the cluster nodes does not cause a second copy of a service. The service
+// keeps running on the remote node node4. The connection to node4 is ordered after the resource "link", which is a
+// member of the group "net". The only order constraint of the service is optional, and starts the service before
+// that group.
 func TestOptionalOrderBeforeGroupDoesNotDuplicateService(t *testing.T) {
 	steps := func(config string) string {
 		return tracedRemote + tracedService + "location far svc 200: node4" + stepsRemoteLink +
@@ -46,9 +47,9 @@ func TestOrderBeforeOtherConnectionDoesNotDuplicateService(t *testing.T) {
 	})
 }
 
-// The service keeps running on the remote node node4 while the cluster restarts, and must not be started a second
-// time elsewhere. The connection resource of node4 is colocated with app, which is ordered after the service. No
-// order constraint links the connection to the service or to app.
+// This test checks that a restart of the cluster does not cause a second copy of a service that keeps running on
+// the remote node node4. The resource "app" is ordered after the service, and the connection resource of node4 is
+// colocated with app. No order constraint links the connection to the service or to app.
 func TestConnectionColocatedWithDependentDoesNotDuplicateService(t *testing.T) {
 	steps := func(colocation, discovery string) string {
 		return tracedRemote + tracedService + "location far svc 200: node4" +
@@ -61,7 +62,8 @@ func TestConnectionColocatedWithDependentDoesNotDuplicateService(t *testing.T) {
 	})
 }
 
-// An optional, asymmetrical order must not keep a guest from leaving its host.
+// This test checks that a guest node can move to another host even if its container is part of an optional,
+// asymmetrical order constraint.
 func TestOptionalOrderLetsGuestMove(t *testing.T) {
 	const clone = tracedGuest + "primitive mon ocf:test:traced params many=1\nclone mons mon\n"
 	const moves = "|crm node standby node3|file up.vm.node[12]"
@@ -71,8 +73,9 @@ func TestOptionalOrderLetsGuestMove(t *testing.T) {
 	})
 }
 
-// This test checks that a cold start does not get stuck if the connection to a remote node is colocated with app,
-// which is ordered after the service. The service and app must both start, even if startup probes are disabled.
+// This test checks that a cold start does not get stuck on a colocation of a remote node's connection resource.
+// The connection is colocated with the resource "app", and app is ordered after the service. The service and app
+// must both start, even if startup probes are disabled.
 func TestColdStartCompletesWithConnectionColocatedWithDependent(t *testing.T) {
 	steps := func(probes string) string {
 		return tracedRemote + tracedService + "location home svc 200: node1" +

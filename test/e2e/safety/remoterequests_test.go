@@ -39,7 +39,8 @@ func breaksFencing(c *cluster) {
 
 func repairsFencing(c *cluster) { c.check(os.Remove(c.path("broken-device"))) }
 
-// The node attribute terminate must get a remote node fenced, as it does a cluster node.
+// This test checks that setting the node attribute "terminate" fences a remote node, just as it fences a cluster
+// node.
 func TestTerminateFencesRemoteNode(t *testing.T) {
 	terminates := func(node string) remoteStep {
 		return runsTool("crm_attribute -n terminate -v true -l reboot -N " + node)
@@ -69,7 +70,8 @@ func TestFailedStopFencesRemoteNodeDespiteReconnection(t *testing.T) {
 	})
 }
 
-// A monitor with on-fail=fence fails on a remote node. The node must be fenced even if its connection is interrupted.
+// This test checks that a remote node is fenced after a monitor with on-fail=fence has failed on it. This must
+// hold even if the connection to the remote node is interrupted before the fencing succeeds.
 func TestFailedMonitorFencesRemoteNodeDespiteReconnection(t *testing.T) {
 	monitored := configures(service + " op monitor interval=1s on-fail=fence")
 	delays := configures(strings.TrimSpace(fenceDevice) + " pcmk_delay_base=12s")
@@ -80,7 +82,9 @@ func TestFailedMonitorFencesRemoteNodeDespiteReconnection(t *testing.T) {
 	})
 }
 
-// A stop with on-fail=block fails on a remote node. The service must not start elsewhere without a cleanup.
+// This test checks that a service stays blocked after a stop with on-fail=block has failed on a remote node. The
+// connection to the remote node then moves or restarts. Nobody cleans up the failure, so the service must not
+// start elsewhere.
 func TestRemoteServiceStaysBlockedAfterReconnection(t *testing.T) {
 	blocks := func(options string, events ...remoteStep) []remoteStep {
 		steps := []remoteStep{

@@ -60,9 +60,9 @@ func TestFailoverAvoidsGuestThatNoLongerBoots(t *testing.T) {
 	})
 }
 
-// This test checks that recovery does not wait for the timeout of an operation whose result no controller can
-// report. The operation is running on a remote node when that node loses power, together with the cluster node
-// that runs its connection.
+// This test checks that recovery does not wait for an operation on a dead remote node to time out. While the
+// operation is running, both the remote node and the cluster node that runs its connection lose power. No
+// controller is left that could report the result of the operation.
 func TestRecoveryDoesNotAwaitOperationOnDeadRemoteNode(t *testing.T) {
 	const (
 		config = tracedRemote + "primitive svc ocf:test:traced op monitor interval=2s op start interval=0 timeout=300s\n" +

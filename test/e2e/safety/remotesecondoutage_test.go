@@ -26,15 +26,17 @@ func (c *cluster) awaitHolderLog(text string) {
 	})
 }
 
-// This test checks that the cluster notices a short outage of a remote daemon between two monitors of its
-// connection. The cluster must fence the remote node or connect to it again. In the case "fault", the same monitor
-// has already failed and recovered once while the connection was unmanaged.
+// This test checks that the cluster notices a short outage of a remote daemon. The outage falls between two runs
+// of the connection's monitor. The cluster must either fence the remote node or connect to it again. In the test
+// case "fault", this is the second outage: the monitor has already failed and recovered once, while the connection
+// was unmanaged.
 func TestSecondOutageOfRemoteNodeIsNoticed(t *testing.T) {
 	const result = "Result of monitor operation for node4 on node2: "
 	monitored := configures(service + " op monitor interval=1s\n" + explicitConnection + "op monitor interval=30s timeout=10s")
 	firstOutage := func(c *cluster) {
 		c.signalProcesses(4, "remoted", syscall.SIGKILL)
-		// The executor reports the recovery only if its own monitor has seen the failure.
+		// Wait until the executor's monitor of the connection has failed. Otherwise the executor would not report
+		// a recovery when the remote daemon returns.
 		c.awaitText("node2.log", `msg="operation failed"`)
 		startsRemote(c)
 		c.awaitHolderLog(result + "0")

@@ -15,7 +15,9 @@ const (
 		"|file up.lead.*|sh echo 3 >slow.stop.lead"
 )
 
-// The promoted replica is removed while its host is in maintenance, so it stays promoted. No other replica may be promoted.
+// This test checks that a replica still counts as promoted after it has been removed from its bundle. The
+// replica's host is in maintenance, so the replica keeps running in the promoted role. The cluster must not
+// promote another replica.
 func TestRemovedReplicaInMaintenanceCountsAsPromoted(t *testing.T) {
 	const removed = tracedDatabase + secondReplicaLeads + awaitSecondReplica + "|crm node maintenance node1|idle" + removeReplica
 	runWalkCases(t, map[string]string{
@@ -49,8 +51,8 @@ func TestAddressOfRemovedReplicaIsStopped(t *testing.T) {
 	runWalkCases(t, map[string]string{"control": removed + stopped, "refresh": removed + refreshAll + stopped})
 }
 
-// This test checks that setting promoted-max=0 on a bundle stops the resource that depends on the promoted role
-// before the replica is demoted.
+// This test checks the order of actions after an administrator sets promoted-max=0 on a bundle. The cluster must
+// first stop the resource that depends on the promoted role, and only then demote the replica.
 func TestZeroPromotedMaxStopsDependentBeforeBundleDemotion(t *testing.T) {
 	runWalkCases(t, map[string]string{
 		"control": ledBySecondReplica + "|crm resource demote box|event demote db|idle",
@@ -79,8 +81,8 @@ func TestBundleIsNotPromotedTwiceDuringHostMaintenance(t *testing.T) {
 	})
 }
 
-// This test checks that setting promotable=false on a clone stops the resource that depends on the promoted role
-// before the instance is demoted.
+// This test checks the order of actions after an administrator sets promotable=false on a clone. The cluster must
+// first stop the resource that depends on the promoted role, and only then demote the instance.
 func TestDisablingPromotionStopsDependentBeforeCloneDemotion(t *testing.T) {
 	const (
 		change = "|file up.lead.*|sh echo 3 >slow.stop.lead|crm resource meta dbs set promotable false|event demote db|idle"

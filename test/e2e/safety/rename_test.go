@@ -27,9 +27,9 @@ func (c *cluster) wantUndisturbedService() {
 	}
 }
 
-// A node is renamed and restarted in maintenance mode. To the cluster, it looks like a new machine, so the
-// administrator has to remove the old name. After that, ending maintenance mode must not fence the node or disturb
-// its service.
+// This test checks that a node can be renamed in maintenance mode. Node3 is stopped, renamed and started again.
+// The cluster treats the renamed node as a new machine, so the administrator has to remove the old name. When
+// maintenance mode then ends, the cluster must not fence the node or disturb its service.
 func TestNodeRenamedInMaintenanceIsNotFenced(t *testing.T) {
 	eachCase(t, newNames, func(c *cluster, to string) {
 		c.loadConfig(1, "rsc_defaults resource-stickiness=1000\nproperty maintenance-mode=true")
@@ -79,8 +79,9 @@ func TestServiceFailsOverFromRenamedNode(t *testing.T) {
 	})
 }
 
-// While a lost node is being fenced, a new machine joins with the same node ID. The fencing result must apply only to
-// the lost node, and the new machine must keep running.
+// This test checks that the result of a slow fencing does not apply to a new machine that has the target's node
+// ID. While the lost node3 is being fenced, node4 joins as its replacement. Only node3 may be fenced, and node4
+// must keep running.
 func TestSlowFencingDoesNotAffectNewNodeWithSameID(t *testing.T) {
 	eachCase(t, replacementOrders, func(c *cluster, commands []string) {
 		c.loadConfig(1, "property stonith-timeout=120s\nlocation new-home svc rule 200: #uname eq node4")

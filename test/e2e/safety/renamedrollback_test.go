@@ -9,8 +9,10 @@ import (
 	"time"
 )
 
-// This test checks that resource c stays ordered before resource d, as it is in every committed version. An
-// unconfirmed commit renames c, and a later commit renames it again. The cluster must refuse the rollback.
+// This test checks that the rollback of a rename does not break an order constraint. Every committed version of
+// the configuration orders resource c before resource d. An unconfirmed commit renames c, and a later commit
+// renames the same resource again. The cluster must refuse to roll back the first commit, and d must still wait
+// for the renamed resource.
 func TestRollbackOfRenameKeepsOrder(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := editableChain(t, "order o Mandatory: c d")
@@ -43,8 +45,9 @@ func TestRollbackRestoresRuleOfRenamedResource(t *testing.T) {
 	})
 }
 
-// This test checks that a fence device stays in its fencing level after the deadline of an unconfirmed commit.
-// That commit renames the device, and a later commit renames it again. Nobody edits the levels.
+// This test checks that a fence device stays in its fencing level when an unconfirmed commit expires. The
+// unconfirmed commit renames the device, and a later commit renames the device again. Neither commit edits the
+// levels directly.
 func TestRollbackOfRenameKeepsFencingLevel(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := outletCluster(t, sharedStrips+"fencing_topology node3: a,b")

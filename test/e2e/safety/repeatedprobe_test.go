@@ -11,10 +11,10 @@ import (
 	"time"
 )
 
-// This test checks that a cleaned-up probe failure does not disturb the service when failure-timeout passes. The
-// service and its configuration file are removed from node3 during maintenance, so the probe there reports an
-// invalid parameter. An administrator cleans up the failure, and the service starts on node1. The service must
-// keep running, and the cluster must not fence any node.
+// This test checks that a probe failure has no further effect after a cleanup, even when its failure-timeout
+// expires. During maintenance, the service and its configuration file are removed from node3, so the probe on
+// node3 reports an invalid parameter. An administrator cleans up the failure, and the service starts on node1.
+// After the failure-timeout has expired, the service must keep running, and the cluster must not fence any node.
 func TestExpiryOfCleanedUpProbeFailureDisturbsNothing(t *testing.T) {
 	t.Parallel()
 	for _, title := range []string{"0 2", "15s 5", "15s 2"} {

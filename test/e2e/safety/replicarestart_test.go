@@ -5,7 +5,8 @@ package safety
 
 import "testing"
 
-// The executor restarts on the node that holds the connection of a healthy replica. The replica must keep running.
+// This test checks that a healthy bundle replica keeps running when the executor restarts on the cluster node that
+// runs the replica's connection resource.
 func TestReplicaSurvivesRestartOfExecutor(t *testing.T) {
 	const (
 		local  = tracedService + serviceBundle

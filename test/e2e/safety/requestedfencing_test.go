@@ -69,9 +69,10 @@ func TestRingMemberWithStaleServiceCannotBeUnfenced(t *testing.T) {
 	}
 }
 
-// This test checks that a manual unfencing does not give the disks back to a returning node that still runs an
-// unmanaged old copy of the service. The device's action "on" runs only on the target, so a request cannot succeed
-// while the target is absent. The test therefore repeats the request throughout the time in which node3 rejoins.
+// This test checks that a manual unfencing does not restore the disk access of node3 while node3 rejoins the
+// cluster. An old copy of the service is still running on node3, and is unmanaged. The device's action "on" runs
+// only on the target, so a request cannot succeed while node3 is absent. The test therefore keeps repeating the
+// request while node3 rejoins.
 func TestReturningNodeWithStaleServiceCannotBeUnfenced(t *testing.T) {
 	for title, tc := range map[string]struct{ lose, recover func(*cluster) }{
 		"stack killed": {killStackOfNode3, func(c *cluster) { c.start(3) }},

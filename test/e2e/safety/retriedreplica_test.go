@@ -5,8 +5,8 @@ package safety
 
 import "testing"
 
-// The container of a bundle fails to start once, and then starts on another host. A resource that is ordered after the
-// bundle must wait for the service in the bundle.
+// This test checks that a resource that is ordered after a bundle waits for the service in the bundle. This must
+// hold even if the bundle's container fails to start once, and then starts on another host.
 func TestDependentWaitsForServiceInRetriedBundle(t *testing.T) {
 	const (
 		app = "primitive app ocf:test:traced params needs=up.svc op monitor interval=2s\n" +
@@ -26,8 +26,9 @@ func TestDependentWaitsForServiceInRetriedBundle(t *testing.T) {
 	})
 }
 
-// The container of a bundle fails to start once, and then starts on another host. A second bundle or an interleaved clone
-// is ordered after the bundle, and must wait for the service in it.
+// This test checks that a second bundle or an interleaved clone waits for the service in the bundle that it is
+// ordered after. This must hold even if the container of that service fails to start once, and then starts on
+// another host.
 func TestInterleavedDependentWaitsForServiceInRetriedBundle(t *testing.T) {
 	const (
 		first  = tracedService + serviceBundle + "location second box 50: node1\n"
@@ -93,7 +94,9 @@ func TestDependentWaitsForCloneMinAfterFailedContainerStart(t *testing.T) {
 	})
 }
 
-// A replica on a remote node crashes, and its next start fails. Its service must come back, and the remote node must not be fenced.
+// This test checks that a bundle replica on a remote node recovers from a failed start. The replica's container
+// crashes, and the next start of the container fails. The service in the replica must run again, and the remote
+// node must not be fenced.
 func TestReplicaOnRemoteNodeRecoversFromFailedStart(t *testing.T) {
 	const (
 		config = tracedRemote + tracedService + serviceBundle + "location far box 200: node4\n"

@@ -10,7 +10,8 @@ import (
 	"time"
 )
 
-// checkStoppedUnarmed fails if a node has been reset, or if its stack has stopped and left the watchdog armed.
+// checkStoppedUnarmed fails the test if the given node has been reset, or if the node's watchdog is still armed.
+// The caller must have stopped the node's cluster stack.
 func (c *cluster) checkStoppedUnarmed(node int) {
 	c.t.Helper()
 	log := c.read(name(node) + ".log")

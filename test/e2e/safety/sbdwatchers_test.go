@@ -23,8 +23,9 @@ type sbdCluster struct {
 	disks []string
 }
 
-// shortFencingTimeout is the stonith-timeout of an sbdCluster. A node is reset if it loses its SBD disks within
-// that time after joining, so a short value lets the tests wait less.
+// shortFencingTimeout is the stonith-timeout of an sbdCluster. For that long after a node has joined, the node
+// resets itself if it loses its SBD disks. A short value reduces the time that the tests have to wait for this
+// period to end.
 const shortFencingTimeout = 15 * time.Second
 
 // newSBDCluster starts a cluster that fences with fence_quorate_sbd, and runs the service on the node with the
@@ -137,11 +138,12 @@ func (c *sbdCluster) checkSplit(period time.Duration, nodes ...int) {
 	})
 }
 
-// This test checks that a node does not rely on an outdated record that its peer watches an SBD slot (the node
-// attribute self-fence-sbd). The cluster uses two_node and the default wait_for_all. Node1 is shut down. Node2
-// restarts its Pacemaker daemons with new settings, and stops watching its former slot. Node1 then starts only
-// messagingd, which satisfies wait_for_all. The network splits before node1 starts its other daemons, so the CIB
-// of node1 still has the old record. The service must not run on both nodes.
+// This test checks that a node does not trust an outdated value of its peer's node attribute self-fence-sbd. That
+// attribute shows whether the peer watches an SBD slot. The cluster uses two_node, with the default wait_for_all.
+//
+// While node1 is shut down, node2 restarts its Pacemaker daemons with new settings, and stops watching its former
+// slot. Node1 then starts only messagingd, which satisfies wait_for_all. The network splits before node1 starts
+// its other daemons, so the CIB of node1 still has the old value. The service must not run on both nodes.
 func TestOutdatedSBDRecordIsNotTrustedInTwoNodeCluster(t *testing.T) {
 	bin := fakeWatchdogPrograms(t)
 	for title, change := range map[string]func(*sbdCluster){

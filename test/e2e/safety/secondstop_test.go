@@ -16,8 +16,9 @@ import (
 func TestLongStopSurvivesExecutorCrash(t *testing.T) {
 	for _, fault := range []string{"control", "crash"} {
 		t.Run(fault, func(t *testing.T) {
-			// Node3 starts last, so that it does not become the DC. Otherwise the crash could change the DC, and a
-			// new DC would not record a timeout for a stop that the previous DC requested.
+			// Start node3 last to keep it from becoming the DC. If node3 were the DC, the crash could cause the
+			// election of a new DC. The new DC would not record a timeout for a stop that the previous DC had
+			// requested.
 			c := newCluster(t, 3, "token: 5000")
 			c.write("ocf/test/hooked", 0o755,
 				strings.NewReplacer("@DIR@", c.dir, "stop)", "stop) touch stopping; sleep 82;").Replace(hookedAgent))

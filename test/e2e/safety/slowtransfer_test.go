@@ -106,8 +106,9 @@ func TestRecoveryAfterCIBDaemonCrashOnSlowLinks(t *testing.T) {
 	})
 }
 
-// Five nodes have the default timeouts and a CIB of about 200 KB. The CIB daemon of an idle node crashes once. The
-// transfer of the CIB to the new process must not stop the service or get a node fenced.
+// This test checks that a slow transfer of the CIB to a restarted CIB daemon does not stop the service or cause
+// any fencing. The cluster has five nodes, the default timeouts and a CIB of about 200 KB. The CIB daemon of the
+// idle node3 crashes once.
 func TestSlowCIBTransferDoesNotCauseFencing(t *testing.T) {
 	t.Parallel()
 	for title, tc := range map[string]struct {

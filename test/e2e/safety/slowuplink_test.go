@@ -24,8 +24,8 @@ func (c *cluster) startWithWatchdogs(bin string, nodes ...int) {
 }
 
 // This test checks that a slow link between two server rooms does not stop the service. Each room has two nodes,
-// and a bulk transfer delays the packets from one room to the other. The delay is short enough for the ring to
-// work. If the ring split anyway, neither room would have quorum.
+// and a bulk transfer delays the packets from one room to the other. The delay is short enough that the ring
+// should stay intact. A split of the ring would leave both rooms without quorum, and would stop the service.
 func TestSlowUplinkDoesNotCauseQuorumLoss(t *testing.T) {
 	for _, delay := range []int{500, 1150} {
 		t.Run(fmt.Sprint(delay), func(t *testing.T) {

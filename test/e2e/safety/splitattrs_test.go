@@ -67,9 +67,10 @@ func (c *cluster) wantNoInstanceStopped() {
 	}
 }
 
-// eachQuorumPolicy calls the function "outage" with no-quorum-policy set to "freeze" and to "stop". For each
-// policy, it makes one call with the test's additional fault and one without. It checks that all three clone
-// instances run afterward and, with "freeze", that no instance was stopped.
+// eachQuorumPolicy runs a network outage in four subtests. It sets no-quorum-policy to "freeze" or "stop", and
+// calls the function "outage" once with faulty=true and once with faulty=false (the control case). All three clone
+// instances must be running after each call. With the policy "freeze", none of the instances may have been
+// stopped.
 func eachQuorumPolicy(t *testing.T, node int, outage func(c *cluster, faulty bool)) {
 	t.Helper()
 	t.Parallel()
@@ -113,8 +114,8 @@ func TestAttributesSurviveMergeWhileCIBDaemonIsDown(t *testing.T) {
 func TestDelayedDeletionKeepsAttributesOfRejoinedNodes(t *testing.T) {
 	eachQuorumPolicy(t, 0, func(c *cluster, hangsUntilMerge bool) {
 		c.splitAll()
-		// The attributes of the lost nodes expire after 3 s. The CIB daemon of node1 hangs at that moment, but not
-		// for so long that node1 gives up the DC role.
+		// The attributes of the lost nodes expire after 3 s. Pause the CIB daemon of node1 around that moment. The
+		// pause must be short, or node1 would give up the DC role.
 		c.pause(1500 * time.Millisecond)
 		c.signalProcesses(1, "cibd", syscall.SIGSTOP)
 		c.pause(1700 * time.Millisecond)

@@ -53,9 +53,9 @@ func TestNodeWithOutdatedCIBDoesNotSwitchFormerOutlet(t *testing.T) {
 	}
 }
 
-// This test checks that a fence device is used if it is added to a fencing level while that level is running. In
-// one case, the new device replaces a device of the level. In the control case, the level keeps all its other
-// devices.
+// This test checks that a fencing uses a device that is added to the fencing level while the level is in progress.
+// In one case, the new device replaces a device that has not run yet. In the control case, the new device is added
+// and no device is removed.
 func TestRunningFencingLevelUsesReplacementDevice(t *testing.T) {
 	for title, level := range map[string]string{"control": "a,b,c", "replaced": "a,c"} {
 		t.Run(title, func(t *testing.T) {
@@ -90,9 +90,9 @@ func TestRecreatedDeviceStaysInFencingLevel(t *testing.T) {
 	}
 }
 
-// This test checks that a fence device does not count as having fenced a node if the device is removed from the
-// node's fencing topology during its delay (pcmk_delay_base). The service must not be recovered until the device
-// that replaced it has acted.
+// This test checks that a fence device cannot complete a fencing after the device has been removed from the
+// target's topology. While device a is waiting for its delay (pcmk_delay_base), an administrator replaces it with
+// device b. The service must not be recovered until device b has switched node3 off.
 func TestDeviceRemovalFromTopologyDuringFencingDelay(t *testing.T) {
 	for title, command := range map[string]string{"control": "crm resource stop a", "removed": "crm_mon -1"} {
 		t.Run(title, func(t *testing.T) {
@@ -107,9 +107,9 @@ func TestDeviceRemovalFromTopologyDuringFencingDelay(t *testing.T) {
 	}
 }
 
-// An administrator corrects the power outlet of node3 in pcmk_host_map from 4 to 3, and then fences node3
-// manually. Outlet 3 must be switched, even if node2, which runs the fence device, has missed the correction
-// because its CIB daemon hangs.
+// This test checks that a manual fencing uses a corrected outlet number, even on a node that has missed the
+// correction. Node2 runs the fence device, and its CIB daemon hangs. An administrator changes the outlet of node3
+// in pcmk_host_map from 4 to 3, and then fences node3. The device must switch outlet 3.
 func TestManualFencingUsesCorrectedOutletWhileCIBDaemonHangs(t *testing.T) {
 	for title, sig := range map[string]syscall.Signal{"control": syscall.SIGCONT, "hung": syscall.SIGSTOP} {
 		t.Run(title, func(t *testing.T) {

@@ -13,8 +13,9 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// newRollbackCluster starts node1 and node2 with an earlier release if the argument is "old", and with the build
-// under test otherwise. Once they have elected a DC, node3 joins with the build under test.
+// newRollbackCluster starts a cluster of three nodes. If the argument is "old", node1 and node2 run the latest
+// release, and otherwise they run the build under test. Node3 always runs the build under test, and joins after
+// node1 and node2 have elected a DC.
 func newRollbackCluster(t *testing.T, release string) *cluster {
 	c := newCluster(t, 3, "token: 10000")
 	c.write("ocf/test/hooked", 0o755, strings.ReplaceAll(hookedAgent, "@DIR@", c.dir))
@@ -40,9 +41,10 @@ func (c *cluster) logActions() {
 	c.t.Logf("fencings: %d, actions: %q\n%s", c.fencings(), c.read("actions.log"), status)
 }
 
-// checkRollback starts the resource with the given ID, and calls "interrupt" while the start is running. The stop
-// that rolls the start back is slow, and fails if the variant's name contains "fail". The function checks that
-// neither the dependent resource nor a second instance starts before that stop has succeeded.
+// checkRollback checks that the cluster waits for the stop that undoes an interrupted start. It starts the
+// resource with the given ID, and calls the function "interrupt" while the start is running. The resulting stop is
+// slow, and fails if the argument variant contains "fail". Neither the dependent resource nor a second instance
+// may start before that stop has succeeded.
 func (c *cluster) checkRollback(id string, node int, variant string, interrupt func()) {
 	defer c.logActions()
 	stop := "touch stopping; sleep 10; [ ! -e dependent-node2 ] || touch early; "
@@ -162,9 +164,9 @@ func TestNoRollbackOnRemoteNodeInMaintenance(t *testing.T) {
 	}
 }
 
-// This test checks that the DC waits for the stop that rolls back the interrupted start of a clone instance. The
-// clone has no notifications, so the interrupted transition has no action that would have to wait for that stop in
-// the executor's queue.
+// This test checks that the DC waits for the stop that undoes the interrupted start of a clone instance. The clone
+// does not use notifications. The interrupted transition therefore has no remaining action that would be queued
+// behind the stop and thereby make the DC wait.
 func TestDCWaitsForRollbackOfCloneWithoutNotifications(t *testing.T) {
 	t.Parallel()
 	for _, release := range []string{"old", "new"} {

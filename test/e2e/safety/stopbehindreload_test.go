@@ -31,10 +31,12 @@ func TestStopUndoesFailedReloadAfterCleanup(t *testing.T) {
 	})
 }
 
-// This test checks that an executor crash does not cut short the removal of an item that a failed reload has
-// activated. After such a reload, the executor runs a second stop with the new parameters, which removes item b.
-// The executor crashes during that stop. A repeated stop would report success at once, because the agent sees that
-// the removal has begun. The interrupted stop must therefore be allowed to finish.
+// This test checks that the cleanup work after a failed reload is completed even if the executor crashes. The
+// reload activates item b, and then fails. After the regular stop, the executor runs a second stop with the new
+// parameters in order to remove item b. The executor crashes during the second stop.
+//
+// The interrupted stop must be allowed to finish. Running it again would not help: the agent would see that the
+// removal has already begun, and would report success at once.
 func TestSecondStopFinishesAfterExecutorCrash(t *testing.T) {
 	withControl(t, func(t *testing.T, crashes bool) {
 		c := clusterWithReloadableList(t, "a", `case "$1 $node $OCF_RESKEY_items" in

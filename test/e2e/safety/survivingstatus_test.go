@@ -130,7 +130,8 @@ func TestTicketSurvivesCrashOfBothMessagingDaemons(t *testing.T) {
 	c.wantTicket()
 }
 
-// An attribute update that is acknowledged while the node's messaging daemon restarts must stay in effect.
+// This test checks that an attribute update is not lost if the cluster acknowledges it while the messaging daemon
+// of the attribute's node is restarting.
 func TestAttributeUpdateSurvivesMessagingRestart(t *testing.T) {
 	t.Parallel()
 	for _, fault := range []string{"control", "messagingd"} {

@@ -17,7 +17,8 @@ func TestStopOfUnexpectedContainerIsNotGuestFencing(t *testing.T) {
 		// The guest may be recorded as down only if its container has stopped on its host.
 		record = service + probe + settle + "|sh if grep 'a guest node is down' node?.log; then grep 'stop vm node3' events.log; fi"
 		move   = service + "|sh echo 3 >slow.stop.vm" + probe + "|event stop vm node1 begins|crm resource move svc node2|sleep 5" + settle
-		// The promoted role is moved away from a replica whose container has failed its probe on node1.
+		// In this script, the probe of a replica's container fails on node1. The promoted role then moves from
+		// that replica to the replica on node2.
 		bundle = tracedDatabase + databaseBundle + "location away box -inf: node1" +
 			"|sh echo 3 >slow.stop.box-podman-0; touch fail.monitor.box-podman-0.node1|stop 1|start 1|event stop box-podman-0 node1 begins" +
 			"|load location lead box role=Promoted 100: node2|file top.db.*@node2|idle"

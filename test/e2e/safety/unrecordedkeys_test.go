@@ -56,11 +56,11 @@ func (c *cluster) removeSecondNode() {
 	c.pause(15 * time.Second)
 }
 
-// This test checks that storage fencing still works after the node that holds the SCSI reservation is removed from
-// the nodelist. Node3 moves to the position of the removed node, so fence_scsi derives the removed node's key for
-// node3. The agent does not register a key that already holds the reservation, so node3 keeps its former key
-// although its unfencing succeeds. The service must not start on node1 while node3 still runs it and can write to
-// the disk.
+// This test checks that storage fencing still works after node2, which holds the SCSI reservation, has been
+// removed from the nodelist. Node3 moves up to the position of node2, so fence_scsi computes the former key of
+// node2 as the new key of node3. That key already holds the reservation, so the agent does not register it again.
+// As a result, the unfencing of node3 succeeds, but node3 keeps its old key. When node3 hangs, the service must
+// not start on node1 as long as node3 can still write to the disk.
 func TestSCSIFencingAfterRemovalOfReservationHolder(t *testing.T) {
 	for title, holder := range map[string]int{"control": 1, "holder removed": 2} {
 		t.Run(title, func(t *testing.T) {
@@ -101,10 +101,10 @@ func TestSCSIFencingDoesNotRevokeKeyOfAnotherNode(t *testing.T) {
 	}
 }
 
-// This test checks that reverting a faulty change of a fence_scsi device restores a node's original key. The
-// change selects new keys and adds a disk that does not exist. The unfencing therefore registers the new key on
-// the first disk, and then fails on the second. After the change is reverted, fencing node3 must still revoke its
-// disk access.
+// This test checks that reverting a faulty change of a fence_scsi device restores the original key of each node.
+// The change switches the device to new keys, and adds a disk that does not exist. The resulting unfencing
+// registers the new key on the first disk, and then fails on the missing disk. After the change has been reverted,
+// fencing node3 must still revoke the disk access of node3.
 func TestRevertingDeviceChangeRestoresSCSIKey(t *testing.T) {
 	for title, params := range map[string]string{"control": "", "new key": "key_value=hash"} {
 		t.Run(title, func(t *testing.T) {
@@ -133,8 +133,9 @@ func TestRevertingDeviceChangeRestoresSCSIKey(t *testing.T) {
 }
 
 // This test checks that storage fencing still works after one fence_scsi device has replaced another. An
-// administrator adds a device with key_value=hash and then deletes the old device. A node can have only one key on
-// a disk, so its registered key is that of whichever device unfenced the node last.
+// administrator adds a device with key_value=hash, and then deletes the old device. The two devices use different
+// keys, but a node can have only one key on a disk. The device that unfences a node last therefore determines
+// which key is registered.
 func TestSCSIFencingWorksAfterDeviceReplacement(t *testing.T) {
 	for title, id := range map[string]string{"control": "hashed", "sorted first": "by-hash"} {
 		t.Run(title, func(t *testing.T) {

@@ -5,10 +5,10 @@ package safety
 
 import "testing"
 
-// This test checks that a restart of the whole cluster does not promote a second instance of a clone. The promoted
-// instance runs on the remote node node4. The connection to node4 depends on a started instance of the clone, but
-// not on a promoted one. An application is ordered after the promotion, and no connection depends on that
-// application.
+// This test checks that a restart of the whole cluster does not cause the promotion of a second clone instance.
+// The promoted instance runs on the remote node node4. The connection to node4 depends on a running instance of
+// the clone, which does not have to be promoted. The resource "app" is ordered after the promotion, but no
+// connection resource depends on app.
 func TestUnrelatedOrderingDoesNotCauseSecondPromotion(t *testing.T) {
 	steps := func(meta, order string) string {
 		return tracedRemote + tracedDatabase + "clone dbs db meta promotable=true " + meta + "\nlocation lead dbs role=Promoted 200: node4" +
