@@ -158,7 +158,7 @@ func TestSegmentationAllowsOnlyLastPacketToBeShorter(t *testing.T) {
 		{packets(make([]int, 70)...), maxSegments},
 	} {
 		if got := segmentCount(tc.packets); got != tc.want {
-			t.Errorf("%d packets: trainLen = %d, want %d", len(tc.packets), got, tc.want)
+			t.Errorf("%d packets: segmentCount = %d, want %d", len(tc.packets), got, tc.want)
 		}
 	}
 }
