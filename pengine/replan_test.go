@@ -115,8 +115,9 @@ func (d *simulatedDC) begin(res *sched.Result) {
 	d.fireActions(m.Start(0))
 }
 
-// copyRunningState copies resource states from the model of the previous transition to the new model, w. It does
-// so for each resource that has a running action, because the CIB does not show the state of such a resource yet.
+// copyRunningState copies the state of each resource that has a running action. The source is the model of the
+// previous transition, and the destination is w, the model of the new transition. The copy is needed because the
+// CIB does not show the effect of a running action yet.
 func (d *simulatedDC) copyRunningState(w *walk) {
 	busy := map[string]bool{}
 	for _, a := range d.inFlight {

@@ -147,8 +147,8 @@ func (d *simulatedDC) runUntil(op string, first edit) {
 }
 
 // This test checks how a new plan handles an action that finishes while the scheduler is running. If the action
-// succeeds, its result is merged into the new plan. If the action fails, its resource gets no actions in the new
-// plan, and another plan is requested immediately.
+// succeeds, the result of the action is merged into the new plan. If the action fails, the new plan contains no
+// actions for the failed resource, and another plan is requested immediately.
 func TestActionResultDuringSchedulingUpdatesNewPlan(t *testing.T) {
 	for _, bad := range []bool{false, true} {
 		d := &simulatedDC{t: t, root: smallCluster(t, dummy("a")+dummy("b")+dummy("x"), `<rsc_order id="o" first="a" then="b" kind="Mandatory"/>`)}
@@ -221,9 +221,9 @@ func TestReplanningLeavesCIBUnchanged(t *testing.T) {
 	}
 }
 
-// A clone instance that received a pre-notification must also receive the
-// post-notification, even if the new plan does not contain the action that the
-// notifications are about.
+// This test checks that a clone instance that received a pre-notification also receives the matching
+// post-notification. The post-notification is required even if replanning has dropped the announced action from
+// the plan.
 func TestPostNotificationsSurviveReplanning(t *testing.T) {
 	for name, event := range map[string]edit{
 		"nothing happens":                   func(*etree.Element) {},

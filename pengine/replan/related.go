@@ -103,9 +103,9 @@ func (r *relations) readResource(top *etree.Element, capacityCounts bool) {
 	}
 }
 
-// readContainers puts each container resource into the same set as its guest node and the resources that run
-// inside the container. It reads the meta-attributes "remote-node" and "container", including those that come from
-// a template.
+// readContainers records that a container resource is related to the guest node that it creates and to the
+// resources that run inside it. These relations come from the meta-attributes "remote-node" and "container", which
+// a resource might inherit from a template.
 func (r *relations) readContainers(resources *etree.Element) {
 	for top := range document.Children(resources, "") {
 		owners := []string{document.ID(top)}

@@ -390,9 +390,10 @@ func (s *scheduler) updateRunnable(a *action) {
 // order makes the action "first" run before the action "then". It reports whether it added an ordering.
 // It adds none if, for example, the ordering already exists.
 //
-// Pacemaker drops a new ordering if it shares a flag with an existing ordering between the same two actions. An
-// optional ordering can thus hide a mandatory one. For a CIB that comes from Pacemaker, this function behaves the
-// same way. For a CIB from a Quorate cluster, it adds the mandatory ordering despite the optional one.
+// Pacemaker drops a new ordering if the same two actions already have an ordering with any of the same flags. An
+// existing optional ordering can thus cause a new mandatory ordering to be dropped. For a CIB that comes from
+// Pacemaker, this function behaves like Pacemaker. For a CIB from a Quorate cluster, the mandatory ordering is
+// added anyway.
 func order(first, then *action, rel relation) bool {
 	if rel == 0 || first == nil || then == nil {
 		return false

@@ -40,9 +40,9 @@ func (h *roleHolds) add(r *rsc, task string, cause *action) {
 	h.add(r, taskStop, cause)
 }
 
-// isAlreadyEnded reports whether the action is a stop or demotion of a clone or bundle that has nothing to do. A
-// stop has nothing to do if no instance is active, and a demotion has nothing to do if no instance is promoted.
-// Such an action is unrunnable for that reason alone, so it must not block other actions.
+// isAlreadyEnded reports whether the action is an unnecessary stop or demotion of a clone or bundle. A stop is
+// unnecessary if no instance is active. A demotion is unnecessary if no instance is promoted. An unnecessary
+// action is marked as unrunnable although nothing is wrong, so it must not block other actions.
 func (a *action) isAlreadyEnded() bool {
 	if a.rsc == nil || a.rsc.Variant < status.Clone || !a.s.c.IsRunByQuorate() {
 		return false
@@ -62,9 +62,9 @@ func (a *action) isAlreadyEnded() bool {
 	return !slices.ContainsFunc(a.rsc.primitives(), hasRole)
 }
 
-// hasLastingRole reports whether a primitive has the role that the given task (stop or demote) would end, on a
-// node that is not about to be fenced. For a stop, the primitive must be active. For a demotion, the primitive
-// must also be promoted, or its last demotion must have failed.
+// hasLastingRole reports whether a primitive has a given role on a node that is not about to be fenced. The
+// argument task selects the role. If task is a stop, the primitive only has to be active. If task is a demotion,
+// the primitive also has to be promoted. A primitive whose last demotion failed counts as promoted.
 func (r *rsc) hasLastingRole(task string) bool {
 	if task == taskDemote && r.Role != status.RolePromoted && !r.Is(status.DemoteFailed) {
 		return false
@@ -109,9 +109,10 @@ func (s *scheduler) keepPrerequisitesOfBlocked() {
 //
 // A primitive on an unreachable node normally keeps its prerequisites running, but there are two exceptions.
 //
-// The first exception applies when this partition must stop its resources because it lacks quorum. Nearly every
+// The first exception applies when the local partition has no quorum and must stop its resources. Nearly every
 // clone then has an instance on an unreachable node. Without the exception, the prerequisites of those clones
-// would keep running in this partition while the other partition starts them too.
+// would keep running in the local partition. Meanwhile, the partition that has quorum would start the same
+// prerequisites.
 //
 // The second exception applies when a prerequisite has lost its ticket and must be stopped or demoted.
 func (s *scheduler) rolesThatCannotEnd() *roleHolds {
@@ -140,10 +141,9 @@ func (s *scheduler) rolesThatCannotEnd() *roleHolds {
 	return h
 }
 
-// asymmetricalBlocker returns the action that blocks this action through an asymmetrical ordering, or nil if there
-// is none. It applies only if this action is a required stop or demotion of a primitive. The blocking action is
-// one that is ordered first and is unrunnable. The ordering may name the primitive itself or its group, clone or
-// bundle.
+// asymmetricalBlocker returns the unrunnable action that blocks the receiver through an asymmetrical ordering. It
+// returns nil if there is no such action, or if the receiver is not a required stop or demotion of a primitive.
+// The ordering can refer either to the primitive itself or to the enclosing group, clone or bundle.
 func (a *action) asymmetricalBlocker() *action {
 	if !endsRole(a.task) || a.is(optional) || a.is(runnable) || !a.rsc.isVariant(status.Primitive) {
 		return nil
@@ -228,8 +228,9 @@ func (h *roleHolds) addPrerequisites(held heldRole, orders map[heldRole][]heldRo
 }
 
 // instancesNeededBy returns the instances of r that must not be stopped or demoted, because a dependent primitive
-// needs them. Normally it returns only the instances on the dependent's host. It returns all instances if the
-// transition would otherwise leave the needed role with no instance, or with fewer than clone-min instances.
+// needs them. Normally these are only the instances on the dependent's host. However, all instances are returned
+// if the transition would otherwise leave too few instances in the needed role. The minimum is clone-min, or one
+// instance if clone-min is not set.
 func (r *rsc) instancesNeededBy(dependent *rsc, task string) []*rsc {
 	if r.Variant < status.Clone {
 		return []*rsc{r}
@@ -269,9 +270,9 @@ func bundleHost(n *node) *node {
 	return n
 }
 
-// enforce marks the primitive's scheduled stops or demotions as unrunnable, and reports whether there were any. If
-// a blocked action would have ended the promoted role, enforce also blocks the promotion of the clone's other
-// instances.
+// The enforce method marks the primitive's scheduled stops or demotions as unrunnable, and reports whether it has
+// marked any action. If a promoted clone instance stays promoted as a result, the method also blocks the promotion
+// of the clone's other instances.
 func (held heldRole) enforce(cause *action) (changed bool) {
 	r := held.rsc
 	if r == cause.rsc {
@@ -313,10 +314,11 @@ func (held heldRole) blockReplacements(cause *action) (changed bool) {
 	return changed
 }
 
-// blockSuccessors enforces orderings such as "stop A, then start B", where A is the primitive that must keep its
-// role. Because the stop or demotion of A is blocked, blockSuccessors also blocks the start or promotion of B. It
-// reports whether it has blocked any action. It does nothing if A is merely a prerequisite of a blocked resource
-// and has no stop or demotion scheduled.
+// blockSuccessors enforces orderings such as "stop A, then start B", where A is a primitive whose stop or demotion
+// is blocked. It blocks the start or promotion of B as well, and reports whether it has blocked any action.
+//
+// A might have to keep running only because a blocked resource depends on A. In that case, B is blocked only if a
+// stop or demotion of A is actually scheduled.
 func (held heldRole) blockSuccessors(cause *action, orders map[heldRole][]heldRole) (changed bool) {
 	r := held.rsc
 	if r != cause.rsc && !slices.ContainsFunc(r.findTask(held.task, nil, false), func(a *action) bool { return !a.is(optional) }) {

@@ -78,8 +78,8 @@ func (r *rsc) containedResource() *rsc {
 	return nil
 }
 
-// isInBundleOn reports whether the resource runs inside a bundle's containers and n is a bundle's guest
-// node. The node does not have to belong to the same bundle.
+// isInBundleOn reports whether two conditions hold: the resource runs inside the containers of a bundle, and n is
+// the guest node of a bundle replica. The resource and the node can belong to different bundles.
 func (r *rsc) isInBundleOn(n *node) bool {
 	b := r.bundleOf()
 	return b != nil && b.child != nil && r.top() == b.child && n.Connection != nil && n.Connection.InBundle()
@@ -322,9 +322,10 @@ func (b bundleVariant) applyColocation(dependent, primary *rsc, col *colocation,
 	return sum
 }
 
-// colocatePromotedRole applies a colocation in which the promoted role of a clone instance depends on this bundle.
-// The colocation is satisfied only if the instance's host runs a replica in the role that the colocation names.
-// Pacemaker, in contrast, accepts a replica in any role, and stops the instance if its host has no replica.
+// colocatePromotedRole applies a colocation that places the promoted role of a clone instance with this bundle.
+// The colocation is satisfied only if a replica of the bundle runs on the same host as the clone instance. That
+// replica must also have the role that the colocation requires. Pacemaker, in contrast, accepts a replica in any
+// role, and stops the clone instance on a host that has no replica.
 func (b bundleVariant) colocatePromotedRole(instance *rsc, col *colocation) score {
 	if instance.has(unassigned) {
 		return 0

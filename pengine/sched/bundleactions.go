@@ -37,9 +37,9 @@ func (b bundleVariant) actionFlags(a *action, n *node) actionFlags {
 	return flags
 }
 
-// isCompletedStart reports whether the action is a bundle's "running" pseudo action that signals that the
-// primitive inside the containers has started. In Pacemaker, "running" means only that the containers have
-// started, so the result is always false for a CIB that comes from Pacemaker.
+// isCompletedStart reports whether the action signals that the primitive inside a bundle's containers has started.
+// In a Quorate cluster, the bundle's "running" pseudo action has that meaning. In Pacemaker, "running" means only
+// that the containers have started, so the result is always false for a CIB that comes from Pacemaker.
 func (r *rsc) isCompletedStart(a *action) bool {
 	return a.task == taskStarted && r.bundle != nil && r.bundle.child != nil && r.s.c.IsRunByQuorate()
 }
@@ -84,9 +84,9 @@ func (b bundleVariant) updateOrdered(first, then *action, n *node, flags, filter
 	return b.s.updateInstances(first, then, n, flags, filter, rel) | b.blockInstances(first, then, flags, rel)
 }
 
-// blockInstances handles a bundle whose start or promotion is ordered after an unrunnable action. It blocks the same
-// action for the instances inside the containers. If the ordering is asymmetrical, instances that are already started
-// or promoted are left alone.
+// blockInstances handles a bundle whose start or promotion is ordered after an unrunnable action. It also blocks
+// the start or promotion of the instances inside the bundle's containers. If the ordering is asymmetrical, it
+// skips the instances that are already started or promoted.
 //
 // Pacemaker applies the ordering only to the containers. That is not enough, because containers are
 // never promoted and an asymmetrical ordering leaves them running.
@@ -161,10 +161,10 @@ func (b bundleVariant) createProbe(n *node) bool {
 		if probe := rep.remote.latestAction(rep.remote.key(taskMonitor), "", n); probe != nil {
 			any = true
 			if rep.remote.isReportedBy(n) {
-				// The node reports that it may still hold the connection to the replica, although the connection's
-				// history has been erased. Probe the connection without waiting for the container. Otherwise, a
-				// plan that is computed between the container's probe and the connection's probe would consider
-				// the replica lost and fence it.
+				// The connection to the replica has no history on this node, but the node reports that the
+				// connection might still be active. Probe the connection without waiting for the container.
+				// Otherwise, the scheduler could run after the container has been probed but before the connection
+				// has. The scheduler would then consider the replica lost and would fence it.
 				continue
 			}
 			b.s.addOrdering(ordering{

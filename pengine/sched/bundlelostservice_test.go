@@ -5,10 +5,10 @@ package sched_test
 
 import "testing"
 
-// This test checks that a dependent resource restarts when the primitive inside a bundle has to be started again
-// in a container that is still running. The test erases the history of the only instance of db, and a probe then
-// reports db as stopped. The resource "app" is ordered after the bundle, so it must restart. The control case uses
-// a clone instead of the bundle.
+// This test checks that a dependent resource restarts when the primitive in a bundle is started again inside a
+// running container. The bundle has one instance of the primitive db. The test erases the history of db, and a
+// probe then reports that db is stopped. The resource "app" is ordered after the bundle, so "app" must restart.
+// The control case runs the same scenario with a clone instead of the bundle.
 func TestDependentRestartsWhenBundledResourceRestarts(t *testing.T) {
 	for name, c := range map[string]struct{ config, node string }{
 		"control: clone": {"clone box meta.clone-max=1\n  primitive db\nlocation prefer box n1 10\n", "n1"},

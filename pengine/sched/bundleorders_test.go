@@ -66,9 +66,9 @@ func TestAsymmetricalOrderingBlocksBundlePromotion(t *testing.T) {
 	}
 }
 
-// This test checks that a bundle replica that cannot start does not cause dependent resources to restart. The
-// replica on n2 can never start, because it needs a promoted instance of drbd on the same node. The resource "app"
-// is ordered after the bundle, and must not restart in every transition.
+// This test checks that a bundle replica that cannot start causes no restart loop for dependent resources. Each
+// replica needs a promoted instance of drbd on its own node, so the replica on n2 can never start. The resource
+// "app" is ordered after the bundle. Once the cluster has settled, "app" must not restart.
 func TestBlockedReplicaDoesNotRestartDependents(t *testing.T) {
 	root := settledStack(t, dbBundle("podman.replicas=2 meta.interleave=true", "")+`clone lower meta.promotable=true
   primitive drbd
@@ -80,9 +80,10 @@ order o2 box app`)
 	}
 }
 
-// This test checks that a blocked demotion does not cause a restart loop. The promoted role of drbd should move
-// from n1 to n2. However, the clone of fs is ordered after the promotion, and fs has failed to stop on n1, so drbd
-// cannot be demoted. The instance of fs on n2 must not restart in every transition.
+// This test checks that a blocked demotion does not cause a restart loop. The clone of fs is ordered after the
+// promotion of drbd. The test raises a promotion score, which would normally move the promoted role of drbd from
+// n1 to n2. However, fs fails to stop on n1, so drbd cannot be demoted there. The instance of fs on n2 must not
+// restart again and again.
 func TestBlockedDemotionCausesNoRestartLoop(t *testing.T) {
 	root := settledStack(t, `clone lower meta.promotable=true
   primitive drbd

@@ -103,9 +103,9 @@ func TestPromotedCloneColocatedWithPromotedBundle(t *testing.T) {
 	}
 }
 
-// This test checks that an instance that is already promoted is not promoted again without a demotion. The
+// This test checks that the scheduler does not repeat the promotion of an instance that is already promoted. The
 // promotion of drbd is ordered after the clone of db, and drbd is promoted on n1. The instance of db on n2 then
-// fails and restarts.
+// fails and restarts. The resulting transition must not promote drbd unless it also demotes drbd.
 func TestPromotedInstanceIsNotPromotedAgain(t *testing.T) {
 	for name, colocation := range map[string]string{"control: no colocation": "", "colocation": "colocation c top box INFINITY"} {
 		t.Run(name, func(t *testing.T) {

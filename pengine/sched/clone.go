@@ -125,9 +125,9 @@ func (c clone) applyColocation(dependent, primary *rsc, col *colocation, _ bool)
 		// not where it runs. Pacemaker ignores such a colocation unless the clones are interleaved.
 		return col.applyToPromotionPriority(dependent, primary)
 	}
-	// Pair each instance with one instance of the primary clone, except for a mandatory anti-colocation in a
-	// Quorate cluster. That colocation must ban the dependent from the nodes of all instances of the primary
-	// clone.
+	// An interleaved colocation normally pairs each dependent instance with one instance of the primary clone. A
+	// mandatory anti-colocation in a Quorate cluster is an exception: the dependent must avoid every node that
+	// runs an instance of the primary clone.
 	if c.s.isInterleaved(col) && (col.score > -infinity || !c.s.c.IsRunByQuorate()) {
 		if k := findPairedInstance(dependent, primary, status.RoleUnknown, false, ""); k != nil {
 			return dependent.v.applyColocation(dependent, k, col, true)

@@ -87,9 +87,9 @@ func (c *colocation) restrictToNodes(dependent *rsc, nodes []*nodeScore, merge b
 // colocations. It means that a negative score has canceled out a positive one.
 const canceledScore = infinity * -100
 
-// colocationScores returns the node scores that resource r contributes to the other side of a
-// colocation. These are normally r's own scores. If r is a group member and the colocation names it
-// explicitly, the scores also include the group's location constraints.
+// colocationScores returns the node scores that resource r contributes to the other resource in a colocation.
+// These are normally r's own scores. However, a colocation can explicitly name a group member as its dependent
+// resource. If r is such a member, the scores also include the location constraints of r's group.
 func (r *rsc) colocationScores(c *colocation) scoreTable {
 	if r != c.dependent || !c.explicit || !r.parent.isVariant(status.Group) || r == r.parent.children[0] {
 		return r.allowed
@@ -137,9 +137,9 @@ func (r *rsc) allowedOnOne() bool {
 	return n == 1
 }
 
-// addMatchingScores adds the source resource's node scores, scaled by a factor, to a score table.
-// Each node in the table gets the source's best score on any matching node. Two nodes match if they
-// have the same value for the colocation's node attribute.
+// addMatchingScores multiplies the node scores of the resource "source" by a factor and adds them to a score
+// table. For each node in the table, it uses the highest score that "source" has on any matching node. Two nodes
+// match if they have the same value for the colocation's node attribute.
 func (s *scheduler) addMatchingScores(t scoreTable, source, target *rsc, c *colocation, factor float32, onlyPositive bool) {
 	preferred := source.colocationScores(c)
 	for _, a := range t {

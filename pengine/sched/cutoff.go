@@ -44,8 +44,8 @@ func (s *scheduler) avoidCutOffNodes() {
 // resource can stay where it is. Otherwise the resource would stop first and stay down for as long as the unfencing
 // fails. The move happens in the transition after the unfencing.
 //
-// The move of a clone's promoted role is postponed too. To postpone it, the scheduler starts no new instance of
-// the clone on a node until that node has been unfenced.
+// Moving the promoted role of a clone is postponed in the same way. While the promoted instance can stay where it
+// is, no new instance of the clone starts on a node that still needs unfencing.
 func (s *scheduler) holdMovesUntilUnfenced() {
 	if !s.c.EnableUnfencing || !s.c.IsRunByQuorate() {
 		return

@@ -9,10 +9,9 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// demoteBeforeStop enforces a mandatory ordering such as "start A, then promote B" when A is about to
-// stop. B's promoted instances are demoted first, and are promoted again once A has restarted.
-// Pacemaker also orders B's demotion before A's stop, but runs the demotion only if a colocation
-// requires it.
+// demoteBeforeStop enforces a mandatory ordering such as "start A, then promote B" when A is about to stop. It
+// demotes the promoted instances of B before A stops. The instances are promoted again once A has restarted.
+// Pacemaker uses the same order of actions, but demotes B only if a colocation requires the demotion.
 func (s *scheduler) demoteBeforeStop(first, then *action) changedActions {
 	if first.rsc == nil || then.rsc == nil || then.rsc.Top(true) == first.rsc.Top(true) || !s.c.IsRunByQuorate() {
 		return 0
@@ -57,10 +56,10 @@ func (a *action) removesRole() bool {
 	return (a.task == taskStop || a.task == taskDemote) && a.is(runnable) && a.rsc.losesRole(a.task)
 }
 
-// restartsBelow reports whether a promoted resource temporarily loses its prerequisite. The receiver is the stop
-// or demotion of the prerequisite, which must be a clone or bundle. The result is true if two conditions hold: the
-// prerequisite's instance on the dependent's host is stopped or demoted, and the dependent will be promoted again
-// afterward.
+// restartsBelow reports whether a promoted resource (the argument "dependent") temporarily loses its prerequisite.
+// The receiver is the stop or demotion of the prerequisite, which must be a clone or bundle. The result is true if
+// two conditions hold. First, the transition stops or demotes the prerequisite on the host of the dependent.
+// Second, the dependent will be promoted again afterward.
 func (a *action) restartsBelow(dependent *rsc) bool {
 	n := dependent.soleActiveNode()
 	if a.task != taskStop && a.task != taskDemote || !a.is(runnable) || a.rsc.Variant < status.Clone || n == nil {
@@ -80,8 +79,9 @@ func (a *action) restartsBelow(dependent *rsc) bool {
 	})
 }
 
-// regainsRole reports whether an instance will be started again after a stop, or promoted again after a
-// demotion, on the same node. The task argument selects which of the two is checked.
+// regainsRole reports whether an instance gets its role back on the same node during the transition. If the
+// argument task is a stop, regainsRole looks for a required start. If task is a demotion, regainsRole looks for a
+// required promotion.
 func (r *rsc) regainsRole(task string) bool {
 	return slices.ContainsFunc(r.primitives(), func(p *rsc) bool {
 		return slices.ContainsFunc(p.findTask(inverse[task], p.soleActiveNode(), true), (*action).isRequired)
@@ -113,7 +113,8 @@ func (r *rsc) roleChange(task string) (keeps, ends bool) {
 	return r.roleChangeThrough(task, (*action).interruptsResource)
 }
 
-// roleChangeThrough is like [rsc.roleChange], but the caller decides which stops or demotions count.
+// roleChangeThrough is like [rsc.roleChange], but considers a stop or demotion only if the function argument
+// "counts" returns true for that action.
 func (r *rsc) roleChangeThrough(task string, counts func(*action) bool) (keeps, ends bool) {
 	keeps = true
 	for _, p := range r.primitives() {
@@ -124,13 +125,14 @@ func (r *rsc) roleChangeThrough(task string, counts func(*action) bool) (keeps, 
 	return keeps, ends
 }
 
-// restoresRoleFor reports whether the action starts a clone or bundle after all its instances have stopped, or
-// promotes a clone or bundle after all its instances have been demoted. The argument "then" is an action that is
-// ordered after the receiver. The result is false if both actions belong to the same resource.
+// restoresRoleFor reports whether the action restores a role that a clone or bundle loses on all nodes. The action
+// must be either a start after all instances have stopped, or a promotion after all instances have been demoted.
+// The argument "then" is an action that is ordered after the receiver. The result is false if both actions belong
+// to the same resource.
 //
-// Pacemaker looks only at the instance on the dependent resource's node. Pacemaker therefore leaves the dependent
-// resource running while the Promoted role moves between two other nodes, even if no instance is promoted in
-// between.
+// Pacemaker checks the prerequisite only on the node of the dependent resource. Suppose that the dependent runs on
+// node1 while the Promoted role of the prerequisite moves from node2 to node3. Pacemaker leaves the dependent
+// running, even though no instance is promoted during the move.
 func (a *action) restoresRoleFor(then *action) bool {
 	if a.rsc == nil || a.rsc.Variant < status.Clone || then.rsc == nil || then.rsc.Top(true) == a.rsc.Top(true) ||
 		!a.s.c.IsRunByQuorate() {
@@ -145,10 +147,11 @@ func (a *action) restoresRoleFor(then *action) bool {
 	return false
 }
 
-// isSpareFor reports whether a promoted dependent can stay promoted while the receiver runs. The receiver starts
-// or promotes instances of the dependent's prerequisite, which normally forces the dependent to be promoted again.
-// That is unnecessary if enough instances of the prerequisite keep their role to satisfy the order constraint. For
-// compatibility, the result is always false for a CIB that comes from Pacemaker.
+// isSpareFor reports whether a dependent resource can stay promoted while more instances of its prerequisite are
+// started or promoted. The receiver is the start or promotion of the prerequisite. Such an action normally forces
+// the dependent to be promoted again. The new promotion is unnecessary if the instances that keep their role
+// already satisfy the order constraint. For compatibility, the result is always false for a CIB that comes from
+// Pacemaker.
 func (a *action) isSpareFor(promotion *action) bool {
 	if promotion.task != taskPromote || promotion.rsc == nil || a.rsc == nil || a.rsc.Variant < status.Clone ||
 		promotion.rsc.Top(true) == a.rsc.Top(true) || !a.s.c.IsRunByQuorate() {
@@ -165,7 +168,8 @@ func (a *action) isSpareFor(promotion *action) bool {
 	})
 }
 
-// keepsRoleBeside reports whether an instance of the resource keeps its role on the host of an active primitive.
+// keepsRoleBeside reports whether an instance of r shares a host with the active primitive p and keeps its role
+// throughout the transition. The role is Started if the task is a stop, and Promoted if the task is a demotion.
 func (r *rsc) keepsRoleBeside(task string, p *rsc) bool {
 	return slices.ContainsFunc(r.roleHolders(), func(instance *rsc) bool { return instance.keepsRole(task) && instance.sharesHostWith(p) })
 }
@@ -218,9 +222,12 @@ func (s *scheduler) updateCollectiveOrders(then *action) {
 	}
 }
 
-// promoteAfterRestart marks an instance's optional promotion as required if an ordering has forced the instance to be
-// demoted first. It does nothing for other actions. Pacemaker omits this promotion, with the result that dependent
-// resources are not restarted and the monitor of the promoted role fails.
+// promoteAfterRestart promotes an instance again after an ordering has forced the instance to be demoted. If the
+// receiver is the optional promotion of such an instance, it marks the promotion as required. It does nothing for
+// other actions.
+//
+// Pacemaker omits this promotion. As a result, Pacemaker does not restart dependent resources, and the monitor of
+// the promoted role fails.
 func (a *action) promoteAfterRestart() {
 	if a.task == taskPromote && a.is(optional|runnable) && a.rsc.isVariant(status.Primitive) &&
 		slices.ContainsFunc(a.rsc.findTask(taskDemote, nil, false), (*action).interruptsResource) {
@@ -304,9 +311,9 @@ func (s *scheduler) awaitStopsAfterFailedDemotions() {
 	}
 }
 
-// replacesDemotion reports whether the action is the stop that recovers an instance from a failed demotion. An
-// optional stop counts only if the resource is blocked. With on-fail=ignore no stop is needed, so the result is
-// false.
+// replacesDemotion reports whether the action is a stop that recovers an instance from a failed demotion. The stop
+// must be required, unless the resource is blocked. For example, the result is false with on-fail=ignore, because
+// that policy requires no stop.
 func (a *action) replacesDemotion() bool {
 	return a.task == taskStop && a.rsc != nil && a.rsc.Is(status.DemoteFailed) && (!a.is(optional) || a.rsc.Is(status.Blocked))
 }

@@ -27,8 +27,8 @@ type FenceDevice struct {
 // FenceDevices returns the fence devices that are not disabled by target-role, sorted by ID. Their
 // parameters are evaluated for the named node, or for no particular node if the name is empty.
 //
-// A node may use a device if the sum of its location scores is not negative. Standby, failures and
-// node health affect only running resources and never prevent a node from fencing.
+// A node is allowed to use a device if the device's location scores on that node add up to zero or more. Standby,
+// failures and node health only restrict where resources run. They never prevent a node from using a fence device.
 func FenceDevices(root *etree.Element, now time.Time, on string) ([]FenceDevice, error) {
 	c, err := status.Unpack(root, status.Settings{Now: now, LocationOnly: true})
 	if err != nil {

@@ -53,8 +53,9 @@ func (a *action) keepsRoleUnattended() bool {
 }
 
 // mayLoseUnmanaged reports whether the unmanaged resources on node n might be down by the time a dependent starts.
-// That is the case if n is disconnected, or if n is a guest node whose container stops. Even a clean disconnection
-// counts, because a node that crashes or shuts down during maintenance is also recorded as cleanly disconnected.
+// That is the case if n is disconnected, or if n is a guest node whose container stops. The result is true even if
+// n was recorded as cleanly disconnected. The reason is that a crash or shutdown of n during maintenance is also
+// recorded as a clean disconnection.
 func (s *scheduler) mayLoseUnmanaged(n *node) bool { return s.lacksConnection(n) || s.endsGuest(n) }
 
 // withholdDependentsOfUnattended blocks each start or promotion that depends on an unmanaged resource, if that
@@ -85,10 +86,10 @@ func endingGuestWarning(n *node) string {
 		"because the unmanaged resource will stop together with that guest node"
 }
 
-// avoidEndingGuests bans certain resources from a guest node whose container stops. A resource is banned if an
-// earlier scheduling round blocked its start on that guest, because an unmanaged prerequisite stops together with
-// the container. If the prerequisite is a clone, the ban lets the resource start at once on a node that runs
-// another instance.
+// avoidEndingGuests bans a resource from a guest node on which the resource cannot start. The ban applies if the
+// guest's container stops and takes an unmanaged prerequisite of the resource down with it. An earlier scheduling
+// round detects that case and blocks the start on the guest. If the prerequisite is a clone, the ban lets the
+// resource start immediately on a node that runs another instance of the clone.
 func (s *scheduler) avoidEndingGuests() {
 	for _, n := range s.nodes {
 		if len(s.withheld) == 0 || !n.IsGuest() {
@@ -106,8 +107,9 @@ func (s *scheduler) avoidEndingGuests() {
 	}
 }
 
-// joinsUnmanagedOn reports whether the action starts or promotes a resource on node n, and that resource has a
-// mandatory colocation with an unmanaged resource that is active on n.
+// joinsUnmanagedOn reports whether the action starts or promotes a resource on node n alongside an unmanaged
+// resource. The unmanaged resource must be active on n, and the action's resource must have a mandatory colocation
+// with it.
 func (a *action) joinsUnmanagedOn(n *node) bool {
 	isUnmanagedHere := func(p *rsc) bool { return !p.Is(status.Managed) && p.activeOn(n) }
 	return a.node == n && slices.ContainsFunc(a.rsc.thisWithColocations(), func(c *colocation) bool {
@@ -157,8 +159,9 @@ func (r *rsc) warningOfWithheldMove() string {
 	return ""
 }
 
-// isOnlyProvidedBy reports whether r is an unmanaged primitive that is available only on node n. It
-// returns false if another instance of r will have the needed role on a reachable node.
+// isOnlyProvidedBy reports whether r is an unmanaged primitive that is available only on node n. It returns false
+// if r is cloned and another instance can serve the dependents of r. That instance must be assigned to a reachable
+// node, in the role that the dependents need.
 func (r *rsc) isOnlyProvidedBy(n *node) bool {
 	if r.Variant != status.Primitive || r.Is(status.Managed) || !r.activeOn(n) {
 		return false

@@ -50,9 +50,9 @@ ran n2 far stop
 	scheduleBundle(t, "", text).checkAbsent(t, "app_start")
 }
 
-// This test checks that the cluster neither starts nor moves the resource app while its prerequisite p is on a
-// disconnected guest node. The guest has lost its connection while its host is in maintenance. The guest might
-// have crashed or been shut down, so p might not be running. Unrelated resources must still start, and app must
+// This test checks that the cluster neither starts nor moves the resource "app" while its prerequisite p is on a
+// disconnected guest node. The guest was disconnected, and the guest's host is in maintenance. The guest might
+// have crashed or been shut down, so p might not be running. Unrelated resources must still start, and "app" must
 // start once the maintenance is over.
 func TestDependentsOfResourceInDisconnectedGuest(t *testing.T) {
 	const (

@@ -50,9 +50,11 @@ func (s *scheduler) fenceOp(n *node, op string, isOptional bool, reason string, 
 	return a
 }
 
-// fencingAction returns the action with which a node is fenced, such as "reboot" or "off". For a guest node, it
-// ignores the configured action, and returns "reboot" if the container starts again and "off" otherwise. A different
-// action would be sent to a fence device, and no device can fence a guest.
+// fencingAction returns the action with which a node is fenced, such as "reboot" or "off".
+//
+// The configured fencing action does not apply to a guest node. For a guest, the result is "reboot" if the guest's
+// container starts again, and "off" otherwise. With any other result, the fencing request would be sent to a fence
+// device, and no device can fence a guest.
 func (s *scheduler) fencingAction(n *node) string {
 	switch {
 	case !n.IsGuest():
@@ -226,9 +228,9 @@ func (s *scheduler) fenceAndShutDown() {
 // holdMigrationTargets postpones the shutdown of a migration's target node if this plan fences the
 // migration's source.
 //
-// A migrating resource can still arrive on the target node until the source node has been fenced. If the target
-// left the cluster before then, the target would have to be fenced too. Watchdog fencing cannot fence a node that
-// has already shut down.
+// Until the source node has been fenced, the migrating resource can still arrive on the target node. If the target
+// left the cluster before the source was fenced, the target would have to be fenced too. That would be impossible
+// with watchdog fencing, which cannot fence a node that has already shut down.
 func (s *scheduler) holdMigrationTargets(managed bool) {
 	for _, n := range s.nodes {
 		for _, target := range n.MigratingTo {
@@ -275,8 +277,9 @@ func (s *scheduler) shutdownOp(n *node) *action {
 	return a
 }
 
-// probeBeforeShutdown makes a node's shutdown wait for the probes on that node, because they may find a
-// resource that has to be stopped first. It skips probes that wait for other actions, which might never run.
+// probeBeforeShutdown makes a node's shutdown wait for the probes on that node, because a probe might find a
+// resource that has to be stopped first. The shutdown does not wait for a probe that is itself waiting for another
+// action, because that action might never run.
 func (s *scheduler) probeBeforeShutdown() {
 	for _, a := range s.actions {
 		if a.rsc == nil || a.node == nil || !a.node.Shutdown || !a.isProbe() || !s.c.IsRunByQuorate() {

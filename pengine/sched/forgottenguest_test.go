@@ -45,9 +45,10 @@ func TestSchedulerMakesProgressWithDisconnectedGuest(t *testing.T) {
 	}
 }
 
-// This test checks that the cluster connects to a disconnected guest node whose node_state was deleted, even
-// though the guest's container has to migrate from n1 to n2. The resource p is waiting to start on the guest. In
-// the control case, the node_state still exists.
+// This test checks that the cluster connects to a disconnected guest node whose node_state was deleted. The
+// guest's container has to migrate from n1 to n2, and the resource p is waiting to start on the guest. The
+// migration must not prevent the connection. The control case runs the same scenario without deleting the
+// node_state.
 func TestConnectionToMigratingGuestWithoutNodeState(t *testing.T) {
 	const config = `primitive vm meta.remote-node=g meta.allow-migrate=true
 primitive p
@@ -74,9 +75,9 @@ ran n2 vm monitor rc=7
 	}
 }
 
-// This test checks that maintenance mode prevents the fencing of the lost node n1, even if a guest's container has
-// not been probed on n1. Outside maintenance mode, n1 is fenced, and the start of the resource p has to wait for
-// that fencing.
+// This test checks that the lost node n1 is not fenced in maintenance mode, even though it might be running a
+// guest node. The guest's container has not been probed on n1. The test also checks the same cluster without
+// maintenance mode. In that case, n1 must be fenced before the resource p starts.
 func TestUnprobedContainerCausesNoFencingInMaintenanceMode(t *testing.T) {
 	const config = "primitive p meta.requires=quorum\nlocation l p n2 100\nprimitive vm meta.remote-node=g\nran n2 vm monitor rc=7\n"
 	for _, state := range []string{"", `xml status <node_state id="g" uname="g" remote_node="true" in_ccm="false" absent="true" node_fenced="1"/>`} {

@@ -35,10 +35,10 @@ func (s *scheduler) breakGuestFencingCycles() {
 	}
 }
 
-// connectBeforeFencingGuest breaks cycles between f, which fences a guest node, and the starts and promotions that
-// f waits for. For example, f might need a remote connection, while the start of that connection (or of one of its
-// prerequisites) waits for all fencing actions. Such a start or promotion is allowed to run before f if its
-// resource is known not to run in the guest.
+// connectBeforeFencingGuest breaks ordering cycles in which the fencing of a guest node and a start or promotion
+// wait for each other. The argument f is the fencing action. For example, f might need a remote connection. The
+// start of that connection, or of one of its prerequisites, might in turn wait for all fencing actions. This
+// function lets the start or promotion run before f, provided that the resource is known not to run in the guest.
 func (s *scheduler) connectBeforeFencingGuest(f *action) {
 	mayBeInGuest := func(r *rsc) bool { return r.activeOn(f.node) || r.mayBeActiveOn(f.node) }
 	for a := range s.predecessors(f) { // any order: the orderings are independent of each other
@@ -68,8 +68,8 @@ func (s *scheduler) stopOutsideGuestFirst(f *action) {
 			}
 		}
 	}
-	// A group or clone may now count as stopped while it still runs in the guest. To be safe, make
-	// starts, promotions and migrations wait for the fencing.
+	// Without the removed orderings, a group or clone might count as stopped while it is still running in the
+	// guest. To be safe, make starts, promotions and migrations wait for the fencing.
 	earlier := s.predecessors(f)
 	for _, a := range s.actions {
 		if a.activates() && !earlier[a] {

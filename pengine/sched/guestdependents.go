@@ -9,11 +9,12 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// stopDependentsBeforeContainers delays the stop of a container whose guest node is disconnected. The stop waits
-// until all resources that depend on a resource in the guest have been stopped or demoted. The resources in a
-// disconnected guest cannot be stopped individually and go down with the container, so the usual orderings of
-// their stops do not protect the dependents. None of these actions waits for the guest itself, so a dead guest
-// cannot block the container's stop.
+// stopDependentsBeforeContainers delays the stop of a container whose guest node is disconnected. The container
+// stops only after the dependents of the resources in the guest have been stopped or demoted.
+//
+// The resources in a disconnected guest cannot be stopped individually. They go down with the container and have
+// no stop actions of their own, so the usual orderings do not protect their dependents. The stops and demotions of
+// the dependents do not wait for the guest, so a dead guest cannot block the container's stop.
 //
 // Pacemaker stops the container at once. For compatibility, the orderings are omitted for a CIB that comes from
 // Pacemaker.
@@ -59,9 +60,9 @@ func isDisconnectedGuest(n *node) bool {
 // stopsOfGuestDependents returns the planned stops and demotions of a guest node's dependents. A dependent is a
 // resource that runs outside the guest and depends on a resource that might be running inside.
 //
-// A dependent is omitted if it is also a prerequisite of an unprobed resource that might be running in the guest.
-// [scheduler.awaitHiddenDependents] orders such a resource the other way round, so that it stops after the
-// container.
+// There is one exception. A dependent might also be the prerequisite of an unprobed resource that could be running
+// in the guest. That dependent is omitted, because it has to stop after the guest's container; see
+// [scheduler.awaitHiddenDependents].
 func (s *scheduler) stopsOfGuestDependents(guest *node, needs requirements) (ends []*action) {
 	isInGuest := func(r *rsc) bool { return r.mayProvideServiceIn(guest) }
 	var outlasting []*rsc
@@ -100,9 +101,11 @@ func (r *rsc) mayProvideServiceIn(guest *node) bool {
 }
 
 // skipWaitsForGuest lets a stop or demotion run without waiting for a guest node's connection or for the probes in
-// that guest. It does the same for the stops and demotions that precede the action. The cluster connects to the
-// guest only after the container has restarted, so the probes would find no running resources. Waiting for the
-// connection is only a precaution; see [scheduler.breakConnectionCycles].
+// that guest. It also applies to all stops and demotions that precede the receiver.
+//
+// Neither wait is needed. The cluster connects to the guest only after the container has restarted, so the probes
+// would find no running resources. The wait for the connection is only a precaution; see
+// [scheduler.breakConnectionCycles].
 func (a *action) skipWaitsForGuest(guest *node, seen map[*action]bool) {
 	if seen[a] {
 		return

@@ -111,10 +111,10 @@ func TestRecoveryOfGuestIsNotDelayedByDependents(t *testing.T) {
 	}
 }
 
-// This test checks that app stops only after the container of the disconnected guest g has stopped. The resources
-// are ordered base, app, p, and none of them has been probed on g. The resource p might be running on g, so its
-// prerequisite app has to keep running until g is down. The resource base is known to run outside the guest, so
-// the dependency of app on base must not make app stop before the container.
+// This test checks that the resource "app" stops only after the container of the disconnected guest g has stopped.
+// Three resources start in the order "base", "app", "p", and none of them has been probed on g. Because "p" might
+// be running on g, its prerequisite "app" has to keep running until g is down. In contrast, "base" is known to run
+// outside the guest. The dependency of "app" on "base" therefore must not make "app" stop before the container.
 func TestUnprobedDependentInDisconnectedGuestDelaysStop(t *testing.T) {
 	text := strings.Replace(disconnectedGuest, `absent="false"`, `absent="false" unprobed="base app p"`, 1) +
 		stoppingBase + appOnN2 + "primitive p\norder o1 base app\norder o2 app p"

@@ -18,9 +18,9 @@ ran n2 p monitor rc=7
 ran g p start
 `
 
-// This test checks that a guest node counts as fenced only once its container has stopped on the real host, n1.
-// The container's probe has failed on n2, so the container appears to be active there too. A stop on n2 must not
-// count as fencing the guest, whatever the multiple-active policy is.
+// This test checks that a guest node counts as fenced only once its container has stopped on n1, where the
+// container is actually running. A probe of the container has failed on n2, so the container appears to be active
+// on n2 too. Under every multiple-active policy, stopping the container on n2 must not count as fencing the guest.
 func TestGuestFencingRequiresContainerStopOnRealHost(t *testing.T) {
 	plan := func(policy string) string {
 		return runningGuest + "primitive vm meta.remote-node=g meta.multiple-active=" + policy + "\n" +
@@ -79,9 +79,9 @@ func TestReplicaStaysPromotedIfContainerCannotStop(t *testing.T) {
 	w.checkNeverRuns(t, "p_start_0@b-1")
 }
 
-// This test checks that the resource p does not start after the guest node of its unmanaged prerequisite has
-// failed. The guest must be restarted, which stops the prerequisite, and the cluster never starts an unmanaged
-// resource.
+// This test checks that the resource p does not start if its unmanaged prerequisite was running on a guest node
+// that has failed. Recovery restarts the guest, and the prerequisite goes down with the guest. The prerequisite
+// then stays down, because the cluster never starts an unmanaged resource.
 func TestUnmanagedPrerequisiteInFailedGuestBlocksDependent(t *testing.T) {
 	const guest = runningGuest + "primitive vm meta.remote-node=g op.monitor=10s\nran n1 vm monitor interval=10s rc=1\n"
 	for _, prerequisite := range []string{

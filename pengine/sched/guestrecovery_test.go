@@ -64,9 +64,9 @@ func TestRemoteConnectionDoesNotWaitForReplicaFencing(t *testing.T) {
 	}
 }
 
-// A remote connection must start without waiting for the fencing of a guest node if the fencing needs that
-// connection. Here the guest is fenced by stopping its VM, and a resource on the remote node has to stop before the
-// VM does.
+// This test checks that there is no deadlock if the fencing of a guest node needs a remote connection. The guest
+// is fenced by stopping its VM. The resource "app", which runs on a remote node, has to stop before the VM does.
+// The connection to the remote node must therefore start without waiting for the fencing of the guest.
 func TestRemoteConnectionDoesNotWaitForGuestFencing(t *testing.T) {
 	w := scheduleOnTwoNodes(t, "lost", `primitive far ocf:pacemaker:remote
 primitive vm meta.remote-node=g
@@ -159,9 +159,10 @@ func TestReplicaIPAddressIsNotProbedInsideReplica(t *testing.T) {
 	scheduleBundle(t, "", text).checkAbsent(t, "web-ip-192.0.2.1_monitor_0@web-0")
 }
 
-// This test checks that the cluster reconnects to a guest node, instead of restarting it, after the host of its
-// connection was fenced. An administrator migrated the guest from n1 to n2 by hand. The connection stayed on n1,
-// and n1 was then fenced. The guest must be fenced only if its connection or its container has failed.
+// This test checks that the cluster reconnects to a guest node, without restarting the guest, after the guest's
+// former host was fenced. An administrator migrated the guest from n1 to n2 by hand. The guest's connection
+// resource stayed on n1, and n1 was then fenced. The guest must be fenced only if its connection or its container
+// has failed.
 func TestGuestIsReconnectedAfterLossOfFormerHost(t *testing.T) {
 	const text = `primitive vm meta.remote-node=g
 primitive p

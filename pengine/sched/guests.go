@@ -175,8 +175,9 @@ func (s *scheduler) awaitUnknownGuests() {
 	}
 }
 
-// blockPromotionsBeside blocks all promotions in a bundle if the replica with guest node n might already be promoted.
-// That is the case if n has no history for the instance, and the replica can be neither probed nor stopped.
+// blockPromotionsBeside blocks all promotions in a bundle if one of its replicas might already be promoted. The
+// argument n is the guest node of that replica. The replica might be promoted if n has no history for the bundle's
+// primitive, and the replica can be neither probed nor stopped.
 func (s *scheduler) blockPromotionsBeside(n *node) {
 	if !n.IsGuest() || !s.c.WasInUse(n) || n.Connection.Is(status.Removed) {
 		return
@@ -256,9 +257,10 @@ func activationsOfUnprobed(list []*rsc, guest *node, mayBeOutdated bool, actions
 	return actions
 }
 
-// The activations method returns a primitive's start actions if it is inactive, and its promote actions if it is not
-// promoted. For a failed resource, it always returns both, because a failed probe makes a resource look active on a
-// node where it may never have run.
+// The activations method returns the actions that would start or promote a primitive. It includes the start
+// actions if the primitive is inactive, and the promote actions if the primitive is not promoted. For a failed
+// primitive, it always includes both kinds. The reason is that a failed probe makes a resource look active on a
+// node where the resource might never have run.
 func (r *rsc) activations() (actions []*action) {
 	inDoubt := r.Is(status.Failed) && r.s.c.IsRunByQuorate()
 	if len(r.ActiveOn) == 0 || inDoubt {

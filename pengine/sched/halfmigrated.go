@@ -10,9 +10,12 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// holdMigrations pins each half-migrated resource to the target of its live migration, even if another node now
-// scores higher. Choosing another node now would force a restart, whereas a later transition can migrate the resource
-// there live. The primaries of the resource's mandatory colocations are pinned too, because they are assigned first.
+// holdMigrations pins each half-migrated resource to the target of its live migration, even if another node has a
+// higher score. Switching to the better node during the migration would force a restart. Once the migration has
+// finished, a later transition can move the resource to the better node without a restart.
+//
+// If the resource has mandatory colocations, their primary resources are pinned too, because the scheduler assigns
+// primaries before their dependents.
 func (s *scheduler) holdMigrations() {
 	for _, top := range s.rscs {
 		for _, r := range top.primitives() {
@@ -32,9 +35,9 @@ func (s *scheduler) holdMigrations() {
 	}
 }
 
-// recheckAfterHolds makes the DC run the scheduler again as soon as it is idle. Resources that were
-// pinned to a migration's target can then move to their preferred nodes. The extra run is requested
-// only if the graph contains a stop for one of those resources.
+// recheckAfterHolds requests another scheduler run for the time when the DC becomes idle. In that run, resources
+// that were pinned to a migration's target can move to their preferred nodes. The run is requested only if the
+// graph contains a stop of a pinned resource.
 func (s *scheduler) recheckAfterHolds() {
 	if slices.ContainsFunc(s.actions, func(a *action) bool {
 		return a.task == taskStop && a.rsc != nil && a.rsc.heldOn != nil && a.is(inGraph)
@@ -126,10 +129,10 @@ func (a *action) relationAfter(first *action, rel relation) relation {
 	return rel
 }
 
-// flagsBefore returns the flags to use for this action when it is ordered before the stop or demotion of a
-// prerequisite. That ordering normally cancels a live migration. However, a half-finished migration may continue if
-// the prerequisite is a clone that keeps its role on the migration's target. In that case, flagsBefore omits the
-// "migratable" flag, so that the ordering leaves the migration alone.
+// flagsBefore returns the flags to use for the receiver when it is ordered before the stop or demotion of a
+// prerequisite. Such an ordering normally cancels a live migration. However, a half-finished migration can
+// continue if the prerequisite is a clone whose instance on the target node keeps its role. In that case,
+// flagsBefore omits the "migratable" flag, which prevents the ordering from canceling the migration.
 func (a *action) flagsBefore(then *action, flags actionFlags) actionFlags {
 	target := a.rsc.MigrationTarget
 	if target == nil || !then.rsc.isVariant(status.Clone) || then.task != taskStop && then.task != taskDemote ||
@@ -144,10 +147,10 @@ func (a *action) flagsBefore(then *action, flags actionFlags) actionFlags {
 	return flags
 }
 
-// awaitSourceStops delays the migration of an anonymous clone's instance if the target node is also the source of
-// an earlier migration of the same clone. The new migration waits for the cleanup stop of the earlier migration.
-// The agent cannot tell anonymous instances apart, so a later cleanup stop would stop the instance that has just
-// arrived.
+// awaitSourceStops keeps two migrations of an anonymous clone from interfering with each other. Suppose that one
+// instance has migrated away from node1, and another instance is about to migrate to node1. The second migration
+// then has to wait for the stop that cleans up the first migration on node1. The agent cannot tell anonymous
+// instances apart, so a late cleanup stop would stop the newly arrived instance.
 func (s *scheduler) awaitSourceStops() {
 	for _, stop := range s.actions {
 		if !stop.is(migrationAbort) || stop.rsc == nil || !stop.rsc.top().isAnonymousClone() || !s.c.IsRunByQuorate() {

@@ -62,9 +62,10 @@ func (r *rsc) staysUnmanagedOn(n *node) bool {
 	return !r.Any(status.Managed|status.Blocked|status.InMaintenance|status.Removed) && r.activeOn(n) && r.s.c.IsRunByQuorate()
 }
 
-// cancelForMaintenance cancels certain recurring operations of a resource that is in maintenance: the operations
-// on a node in standby, and the monitors for the Stopped role. [rsc.checkHistory] handles the other operations.
-// Pacemaker leaves these two kinds running, so nothing is canceled for a CIB that comes from Pacemaker.
+// cancelForMaintenance cancels two kinds of recurring operation for a resource that is in maintenance: operations
+// on a standby node, and monitors for the Stopped role. [rsc.checkHistory] cancels all other kinds. For a CIB that
+// comes from Pacemaker, cancelForMaintenance does nothing, because Pacemaker leaves these two kinds of operation
+// running.
 func (r *rsc) cancelForMaintenance(e *etree.Element, n *node) {
 	isMonitored := r.activeOn(n) || r.Is(status.Unique) // Anonymous clones have no monitors for the Stopped role.
 	if !r.Is(status.InMaintenance) && !n.Maintenance || !isMonitored || r.Is(status.Removed) || !r.s.c.IsRunByQuorate() {

@@ -423,9 +423,9 @@ func (r *rsc) orderWithoutPartner(first *action, task string, rel relation) chan
 	return 0
 }
 
-// blockAfter blocks the required starts or promotions of an instance, as selected by task. It is used
-// if an asymmetrical interleaved ordering finds no matching instance of the other clone. The instance
-// keeps its current role.
+// blockAfter blocks the required starts or promotions of a clone instance. The argument task selects which of the
+// two kinds is blocked. The method is called for an interleaved, asymmetrical ordering if the prerequisite has no
+// instance on the same node. The blocked instance keeps its current role.
 func (r *rsc) blockAfter(first *action, task string) {
 	if task != taskStart && task != taskPromote {
 		return

@@ -73,7 +73,7 @@ func (r *rsc) plannedAction(task string, n *node) *action {
 
 // retryFailedPromotions requests another scheduler run after an instance has recovered from a failed promotion.
 // The recovery leaves the instance unpromoted, and there might be no later event to trigger the scheduler. No run
-// is requested if promoted-max instances are going to be promoted anyway.
+// is requested if the number of promoted instances will reach promoted-max anyway.
 func (s *scheduler) retryFailedPromotions() {
 	if !s.c.IsRunByQuorate() {
 		return

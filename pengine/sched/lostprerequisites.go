@@ -39,9 +39,10 @@ func (s *scheduler) stopDependentsOfLostPrerequisites() {
 	}
 }
 
-// holdGains orders a prerequisite's starts or promotions (gains) after a dependent's stops or demotions. If
-// staysAvailable is true, the prerequisite keeps running on other nodes. In that case, only actions on the same
-// host are ordered, which is enough for interleaved clones.
+// holdGains makes the starts or promotions of a prerequisite wait for the stops or demotions of a dependent. The
+// argument "gains" lists the starts or promotions. The argument staysAvailable is true if the prerequisite keeps
+// running on other nodes. In that case, an action waits only for actions on the same host, which is enough for
+// interleaved clones.
 func (s *scheduler) holdGains(dependent *rsc, task string, gains []*action, staysAvailable bool) {
 	for _, p := range dependent.primitives() {
 		for _, end := range p.findTask(task, nil, false) {
@@ -105,8 +106,9 @@ func (r *rsc) regainsLostRole(task string) bool {
 	return r.lacksRole(task) && len(r.gainsOfRole(task)) > 0
 }
 
-// regainsRoleBelow reports whether the prerequisite r is started or promoted on the host of a promoted dependent,
-// and an order constraint therefore requires the dependent to be promoted again.
+// regainsRoleBelow reports whether a promoted dependent has to be promoted again because its prerequisite r comes
+// back. Two conditions must hold. First, the transition starts or promotes r on the dependent's host. Second, the
+// promotion of the dependent is marked as required.
 func (r *rsc) regainsRoleBelow(task string, dependent *rsc) bool {
 	n := dependent.soleActiveNode()
 	if n == nil || !slices.ContainsFunc(dependent.findTask(taskPromote, n, true), (*action).isRequired) {
@@ -119,8 +121,10 @@ func (r *rsc) regainsRoleBelow(task string, dependent *rsc) bool {
 
 // demoteAfterLossOfPrerequisite enforces a mandatory order such as "start A, then promote B" by demoting B if A
 // has been lost. The receiver is B's promotion. A counts as lost if it is down on all nodes. If A and B are
-// interleaved or colocated, it is enough that A is down on the node of B's instance. In the normal case, A has a
-// stop action, and that stop triggers the demotion of B; see [scheduler.demoteBeforeStop].
+// interleaved or colocated, A also counts as lost if it is down on the node where B is promoted.
+//
+// This method is needed because a lost prerequisite might have no stop action. If A does have a stop action,
+// [scheduler.demoteBeforeStop] demotes B.
 func (a *action) demoteAfterLossOfPrerequisite() {
 	if a.task != taskPromote || a.rsc == nil {
 		return

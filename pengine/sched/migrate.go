@@ -52,9 +52,10 @@ func (s *scheduler) forbidOutdatedMigrations() {
 	}
 }
 
-// needsRestartOn reports whether the resource has to be restarted on node n because its definition has changed
-// after it became active there. That is the case if the agent has changed, or if a parameter has changed that a
-// reload cannot apply. The node may be nil.
+// needsRestartOn reports whether a configuration change requires a restart of the resource on node n. It compares
+// the current definition with the one that was in effect when the resource became active on n. A restart is
+// required if the agent has changed, or if a changed parameter cannot be applied by a reload. If n is nil, the
+// result is false.
 func (r *rsc) needsRestartOn(n *node) bool {
 	if n == nil {
 		return false
@@ -187,9 +188,9 @@ func (r *rsc) createMigrationActions(current *node) {
 // Until the resource has stopped on the source, an external service such as a hypervisor could still complete the
 // migration.
 //
-// No ordering is added if the source node is lost, because the DC probes the target after fencing the source. The
-// exception is a target that is a remote node and is shutting down. Such a target cannot be probed later, so the
-// stop on the target has to wait until the source has been fenced.
+// If the source node is lost, the ordering is normally omitted, because the DC probes the target after fencing the
+// source. That probe is impossible if the target is a remote node that is shutting down. In that case the ordering
+// is kept, and the stop on the target waits until the source has been fenced.
 func (r *rsc) stopSourceBeforeTarget() {
 	source, target := r.FailedSource, r.FailedTarget
 	if source == nil || target == nil || r.Is(status.IsConnection) || !r.s.c.IsRunByQuorate() {
@@ -245,8 +246,9 @@ func (s *scheduler) orderMigrations(o *ordering) {
 	case t1 == taskStop && o.appliesToMembersOf(o.first):
 		for _, m := range o.first.primitives() {
 			if m.MigrationTarget != nil {
-				// This migration has already begun, so it cannot be delayed. Apply the ordering directly to the group
-				// member or clone instance instead, so that a stop of the prerequisite can cancel the migration.
+				// The migration of m, a group member or clone instance, has already begun and cannot be delayed.
+				// Apply the original ordering directly to m instead. A stop of the prerequisite can then cancel
+				// the migration.
 				orderTasks(m, t1, o.then, t2, o.rel)
 			} else {
 				orderMigrationsOf(m, t1, o.then, t2)
@@ -265,8 +267,8 @@ func (o *ordering) appliesToMembersOf(r *rsc) bool {
 		r.hasFlagInTree(status.Migratable) && r.s.c.IsRunByQuorate()
 }
 
-// orderMigrationsOf adds the orderings of migration actions that follow from ordering task t1 of
-// one resource before task t2 of another.
+// orderMigrationsOf extends an ordering between two resources to their live migrations. The original ordering puts
+// task t1 of the resource "first" before task t2 of the resource "then".
 func orderMigrationsOf(first *rsc, t1 string, then *rsc, t2 string) {
 	m1, m2 := first.Is(status.Migratable), then.Is(status.Migratable)
 	rel := relOrdered

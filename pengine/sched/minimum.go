@@ -56,8 +56,9 @@ func (a *action) fallsBelowMinimum() bool {
 	return isBelow && changes
 }
 
-// checkMinimum reports whether fewer prerequisites keep their role than an ordering requires, and whether any of them
-// loses or regains the role in this transition.
+// checkMinimum examines the prerequisites of an ordering with clone-min or require-all=false. The first result is
+// true if the number of prerequisites that keep their role is below the required minimum. The second result is
+// true if any prerequisite loses or regains its role in this transition.
 func (a *action) checkMinimum() (isBelow, changes bool) {
 	var prerequisites []*rsc
 	var task string
@@ -105,8 +106,8 @@ func (a *action) delayMigrations() {
 // primitives of the instance must keep the role. An instance whose start or promotion is pending does not have it yet.
 func (r *rsc) keepsRole(task string) bool {
 	isPending := func(p *rsc) bool {
-		// StartPending is also set if the resource's agent has changed. Ignore the flag for such a resource if it
-		// is unmanaged, because an unmanaged resource is not restarted.
+		// The StartPending flag is also set if the resource's agent has changed. If the resource is unmanaged, it
+		// will not be restarted for that change, so ignore the flag.
 		return p.Is(status.StartPending) && !p.hasUnknownDefinition() || task == taskDemote && p.Is(status.PromotePending)
 	}
 	return slices.ContainsFunc(r.roleHolders(), func(instance *rsc) bool {

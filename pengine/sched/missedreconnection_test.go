@@ -11,9 +11,9 @@ import (
 	"github.com/quorate/quorate/cib/opdigest"
 )
 
-// This test checks when an unprobed remote node is fenced after its connection has failed to start on n1. If the
-// settings let the cluster retry the connection forever, the remote node must be fenced at once. With the default
-// settings, it must not be fenced yet, because the other cluster nodes first try to connect.
+// This test checks whether an unprobed remote node is fenced after its connection has failed to start on n1. If
+// the settings let the cluster retry the connection forever, the remote node must be fenced immediately. With the
+// default settings, the remote node must not be fenced yet, because the other cluster nodes try to connect first.
 func TestUnprobedRemoteNodeIsFencedIfRetriesAreUnlimited(t *testing.T) {
 	const failedStart = `primitive p
 location l p n2 100
@@ -36,10 +36,11 @@ ran n1 far start rc=1 last-rc-change=1800000000`
 	})
 }
 
-// This test checks where the resource p starts if it prefers an idle guest node whose container is about to start
-// again. If the last attempt to connect to the guest succeeded, p waits and starts on the guest. Otherwise, p
-// starts on n2. The scheduler reads the result of that attempt from the start_failed attribute, because failures
-// in the connection's history might have expired.
+// This test checks that a resource does not wait for a guest node to which the cluster has failed to connect. The
+// resource p prefers an idle guest, and the guest's container is about to start again. If the last connection
+// attempt succeeded, p must wait and start on the guest. If the attempt failed, p must start on n2. The scheduler
+// reads the result of the attempt from the start_failed attribute, because failures in the connection's history
+// might have expired.
 func TestResourceDoesNotWaitForGuestThatFailedToConnect(t *testing.T) {
 	for state, start := range map[string]string{
 		`absent="true" node_fenced="1" start_failed="false"`: "p_start_0@g",

@@ -345,10 +345,10 @@ func (n *notification) notifyOn(r *rsc, on *node, op, done *action) *action {
 	return a
 }
 
-// isHeldOutOfReach reports whether n is a remote or guest node whose connection is hosted by a lost cluster node,
-// and this partition cannot fence that cluster node. Node n then still appears online, but a notification to n
-// would never be delivered. The undelivered notification would keep the clone's other instances from stopping. For
-// compatibility, the result is always false for a CIB that comes from Pacemaker.
+// isHeldOutOfReach reports whether n is a remote or guest node that appears online but cannot be reached. That
+// happens if the cluster node that hosts the connection to n is lost, and the local partition cannot fence the
+// lost node. A notification to n would then never be delivered, and would keep the clone's other instances from
+// stopping. For compatibility, the result is always false for a CIB that comes from Pacemaker.
 func (s *scheduler) isHeldOutOfReach(n *node) bool {
 	if n.Connection == nil {
 		return false

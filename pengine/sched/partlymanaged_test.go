@@ -10,9 +10,10 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// This test checks that the resource app stays stopped after the container of its prerequisite, a bundle, has
-// moved, if the bundle's primitive is unmanaged. The cluster does not start an unmanaged primitive, so no service
-// runs in the new container.
+// This test checks that a dependent of a bundle stops and stays stopped if the bundle moves while its primitive is
+// unmanaged. The resource "app" is ordered after the bundle. The test puts n1 in standby, which moves the bundle's
+// container. The cluster does not start an unmanaged primitive, so the new container runs no service, and "app"
+// must not start again.
 func TestUnmanagedBundlePrimitiveBlocksDependentAfterMove(t *testing.T) {
 	for isManaged, wantStart := range map[string]bool{"true": true, "false": false} {
 		root := settledStack(t, dbBundle("", "meta.is-managed=true")+"primitive app\nlocation near app n2 10\norder o box app")
@@ -28,9 +29,10 @@ func TestUnmanagedBundlePrimitiveBlocksDependentAfterMove(t *testing.T) {
 	}
 }
 
-// This test checks that the resource app, which depends on a bundle, stops before the bundle's primitive db
-// restarts, and starts again afterward. The bundle's container is unmanaged because its host is in maintenance.
-// The primitive is still managed, because another node hosts the connection to the container.
+// This test checks that a dependent of a bundle restarts together with the bundle's primitive, even if the
+// container is unmanaged. The container is unmanaged because its host is in maintenance. The primitive db is still
+// managed, because a different node hosts the connection to the container. The test changes a parameter of db. The
+// dependent resource "app" must then stop before db stops, and start after db has started.
 func TestDependentStopsBeforePrimitiveInUnmanagedContainer(t *testing.T) {
 	root := settledStack(t, `primitive far ocf:pacemaker:remote
 xml nodes <node id="far" uname="far" type="remote"><instance_attributes id="a"><nvpair id="m" name="maintenance" value="false"/></instance_attributes></node>

@@ -64,7 +64,8 @@ const relRequired = relUnrunnableFirstBlocks | relAsymmetric | relMinRunnable
 
 func (s *scheduler) startRequirements() requirements { return s.requirementsWith(relRequired) }
 
-// requirementsWith returns the requirements that result from the orderings with one of the given relations.
+// requirementsWith returns the prerequisites of each resource and pseudo action. It considers only the orderings
+// that have at least one of the relation flags in rel.
 func (s *scheduler) requirementsWith(rel relation) requirements {
 	side := func(r *rsc, a *action, key string) (orderSide, bool) {
 		if r == nil {
@@ -152,8 +153,8 @@ func (s *scheduler) connectBeforeProbing() {
 		s.skipProbes(start, n, func(r *rsc) bool { return avoids(r, n) && (isIdle(n) || !r.mayHaveBeenAllowedOn(n)) })
 	})
 	forEachStuck(func(start *action, _ *node) { s.skipOptionalOrders(start) })
-	// A resource might be running on the node even if its score there is negative. Unless the node is idle, skip a
-	// probe only if the negative score comes from banPrerequisites.
+	// On an idle node, any probe can be skipped. On any other node, a resource might be running even if its score
+	// there is negative. The probe is then skipped only if banPrerequisites has banned the resource from the node.
 	forEachStuck(func(start *action, n *node) {
 		banned := s.startRequirements().of(start.rsc)
 		s.skipProbes(start, n, func(r *rsc) bool { return isIdle(n) || avoids(r, n) && slices.Contains(banned, r) })
@@ -182,8 +183,9 @@ func (s *scheduler) predecessors(a *action) map[*action]bool {
 
 func (s *scheduler) isInCycle(a *action) bool { return s.predecessors(a)[a] }
 
-// skipProbes breaks cycles in which the start of a remote connection indirectly waits for a probe that needs the same
-// connection. It removes the wait for the probe of each resource that is assumed not to run on the node.
+// skipProbes breaks cycles between the start of the connection to node n and the probes on n. In such a cycle, the
+// start indirectly waits for a probe, but the probe needs the connection. The wait for a probe is removed if the
+// function isAbsent reports that the probed resource can be assumed not to run on n.
 func (s *scheduler) skipProbes(start *action, n *node, isAbsent func(*rsc) bool) {
 	for a := range s.predecessors(start) { // any order: the orderings are independent of each other
 		for _, in := range a.before {
@@ -198,10 +200,12 @@ func (s *scheduler) skipProbes(start *action, n *node, isAbsent func(*rsc) bool)
 	}
 }
 
-// skipOptionalOrders breaks cycles that pass through the start of a connection. It removes each optional or
-// serializing ordering in such a cycle that delays the connection, the connection's container or one of their
-// prerequisites. Two serialized actions still cannot overlap afterward, because the rest of the cycle orders them
-// the other way round.
+// skipOptionalOrders breaks ordering cycles that pass through the start of a connection. It removes optional and
+// serializing orderings from each cycle. An ordering is removed only if it delays the connection, the connection's
+// container or a prerequisite of either.
+//
+// Removing a serializing ordering does not let the two actions overlap, because the rest of the cycle still puts
+// them in the opposite order.
 func (s *scheduler) skipOptionalOrders(start *action) {
 	needs := s.startRequirements()
 	needed := slices.Concat([]*rsc{start.rsc, start.rsc.launcher}, needs.of(start.rsc), needs.of(start.rsc.launcher))

@@ -92,9 +92,9 @@ func (s *scheduler) connectionAssigned(r *rsc) {
 	}
 }
 
-// applyThisWith applies a colocation to its dependent resource r. If that leaves r without a usable
-// node, the previous scores are restored in two cases: for an optional anti-colocation, and for a
-// colocation of r's promoted role.
+// applyThisWith applies a colocation to its dependent resource r. The new scores might ban r from every node. If
+// that happens, the previous scores are restored, but only for an optional anti-colocation or for a colocation of
+// r's promoted role.
 func (r *rsc) applyThisWith(c *colocation) {
 	var backup scoreTable
 	if c.dependentRole >= status.RolePromoted || c.score < 0 && c.score > -infinity {
@@ -140,8 +140,9 @@ func (p primitive) createActions() {
 	}
 	r.unmark(stopUnexpected)
 	if multiple {
-		// Do not migrate a resource that is active on several nodes. The migration would need a certificate (the
-		// DC's evidence that no other copy runs), so it would be planned and refused again and again.
+		// Do not migrate a resource that is active on several nodes. A migration needs a certificate, which is the
+		// DC's evidence that no other copy of the resource is running. No certificate can be issued here, so the
+		// migration would be planned and refused again and again.
 		migrate = migrate && !r.s.c.IsRunByQuorate()
 		needStop = needStop || r.MultipleActive == status.MultipleRestart || r.MultipleActive == status.MultipleUnexpected
 		if r.MultipleActive == status.MultipleUnexpected && r.mayKeepExpectedCopy() {

@@ -104,9 +104,10 @@ func (r *rsc) mayNestIn(n *node) bool {
 // isDiscoverable reports whether a primitive may be probed on a node. The configuration decides that,
 // unless the node has reported that the resource may be active there.
 //
-// A resource that was removed from the configuration is not probed. A surplus instance of an anonymous clone also
-// has the Removed flag, but must be probed. The reason is that no other instance is probed on the same node, and
-// some members of a cloned group might be running there without a history.
+// A resource that was removed from the configuration has the Removed flag and is not probed. A surplus instance of
+// an anonymous clone also has that flag, but must still be probed. The surplus instance stands for the whole clone
+// on its node, because no other instance is probed there. If the clone contains a group, some group members might
+// be running on that node without an operation history.
 func (r *rsc) isDiscoverable(n *node) bool {
 	isDeleted := r.Is(status.Removed) && (!r.top().IsAnonymousClone() || r.top().Is(status.Removed) || !r.s.c.IsRunByQuorate())
 	switch {
@@ -134,9 +135,9 @@ func (r *rsc) isReportedBy(n *node) bool {
 		slices.ContainsFunc(r.primitives(), func(k *rsc) bool { return slices.Contains(n.Unprobed, k.PrintableID()) })
 }
 
-// checkGuestProbe reports whether the resource can be probed on a guest node. If it cannot,
-// checkGuestProbe orders the resource's start after the probe or stop of the guest's launcher (its
-// VM or container resource).
+// checkGuestProbe reports whether the resource can be probed on a guest node. If the probe is not possible, the
+// resource's start has to wait for the guest's launcher (the VM or container resource) instead. In that case,
+// checkGuestProbe orders the start after the probe or stop of the launcher.
 func (r *rsc) checkGuestProbe(n *node, top *rsc) bool {
 	guest := r.s.of[n.Connection.Launcher]
 	if guest.Role == status.RoleStopped {

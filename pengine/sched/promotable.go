@@ -193,9 +193,10 @@ func (r *rsc) setInstancePriority(k *rsc) {
 // container. It returns nil if r does not run inside a bundle, if n is not a replica's node, or if the CIB comes from
 // Pacemaker.
 //
-// A location constraint for the promoted role applies to a replica if the constraint selects the replica's host by
-// name. Other rules are evaluated only against the replica's own node. Evaluating them against the host would be
-// wrong: "not_defined ready" would match the host even if the replica has the attribute "ready".
+// The host matters for location constraints on the promoted role. A constraint that selects the host by name also
+// applies to the replica. All other rules are evaluated only against the replica's guest node, because the host
+// could give a wrong result. For example, the rule "not_defined ready" would match the host even if the guest node
+// had the attribute "ready".
 func (r *rsc) hostOfReplica(n *node) *node {
 	if !r.isInBundleOn(n) || !r.s.c.IsRunByQuorate() {
 		return nil

@@ -5,9 +5,10 @@ package sched_test
 
 import "testing"
 
-// This test checks that the resource p does not start until the old machine of the node "far" has been fenced or
-// stopped. The configuration has turned "far" into the guest node of a new container, which is not running. The
-// state of the new container does not prove that the old machine is down.
+// This test checks that the resource p does not start while it might still be running on a machine that has lost
+// its node name. The name "far" originally belonged to a remote node or a guest node. The configuration then
+// assigns that name to the guest node of a new container, which is stopped. A stopped new container does not prove
+// that the original machine is down. The original machine must therefore be fenced or stopped before p starts.
 func TestOldMachineIsFencedAfterContainerChange(t *testing.T) {
 	const (
 		service   = "primitive p\nlocation home p n1 100\nran n1 vm monitor rc=7\nran n2 vm monitor rc=7\n"

@@ -58,8 +58,8 @@ func (r *rsc) parseRecurringOp(e *etree.Element) (op recurringOp, ok bool) {
 	return op, id != "" && r.Operation(op.name, op.interval, false) != nil
 }
 
-// createRecurringActions creates the recurring actions of the resource. It creates none for an unmanaged resource
-// that is being probed. An administrator might have moved such a resource, and a monitor on the old node would
+// createRecurringActions creates the recurring actions of the resource. It skips an unmanaged resource whose probe
+// is still pending. An administrator might have moved that resource by hand, and a monitor on the old node would
 // then record a failure.
 func (r *rsc) createRecurringActions() {
 	if r.Any(status.Blocked|status.InMaintenance) || r.hasUnknownDefinition() || r.Is(status.ProbePending) && !r.Is(status.Managed) {
@@ -96,9 +96,9 @@ func (r *rsc) isRecurringOpActive(n *node, key string, start *action) bool {
 	return len(list) > 0
 }
 
-// isLeftBehind reports whether the action is an existing monitor on a node from which the resource is being moved
-// or stopped. Such a monitor would fail if an ordering caused it to be restarted. The result is always false for a
-// CIB that comes from Pacemaker.
+// isLeftBehind reports whether the action is an existing monitor on a node where the resource will not keep
+// running. The resource is either moving away or stopping, so the monitor would fail if an ordering restarted the
+// monitor. The result is always false for a CIB that comes from Pacemaker.
 func (a *action) isLeftBehind() bool {
 	if !a.is(optional) || a.task == taskCancel || a.intervalMS() == 0 || !a.rsc.s.c.IsRunByQuorate() {
 		return false

@@ -35,9 +35,10 @@ func TestParameterChangeTurnsMigrationIntoRestart(t *testing.T) {
 	}
 }
 
-// This test checks that an interrupted migration continues if the resource was restarted with new parameters
-// before the migration began. The target's history still contains a probe with the old parameters. That probe must
-// not cause a restart, because it says nothing about the migrating resource.
+// This test checks that an earlier parameter change does not turn an interrupted migration into a restart. The
+// test changes a parameter, lets the resource restart, and then interrupts a migration of the resource. The
+// history of the migration's target still contains a probe with the old parameters. That probe must not cause
+// another restart, because it is older than the running copy of the resource.
 func TestMigrationContinuesAfterEarlierParameterChange(t *testing.T) {
 	root := settledStack(t, migratableVM)
 	setValue(root, "vm-params-size", "2")

@@ -48,10 +48,11 @@ func (s *scheduler) failedRemote(n *node) bool {
 	return n.IsRemote() && n.Connection != nil && s.remoteState(n) == remoteFailed
 }
 
-// freezePlacement implements no-quorum-policy=freeze by keeping active resources on their nodes while the
-// partition has no quorum. An attempt to move a resource would leave the resource stopped. The controller would
-// refuse to start the resource on a new node, because the partition that has quorum could not learn of the new
-// location. If fencing is disabled, only moves to remote and guest nodes are prevented.
+// freezePlacement implements no-quorum-policy=freeze by keeping active resources on their nodes while the local
+// partition has no quorum. If fencing is disabled, it prevents only moves to remote and guest nodes.
+//
+// If the scheduler planned a move, the resource would stop but would not start again. The controller would refuse
+// the start on the new node, because the partition that has quorum could not learn of the new location.
 func (s *scheduler) freezePlacement() {
 	if s.c.Quorate || s.c.Options.NoQuorum != status.NoQuorumFreeze || !s.c.IsRunByQuorate() {
 		return
@@ -114,9 +115,10 @@ func (s *scheduler) orderRemoteConnections() {
 			continue
 		}
 		conn := s.of[a.node.Connection]
-		// The resource is moving to the remote node. Delay its stop on the old node until the
-		// connection has started. Skip this if the resource is already active on the remote node: a
-		// moving connection would then wait for the stop, which would create a cycle.
+		// If a resource is moving to the remote node, keep the resource running on its old node until the
+		// connection has started. Omit this ordering if the resource is already active on the remote node. In that
+		// case, a move of the connection would wait for the resource to stop, and the ordering would create a
+		// cycle.
 		if a.task == taskStart && !a.rsc.activeOn(a.node) {
 			for _, v := range slices.Backward(a.rsc.actions) {
 				if b := v; b.node != a.node && b.task == taskStop {

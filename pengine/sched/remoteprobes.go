@@ -48,9 +48,9 @@ func (s *scheduler) mayHideResources(n *node) bool {
 	return slices.ContainsFunc(s.rscs, func(r *rsc) bool { return r.mayBeActiveOn(n) })
 }
 
-// hasMissedReconnection reports whether a remote node must be fenced after a failed connection attempt, without
-// waiting for further attempts. That applies if the node may be running unknown resources, and the attempts might
-// never end.
+// hasMissedReconnection reports whether a remote node must be fenced as soon as one connection attempt has failed.
+// Two conditions must hold. First, the node might be running resources that are missing from its history. Second,
+// the settings might let the cluster retry the connection forever.
 func (s *scheduler) hasMissedReconnection(n *node) bool {
 	conn := n.Connection
 	if conn == nil || !s.mayRetryForever(conn) || !conn.Is(status.Failed) || !conn.Is(status.ConnectFailed) {
@@ -59,8 +59,10 @@ func (s *scheduler) hasMissedReconnection(n *node) bool {
 	return s.c.Options.FencingEnabled && !n.Maintenance && s.mayHideResources(n)
 }
 
-// mayRetryForever reports whether failed starts might never ban a resource from all nodes, because the failures expire or
-// cause no ban. A reconnect_interval is a kind of failure timeout.
+// mayRetryForever reports whether the cluster might keep trying to start a resource although every start fails.
+// Normally, failed starts eventually ban the resource from all nodes. That is not guaranteed if failures expire,
+// or if the settings keep a failure from causing a ban. Failures expire if failure-timeout or reconnect_interval
+// is set.
 func (s *scheduler) mayRetryForever(r *status.Resource) bool {
 	return r.FailureTimeoutMS > 0 || r.ReconnectMS > 0 || r.MigrationThreshold == 0 || !s.c.Options.StartFailureIsFatal
 }

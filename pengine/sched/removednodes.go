@@ -10,10 +10,10 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// This file handles remote and guest nodes that were removed from the configuration. The scheduler
-// knows of such a node only through the operation history of its connection. It also needs the history
-// of a removed container to fence that container's guest. If either history were deleted too early, the
-// next transition would ignore the node and start its resources elsewhere.
+// This file handles remote and guest nodes that were removed from the configuration. The only remaining record of
+// such a node is the operation history of its connection resource. To fence a removed guest node, the scheduler
+// also needs the history of the guest's container. If either history were deleted too early, the next transition
+// would ignore the node and would start the node's resources elsewhere.
 //
 // Pacemaker deletes these histories as soon as the connection or container has stopped. For
 // compatibility, the scheduler does the same for a CIB that comes from Pacemaker.
@@ -159,10 +159,10 @@ func (s *scheduler) keepRemovedAddressesForContainers() {
 // banFutureContainers bans resources that will soon run a guest node, such as virtual machines, from all remote
 // and guest nodes.
 //
-// A resource that runs a guest node (the guest's container) may run only on a cluster node. While the creation of
-// the guest node is postponed, for example because a removed node still has the same name, the resource is not yet
-// treated as a container. Without the ban, the resource could start on a remote node and would have to move as
-// soon as the guest node is created.
+// The container of a guest node is allowed to run only on a cluster node. However, a resource is not treated as a
+// container until its guest node has been created. The creation can be postponed, for example because a removed
+// node still has the same name. Without the ban, the resource could start on a remote node in the meantime, and
+// would have to move once the guest node was created.
 func (s *scheduler) banFutureContainers() {
 	for _, id := range s.c.Postponed {
 		if r := s.of[s.c.FindResource(id, status.MatchExact)]; r != nil && r.Variant == status.Primitive {

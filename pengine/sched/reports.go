@@ -61,17 +61,18 @@ func (s *scheduler) besideConnections() map[*rsc]bool {
 	return beside
 }
 
-// bringsAwaitedReport reports whether r is the connection to a remote node, and other actions might be waiting for
-// that node's report of active resources. Such a connection is started even if it is colocated with one of the
-// waiting resources.
+// bringsAwaitedReport reports whether r is a connection resource that must start in order to unblock other
+// resources. Those resources might be waiting for the remote node to report its active resources, which the node
+// does when it connects. The connection is therefore started even if it is colocated with one of the waiting
+// resources.
 func (r *rsc) bringsAwaitedReport() bool {
 	return len(r.s.withheld) > 0 && r.Is(status.IsConnection) && slices.ContainsFunc(r.s.nodes, func(n *node) bool {
 		return n.Connection == r.Resource && !n.IsGuest() && r.s.mayRunUnseen(n)
 	})
 }
 
-// addDependencies adds r and its descendants to a set. It recursively adds the resources that they depend on,
-// either through mandatory colocations or through the orderings in needs.
+// addDependencies adds r and its descendants to a set. It also recursively adds all resources that they depend on.
+// The dependencies come from mandatory colocations and from the orderings in the argument "needs".
 func (r *rsc) addDependencies(set map[*rsc]bool, needs requirements) {
 	if set[r] {
 		return
@@ -94,8 +95,8 @@ func (r *rsc) isPromotionNeededBy(set map[*rsc]bool, needs requirements) bool {
 	followsPromoted := func(c *colocation) bool {
 		return c.score >= infinity && c.primaryRole == status.RolePromoted && c.primary.top() == r.top()
 	}
-	// The awaited map contains the resources in the set and their ancestors. It also contains the pseudo actions
-	// that those resources and ancestors wait for.
+	// Collect the resources in the set and their ancestors in the map named "awaited". Also collect the pseudo
+	// actions that are ordered before any of them.
 	awaited := map[orderSide]bool{}
 	for other := range set { // any order: one match is enough
 		for x := other; x != nil; x = x.parent {

@@ -24,10 +24,12 @@ type handover struct {
 	reconnect *action // the action that makes the new connection
 }
 
-// routeActions handles remote nodes whose connection stops, restarts or moves. It orders each action on those nodes
-// entirely before or entirely after that change, and routes the action through the cluster node that is connected at
-// the time. Guest nodes are skipped unless their connection can migrate, because the connection otherwise just
-// follows the guest's container.
+// routeActions handles remote nodes whose connection stops, restarts or moves. It orders each action on such a
+// node entirely before or entirely after the change to the connection. It then routes the action through the
+// cluster node that is connected while the action runs.
+//
+// A guest node is handled only if its connection can migrate. Any other guest connection simply runs on the same
+// node as the guest's container.
 func (s *scheduler) routeActions() {
 	handovers := map[*node]*handover{}
 	for _, n := range s.nodes {
@@ -80,9 +82,9 @@ func (r *rsc) plannedHandover() handover {
 	return h
 }
 
-// The route method chooses the cluster node that forwards an action to a remote node. It prefers the connection's new
-// host, so that the action cannot delay the reconnection. It uses the old host if there is no new one, or if the
-// reconnection already waits for the action.
+// The route method chooses the cluster node that forwards an action to a remote node. It prefers the connection's
+// new host, because the action then runs after the reconnection and cannot delay it. The method uses the old host
+// if the connection has no new host, or if the reconnection already waits for the action.
 func (h *handover) route(a *action) {
 	switch {
 	case h.reconnect != nil && requireBefore(h.reconnect, a):

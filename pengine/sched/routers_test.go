@@ -70,6 +70,8 @@ var remoteWork = map[string]string{
 		"ran far a migrate_to migrate_source=far migrate_target=n3\nran n3 a migrate_from migrate_source=far migrate_target=n3",
 }
 
+// This test checks how actions on a remote node are routed while its connection migrates. Each action must be
+// forwarded by a cluster node that stays connected for as long as the action runs.
 func TestRemoteActionsUseConnectedNodeWhileConnectionMigrates(t *testing.T) {
 	for stateName, state := range connectionStates {
 		for goalName, goal := range connectionGoals {
@@ -100,9 +102,9 @@ func TestRemoteActionsUseConnectedNodeWhileConnectionMigrates(t *testing.T) {
 	}
 }
 
-// routingFaults checks a graph and returns a message for each problem. It reports ordering cycles, and actions on the
-// remote node "far" that are routed through a node that may not be connected at the time. The holder argument names
-// the initially connected node.
+// routingFaults checks a graph and returns a message for each problem. It looks for two kinds of problem. The
+// first is an ordering cycle. The second is an action on the remote node "far" whose forwarding cluster node might
+// be disconnected while the action runs. The argument "holder" names the cluster node that is connected initially.
 func routingFaults(g *graph.Graph, holder string) (faults []string) {
 	waits := indirectInputs(g)
 	var changes []*graph.Action
@@ -159,6 +161,9 @@ func indirectInputs(g *graph.Graph) map[int]map[int]bool {
 	return waits
 }
 
+// This test checks how actions on a guest node are routed if the cluster shuts down while the connection to the
+// guest migrates. Each action must be forwarded by a cluster node that stays connected for as long as the action
+// runs.
 func TestStopsOnGuestUseConnectedNodeWhileConnectionMigrates(t *testing.T) {
 	const guest = `option dc-version=2.1.5-quorate stonith-enabled=true
 node n2 transient.shutdown=1

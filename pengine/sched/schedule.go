@@ -55,8 +55,8 @@ func Schedule(in Input) (*Result, error) {
 	set := status.Settings{Now: in.Now, Sanitized: in.Sanitized}
 	var noMigration []string
 	futile, stranded, withheld := futileActions{}, strandedTasks{}, withheldActions{}
-	// This loop always terminates, because each repetition requires a newly found node, resource or action that needs
-	// special handling.
+	// This loop always terminates. It repeats only if the scheduler has found a new node, resource or action that
+	// needs special handling, and there are only finitely many of those.
 	for {
 		s, err := runStages(in, set, noMigration, futile, stranded, withheld)
 		if err != nil {
@@ -71,7 +71,7 @@ func Schedule(in Input) (*Result, error) {
 			continue
 		}
 		if impossible := append(s.impossibleMigrations(), s.interruptedCopies()...); len(impossible) > 0 {
-			// Schedule again, and this time stop and start these resources.
+			// Schedule again, and this time stop and start these resources instead of migrating them.
 			noMigration = append(noMigration, impossible...)
 			continue
 		}

@@ -14,6 +14,8 @@ func entryOfFarWith(attr string) string {
 		`<nvpair id="a1" name="` + attr + `" value="true"/></instance_attributes></node>` + "\n"
 }
 
+// This test checks that an unprobed remote node is not fenced while it is in maintenance. Instead, the resources
+// that might be running on that node must not start elsewhere.
 func TestUnprobedRemoteNodeInMaintenanceBlocksStartsWithoutFencing(t *testing.T) {
 	const connection = "primitive far ocf:pacemaker:remote"
 	const services = `primitive plain

@@ -190,8 +190,9 @@ func (s *scheduler) isFencedInGraph(n *node) bool {
 	return f != nil && f.is(inGraph)
 }
 
-// hasFailedEverywhere reports whether a resource has a recorded failure and, if the resource is cloned, no
-// instance of the clone is assigned to a node. The result is false for a disabled resource.
+// hasFailedEverywhere reports whether a resource has a recorded failure. For a cloned resource, the result is true
+// only if, in addition, no instance of the clone is assigned to a node. The result is always false for a disabled
+// resource.
 func (r *rsc) hasFailedEverywhere() bool {
 	if r.Disabled() || r.top().isVariant(status.Clone) && len(r.top().assignedNodes()) > 0 {
 		return false

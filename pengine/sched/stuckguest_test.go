@@ -5,9 +5,10 @@ package sched_test
 
 import "testing"
 
-// This test checks that the healthy resource p keeps running on n2 if it cannot start on the guest node g, which
-// it prefers. An anti-colocation with an unmanaged resource on g keeps p away from g. The container of g then
-// fails, but cannot be stopped, so p still cannot start on g. In the control case, the container has not failed.
+// This test checks that the healthy resource p keeps running on n2 as long as p cannot start on its preferred
+// node, the guest g. An anti-colocation with an unmanaged resource on g keeps p away from g. The container of g
+// then fails but cannot be stopped, so p still cannot start on g. The control case runs the same scenario without
+// the failure of the container.
 func TestResourceKeepsRunningIfPreferredGuestCannotBeFenced(t *testing.T) {
 	const text = runningGuest + `primitive vm meta.remote-node=g op.monitor=10s
 location lv vm n1 100
