@@ -214,9 +214,9 @@ func needSBDPackages(t *testing.T) {
 	}
 }
 
-// This test checks that fence_quorate_sbd succeeds if one of three disks hangs. It puts that disk on a frozen file
-// system to simulate a disk that has lost all its paths. As on such a disk, a write to a frozen file system blocks
-// and cannot be interrupted.
+// This test checks that fence_quorate_sbd succeeds if one of three disks hangs. The hung disk is simulated by a
+// file on a frozen file system. A write to that file blocks and cannot be interrupted, just like a write to a disk
+// that has lost all its paths.
 func TestSBDFencesDespiteOneHungDisk(t *testing.T) {
 	requireWatchdogTests(t)
 	c := newSBDCluster(t, 1)

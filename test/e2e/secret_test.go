@@ -25,8 +25,8 @@ case "$in" in
 esac
 `
 
-// The fence device's password is stored in a file on each node. The CIB holds only the placeholder
-// lrm://, and fencing must still work.
+// This test checks that fencing works if the fence device's password is stored in a file on each node. The CIB
+// holds only the placeholder lrm:// instead of the password.
 func TestFencingUsesStoredPassword(t *testing.T) {
 	b := startBare(t)
 	sum := md5.Sum([]byte("geheim")) //nolint:gosec // cibsecret uses MD5 checksums

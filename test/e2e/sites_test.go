@@ -28,8 +28,8 @@ func newBoothSites(t *testing.T) *cluster {
 	c := newUnconfiguredCluster(t)
 	one, two := c.Node(1), c.Node(2)
 	c.onAll("quorate init -y -n $(uname -n) -i eth0")
-	// booth hangs on some kernels. In that case, the setup command must explain the
-	// problem and leave no files behind.
+	// On some kernels, the booth daemon hangs. In that case, the setup command must explain the problem and leave
+	// no files behind.
 	if r := c.runAs(one, "root", geoInit); r.Code != 0 {
 		if t.Log(r); !strings.Contains(r.Stderr, "disable_ipv6") || c.run(one, "ls", "/etc/booth") != "" {
 			t.Fatal("geo_init did not explain the hang, or left files behind")

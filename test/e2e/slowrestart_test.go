@@ -11,9 +11,9 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// A busy machine may take seconds to restart messagingd. While a restart is pending, the peers must
-// tolerate the silence for up to the token timeout. If systemd is not going to restart the daemon,
-// the peers must remove the node without waiting.
+// This test checks how the peers of a node react when messagingd dies on that node. If systemd is going to restart
+// the daemon, the peers must wait for up to the token timeout, because a restart can take seconds on a busy
+// machine. If systemd is not going to restart the daemon, the peers must remove the node without waiting.
 func TestPeersWaitOnlyForRestartingMessagingDaemon(t *testing.T) {
 	c := newCluster(t, 3)
 	for _, n := range c.members() {
@@ -37,8 +37,8 @@ func TestPeersWaitOnlyForRestartingMessagingDaemon(t *testing.T) {
 	c.overrideMessaging(active, "Restart=no")
 	active.Signal("messagingd", syscall.SIGKILL)
 	c.awaitMove(active, settleTimeout)
-	// Search the logs of both peers. The first peer to notice the closed port forms the new ring, so the second
-	// peer might never notice the port.
+	// Search the logs of both peers, because only one peer might have noticed that the daemon's port is closed.
+	// That peer then forms the new ring immediately.
 	var logs []string
 	for _, n := range c.members() {
 		if n != active {

@@ -55,8 +55,8 @@ func TestDeletedCIBDirectoryIsRestoredWithoutDowntime(t *testing.T) {
 	}
 }
 
-// A node starts while its file system is read-only, as after a disk error. It must resume storing the CIB once the
-// file system is writable.
+// This test checks that a node stores the CIB again once its file system becomes writable. The node starts with a
+// read-only file system, as it might after a disk error.
 func TestNodeSavesCIBWhenDiskBecomesWritable(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, 3)

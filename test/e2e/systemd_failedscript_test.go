@@ -10,8 +10,8 @@ import (
 )
 
 // This test checks that a node is fenced if the stop action of an init script fails, even if systemd ran that
-// action. The action ends the script's daemon, but fails before it releases the floating IP address. An unrelated
-// unit that is slow to stop delays the poweroff.
+// action instead of the cluster. The stop action makes the status action report "stopped", but then fails without
+// releasing the floating IP address. An unrelated unit stops slowly, which delays the node's shutdown.
 func TestFailedStopOfInitScriptIsNoticed(t *testing.T) {
 	files := map[string]string{
 		"slow.service": "[Unit]\nBefore=quorate-messagingd.service\n" + idleService + "ExecStop=/bin/sleep 10\n",

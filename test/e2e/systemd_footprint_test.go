@@ -16,9 +16,10 @@ func (c *cluster) succeedsOn(n *lab.Node, command string) bool {
 	return c.try(n, "sh", "-c", command).Err() == nil
 }
 
-// A resource names its unit by an alias. In maintenance mode, the administrator upgrades the service to a unit that takes
-// over the alias, and then runs a refresh. The probe must find the running service, or else the cluster starts a second
-// copy. In the control, the service is only restarted.
+// This test checks that a probe finds a running service after the alias of its systemd unit has moved to a
+// different unit. The resource refers to the unit by that alias. In maintenance mode, an administrator replaces
+// the unit with a new unit that has the same alias, and then refreshes the resource. If the probe missed the new
+// unit, the cluster would start a second copy. In the control case, the administrator only restarts the old unit.
 func TestProbeFindsUnitThatHasTakenOverTheAlias(t *testing.T) {
 	for _, tc := range []struct{ name, upgrade string }{
 		{"control", "systemctl restart db"},
@@ -49,8 +50,9 @@ func TestProbeFindsUnitThatHasTakenOverTheAlias(t *testing.T) {
 	}
 }
 
-// A target starts a mount that systemd also stops with the target. The mount is busy when the cluster stops the target.
-// The target must not start on another node while the mount remains, whichever setting ties the two units together.
+// This test checks that a systemd target does not move to another node while one of its file systems is still
+// mounted. The mount unit starts and stops together with the target, but the file system is busy when the cluster
+// stops the target. Each test case ties the mount unit to the target with a different setting.
 func TestTargetDoesNotMoveWhileItsBoundMountRemains(t *testing.T) {
 	for _, tc := range []struct{ name, tie string }{
 		{"control", "PartOf=app.target"},
@@ -75,9 +77,10 @@ func TestTargetDoesNotMoveWhileItsBoundMountRemains(t *testing.T) {
 	}
 }
 
-// A forking service launches its daemon in another control group, and the daemon writes its PID file. On node1, the start
-// command then fails. The daemon must be gone before the service starts on node2, even if the service is only a part of
-// the resource.
+// This test checks that a failed start leaves no daemon behind if the resource is a systemd target. The target
+// starts a service with Type=forking, whose start command launches a daemon in another cgroup. The daemon writes
+// its PID file, and the start command then fails on node1. The daemon on node1 must be gone before the service
+// starts on node2. In the control case, the resource is the service itself.
 func TestDaemonOfPartRunsOnceIfItsStartFails(t *testing.T) {
 	for _, tc := range []struct{ name, unit string }{{"control", "app"}, {"part of a target", "app.target"}} {
 		t.Run(tc.name, func(t *testing.T) {
@@ -98,9 +101,10 @@ func TestDaemonOfPartRunsOnceIfItsStartFails(t *testing.T) {
 	}
 }
 
-// A service keeps its PID file on shared storage, where a crashed node has left it behind. On node1, the number in that
-// file happens to belong to an unrelated, older process. The service refuses to start there because of the file. The
-// stop must neither signal that process nor get node1 fenced. In the control, the number belongs to no process.
+// This test checks that a stop does not signal an unrelated process whose PID is in a stale PID file. Such a file
+// can remain on shared storage after a node has crashed. On node1, the PID in the file belongs to an unrelated,
+// older process, and the service refuses to start because the file exists. The stop that follows must leave the
+// process alone, and node1 must not be fenced. In the control case, no process has that PID.
 func TestStalePIDFileDoesNotHarmAnotherProcess(t *testing.T) {
 	const bystanderPID = "$(systemctl show --value -p MainPID bystander)"
 	for _, tc := range []struct{ name, pid, bystander string }{
@@ -127,8 +131,9 @@ func TestStalePIDFileDoesNotHarmAnotherProcess(t *testing.T) {
 	}
 }
 
-// systemd reports at once that the start of a forking service has failed. The cluster must not wait for the whole start
-// timeout before it recovers the service, even if the start has left a daemon in another control group.
+// This test checks that the cluster recovers a service with Type=forking as soon as systemd reports that the start
+// has failed. The cluster must not wait for the start timeout, even if the failed start has left a daemon running
+// in another cgroup.
 func TestFailedStartIsReportedBeforeItsTimeout(t *testing.T) {
 	for _, tc := range []struct{ name, launcher string }{{"control", ""}, {"another scope", "systemd-run --scope --quiet"}} {
 		t.Run(tc.name, func(t *testing.T) {

@@ -11,11 +11,12 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// inAnotherScope runs a command outside the unit's control group, as "su -" does.
+// inAnotherScope is a command prefix that runs a command outside the unit's cgroup, as "su -" does.
 const inAnotherScope = "systemd-run --scope --quiet"
 
-// forkingDaemon returns the files of the forking service "vip". Its daemon holds the floating address, and needs the given
-// number of seconds to exit. The start command ends by running afterLaunch.
+// forkingDaemon returns the files of "vip", a service with Type=forking. The service's daemon holds the floating
+// IP address, and needs the given number of seconds to exit. The argument afterLaunch is the last shell command of
+// the service's start script.
 func forkingDaemon(launcher, exitSeconds, afterLaunch string) map[string]string {
 	return map[string]string{
 		"/usr/local/bin/vipd": "#!/bin/sh\ntrap \"trap '' TERM; touch /run/vipd.exiting; sleep " + exitSeconds + "; " +
@@ -27,14 +28,16 @@ func forkingDaemon(launcher, exitSeconds, afterLaunch string) map[string]string 
 	}
 }
 
-// slowDaemon is like forkingDaemon, but only a stop command signals the daemon. That command does not wait.
+// slowDaemon is like forkingDaemon, but sets KillMode=none, so systemd does not signal the daemon. Instead, an
+// ExecStop= command sends SIGTERM and returns without waiting for the daemon to exit.
 func slowDaemon(launcher, exitSeconds string) map[string]string {
 	files := forkingDaemon(launcher, exitSeconds, "")
 	files["vip.service"] += "KillMode=none\nExecStop=/bin/kill $MAINPID\n"
 	return files
 }
 
-// The daemon needs a minute to exit, and the stop timeout is 15 s. The stop must fail, wherever the daemon runs.
+// This test checks that a stop fails if the daemon needs a minute to exit and the stop timeout is 15 s. That must
+// hold whether the daemon runs inside or outside the unit's cgroup.
 func TestStopFailsIfMainProcessOutlastsTheTimeout(t *testing.T) {
 	for _, tc := range []struct{ name, launcher string }{{"control", ""}, {"another scope", inAnotherScope}} {
 		t.Run(tc.name, func(t *testing.T) {
@@ -46,7 +49,8 @@ func TestStopFailsIfMainProcessOutlastsTheTimeout(t *testing.T) {
 	}
 }
 
-// The executor crashes while a stop waits for a daemon that needs 11 s to exit. The repeated stop must wait too.
+// This test checks that a stop still waits for the daemon to exit if the stop is repeated after an executor crash.
+// The daemon needs 11 s to exit, and the executor crashes while the first stop is waiting.
 func TestRepeatedStopWaitsForMainProcess(t *testing.T) {
 	const crash = `systemd-run --quiet sh -c 'until [ -e /run/vipd.exiting ]; do sleep 0.1; done; sleep 2; ` +
 		`systemctl kill --kill-whom=main -s KILL quorate-lrmd'`
@@ -63,8 +67,9 @@ func TestRepeatedStopWaitsForMainProcess(t *testing.T) {
 	}
 }
 
-// A resource names its unit by an alias, such as systemd:bind9 for named.service. "systemctl disable" removes the alias and
-// leaves the service running. The cluster must not start a second copy.
+// This test checks that the cluster does not start a second copy of a service after the alias of its systemd unit
+// is removed. The resource refers to the unit by that alias, just as systemd:bind9 refers to named.service. The
+// test runs "systemctl disable", which removes the alias but leaves the service running.
 func TestUnitRunsOnceIfItsAliasIsRemoved(t *testing.T) {
 	for _, tc := range []struct{ name, unit string }{{"control", "vip"}, {"alias", "address"}} {
 		t.Run(tc.name, func(t *testing.T) {
@@ -87,8 +92,9 @@ func TestUnitRunsOnceIfItsAliasIsRemoved(t *testing.T) {
 	}
 }
 
-// The start command of a forking service launches the daemon, which writes its PID file. On node1, the command then fails.
-// The daemon must be gone before the service starts on node2.
+// This test checks that the failed start of a service with Type=forking leaves no daemon behind. The start command
+// launches the daemon, and the daemon writes its PID file. The start command then fails on node1. The daemon on
+// node1 must be gone before the service starts on node2.
 func TestForkingDaemonRunsOnceIfItsStartFails(t *testing.T) {
 	for _, tc := range []struct{ name, launcher string }{{"control", ""}, {"another scope", inAnotherScope}} {
 		t.Run(tc.name, func(t *testing.T) {
@@ -105,8 +111,10 @@ func TestForkingDaemonRunsOnceIfItsStartFails(t *testing.T) {
 	}
 }
 
-// A daemon crashes, and systemd is going to restart it. A refresh falls into that pause. The probe must not report the
-// resource as stopped, or else the cluster starts it on its preferred node while systemd restarts it on the other one.
+// This test checks that a probe does not report a service as stopped while systemd is waiting to restart the
+// service. The daemon crashes on node1, and an administrator refreshes the resource before systemd has restarted
+// the daemon. The resource prefers node2. If the probe reported "stopped", the cluster would start the service on
+// node2 while systemd restarts it on node1.
 func TestProbeNoticesPendingRestartInEveryClass(t *testing.T) {
 	const restart = "[Service]\nRestart=on-failure\nRestartSec=5\n"
 	for _, tc := range []struct{ name, class, override string }{
@@ -137,8 +145,9 @@ func TestProbeNoticesPendingRestartInEveryClass(t *testing.T) {
 	}
 }
 
-// A mount is part of a target, and is busy when the cluster stops that target. The target must not start on another node
-// while the mount remains.
+// This test checks that a systemd target does not move to another node while one of its file systems is still
+// mounted. The mount unit is tied to the target with PartOf=, and the file system is busy when the cluster stops
+// the target.
 func TestTargetDoesNotMoveWhileItsMountRemains(t *testing.T) {
 	for _, tc := range []struct{ name, unit string }{{"control", "srv-data.mount"}, {"target", "app.target"}} {
 		t.Run(tc.name, func(t *testing.T) {

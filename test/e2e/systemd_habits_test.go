@@ -26,9 +26,10 @@ func (c *cluster) expectEvents(want string) {
 	}
 }
 
-// This test checks that the failed stop of an init script still counts if the script once ran a short background
-// process. The start action adds the floating IP address and runs a helper for two seconds, as if to announce the
-// address. The helper must not be mistaken for a daemon whose exit shows that the service has stopped.
+// This test checks that the cluster does not ignore the failed stop of an init script that once ran a short-lived
+// background process. The start action adds the floating IP address and runs a helper process for two seconds, as
+// if to announce the address. If the executor mistook the helper for the service's daemon, it would wrongly
+// conclude that the service had stopped when the helper exited.
 func TestScriptWithBackgroundHelperRunsOnceIfItsStopFails(t *testing.T) {
 	for name, helper := range map[string]string{"foreground": "sleep 2", "background": "sleep 2 &"} {
 		t.Run(name, func(t *testing.T) {
@@ -137,13 +138,13 @@ var orderedStopUnits = map[string]string{
 	"late.service":  "[Unit]\nAfter=multi-user.target\n" + idleService,
 }
 
-// lateUnitRuns lists the unit to use in each run of a test. The control run uses early.service. The other runs use
-// late.service, which is ordered after multi-user.target and could create an ordering cycle. They are repeated
-// because systemd breaks such a cycle by dropping an arbitrary job.
+// lateUnitRuns lists the systemd unit for each subtest. The first subtest is the control case, and uses
+// early.service. The other subtests use late.service, which is ordered after multi-user.target and could create an
+// ordering cycle. The list repeats late.service because systemd breaks such a cycle by dropping an arbitrary job.
 var lateUnitRuns = []string{"early", "late", "late", "late", "late"}
 
-// This test checks that a mount resource stops without fencing at poweroff, even if the unit of another resource
-// is ordered after multi-user.target, and therefore after the cluster.
+// This test checks that a mount resource stops without fencing at poweroff, even if a second resource has a unit
+// with After=multi-user.target. That setting orders the unit after the cluster's own units.
 func TestLateStartingUnitDoesNotBlockUnmountAtPoweroff(t *testing.T) {
 	for _, unit := range lateUnitRuns {
 		t.Run(unit, func(t *testing.T) {
@@ -157,8 +158,8 @@ func TestLateStartingUnitDoesNotBlockUnmountAtPoweroff(t *testing.T) {
 	}
 }
 
-// This test checks that resources stop in the configured order at poweroff, even if the unit of an unrelated
-// resource is ordered after multi-user.target, and therefore after the cluster.
+// This test checks that resources stop in the configured order at poweroff, even if an unrelated resource has a
+// unit with After=multi-user.target. That setting orders the unit after the cluster's own units.
 func TestLateStartingUnitDoesNotChangeStopOrder(t *testing.T) {
 	for _, unit := range lateUnitRuns {
 		t.Run(unit, func(t *testing.T) {
@@ -193,9 +194,9 @@ func TestPoweroffKeepsStopOrderAfterDaemonStartFailure(t *testing.T) {
 	}
 }
 
-// This test checks that stopping the stack does not block a resource start that is in progress. The stack is
-// stopped while the resource's unit waits 4 s for a prerequisite. The start must not time out because systemd
-// makes it wait for the stack to stop.
+// This test checks that a resource can finish starting while the cluster stack is being stopped. The test stops
+// the stack while the resource's unit is waiting 4 s for a prerequisite. If systemd delayed the unit's start until
+// the stack had stopped, the start would time out.
 func TestStackStopDoesNotBlockQueuedStart(t *testing.T) {
 	for name, pause := range map[string]string{"after the start": "6", "during the start": "0"} {
 		t.Run(name, func(t *testing.T) {
@@ -213,7 +214,8 @@ func TestStackStopDoesNotBlockQueuedStart(t *testing.T) {
 	}
 }
 
-// Package upgrades make systemd re-execute itself. That must not make a healthy service fail.
+// This test checks that a healthy service does not fail when systemd re-executes itself, as systemd does after a
+// package upgrade.
 func TestSystemdReexecDoesNotFailServiceClassResource(t *testing.T) {
 	for _, class := range []string{"systemd", "service"} {
 		t.Run(class, func(t *testing.T) {
@@ -234,9 +236,10 @@ func TestSystemdReexecDoesNotFailServiceClassResource(t *testing.T) {
 }
 
 // This test checks that the cluster reports a failure if a daemon with Restart=always crashes a second after each
-// start. The drop-in file that the cluster adds to the unit is not enough for that in two cases. First, "systemctl
-// edit" saves Restart=always in override.conf, which systemd reads after the cluster's file. Second, a unit that
-// was already running when the cluster probed it has no such file.
+// start. The cluster normally overrides Restart= with a drop-in file, but the override has no effect in two cases.
+// In the first case, "systemctl edit" has saved Restart=always in override.conf, which takes precedence over the
+// cluster's file. In the second case, the unit was already running when the cluster probed it, so the cluster
+// never wrote its file.
 func TestCrashLoopIsNoticed(t *testing.T) {
 	const (
 		daemon  = "[Service]\nExecStart=/bin/sh -c 'sleep 1; while [ ! -e /run/broken ]; do sleep 0.1; done; exit 1'\n"

@@ -28,8 +28,9 @@ func TestStopWaitsForSlowDaemonOfUmbrellaUnit(t *testing.T) {
 		{"another scope", "PartOf", scope, noWait},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
-			// The start of the resource does not wait for a unit that is tied to it with BindsTo=. The command
-			// below therefore runs "systemctl start vipd" to wait until that unit has started.
+			// If vipd.service is tied to the resource with BindsTo=, the resource's start does not wait for
+			// vipd.service. The command below therefore runs "systemctl start vipd", which returns once
+			// vipd.service has started.
 			fenced := moveAddressUnit(t, map[string]string{
 				"/usr/local/bin/vipd": "#!/bin/sh\ntrap \"trap '' TERM; sleep 9; " + deleteAddressCommand + "; exit 0\" TERM\n" +
 					addAddressCommand + "\necho $$ >/run/vipd.pid\nwhile :; do sleep 0.2; done\n",
@@ -88,9 +89,9 @@ func TestDeathOfIndirectWorkerIsNoticed(t *testing.T) {
 	}
 }
 
-// This test checks that a oneshot service does not count as failed when a short-lived unit that it has started
-// exits successfully. The service does its own work in its start command. The short-lived unit merely depends on
-// the service through Requires=.
+// This test checks that a oneshot service does not count as failed when a short-lived helper unit exits
+// successfully. The service starts the helper unit, and the helper unit depends on the service through Requires=.
+// The service does its work in its own start command, so its health does not depend on the helper unit.
 func TestFinishedJobDoesNotFailOneshotService(t *testing.T) {
 	for _, tc := range []struct{ name, tie string }{{"control", ""}, {"Requires", "Requires=app.service\n"}} {
 		t.Run(tc.name, func(t *testing.T) {

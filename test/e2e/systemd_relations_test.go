@@ -9,9 +9,9 @@ import (
 	"testing"
 )
 
-// This test checks that a database keeps running until the application that depends on it has stopped, even if the
-// database's unit has Requires=corosync.service, as the unit of a lock manager does. That must hold whichever unit
-// is used to stop the stack.
+// This test checks that a database keeps running until its dependent application has stopped. Like the unit of a
+// lock manager, the database's unit has Requires=corosync.service. The order must hold whether the administrator
+// stops pacemaker.service, corosync.service or quorate.target.
 func TestUnitThatRequiresCorosyncStopsInOrder(t *testing.T) {
 	for _, unit := range []string{"pacemaker", "corosync", "quorate.target"} {
 		t.Run(unit, func(t *testing.T) {

@@ -144,9 +144,9 @@ func TestMetricsExporterDoesNotHideDeadDaemon(t *testing.T) {
 	c.awaitFailCount(node)
 }
 
-// This test checks that the start of a oneshot service does not wait for a long-running unit that the service
-// starts. The service does its own work in its start command. The long-running unit merely depends on the service
-// through Requires=, and must not make the start time out.
+// This test checks that the start of a oneshot service does not wait for a long-running helper unit. The service
+// starts the helper unit, and the helper unit depends on the service through Requires=. The service does its work
+// in its own start command, so the helper unit must not make the start time out.
 func TestLongJobDoesNotFailStartOfOneshotService(t *testing.T) {
 	c := clusterWithUnits(t, map[string]string{
 		"app.service":  "[Unit]\nWants=warm.service\n[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=/bin/touch /run/app\n",

@@ -67,9 +67,10 @@ func (c *cluster) awaitResourceOn(id string, n *lab.Node) {
 	c.awaitStatus(n, formTimeout, id+" runs on "+n.Name, func(s *lab.Status) error { return s.RunsOn(id, n.Name) })
 }
 
-// Shutting down a machine with healthy systemd resources must not cause fencing. The risk is a deadlock. At shutdown,
-// systemd queues a stop job for every unit. A resource's job may wait for the cluster daemons to exit, for example
-// through sockets.target or local-fs.target, while the daemons wait for that resource to stop.
+// This test checks that shutting down a machine with healthy systemd resources causes neither a deadlock nor
+// fencing. At shutdown, systemd queues a stop job for every unit. The stop job of a resource might wait for the
+// cluster daemons to exit, for example because of an ordering through sockets.target or local-fs.target. The
+// cluster daemons in turn wait for that resource to stop.
 func TestShutdownWithHealthyUnitsCausesNoFencing(t *testing.T) {
 	files := map[string]string{
 		"app.service":    idleService,

@@ -35,8 +35,9 @@ func moveAddressUnit(t *testing.T, files map[string]string, command string) (fen
 	return len(c.Fence().Records()) > 0
 }
 
-// systemd can mark a unit as inactive without running its ExecStop= command, for example if the unit was masked or
-// its file was removed. Moving the resource must still not leave it active on two nodes.
+// This test checks that a resource does not become active on two nodes if systemd skips its ExecStop= command
+// during a move. If a unit has been masked or its file has been removed, systemd marks the unit as inactive
+// without running that command.
 func TestSkippedStopCommandDoesNotDuplicateService(t *testing.T) {
 	unit := addressUnit("oneshot", deleteAddressCommand)
 	for name, command := range map[string]string{
@@ -77,8 +78,9 @@ func TestSystemdStopWaitsForBoundUnits(t *testing.T) {
 	}
 }
 
-// A unit that failed to stop must not start on another node just because the executor restarts. A clean restart
-// triggers a probe, and that probe must not report the unit as stopped.
+// This test checks that an executor restart does not make the cluster forget a failed stop and start the unit on
+// another node. After a clean restart of the executor, the cluster probes the unit. The probe must not report the
+// unit as stopped.
 func TestExecutorRestartDoesNotHideFailedUnitStop(t *testing.T) {
 	for name, command := range map[string]string{
 		"no restart":    "true",

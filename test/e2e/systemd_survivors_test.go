@@ -12,7 +12,7 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// The commands of services whose processes ignore SIGTERM.
+// These are start commands for test services. Each command creates at least one process that ignores SIGTERM.
 const (
 	stubbornMain  = `/bin/sh -c 'trap "" TERM; exec sleep infinity'`
 	stubbornChild = `/bin/sh -c '(trap "" TERM; exec sleep infinity) & exec sleep infinity'`

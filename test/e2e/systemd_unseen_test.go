@@ -72,7 +72,8 @@ func TestProbeDetectsRunningWorkerOfCrashedUnit(t *testing.T) {
 	}
 }
 
-// The only daemon of a resource is killed. A monitor must report the failure.
+// This test checks that a monitor reports a failure when the only daemon of a resource is killed. The daemon
+// either belongs to a unit that is tied to a systemd target, or runs under a supervisor process.
 func TestMonitorDetectsDeadBoundOrSupervisedDaemon(t *testing.T) {
 	const daemon = "[Service]\nExecStart=/bin/sh -c 'echo $$$$ >/run/db.pid; exec sleep infinity'\n"
 	target := func(tie string) map[string]string {

@@ -25,9 +25,9 @@ func (c *cluster) leaveWithoutFencing(command, resource string) {
 	}
 }
 
-// This test checks that the stop of one unit does not time out because it waits for another unit that the cluster
-// keeps running. The backend needs 9 s of its 15 s stop timeout. The proxy's unit has After=backend.service, and
-// is still running when the cluster stops the backend. No node may be fenced.
+// This test checks that the stop of backend.service does not wait for proxy.service, which has
+// After=backend.service. The proxy is still running when the cluster stops the backend. The backend needs 9 s of
+// its 15 s stop timeout, so waiting for the proxy could make the stop time out. No node may be fenced.
 func TestRunningDependentUnitDoesNotCauseStopTimeout(t *testing.T) {
 	files := map[string]string{
 		"/etc/init.d/proxy":   redirectingScript,
@@ -73,8 +73,9 @@ esac
 	}
 }
 
-// This test checks that a unit with After=multi-user.target stops without fencing at poweroff. Once the cluster's
-// units are enabled, they are ordered before multi-user.target, and therefore before the resource's unit.
+// This test checks that a resource whose unit has After=multi-user.target stops without fencing at poweroff.
+// Enabling the cluster's own units orders them before multi-user.target, and therefore also before the resource's
+// unit.
 func TestLateStartingUnitStopsAtPoweroff(t *testing.T) {
 	const enable = "systemctl enable quorate.target pacemaker"
 	for _, tc := range []struct{ name, agent, before, after string }{
@@ -118,9 +119,9 @@ func TestSlowClientUnitCausesNoFencing(t *testing.T) {
 	}
 }
 
-// This test checks that the stop of an init script resource does not succeed while a part of its unit is still
-// stopping at poweroff. In the slow cases, the part needs longer than the stop timeout to release the floating IP
-// address. The address must never be active on two nodes.
+// This test checks that, at poweroff, the stop of an init script resource waits for a worker unit. The worker unit
+// is tied to the script's unit with PartOf=, and holds the floating IP address. In the slow cases, the worker
+// needs longer than the stop timeout to release the address. The address must never be active on two nodes.
 func TestInitScriptStopWaitsForDependentUnitAtPoweroff(t *testing.T) {
 	for _, tc := range []struct {
 		name         string

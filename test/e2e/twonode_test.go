@@ -12,7 +12,7 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// With two_node: 1, the surviving node keeps quorum and takes over.
+// This test checks that, with "two_node: 1", the surviving node keeps quorum and takes over the resources.
 func TestSurvivorKeepsQuorumInTwoNodeMode(t *testing.T) {
 	c := startedCluster(t, 2, "two_node: 1")
 	active := c.startWeb(noFencing)
@@ -27,7 +27,7 @@ func TestSurvivorKeepsQuorumInTwoNodeMode(t *testing.T) {
 		}
 		return webRunsOn(to)(s)
 	})
-	// A node that starts alone waits for the other (wait_for_all).
+	// Because of wait_for_all, a node that boots alone must not start resources until it has seen its peer.
 	to.Kill()
 	c.boot(active)
 	lab.For(t, 5*time.Second, "nothing starts on a node that has not seen the other", c.notHeld(addressThing))
@@ -36,7 +36,8 @@ func TestSurvivorKeepsQuorumInTwoNodeMode(t *testing.T) {
 	c.awaitWebNode(settleTimeout)
 }
 
-// Without two_node, the surviving node loses quorum. With no-quorum-policy=ignore it runs the group anyway.
+// This test checks that the survivor of a two-node cluster loses quorum if the option two_node is not set. After
+// no-quorum-policy=ignore is set, the survivor must run the web group despite the lack of quorum.
 func TestSurvivorRunsResourcesWhenQuorumIsIgnored(t *testing.T) {
 	c := startedCluster(t, 2)
 	active := c.startWeb(noFencing)

@@ -57,8 +57,8 @@ func TestPacemakerAndCorosyncUnitsControlTheDaemons(t *testing.T) {
 	c.awaitWebNode(settleTimeout)
 }
 
-// If a service is stopped while one of its daemons is still starting, no systemd unit may end up in
-// the failed state.
+// This test checks that no systemd unit ends up in the failed state if the cluster stack is stopped while one of
+// its daemons is still starting.
 func TestUnitsDoNotFailWhenStoppedDuringStartup(t *testing.T) {
 	c := newCluster(t, 3)
 	n := c.members()[0]
@@ -83,7 +83,7 @@ func TestUnitsDoNotFailWhenStoppedDuringStartup(t *testing.T) {
 			c.run(n, "systemctl", "reset-failed")
 		}
 	}
-	// A daemon that really cannot start still makes the unit fail.
+	// Check that "systemctl start" does fail if the daemon cannot start because its configuration is broken.
 	c.run(n, "sh", "-c", "echo 'totem {' >/etc/corosync/corosync.conf")
 	if r := c.try(n, "systemctl", "start", "corosync"); r.Err() == nil {
 		t.Error("systemctl start corosync succeeded with a broken corosync.conf")

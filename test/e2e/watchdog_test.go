@@ -14,8 +14,8 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// A node hangs in a cluster that has two nodes, a quorum server and no working fence device. The
-// node's watchdog must reset it, and the service must then move.
+// This test checks that the watchdog resets a hung node, and that the service then moves. The cluster has two
+// nodes and a quorum server, but no working fence device.
 func TestWatchdogFencesHungNode(t *testing.T) {
 	requireWatchdogTests(t)
 	c := newCluster(t, 2)
@@ -42,9 +42,9 @@ func TestWatchdogFencesHungNode(t *testing.T) {
 	c.logMeasurement("messaging hangs: time until the group runs elsewhere", time.Since(hung))
 }
 
-// This test checks watchdog fencing after a one-way network failure. The network drops all packets that the active
-// node sends, and that node still believes for several token timeouts that it has quorum. The other nodes must not
-// start the web group while the group is still running on that node.
+// This test checks watchdog fencing after a one-way network failure. The network drops all packets from the node
+// that runs the web group. For several token timeouts, that node still believes that it has quorum. The other
+// nodes must not start the web group until the group has stopped running on that node.
 func TestWatchdogFencesNodeAfterOneWayLinkFailure(t *testing.T) {
 	requireWatchdogTests(t)
 	c := newCluster(t, 3)

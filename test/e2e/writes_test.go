@@ -13,8 +13,8 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// Three nodes make 200 concurrent writes while one of the nodes is killed. Afterwards, every node must have every
-// acknowledged write.
+// This test checks that acknowledged CIB writes survive the loss of a node. Three nodes make 200 concurrent
+// writes, and the test kills one of the nodes meanwhile. Afterward, every node must have every acknowledged write.
 func TestAcknowledgedWritesSurviveNodeLoss(t *testing.T) {
 	t.Parallel()
 	for _, killDC := range []bool{true, false} {

@@ -219,8 +219,8 @@ func TestRandomDatagramsAreIgnored(t *testing.T) {
 	c.runFinalChecks(c.nodes...)
 }
 
-// A daemon's UDP port is flooded with garbage. The ring must not change, and the daemon's memory use must stay
-// bounded. See fault N17 in docs/design/messaging-faults.md.
+// This test floods a daemon's UDP port with garbage. The ring must not change, and the daemon's memory use must
+// stay bounded. See fault N17 in docs/design/messaging-faults.md.
 func TestRingSurvivesPacketFlood(t *testing.T) {
 	skipUnlessRequested(t)
 	for _, size := range []int{20, 1400} {
@@ -248,10 +248,9 @@ func TestRingSurvivesPacketFlood(t *testing.T) {
 	}
 }
 
-// The ring must work behind firewalls that admit only packets of established connections. It can,
-// because each node uses one port for both sending and listening. Once a node has sent a packet to
-// a peer, its firewall treats the peer's packets as replies.
-// See fault N20 in docs/design/messaging-faults.md.
+// This test checks that the ring works if each node's firewall admits only packets of established connections.
+// Each node uses the same port for sending and for listening. Once a node has sent a packet to a peer, the node's
+// firewall therefore treats the peer's packets as replies. See fault N20 in docs/design/messaging-faults.md.
 func TestRingWorksThroughStatefulFirewall(t *testing.T) {
 	skipUnlessRequested(t)
 	c := makeCluster(t, options{nodes: 3})

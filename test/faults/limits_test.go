@@ -67,9 +67,8 @@ func TestRingToleratesDifferentMonotonicClocks(t *testing.T) {
 	c.runFinalChecks(c.nodes...)
 }
 
-// A daemon gets 5% of a CPU for 30 seconds. It may leave the ring, but the other nodes
-// must stay quorate.
-// See fault T5 in docs/design/messaging-faults.md.
+// This test limits a daemon to 5% of a CPU for 30 seconds. That daemon is allowed to leave the ring, but the other
+// nodes must stay quorate. See fault T5 in docs/design/messaging-faults.md.
 func TestQuorumSurvivesCPUStarvedDaemon(t *testing.T) {
 	skipUnlessRequested(t)
 	c := newCluster(t, options{nodes: 3})
@@ -86,8 +85,8 @@ func TestQuorumSurvivesCPUStarvedDaemon(t *testing.T) {
 	c.runFinalChecks(c.nodes...)
 }
 
-// A daemon shares its CPU cgroup with 200 busy loops. The other nodes must keep quorum, and all nodes must be on one
-// ring after the load ends. See fault T5 in docs/design/messaging-faults.md.
+// This test runs 200 busy loops in the CPU cgroup of one daemon. The other nodes must keep quorum, and all nodes
+// must be on one ring after the load ends. See fault T5 in docs/design/messaging-faults.md.
 func TestDaemonToleratesHighCPULoad(t *testing.T) {
 	skipUnlessRequested(t)
 	c := newCluster(t, options{nodes: 3})
@@ -123,8 +122,8 @@ func checkQuorate(nodes []*node) error {
 	return nil
 }
 
-// A daemon that runs out of memory is killed and rejoins after a restart.
-// See fault T6 in docs/design/messaging-faults.md.
+// This test makes a daemon run out of memory, so the kernel kills the daemon. After a restart, the daemon must
+// rejoin the ring. See fault T6 in docs/design/messaging-faults.md.
 func TestDaemonRejoinsAfterOOMKill(t *testing.T) {
 	skipUnlessRequested(t)
 	c := newCluster(t, options{nodes: 3})
@@ -152,10 +151,9 @@ func TestDaemonRejoinsAfterOOMKill(t *testing.T) {
 	c.runFinalChecks(c.nodes...)
 }
 
-// A daemon runs out of file descriptors. The ring must not change, and existing clients
-// must still be served. New clients must be able to connect once descriptors are available
-// again.
-// See fault T8 in docs/design/messaging-faults.md.
+// This test makes a daemon run out of file descriptors. The ring must not change, and the daemon must keep serving
+// its existing clients. New clients must be able to connect once descriptors are available again. See fault T8 in
+// docs/design/messaging-faults.md.
 func TestDaemonSurvivesFileDescriptorExhaustion(t *testing.T) {
 	skipUnlessRequested(t)
 	c := newCluster(t, options{nodes: 3})
@@ -197,9 +195,9 @@ func cpuTime(t *testing.T, pid int) time.Duration {
 	return time.Duration(clock.Nano())
 }
 
-// A thousand clients join groups and never read, while another node sends many messages to
-// one of the groups. These clients must not block any other client.
-// See fault T10 in docs/design/messaging-faults.md.
+// This test checks that clients that never read their messages do not block other clients. A thousand such clients
+// join process groups on node1, and node2 sends many messages to one of those groups. See fault T10 in
+// docs/design/messaging-faults.md.
 func TestSlowClientsDoNotBlockOtherClients(t *testing.T) {
 	skipUnlessRequested(t)
 	c := newCluster(t, options{nodes: 3})

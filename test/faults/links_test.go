@@ -25,9 +25,8 @@ func (c *cluster) setLinkFaults(l int, f hub.Faults) {
 	}
 }
 
-// The network starts to silently drop packets above a certain size. Messages of all sizes
-// must still be delivered, and no node may leave the ring.
-// See fault N11 in docs/design/messaging-faults.md.
+// This test makes the network silently drop packets above a certain size. Messages of all sizes must still be
+// delivered, and no node may leave the ring. See fault N11 in docs/design/messaging-faults.md.
 func TestRingSurvivesMTUReduction(t *testing.T) {
 	skipUnlessRequested(t)
 	for _, mtu := range []int{1280, 576} {
@@ -102,9 +101,9 @@ func TestNodeRecoversFromInterfaceOrAddressLoss(t *testing.T) {
 	}
 }
 
-// The cluster has two links. One link at a time is cut, lossy, slow or down. No node may
-// leave the ring until both links fail.
-// See fault N18 in docs/design/messaging-faults.md.
+// This test checks that no node leaves the ring as long as one of the cluster's two links works. The test
+// disconnects a link, makes a link drop or delay packets, and takes a network interface down. See fault N18 in
+// docs/design/messaging-faults.md.
 func TestRingSurvivesLossOfOneLink(t *testing.T) {
 	skipUnlessRequested(t)
 	c := newCluster(t, options{nodes: 3, links: 2})
@@ -141,8 +140,8 @@ func TestRingSurvivesLossOfOneLink(t *testing.T) {
 	c.runFinalChecks(c.nodes...)
 }
 
-// The nodes transfer 2 MiB over a 1 Mbit/s network. No node may leave the ring.
-// See fault N19 in docs/design/messaging-faults.md.
+// This test checks that no node leaves the ring while 2 MiB of messages are sent over a 1 Mbit/s network. See
+// fault N19 in docs/design/messaging-faults.md.
 func TestRingSurvivesSlowNetwork(t *testing.T) {
 	skipUnlessRequested(t)
 	c := newCluster(t, options{nodes: 3, quiet: true})

@@ -14,9 +14,9 @@ import (
 	"github.com/quorate/quorate/test/faults/judge"
 )
 
-// The network splits symmetrically. Each side forms a ring, only a majority is quorate,
-// and all nodes merge again when the network heals.
-// See fault N1 in docs/design/messaging-faults.md.
+// This test splits the network into two sides that cannot reach each other. Each side must form a ring, and only
+// the majority may have quorum. All nodes must merge into one ring when the network heals. See fault N1 in
+// docs/design/messaging-faults.md.
 func TestOnlyMajorityKeepsQuorumAfterSplit(t *testing.T) {
 	c := newCluster(t, options{nodes: 3})
 	c.awaitProgress(formLimit, c.nodes...)
@@ -31,6 +31,7 @@ func TestOnlyMajorityKeepsQuorumAfterSplit(t *testing.T) {
 	c.runFinalChecks(c.nodes...)
 }
 
+// This test partitions clusters of several sizes in many different ways, and checks that each cluster recovers.
 // See fault N1 in docs/design/messaging-faults.md.
 func TestClusterRecoversFromEveryPartitionLayout(t *testing.T) {
 	skipUnlessRequested(t)
@@ -96,8 +97,9 @@ func (c *cluster) checkStableRings(nodes []*node, hears func(a, b int) bool, res
 	return nil
 }
 
-// stablePeriod is how long a ring must last to count as stable. It must exceed 3 s, because a node outside the
-// ring that cannot reach one of the members waits that long before it takes the place of that member.
+// stablePeriod is how long a ring must last to count as stable. A node outside the ring might be unable to reach
+// one of the members. Such a node waits 3 s and then replaces that member in the ring, so the period must exceed 3
+// s.
 const stablePeriod = 3*time.Second + 2*tokenTimeout
 
 // checkOneWayCuts blocks the traffic from node a to node b for each pair {a, b} in the set "deaf". It then checks
@@ -141,7 +143,8 @@ func TestRingsStabilizeWithOneWayLink(t *testing.T) {
 	c.checkOneWayCuts(map[[2]int]bool{{1, 3}: true}, 2)
 }
 
-// See fault N3 in docs/design/messaging-faults.md.
+// This test checks that the rings become stable if some nodes can communicate in only one direction. See fault N3
+// in docs/design/messaging-faults.md.
 func TestRingsStabilizeWithAnyOneWayLinks(t *testing.T) {
 	skipUnlessRequested(t)
 	pairs := [][2]int{{1, 2}, {1, 3}, {2, 1}, {2, 3}, {3, 1}, {3, 2}}
@@ -251,9 +254,8 @@ func TestNodesReconnectInDifferentOrder(t *testing.T) {
 	c.runFinalChecks(c.nodes...)
 }
 
-// The network loses packets. With up to 10% loss, no node may leave the ring. With 50%
-// loss, messages must still be delivered.
-// See fault N7 in docs/design/messaging-faults.md.
+// This test makes the network lose packets at several rates. With up to 10% loss, no node may leave the ring. Even
+// with 50% loss, messages must still be delivered. See fault N7 in docs/design/messaging-faults.md.
 func TestRingToleratesPacketLoss(t *testing.T) {
 	skipUnlessRequested(t)
 	for _, percent := range []int{1, 5, 10, 20, 30, 50} {

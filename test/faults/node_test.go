@@ -207,10 +207,11 @@ const (
 	memory  = "memory"
 )
 
-// cgroupPath returns the path of the node's cgroup for one cgroup controller. The node's CPU and freezer cgroups
-// are nested inside the cgroups of the test process. That process simulates the network, so throttling or freezing
-// it alone would look like a network outage to the nodes. With nested cgroups, the nodes are throttled or frozen
-// along with it.
+// cgroupPath returns the path of the node's cgroup for one cgroup controller.
+//
+// The node's CPU and freezer cgroups are nested inside the cgroups of the test process, so the nodes are throttled
+// or frozen whenever the test process is. The test process simulates the network. If only the test process were
+// paused, the nodes would see a network outage.
 func (n *node) cgroupPath(kind string) string {
 	within := ""
 	if kind != memory {

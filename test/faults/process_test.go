@@ -49,8 +49,8 @@ func (c *cluster) checkQuorateSince(since time.Time, nodes ...*node) {
 	}
 }
 
-// The daemon is killed and then restarted as its systemd unit would restart it. It must rejoin the ring. See fault P1
-// in docs/design/messaging-faults.md.
+// This test kills a daemon and restarts it after the same delay that systemd would use. The daemon must rejoin the
+// ring. See fault P1 in docs/design/messaging-faults.md.
 func TestKilledDaemonRejoins(t *testing.T) {
 	c := newCluster(t, options{nodes: 3})
 	c.awaitProgress(formLimit, c.nodes...)
@@ -118,9 +118,8 @@ func TestSuspendedDaemonResumesSafely(t *testing.T) {
 	})
 }
 
-// A daemon crashes repeatedly. The other nodes keep quorum and message order, and readmit
-// the daemon whenever it is running.
-// See fault P3 in docs/design/messaging-faults.md.
+// This test makes one daemon crash repeatedly. The other nodes must keep quorum and must agree on the order of
+// messages. The daemon must rejoin the ring once it stays up. See fault P3 in docs/design/messaging-faults.md.
 func TestQuorumSurvivesRepeatedDaemonCrashes(t *testing.T) {
 	skipUnlessRequested(t)
 	for _, s := range []syscall.Signal{syscall.SIGKILL, syscall.SIGSEGV} {
@@ -147,8 +146,8 @@ func TestQuorumSurvivesRepeatedDaemonCrashes(t *testing.T) {
 	}
 }
 
-// A node loses power. The other nodes must form a new ring within the time limit.
-// See fault P5 in docs/design/messaging-faults.md.
+// This test checks that the remaining nodes form a new ring in time after one node loses power. See fault P5 in
+// docs/design/messaging-faults.md.
 func TestNewRingFormsAfterPowerLoss(t *testing.T) {
 	c := newCluster(t, options{nodes: 3})
 	c.awaitProgress(formLimit, c.nodes...)
@@ -167,8 +166,9 @@ func TestNewRingFormsAfterPowerLoss(t *testing.T) {
 	c.runFinalChecks(c.nodes...)
 }
 
-// Nodes lose power at random moments, including during the membership change that follows the loss of another node.
-// The survivors must form a ring each time. See fault P5 in docs/design/messaging-faults.md.
+// This test powers off one node, and then powers off a second node after a random delay. The second power loss can
+// happen during the membership change that the first one causes. The survivors must form a ring each time. See
+// fault P5 in docs/design/messaging-faults.md.
 func TestRingSurvivesPowerLossDuringMembershipChange(t *testing.T) {
 	skipUnlessRequested(t)
 	c := newCluster(t, options{nodes: 5})
@@ -237,8 +237,8 @@ func TestClusterRestartsAfterTotalPowerLoss(t *testing.T) {
 	}
 }
 
-// A node reboots before the other nodes notice that it is gone. It must rejoin the ring. See fault P7 in
-// docs/design/messaging-faults.md.
+// This test checks that a node rejoins the ring if it reboots before its peers have noticed its absence. See fault
+// P7 in docs/design/messaging-faults.md.
 func TestNodeRejoinsAfterFastReboot(t *testing.T) {
 	skipUnlessRequested(t)
 	c := newCluster(t, options{nodes: 3})

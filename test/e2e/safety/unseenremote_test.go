@@ -12,9 +12,10 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// A service runs on a remote node whose connection resource is unmanaged. All cluster nodes lose power and restart,
-// while the service keeps running. The cluster must not start the service elsewhere until the remote node is fenced.
-// This holds even if a failed probe makes the service appear active on a cluster node.
+// This test checks that the cluster does not start a remote node's service elsewhere until the remote node is
+// fenced. The remote node runs the service, and its connection resource is unmanaged. All cluster nodes lose power
+// and restart, while the service keeps running on the remote node. In one case, a probe then fails on node1, so
+// the service also appears to be active on node1.
 func TestFailedProbeWhileRemoteNodeIsDisconnected(t *testing.T) {
 	eachCase(t, map[string]bool{"control": false, "a probe fails": true}, func(c *cluster, fails bool) {
 		c.write("ocf/test/service", 0o755, strings.Replace(c.read("ocf/test/service"), "case $1 in",
@@ -48,9 +49,10 @@ func (c *cluster) moveServiceToRemoteNode() {
 	c.awaitService(4)
 }
 
-// The option stop-all-resources must also take effect on a remote node that is not connected: the cluster must stop
-// the node's service or fence the node. Here the connection is down because all cluster nodes rebooted in maintenance
-// mode.
+// This test checks that stop-all-resources also takes effect on a disconnected remote node. All cluster nodes
+// reboot in maintenance mode, so the connection to the remote node is down. An administrator then ends maintenance
+// mode and sets stop-all-resources. The cluster must either stop the service on the remote node or fence the
+// remote node.
 func TestStopAllResourcesAppliesToDisconnectedRemoteNode(t *testing.T) {
 	eachCase(t, map[string]bool{"control": false, "cold start": true}, func(c *cluster, coldStart bool) {
 		c.moveServiceToRemoteNode()

@@ -10,10 +10,11 @@ import (
 	"time"
 )
 
-// This test checks that a clone instance still counts as promoted after a failed stop that the controller did not
-// see. The promoted service on node3 stops responding, so every action on it fails. An administrator cleans up the
-// resource while the stop is running. The controller of node3 then crashes before it has received the result of
-// the stop. Node1 must not be promoted while node3 is still promoted.
+// This test checks that a clone instance still counts as promoted if its stop fails and the controller misses the
+// result. The promoted instance on node3 breaks, so its monitor, demote and stop actions fail. An administrator
+// cleans up the resource while the stop is running. The controller of node3 then crashes before it receives the
+// result of the stop. The cluster must not promote the instance on node1 while the instance on node3 is still
+// promoted.
 func TestFailedStopDuringControllerCrashKeepsPromotedRole(t *testing.T) {
 	for _, tc := range []struct{ title, policy, status string }{{"block", "on-fail=block", "blocked"}, {"default", "", "UNCLEAN"}} {
 		for _, events := range []string{"cleanup", "crash", "cleanup-crash"} {

@@ -12,10 +12,11 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// This test checks that new nodes refuse CIB writes as long as the original node could form a majority without
-// them. The cluster grows from one node to three while the disk of node1 is broken. The CIB on that disk therefore
-// lists only node1, and node1 would consider itself a majority after a repair. Writes must be acknowledged again
-// once node1 has stored the new node list. In the control case, the disk breaks after node1 has stored that list.
+// This test checks that a cluster that has grown from one node to three refuses CIB writes until node1, the
+// original node, has stored the new node list. The disk of node1 is broken while node2 and node3 are added, so the
+// CIB on that disk lists only node1. If node1 restarted from that CIB, it would consider itself a majority. After
+// the disk is repaired, writes must succeed again. In the control case, the disk breaks only after node1 has
+// stored the new list.
 func TestWritesAreRefusedUntilNewNodeListIsStored(t *testing.T) {
 	withControl(t, func(t *testing.T, failsBefore bool) {
 		const conf, dir = "/etc/corosync/corosync.conf", "node1/var/lib/pacemaker/cib"

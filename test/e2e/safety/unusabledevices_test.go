@@ -13,8 +13,8 @@ import (
 	"time"
 )
 
-// telnetControllers simulates a management controller at each of the addresses 127.0.0.21 to 127.0.0.23. It records
-// their power commands in the file that its argument names.
+// telnetControllers is a Python script that simulates three management controllers, at the addresses 127.0.0.21 to
+// 127.0.0.23. The script takes a file name as its argument, and appends each power command to that file.
 const telnetControllers = `import socketserver, sys, threading
 class Controller(socketserver.BaseRequestHandler):
     def handle(self):
@@ -37,9 +37,9 @@ for n in '123':
     threading.Thread(target=socketserver.ThreadingTCPServer(('127.0.0.2' + n, 23), Controller).serve_forever).start()
 `
 
-// This test checks that fence devices that are converted from a Heartbeat configuration keep their targets. Each
-// stonith_host line in ha.cf names the one node that its management controller can reset. The conversion must not
-// let a device claim any other node.
+// This test checks that fence devices keep their targets when a Heartbeat configuration is converted. Each
+// stonith_host line in ha.cf describes a management controller that can reset exactly one node. The converted
+// device must not offer to fence any other node.
 func TestHeartbeatConversionKeepsFenceDeviceTargets(t *testing.T) {
 	for _, title := range []string{"control", "as converted"} {
 		t.Run(title, func(t *testing.T) {
@@ -76,9 +76,9 @@ func TestHeartbeatConversionKeepsFenceDeviceTargets(t *testing.T) {
 	}
 }
 
-// This test checks that a storage fencing still counts as storage fencing if the device is disabled while its
-// agent runs. Node3 has only lost disk access, and its service is still running. When node3 rejoins, it must not
-// be unfenced while that service is active.
+// This test checks that the cluster does not mistake storage fencing for power fencing if the device is disabled
+// while the fence agent runs. The fencing only cuts node3 off from the shared disks, so the service on node3 keeps
+// running. When node3 rejoins, the cluster must not unfence node3 while that service is active.
 func TestDisablingStorageDeviceDuringFencing(t *testing.T) {
 	for _, when := range []string{"after", "during"} {
 		t.Run(when, func(t *testing.T) {
@@ -112,9 +112,10 @@ func TestDisablingStorageDeviceDuringFencing(t *testing.T) {
 	}
 }
 
-// This test checks that a running fencing level waits for a device that was added in the disabled state. Device b
-// is added to the level while device a is acting, and is enabled only after device a has finished. Both power
-// supplies must be off before the service is recovered.
+// This test checks that a fencing operation waits for a disabled device that is added to the current fencing
+// level. Devices "a" and "b" each control one power supply of node3. While device "a" is fencing node3, an
+// administrator adds device "b" to the level with target-role=Stopped. The administrator enables device "b" only
+// after device "a" has finished. Both power supplies must be off before the cluster recovers the service.
 func TestRunningFencingLevelWaitsForNewDisabledDevice(t *testing.T) {
 	for _, role := range []string{"Started", "Stopped"} {
 		t.Run(role, func(t *testing.T) {
@@ -132,9 +133,10 @@ func TestRunningFencingLevelWaitsForNewDisabledDevice(t *testing.T) {
 	}
 }
 
-// This test checks that fencing cuts both of a node's redundant power supplies, or else that crm_verify warns
-// about pcmk_off_action. With pcmk_off_action=reboot, each power strip switches its outlet back on before the next
-// strip acts, so the node never loses power.
+// This test checks that pcmk_off_action cannot silently break the fencing of a node with two redundant power
+// supplies. Either fencing must cut both supplies, or crm_verify must warn about the option. With
+// pcmk_off_action=reboot, each power strip switches its outlet back on before the next strip acts, so the node
+// never loses power.
 func TestRebootAsOffActionCausesWarning(t *testing.T) {
 	for _, action := range []string{"off", "reboot"} {
 		t.Run(action, func(t *testing.T) {

@@ -35,9 +35,10 @@ func TestQueuedMonitorDoesNotFailHealthyService(t *testing.T) {
 	}
 }
 
-// This test checks that an executor restart does not stop a healthy clone instance whose start operation has
-// trace_ra=1. No parameter of the resource has changed, so one probe is enough. A second probe would time out,
-// because each run takes 3 s and the timeout of 5 s covers both runs.
+// This test checks that the cluster does not stop a healthy clone instance after the executor restarts. The start
+// operation of the instance has trace_ra=1. No resource parameter has changed, so the executor needs to run the
+// agent only once to probe the instance. Each run takes 3 s, so a needless second run would exceed the probe's
+// timeout of 5 s.
 func TestExecutorRestartDoesNotStopTracedCloneInstance(t *testing.T) {
 	for title, trace := range map[string]string{"control": "", "traced": "trace_ra=1"} {
 		t.Run(title, func(t *testing.T) {
@@ -91,8 +92,9 @@ func TestHeartbeatScriptUppercaseStatusIsRecognized(t *testing.T) {
 	}
 }
 
-// This test checks that node1 is not promoted before node3 is demoted, even if the resource history of node3 is
-// erased while a notify action runs there. No instance may be stopped either.
+// This test checks that the cluster demotes the instance on node3 before it promotes the instance on node1. The
+// order must hold even if the resource history of node3 is erased while a notify action runs on node3. The test
+// also checks that the cluster does not stop any instance.
 func TestErasedHistoryDuringNotificationKeepsPromotedRole(t *testing.T) {
 	for title, erase := range map[string]func(*cluster){
 		"refresh": func(c *cluster) { c.run(1, "crm_resource --refresh") },

@@ -149,10 +149,10 @@ func TestAddingUnreachableNodeDoesNotResetPeers(t *testing.T) {
 	})
 }
 
-// This test checks that watchdog fencing resets a node that the cluster believes to be idle, but that runs a
-// service. In maintenance mode, an administrator moves the service to node3 by hand, and node3 is then
-// disconnected. The administrator refreshes the resource and ends maintenance mode. The service must not run on
-// two nodes. In the control case, node3 is not idle, because it runs another resource.
+// This test checks that watchdog fencing resets a node that appears idle but actually runs a service. In
+// maintenance mode, an administrator moves the service to node3 by hand, and node3 is then disconnected. The
+// administrator refreshes the resource and ends maintenance mode. The service must not run on two nodes. In the
+// control case, node3 also runs a second resource, so node3 does not appear idle.
 func TestSeeminglyIdleNodeIsResetAfterManualMove(t *testing.T) {
 	bin := programsWithHostTools(t)
 	withControl(t, func(t *testing.T, isIdle bool) {

@@ -43,10 +43,10 @@ func TestDisarmedWatchdogIsNotTrustedAfterManualMove(t *testing.T) {
 	})
 }
 
-// This test checks that a service that was moved by hand does not run on two nodes after the other nodes restart.
-// In maintenance mode, an administrator moves the service to node3 without a refresh, so node3 appears to be idle.
-// Node1 and node2 are restarted, and then cannot reach node3. They must not start the service unless node3 has
-// been reset. In the control case, the administrator refreshes the resource before the restart.
+// This test checks that a service does not run on two nodes after a manual move and a restart of the other nodes.
+// In maintenance mode, an administrator moves the service to node3 by hand and does not refresh the resource, so
+// node3 appears to be idle. Node1 and node2 restart, and then cannot reach node3. They must not start the service
+// unless node3 has been reset. In the control case, the administrator refreshes the resource before the restart.
 func TestWatchdogFencingAfterManualMoveAndPeerRestart(t *testing.T) {
 	bin := programsWithHostTools(t)
 	withControl(t, func(t *testing.T, refreshesLate bool) {

@@ -42,9 +42,11 @@ func (c *cluster) cutOffFromPeers(node int) {
 }
 
 // checkTakeoverFollowsReset waits until the service has moved away from the given node, and fails the test if the
-// service runs on two nodes meanwhile. It powers the given node off as soon as that node's fake watchdog fires. If the
-// service never moves, the status on node1 must show that the given node has returned with the service or still has to
-// be fenced.
+// service runs on two nodes meanwhile. When the fake watchdog of the given node fires, the function powers that
+// node off.
+//
+// The service does not have to move in two cases. Either crm_mon on node1 shows the given node as unclean, or the
+// given node has rejoined without a reset and still runs the service.
 func (c *cluster) checkTakeoverFollowsReset(node int) {
 	wasReset := false
 	for began := time.Now(); time.Since(began) < limit; c.pause(50 * time.Millisecond) {
@@ -67,10 +69,11 @@ func (c *cluster) checkTakeoverFollowsReset(node int) {
 	}
 }
 
-// This test checks that a node does not adopt a longer watchdog timeout that its peers do not know about. The
-// timeout is raised on the node that runs the service, while the other nodes run only their messaging daemons.
-// That node is then disconnected. The other nodes start their remaining daemons, have quorum, and wait only for
-// the old timeout before they recover the service. The disconnected node must have been reset by then.
+// This test checks that a node does not adopt a longer watchdog timeout while its peers are unaware of the change.
+// One node runs the service, and its peers run only their messaging daemons. An administrator raises the timeout
+// on the service's node, which is then disconnected. The peers start their remaining daemons and have quorum. They
+// wait only for the old timeout before they recover the service, so the disconnected node must reset itself within
+// the old timeout.
 func TestRaisingWatchdogTimeoutWhilePeersAreStopped(t *testing.T) {
 	bin := fakeWatchdogPrograms(t)
 	for title, size := range map[string]int{"tie-breaker": 2, "majority": 3} {
@@ -92,10 +95,10 @@ func TestRaisingWatchdogTimeoutWhilePeersAreStopped(t *testing.T) {
 	}
 }
 
-// This test checks that no-quorum-policy=ignore does not lead to a second copy of a service if the absent nodes
-// rely on watchdog fencing. Node1 and node2 are shut down, and the administrator sets that policy in order to run
-// the service on node3. Node1 and node2 then start, but cannot reach node3. They must not start the service while
-// it runs on node3.
+// This test checks that no-quorum-policy=ignore does not lead to two copies of a service in a cluster with
+// watchdog fencing. Node1 and node2 are shut down, so node3 loses quorum and stops the service. An administrator
+// sets no-quorum-policy=ignore on node3 in order to run the service again. Node1 and node2 then start, cannot
+// reach node3, and rely on the watchdog of node3. The service must never run on two nodes.
 func TestIgnoringQuorumWhileAbsentPeersRelyOnWatchdog(t *testing.T) {
 	bin := fakeWatchdogPrograms(t)
 	for _, kind := range []string{"control", "scenario"} {

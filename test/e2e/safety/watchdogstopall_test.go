@@ -26,9 +26,10 @@ func (c *cluster) beginStoppingAllNodes(via int) (wait func()) {
 }
 
 // This test checks that the cluster does not rely on the disarmed watchdog of a node that was slow to shut down.
-// All five nodes are stopped while one of them, the holder, runs an unmanaged service. The holder's controller
-// hangs briefly after it has requested its shutdown. The DC is then powered off, and the remaining three nodes
-// start again. They must not assume that a watchdog has reset the holder.
+// One of five nodes, called the holder, runs an unmanaged service. An administrator stops all five nodes, and the
+// holder's controller hangs briefly after it has requested its shutdown. The DC is then powered off. The three
+// nodes that are neither the holder nor the DC start again. They must not assume that a watchdog has reset the
+// holder.
 func TestDisarmedWatchdogIsNotTrustedAfterSlowShutdown(t *testing.T) {
 	bin := programsWithHostTools(t)
 	withControl(t, func(t *testing.T, stalls bool) {

@@ -10,9 +10,9 @@ import (
 	"time"
 )
 
-// buildFakeWatchdog is a shell script that fills $OUT with the programs under test, except that it builds an lrmd
-// that opens no watchdog device. That lrmd still logs a message when the watchdog would fire. It cannot reset the
-// machine, because a node that runs in its own root directory refuses to do so.
+// buildFakeWatchdog is a shell script that copies the programs under test to $OUT, and builds a variant of lrmd
+// there. The variant opens no watchdog device, but still logs a message when the watchdog would fire. The variant
+// cannot reset the test machine, because lrmd refuses to reset a machine when the node has its own root directory.
 const buildFakeWatchdog = `set -e
 cd ../../..
 cp $QUORATE_SAFETY/{quorate,messagingd,cibd,pengined,transitiond,crmd} $OUT

@@ -8,11 +8,11 @@ import (
 	"testing"
 )
 
-// This test checks that an acknowledged restore of a CIB backup is not lost, even if it ran on a node with an
-// outdated CIB. A property is changed while node3 is stopped, and then the other nodes stop cleanly. Node3 starts,
-// and node2 starts only its messaging daemon. An administrator tries to restore an earlier backup on node3, and
-// repeats the command after it fails. If the second attempt succeeds, the restored configuration must still be in
-// effect after the other nodes have started.
+// This test checks that a successful restore of a CIB backup stays in effect, even if the restore ran on a node
+// with an outdated CIB. An administrator changes a property while node3 is stopped, and then stops node1 and
+// node2. Node3 starts, and node2 starts only its messaging daemon. The administrator tries twice to restore an
+// earlier backup on node3. If the second attempt succeeds, the restored configuration must still be in effect
+// after node1 and node2 have fully started.
 func TestRetriedCIBRestoreIsKeptWhenPeersStart(t *testing.T) {
 	withControl(t, func(t *testing.T, whole bool) {
 		c := startedCluster(t, fenceDevice+"property batch-limit=5")

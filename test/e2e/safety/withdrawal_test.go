@@ -37,10 +37,10 @@ func (c *cluster) checkNoFencing(period time.Duration) {
 	})
 }
 
-// This test checks that a node is not fenced after it has left the cluster because one of its daemons was down.
-// Node3 runs no resources when the daemon stops. Once the daemon is back, node3 must rejoin and take over a
-// service. In the control case, the outage is so short that the restarted controller of node3 hardly has to wait
-// for the daemon.
+// This test checks that a node is not fenced if it leaves the cluster because one of its daemons is down. The test
+// stops a daemon on node3 while node3 runs no resources. After the daemon has started again, node3 must rejoin and
+// take over a service. In the control case, the outage is short, so the daemon returns at about the time that the
+// controller of node3 restarts.
 func TestRepairedNodeRejoinsWithoutFencing(t *testing.T) {
 	for _, daemon := range []string{"cibd", "lrmd"} {
 		for kind, wait := range map[string]time.Duration{"control": 8 * time.Second, "scenario": 35 * time.Second} {
@@ -59,8 +59,8 @@ func TestRepairedNodeRejoinsWithoutFencing(t *testing.T) {
 	}
 }
 
-// A node's CIB daemon is down for a while in maintenance mode. The node must not be fenced, even if the administrator
-// ends maintenance mode right after restarting the daemon.
+// This test checks that a node is not fenced after its CIB daemon was down for a while in maintenance mode. That
+// must hold even if the administrator ends maintenance mode right after restarting the daemon.
 func TestRepairedNodeIsNotFencedWhenMaintenanceEnds(t *testing.T) {
 	for kind, wait := range map[string]time.Duration{"control": 12 * time.Second, "scenario": time.Second} {
 		t.Run(kind, func(t *testing.T) {
@@ -79,9 +79,9 @@ func TestRepairedNodeIsNotFencedWhenMaintenanceEnds(t *testing.T) {
 	}
 }
 
-// The DC must be able to shut down while another node is in maintenance and its CIB daemon is down. Maintenance
-// cancels that node's monitor, but the node cannot record the cancellation in the CIB. For comparison, the "control"
-// case cancels the monitor before the daemon stops.
+// This test checks that the DC can shut down while node3 is in maintenance and the CIB daemon of node3 is down.
+// Putting node3 into maintenance cancels a recurring monitor there, but node3 cannot record the cancellation in
+// the CIB. In the control case, the monitor is canceled before the CIB daemon stops.
 func TestDCShutdownWhileMaintenanceNodeLacksCIBDaemon(t *testing.T) {
 	for _, kind := range []string{"control", "scenario"} {
 		t.Run(kind, func(t *testing.T) {
@@ -107,8 +107,9 @@ func TestDCShutdownWhileMaintenanceNodeLacksCIBDaemon(t *testing.T) {
 }
 
 // This test checks that a node stops its service before it leaves a cluster in which fencing is disabled. Node3
-// leaves because its CIB daemon stays down. Fencing is disabled only after that daemon has stopped, so the CIB of
-// node3 does not have the change. In the control case, fencing is disabled before the daemon stops.
+// has to leave because its CIB daemon stays down. An administrator disables fencing only after that daemon has
+// stopped, so node3 never receives the change. In the control case, the administrator disables fencing before the
+// daemon stops.
 func TestDisablingFencingDuringCIBDaemonOutage(t *testing.T) {
 	for _, kind := range []string{"control", "scenario"} {
 		t.Run(kind, func(t *testing.T) {

@@ -117,8 +117,8 @@ func (c *checker) checkAccepted() {
 			if e.Change != nil {
 				continue
 			}
-			// The sender's count of accepted messages can be too low by one, because a message can be delivered
-			// before its Multicast call returns. Allow for that.
+			// Allow the sender's count of accepted messages to be too low by one, because a message can be
+			// delivered before its Multicast call returns.
 			if n, known := sent[e.Message.From]; !known || e.Message.Seq == 0 || e.Message.Seq > n+1 {
 				c.report("E1 node %d: message %d from %v was never sent (%d were sent)", node, e.Message.Seq, e.Message.From, n)
 			}

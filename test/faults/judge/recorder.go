@@ -247,9 +247,9 @@ func (r *Recorder) send(ctx context.Context, g messaging.Group, s *Membership) {
 	}
 }
 
-// A message body consists of the sender, sequence number, length and checksum, followed
-// by filler. The sizes include small messages, messages near the packet size, and
-// messages that need many fragments.
+// The constant head is the size of a message's header, which holds the sender, sequence number, length and
+// checksum. Filler bytes follow the header. The list of sizes below covers small messages, messages near the
+// packet size, and messages that need many fragments.
 const head = 4 + 8 + 8 + 4 + 4
 
 var sizes = []int{head, 64, 200, 900, 1300, 1301, 1400, 1472, 2900, 9000, 33000}

@@ -157,9 +157,9 @@ func (c *cluster) fenceByHand(ctx context.Context, s step) {
 	c.run(ctx, nextNode(s.node), "stonith_admin --reboot "+s.node)
 }
 
-// applyTemporarily runs a command, waits for the duration of the step, and then runs a second
-// command that reverts the first. The second command runs again at the end of the round, because
-// its CIB write may be lost if the node had no quorum.
+// applyTemporarily runs the command in the argument "change", waits for the duration of the step, and then runs
+// the command in the argument "revert". The revert command runs again at the end of the test round, because its
+// CIB write might be lost if the node that ran the command had no quorum.
 func (c *cluster) applyTemporarily(ctx context.Context, s step, change, revert string) {
 	c.runOnAnyNode(ctx, change)
 	sleep(ctx, s.hold)
@@ -186,9 +186,10 @@ func (c *cluster) reconfigure(ctx context.Context, s step) {
 	c.runOnAnyNode(ctx, fmt.Sprintf("crm_resource -r %s -p revision -v %d", s.resource, time.Now().UnixMilli()))
 }
 
-// maintenance turns maintenance mode on, and turns it off after the duration of the step. As the manual requires,
-// it first waits until every stack that another step has stopped is running again. Otherwise, the cluster would
-// have to fence the stopped nodes, because their services are still running.
+// The maintenance method turns maintenance mode on, and turns it off after the duration of the step. Other steps
+// might stop the cluster stack on some nodes meanwhile. As the manual requires, the method ends maintenance mode
+// only after those stacks are running again. Otherwise, the cluster would have to fence the stopped nodes, because
+// their services are still running.
 func (c *cluster) maintenance(ctx context.Context, s step) {
 	const set = "crm_attribute -n maintenance-mode -v "
 	c.runOnAnyNode(ctx, set+"true")

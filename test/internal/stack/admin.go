@@ -248,9 +248,9 @@ func (w *world) joinNewNode(Line) {
 	m.powerOn()
 }
 
-// removeNode stops a node, removes it from the ring's configuration and runs the command that deletes it from the
-// cluster. Like a careful administrator, removeNode restarts the node instead if resources might still be running
-// there, or if the cluster has at most three nodes.
+// removeNode stops a node, removes the node from the ring's configuration, and runs the command that deletes the
+// node from the cluster. Like a careful administrator, removeNode cancels the removal and restarts the node in two
+// cases: resources might still be running on the node, or the cluster has at most three nodes.
 func (w *world) removeNode(l Line) {
 	m := w.pickNode(l.text("node", "node1"))
 	w.recovery.stopRequested(m)

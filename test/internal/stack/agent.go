@@ -46,8 +46,8 @@ type service struct {
 	tunings []string // the values of "tune" that a start, migration or reload has given the service
 
 	startedAt time.Duration // when the service started on this machine, or arrived there
-	// These two fields are set if another machine started or promoted the instance while this machine was fenced from
-	// shared storage.
+	// startedElsewhere is set if another machine started the instance while this machine was fenced from shared
+	// storage. promotedElsewhere is the same for a promotion.
 	startedElsewhere, promotedElsewhere bool
 }
 
@@ -277,8 +277,8 @@ func (r *agentRun) completeAction() lrmd.ExitCode {
 		r.setScore(s)
 	case "demote":
 		s.promoted = false
-		// The policy on-fail=demote is meant for failures that a demotion repairs, so a demotion makes such a
-		// service healthy again.
+		// With on-fail=demote, a demotion makes a failed service healthy again. That policy is meant for failures
+		// that a demotion repairs.
 		s.sick = s.sick && r.spec.line.text("on-fail", "") != "demote"
 	case "migrate_from":
 		s.arriving = r.op.Params["size"] != s.size
@@ -302,9 +302,10 @@ func (r *agentRun) completeDeviceAction() lrmd.ExitCode {
 	return outcome.OK
 }
 
-// The stop method stops the simulated service only if the operation has the parameters with which the service was
-// started. Like many real agents, it reports success when it finds nothing to stop. A mismatch in the "size"
-// parameter is tolerated if the node cannot know the original value, for example after a cleanup.
+// The stop method simulates an agent's stop action. It stops the service only if the operation has the same
+// parameters that the service was started with. With different parameters, the service keeps running, but the
+// action still reports success, as many real agents do. A different "size" parameter is tolerated if the node
+// cannot know the original value, for example after a cleanup.
 func (r *agentRun) stop(s *service) {
 	if s == nil {
 		return

@@ -8,11 +8,11 @@ import (
 	"testing"
 )
 
-// This test checks that the scheduler does not consider a remote node idle after an interrupted migration to that
-// node. The remote node returns from a shutdown, and a single transition first probes a VM there and then migrates
-// the VM there. The cluster node that hosts the remote connection loses power during the migration. The VM is then
-// stopped on the source, which must not make the scheduler assume that the VM never arrived. In the control cases,
-// the probe belongs to an earlier transition.
+// This test checks that the scheduler does not consider a remote node idle after a migration to that node was
+// interrupted. The remote node restarts. A single transition then probes a VM on the remote node and migrates the
+// VM there. During the migration, the cluster node that hosts the remote connection loses power, and the cluster
+// stops the VM on the source node. The scheduler must still assume that the VM might have arrived on the remote
+// node. In the control cases, the probe belongs to an earlier transition.
 func TestProbeAndMigrationToRemoteNodeInOneTransition(t *testing.T) {
 	const (
 		steps = `remote

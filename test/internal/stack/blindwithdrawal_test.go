@@ -8,9 +8,9 @@ import (
 	"testing"
 )
 
-// This test checks that a node whose CIB daemon is down is not reset, and does not stop its resource, while the
-// cluster is in maintenance mode. The resource must be recovered once maintenance ends. The test examines the
-// trace itself, because the general checkers allow any fencing or stop on such a node.
+// This test checks how the cluster treats a node whose CIB daemon is down. During maintenance mode, the node must
+// not be reset and must not stop its resource. After maintenance mode ends, the cluster must recover the resource.
+// The test searches the simulation's trace, because the general checkers allow any fencing or stop on such a node.
 func TestNodeWithoutCIBDaemonKeepsResourcesUntilMaintenanceEnds(t *testing.T) {
 	for _, fencing := range []string{"device", "watchdog", "none"} {
 		for _, node := range []string{"node1", "node2"} {

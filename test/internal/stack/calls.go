@@ -38,7 +38,8 @@ type writer struct {
 
 func (w *writer) add(a step.Action) {
 	if write, ok := a.(step.Write); ok && w.c.m.oldRelease && bytes.Contains(write.Req.Data, []byte("watchdog-note")) {
-		// The first release does not support watchdogs, so it never writes the watchdog's state.
+		// Drop the write, because this node imitates Quorate's first release. That release does not support
+		// watchdogs, so it never writes the watchdog's state to the CIB.
 		w.c.deliver(answerStream, step.WriteDone{Token: write.Token})
 		return
 	}

@@ -8,10 +8,10 @@ import (
 	"github.com/quorate/quorate/crmd/wire"
 )
 
-// A deception tracks a fence device's false report of success. The cluster has no choice but to
-// believe the report if the target is unreachable or is lost soon afterward. However, if the cluster
-// later sees the target's controller exit, the machine evidently kept running, and the cluster must
-// stop believing the report.
+// A deception tracks the state of a false report: a fence device claims to have fenced a machine that is still
+// running. The cluster has to believe the report if the machine is unreachable or is lost soon afterward. However,
+// if the cluster later sees the machine's controller exit, the machine evidently kept running. The cluster must
+// then stop believing the report.
 type deception int
 
 const (
@@ -46,12 +46,12 @@ func (st *fencingStatus) exposeLie() {
 	}
 }
 
-// waiveDeceivedCopies exempts copies of a resource instance from the check for duplicates if they still run on
-// machines that a device has falsely reported as fenced. A copy is not exempt if the node "holder" is in contact
-// with the machine that runs the copy.
+// waiveDeceivedCopies exempts some copies of a resource instance from the check for duplicate instances. A copy is
+// exempt if two conditions hold. A fence device has falsely reported fencing the machine that runs the copy, and
+// the node in the argument "holder" is not in contact with that machine.
 //
-// Call waiveDeceivedCopies when "holder" sends a start or a promotion to a remote node whose connection it hosts.
-// The request cannot be canceled, even if the cluster discovers the false report before the request arrives.
+// Call waiveDeceivedCopies when the node "holder" sends a start or promote request to one of its remote nodes. The
+// cluster cannot cancel the request, even if it discovers the false report while the request is still in transit.
 func (w *world) waiveDeceivedCopies(holder *machine, instance string) {
 	for _, o := range w.machines {
 		if s := o.services[instance]; s.active() && !s.leaked && isDeceived(o) && !inSameGroup(holder, o) {

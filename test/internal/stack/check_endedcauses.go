@@ -10,8 +10,9 @@ import (
 	"github.com/quorate/quorate/crmd"
 )
 
-// An administrator can remove a cause for fencing, by cleaning up a failure or by granting a revoked ticket again. The
-// cause stops justifying a fencing when causeExpiry has passed after the command.
+// This file tracks the commands with which an administrator removes a reason to fence a node. Those commands clean
+// up a failure, or grant a revoked ticket again. The checker still allows fencing for the duration causeExpiry
+// after such a command.
 
 // onTicketChanged records that the cluster has acknowledged the ticket change with the given serial number.
 func (w *world) onTicketChanged(serial int) {

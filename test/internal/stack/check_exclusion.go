@@ -84,8 +84,8 @@ func (w *world) checkInstanceLimit(m *machine, instance string, limit int, role 
 	}
 }
 
-// isDeceived reports whether the cluster is allowed to believe that a machine was fenced because a device falsely
-// reported success. Such a machine in fact still runs resources, and still starts resources on its remote nodes.
+// isDeceived reports whether a fence device has falsely reported fencing a machine, and the cluster is allowed to
+// believe that report. Such a machine still runs its resources, and still starts resources on its remote nodes.
 func isDeceived(m *machine) bool { return m != nil && m.fencingStatus.deception != undeceived }
 
 // isAssumedStopped reports whether the cluster may assume that a machine runs no resources. That is
@@ -139,8 +139,8 @@ func (w *world) checkStop(m *machine, s *service, action string) {
 	for _, o := range w.machines {
 		for _, then := range o.sortedServices() {
 			inTheWay := then.spec.first == s.spec && then.healthy() && !then.waived && o.hasDisks()
-			// If a resource is ordered after a clone, the order applies only to the clone
-			// instance that the resource is colocated with.
+			// If a resource is ordered after a clone, the order is checked only if the resource is also colocated
+			// with the clone. The order then applies to the clone instance on the same node.
 			inTheWay = inTheWay && (then.spec.beside || !s.spec.cloned())
 			canWait := w.allMembersWorking() && inSameGroup(m, o) && !m.fencingStatus.falselyFenced
 			if inTheWay && (o == m || !then.spec.beside && canWait) {

@@ -37,7 +37,8 @@ type fencingStatus struct {
 	falselyFenced bool          // a device has falsely reported fencing the machine since it booted
 	deception     deception     // whether the cluster may believe the latest false report
 	unplugged     bool          // a fence device cannot power the machine on
-	// fatalFailures holds the time of each resource's latest failure that has set lastingCause.
+	// fatalFailures maps each resource to the time of its latest fatal failure. A failure is fatal if it justifies
+	// fencing, and therefore sets the field lastingCause.
 	fatalFailures map[string]time.Duration
 	// hasUnaccountedServices is set when the machine goes down with active services. It is
 	// cleared when the machine is fenced or probed.
@@ -54,10 +55,10 @@ type fencingStatus struct {
 	// quorum. Until then, the cluster cannot have recorded that the machine has a watchdog.
 	armedWithQuorum bool
 	armed           bool // the watchdog is running
-	// leftUnarmed is set in two cases. Either the watchdog could not be armed because the executor was down, or
-	// the controller disarmed the watchdog and exited while services might still have been running. The flag is
-	// cleared when the machine feeds its watchdog as a healthy member. Only then can the partition with quorum
-	// learn that the watchdog is armed again.
+	// leftUnarmed is set in two cases. In the first case, the watchdog could not be armed because the executor was
+	// down. In the second case, the controller disarmed the watchdog and exited while services might still have
+	// been running. The flag is cleared when the machine is a healthy member and feeds its watchdog. Only then can
+	// the partition with quorum learn that the watchdog is armed again.
 	leftUnarmed bool
 
 	requested requestedFencing // the latest manually requested fence agent run since the machine booted
@@ -76,8 +77,9 @@ type fencingStatus struct {
 	probedAt      map[string]time.Duration   // when each resource was last probed in this boot
 	peerChangedAt map[*machine]time.Duration // when each peer last entered or left this machine's ring
 
-	// The next three fields apply to a machine that is known to be safely down. They hold the controllers that
-	// know this, the reason why the machine is down, and the time at which the controllers learned of it.
+	// The next three fields are used if a machine is known to be safely down. knownDownBy lists the controllers
+	// that know that the machine is down, downBy says why the machine is down, and downSince is the time at which
+	// the controllers found out.
 	knownDownBy []*controller
 	downBy      string
 	downSince   time.Duration
@@ -92,9 +94,9 @@ type fencingStatus struct {
 type requestedFencing struct {
 	op     string // the ID of the fencing operation
 	runner *machine
-	// outlivesAnswer is set if the administrator was told that the fencing failed, although a node in another
-	// partition ran the fence agent. That partition does not know that the request was answered, so it might still
-	// continue the fencing.
+	// outlivesAnswer is set if the fencing might continue even though the administrator has been told that it
+	// failed. That happens if the fence agent ran in a different partition from the administrator's node. The
+	// partition that ran the agent does not know that the request has already been answered.
 	outlivesAnswer bool
 }
 
@@ -120,9 +122,9 @@ func (w *world) onPowerLoss(m *machine, why string) {
 	for _, s := range m.services {
 		s.spec.endedWithoutStop = true
 	}
-	// Remember the lost services only if they cannot be recovered until a fence device has acted. That is not the
-	// case with watchdog fencing, where the cluster only waits for a timeout, or for a guest node, which is fenced
-	// by recovering its container.
+	// Remember the lost services only if their recovery has to wait for a fence device. Watchdog fencing uses no
+	// device, because the cluster only waits for a timeout. A guest node needs no device either, because the
+	// cluster fences it by recovering its container.
 	if w.cfg.fencing == "device" && (m.remote == nil || m.remote.container == "") && !m.fencingStatus.falselyFenced && m.hasDisks() {
 		m.fencingStatus.lostServices = m.services
 	}
@@ -177,8 +179,8 @@ func (w *world) rememberServices(m *machine) {
 	}
 }
 
-// controllersOf returns the controllers that have joined their process group in the ring of the
-// messaging daemon b.
+// controllersOf returns the controllers that are in the same ring as the given messaging daemon. It omits
+// controllers that have not joined the controllers' process group.
 func controllersOf(b *bus) []*controller {
 	var list []*controller
 	if b == nil || b.ring == nil {
@@ -283,7 +285,8 @@ func (w *world) onFenced(target *machine) {
 	target.fencingStatus.resets++
 }
 
-// onFencingProved records that the success of a fence agent has proved to the cluster that the machine is down.
+// onFencingProved records that the cluster knows for certain that a machine is down, because a fence agent has
+// succeeded.
 func (w *world) onFencingProved(by *controller, target *machine) {
 	target.fencingStatus.hasUnaccountedServices = false
 	if by.running() {
@@ -291,8 +294,9 @@ func (w *world) onFencingProved(by *controller, target *machine) {
 	}
 }
 
-// recordKnownDown records that the controllers in a ring know that a machine is down. The controllers need time to
-// receive that information, so the record is made one second later, and only if the ring is still intact.
+// recordKnownDown marks a machine as known to be down by the controllers in a ring. The information needs time to
+// reach the controllers. The function therefore sets the mark one second later, and only if the ring is still
+// intact.
 func (w *world) recordKnownDown(m *machine, via *bus, why string) {
 	present, boots, plans := controllersOf(via), m.boots, m.bus
 	claims, since := m.fencingStatus.claims, w.now

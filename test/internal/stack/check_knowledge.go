@@ -12,15 +12,15 @@ import (
 )
 
 // A knowledge value tracks whether a controller can still be sure that a machine is down. While the controller
-// lacks quorum, the machine could boot, join another partition and start resources unnoticed. After such a period,
-// the controller has to rely on the CIB. If the controller then receives a CIB that does not show the machine as
-// down, the machine's state is uncertain.
+// lacks quorum, it would not notice if the machine booted, joined another partition and started resources. After
+// the controller regains quorum, it therefore has to rely on the CIB. The machine's state is uncertain if the
+// controller then receives a CIB that does not show the machine as down.
 type knowledge struct {
 	inquorate   bool
 	inquorateAt time.Duration // when the controller last lacked quorum, if it has quorum now
-	// For each machine, unsureUntil is the end of the latest period in which the machine could have booted
-	// unnoticed by the controller. The controller can be sure that the machine is down only if the machine went
-	// down after that period.
+	// unsureUntil maps each machine to the latest time at which the machine could have booted without the
+	// controller noticing. The controller can be sure that the machine is down only if the machine went down after
+	// that time.
 	unsureUntil map[*machine]time.Duration
 }
 

@@ -14,9 +14,11 @@ import (
 )
 
 // waitsForCurrentCIB reports whether the DC is allowed to delay recovery because its CIB might be outdated. Three
-// conditions must hold: quorum requires a majority of the nodes, no majority of the CIB daemons is in the ring,
-// and the status on every healthy node shows that recovery is blocked. A CIB daemon whose disk is new or was
-// replaced counts as absent, because it might have lost writes that its node acknowledged.
+// conditions must hold. First, the configuration requires a majority of the nodes for quorum. Second, at most half
+// of the CIB daemons are in the ring. Third, the status on every healthy node shows that recovery is blocked.
+//
+// A CIB daemon with a new or replaced disk does not count as being in the ring, because the disk might lack writes
+// that the node once acknowledged.
 func (w *world) waitsForCurrentCIB(able []*machine) bool {
 	ring := able[0].bus.ring
 	configured, replicas := 0, 0
@@ -41,9 +43,9 @@ func showsOutdatedCIB(root *etree.Element) bool {
 	return dc != "" && len(attrs.Find(root, attrs.Place{Scope: attrs.ScopeStatus, NodeID: dc, Name: crmd.AttrOutdatedCIB})) > 0
 }
 
-// missingStop looks for a disabled resource that is still running while the DC waits for an up-to-date CIB. That
-// wait must not delay stops, unless a node has to be fenced first. The function returns a description of the
-// problem and the resource's name, or empty strings if there is no problem.
+// missingStop looks for a disabled resource that is still running while the DC waits for an up-to-date CIB. The DC
+// must stop disabled resources even while it waits, unless a node has to be fenced first. The function returns a
+// description of the problem and the resource's name, or empty strings if there is no problem.
 func (w *world) missingStop(able []*machine) (kind, what string) {
 	awaitsFencing := func(m *machine) bool { return m.fencingStatus.lost || m.fencingStatus.lastingCause != "" }
 	if slices.ContainsFunc(w.machines, awaitsFencing) || slices.ContainsFunc(w.cfg.resources, w.isLeftFailed) {

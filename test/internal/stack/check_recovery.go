@@ -37,8 +37,8 @@ type recovery struct {
 	// changedUntil is the time of the latest change to a resource or a placement rule. For a temporary change, it is
 	// the time at which the change will be undone.
 	changedUntil time.Duration
-	// The unanswered map tracks the operations that are pending on remote nodes. It maps each transition key to the
-	// time until which the cluster may wait for the result.
+	// The field "unanswered" tracks the operations that are pending on remote nodes. It maps the transition key of
+	// each operation to the deadline for the result.
 	unanswered map[string]time.Duration
 	stopping   []*machine
 	of         *etree.Element // the configuration from which the settings map was built
@@ -86,9 +86,9 @@ func (w *world) noteNewWork() {
 	w.recovery.waited = 0
 }
 
-// beforeStep decides whether a scenario step gives the cluster a valid reason to stop a healthy service. A
-// harmless step, such as a refresh, is never such a reason if all resources were running as configured before the
-// step.
+// beforeStep decides whether a scenario step gives the cluster a valid reason to stop a healthy service. Some
+// steps, such as a refresh, are harmless. If all resources were running as configured before a harmless step, the
+// cluster must not stop any of them.
 func (w *world) beforeStep(l Line) {
 	harmless := slices.Contains([]string{"write", "refresh", "cleanup", "clear-history", "step-clock"}, l.Verb)
 	if l.Verb == "kill" && !l.has("for") {
@@ -131,17 +131,17 @@ func (w *world) awaitsRemoteResult() bool {
 	return slices.ContainsFunc(slices.Collect(maps.Values(w.recovery.unanswered)), func(until time.Duration) bool { return w.now < until })
 }
 
-// isConnecting reports whether a node is trying to connect to a remote node. Resource moves that an earlier
-// scenario step has caused might still be waiting for the outcome of that attempt.
+// isConnecting reports whether a node is trying to connect to a remote node. During that attempt, the cluster
+// might postpone moving resources, even if an earlier scenario step requires the move.
 func (w *world) isConnecting() bool {
 	return slices.ContainsFunc(w.nodes, func(m *machine) bool {
 		return slices.ContainsFunc(m.agents, func(r *agentRun) bool { return r.op.Agent.IsConnection() && r.op.Interval == 0 })
 	})
 }
 
-// hasAgentSince reports whether an agent that began at or before the given time is still running. Such an agent
-// might be a hung monitor. The cluster then looks idle, although stops that an earlier scenario step has caused
-// might be queued behind the monitor.
+// hasAgentSince reports whether any agent has been running since the given time or longer. Such an agent might be
+// a hung monitor. The cluster then looks idle, but stop actions from an earlier scenario step might still be
+// queued behind the monitor.
 func (w *world) hasAgentSince(at time.Duration) bool {
 	return slices.ContainsFunc(w.machines, func(m *machine) bool {
 		return slices.ContainsFunc(m.agents, func(r *agentRun) bool { return r.began <= at })
@@ -264,12 +264,12 @@ func (w *world) hasLostTicket(m *machine, root *etree.Element) bool {
 	return false
 }
 
-// showsMissingWatchdogRecord reports whether watchdog fencing of a node failed for a valid reason: the CIB does not
-// say that the node has a watchdog, and the fencing history gives that as the cause.
+// showsMissingWatchdogRecord reports whether watchdog fencing of a node failed because the CIB has no record of
+// the node's watchdog. That is a valid reason to fail, provided that the fencing history states it.
 //
-// The CIB can lack this information if the node never armed its watchdog while it had quorum, or if a disk was
-// replaced. The node must not count as fenced in that case, because it might be running services without a
-// watchdog.
+// The record can be missing if the node never armed its watchdog while it had quorum, or if a disk was replaced.
+// Without the record, the cluster must not consider the node fenced, because the node might be running services
+// without a watchdog.
 func (w *world) showsMissingWatchdogRecord(m *machine, able []*machine) bool {
 	hasRecord := func(o *machine) bool {
 		node := document.ChildWith(document.Section(o.disk.stored, "nodes"), "node", "uname", m.name)
@@ -287,9 +287,8 @@ func (w *world) showsMissingWatchdogRecord(m *machine, able []*machine) bool {
 	return showsFencingFailure(able[0], m, "no record that "+m.name+" arms a watchdog")
 }
 
-// showsUnarmedWatchdog reports whether a node's watchdog was last known to be unarmed, and the cluster
-// gives that as the reason why fencing failed. The cluster cannot rely on a watchdog to reset such a
-// node.
+// showsUnarmedWatchdog reports whether fencing of a node failed because the node's watchdog was last known to be
+// unarmed. The fencing history must state that reason. The cluster cannot rely on a watchdog to reset such a node.
 func showsUnarmedWatchdog(m *machine, able []*machine) bool {
 	return m.fencingStatus.leftUnarmed && showsFencingFailure(able[0], m, m.name+" has no watchdog that is armed")
 }
@@ -407,10 +406,12 @@ func (m *machine) monitors(s *service) bool {
 	return slices.ContainsFunc(m.executor.core.Snapshot().Recurring, func(op lrmd.Op) bool { return op.Resource == s.name })
 }
 
-// runsInCompetingHalf detects a special case of split brain in a two-node cluster without fencing. It reports
-// whether the node that is not in "able" runs the resource and is also connected to a remote node. Both cluster
-// nodes have quorum, so they keep taking the remote node's connection from each other, and each stops the
-// resources that its peer started on the remote node.
+// runsInCompetingHalf detects a special case of split brain in a two-node cluster without fencing. The argument
+// "able" holds one of the two cluster nodes. The function reports whether the second cluster node is connected to
+// a remote node, and the resource runs on that side of the split.
+//
+// In this situation both cluster nodes have quorum, so they keep taking the remote connection from each other.
+// Each cluster node then stops the resources that its peer started on the remote node.
 func (w *world) runsInCompetingHalf(r *resource, able []*machine) bool {
 	return w.cfg.fencing == "none" && w.isSplit() && slices.ContainsFunc(w.remotes, func(far *machine) bool {
 		holder := far.managingNode()
@@ -458,9 +459,9 @@ func (w *world) isEligible(m *machine, r *resource) bool {
 	return true
 }
 
-// mayBeUnpromotable reports whether a promotable clone may be impossible to promote. This
-// can happen if the number of instances is limited and an instance stays on a node that
-// cannot promote it.
+// mayBeUnpromotable reports whether the cluster might be unable to promote any instance of a promotable clone.
+// That can happen if the number of instances is limited, and an instance keeps running on a node where it cannot
+// be promoted.
 func (w *world) mayBeUnpromotable(r *resource, able []*machine) bool {
 	if r.kind != "promotable" || !r.line.has("max") {
 		return false

@@ -5,9 +5,10 @@ package stack
 
 import "slices"
 
-// checkReload reports a violation if a recurring monitor or a promotion runs with a new value of the reloadable
-// parameter "tune" before a start, migration or reload has applied that value to the service. Such an operation
-// can fail although the service is healthy. Call checkReload when an agent begins.
+// checkReload checks that the cluster reloads a service before other operations use a new value of the reloadable
+// parameter "tune". A start or a migration applies the new value too. A recurring monitor or a promotion that gets
+// the value earlier is a violation, because such an operation can fail although the service is healthy. Call
+// checkReload when an agent begins.
 func (r *agentRun) checkReload() {
 	s, value := r.m.services[r.op.Resource], r.op.Params["tune"]
 	if !s.active() {

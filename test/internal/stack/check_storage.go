@@ -22,12 +22,14 @@ type storageStatus struct {
 	cutOffAt   time.Duration // when a device last cut the machine off, or 0
 	unfencedAt time.Duration // when a device last unfenced the machine, or 0
 	stoppedAt  time.Duration // when a healthy service was last stopped here, or 0
-	// disturbedAt is the time of the latest event that can justify restarting the machine's services. There are
-	// three kinds of such events: a storage fence agent runs against the machine, the machine's cluster daemons or
-	// the whole cluster start, or a loss of quorum forces the services to stop.
+	// disturbedAt is the time of the latest event that can justify restarting the machine's services. Three kinds
+	// of events count. The first is a run of a storage fence agent against the machine. The second is a start of
+	// the machine's cluster daemons or of the whole cluster. The third is a loss of quorum that forces the
+	// services to stop.
 	disturbedAt time.Duration
-	// The stopped map holds the healthy services that were stopped on this machine and have not run anywhere since.
-	// Each value is the time at which the service had started.
+	// The field "stopped" lists the services that the cluster stopped on this machine while they were healthy. A
+	// service is removed from the map when it starts again. Each value is the time at which the service had
+	// originally started.
 	stopped map[string]time.Duration
 }
 
@@ -79,8 +81,8 @@ func (w *world) noteTakeover(m *machine, instance string, promotes bool) {
 // checkDisks checks that a machine can access the shared disks when a service is started, promoted or migrated there.
 //
 // The check is skipped if the machine is not a healthy member or is being fenced, because the cluster cannot
-// prevent the action in those cases. Even a node that knows that it was fenced can still run a start that was
-// requested earlier. The node stops the service afterward.
+// prevent the action in those cases. For example, a start might have been requested before the node learned that
+// it was fenced. The node then still runs the start, and stops the service afterward.
 func (w *world) checkDisks(m *machine, instance string) {
 	if m.hasDisks() || !m.isHealthy() || m.managingNode().controller.said.isFenced ||
 		w.isSplit() || w.now < m.storage.cutOffAt+cutOffNewsTime {
@@ -132,8 +134,8 @@ func (m *machine) noteStackStart() {
 	}
 }
 
-// noteMinority records that the members of a new ring, and their remote nodes, must stop their services if the ring has
-// no quorum.
+// noteMinority handles a new ring that has no quorum. It records that the ring's members and their remote nodes
+// have to stop their services.
 func (w *world) noteMinority(r *ring) {
 	if w.cfg.twoNode() || w.isMajority(len(r.members)) || w.cfg.line.text("no-quorum-policy", "") == "freeze" {
 		return
@@ -151,8 +153,9 @@ func (w *world) noteMinority(r *ring) {
 // waitsForUnfencing reports whether recovery is blocked because a member cannot be unfenced. The member is not probed
 // until it is unfenced, so resources cannot start on other nodes either.
 //
-// The fencing history must also show one of two valid reasons. Either a storage device is broken or has reached
-// its retry limit, or the peer in a two-node cluster is absent and might be using the disks.
+// The function returns true only if the fencing history gives one of two valid reasons. The first reason is that a
+// storage device is broken or has reached its retry limit. The second reason is that the peer in a two-node
+// cluster is absent and might be using the disks.
 func (w *world) waitsForUnfencing(able []*machine) bool {
 	broken := slices.ContainsFunc(w.cfg.devices, func(d *device) bool { return d.circuit.isStorage() && d.isBroken(w.now) })
 	alone := w.cfg.hasStorage() && w.cfg.twoNode() && len(able) == 1

@@ -60,8 +60,8 @@ func (w *world) hasQuorum(m *machine) bool {
 
 func (w *world) onWriteAcknowledged(m *machine, id string) {
 	if w.hasQuorum(m) {
-		// A write to an empty CIB may be lost, because it creates a configuration that competes with
-		// the real one.
+		// The cluster is allowed to lose a write to an empty CIB. Such a write creates a second configuration,
+		// which competes with the cluster's existing configuration.
 		w.ledger.notes = append(w.ledger.notes, &note{id: id, mayBeLost: !isConfigured(m.cib.core.Root())})
 	}
 	if !isConfigured(m.cib.core.Root()) {

@@ -263,8 +263,8 @@ func (c *controller) act(a step.Action) {
 	}
 }
 
-// asSentByRelease converts a message to the form that the node's release would send. The
-// first release announces only version 1 of the protocol.
+// asSentByRelease adapts a message if the node imitates Quorate's first release. That release announces only
+// version 1 of the protocol.
 func (c *controller) asSentByRelease(m *wire.Message) *wire.Message {
 	if !c.m.oldRelease {
 		return m

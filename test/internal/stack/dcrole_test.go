@@ -41,8 +41,9 @@ func firstTraceTime(t *testing.T, trace, text string) float64 {
 	return 0
 }
 
-// Node3 shuts down, and the DC changes during the shutdown. The resource "db" on node3 must still not
-// stop until the dependent resource "app" has stopped on node1.
+// This test checks that a shutdown respects ordering constraints even if the DC changes during the shutdown. Node3
+// shuts down while it runs the resource "db". The dependent resource "app" must stop on node1 before "db" stops on
+// node3.
 func TestShutdownRespectsOrderingWhenDCChanges(t *testing.T) {
 	for _, c := range []struct{ name, faults string }{
 		{"control with an earlier change", "kill node=dc daemon=crmd after=4s"},
@@ -65,10 +66,10 @@ shutdown node=node3
 	}
 }
 
-// This test checks that a DC recovers failed resources on other nodes while it is shutting down. Node3 begins its
-// shutdown when there is no DC, so it stops its resources by itself, and it then becomes the DC. A resource on
-// node2 fails. Node3 must recover that resource as soon as the next monitor detects the failure, which takes at
-// most 10 s.
+// This test checks that a DC that is shutting down still recovers failed resources on other nodes. Node3 begins to
+// shut down while the cluster has no DC, so node3 stops its resources on its own. Node3 then becomes the DC, and a
+// resource on node2 fails. A monitor detects the failure within 10 s, and node3 must begin the recovery within 30
+// s of the failure.
 func TestDCRecoversFailedResourcesWhileShuttingDown(t *testing.T) {
 	for _, c := range []struct{ name, pause string }{
 		{"control with a shutdown that a DC leads", "1s"},
@@ -91,10 +92,10 @@ crash-service resource=web after=5s`)
 	}
 }
 
-// This test checks that the DC does not request a second promotion on a node that would not refuse it. The
-// resource "db" is promoted on node2, which is slow to rejoin. Node3 runs an older release, which does not check
-// safety certificates. The simulated node3 does check them and would refuse the promotion, so the test looks for
-// the DC's request rather than for the promotion itself.
+// This test checks that the DC does not ask node3 to promote "db" while "db" is still promoted on node2, which is
+// slow to rejoin. Node3 imitates an older release. A real node of that release does not check safety certificates,
+// and would run the promotion. The simulated node3 does check the certificates and would refuse, so the test looks
+// for the DC's request rather than for the promotion itself.
 func TestDCDoesNotRequestSecondPromotionOnOlderNode(t *testing.T) {
 	for _, c := range []struct{ name, pause string }{
 		{"control with a join in time", "4s"},

@@ -8,9 +8,9 @@ import (
 	"testing"
 )
 
-// This test checks that a resource does not start elsewhere while a late migration has left it running on a remote
-// node. An administrator refreshes the resource while it is migrating to the remote node, and then shuts that node
-// down. The migrate_to action times out, but its agent keeps running and completes the migration later. The
+// This test checks that the cluster does not start a second copy of a resource whose migration to a remote node
+// completes late. During the migration, an administrator refreshes the resource and then shuts the remote node
+// down. The migrate_to action times out, but the agent keeps running and later completes the migration. The
 // control cases omit the refresh.
 func TestRemoteTargetShutsDownAfterRefreshDuringMigration(t *testing.T) {
 	const refresh = "\nrefresh resource=vm after=1s"

@@ -30,8 +30,9 @@ type device struct {
 	circuit *circuit
 	fault   string // "fails", "hangs", "slow", "late", "lies" or "denies"
 	until   time.Duration
-	// outlets maps each machine whose outlet the device has switched to the state of that outlet, with true for
-	// on. A device of the kind "switch" presses a machine's power button, and has no outlets.
+	// The field "outlets" records whether each machine's outlet is on (true) or off (false). An outlet has an
+	// entry only after the device has switched it. A device of the kind "switch" has no outlets, because it
+	// presses a machine's power button.
 	outlets map[*machine]bool
 }
 
@@ -69,15 +70,17 @@ func describeFenceAgent(agent string) fence.Info {
 	return fence.Info{Actions: []string{"on", "off", "reboot", "status"}, OnAutomatic: reserves, OnTarget: reserves}
 }
 
-// A sightings map records, for each pair of nodes, the boot count that the second node had when the first node
-// last saw it in the controllers' process group.
+// A sightings map records which boot of each node the other nodes saw last in the controllers' process group. Each
+// key names an observing node and an observed node. The value is the boot count that the observed node had at that
+// time.
 type sightings map[sighting]int
 
-// A sighting is a pair of nodes: the node "by" has seen the node "of" in the controllers' group.
+// A sighting is a pair of nodes. The field "by" is the observing node, and the field "of" is the node that was
+// seen in the controllers' process group.
 type sighting struct{ by, of *machine }
 
-// noteControllers records that each member of the controllers' group has seen the current boot of
-// every member.
+// noteControllers records that all members of the controllers' process group have seen each other, and stores each
+// member's current boot count.
 func (s sightings) noteControllers(members []*member) {
 	for _, by := range members {
 		for _, of := range members {
@@ -130,9 +133,9 @@ func (c *controller) runFence(a step.RunFence) {
 	})
 }
 
-// whenAgentEnds calls f when the given fence agent exits. Call whenAgentEnds just after the agent's device has
-// acted. If the agent times out first, f is not called. A real agent can exit long after its device has acted,
-// because the agent waits for the machine to get power again.
+// whenAgentEnds calls f when the given fence agent exits, unless the agent times out first. Call whenAgentEnds
+// just after the fence device has acted. A real agent can exit long after the device has acted, because the agent
+// waits until the machine has power again.
 func (w *world) whenAgentEnds(run agentStart, f func()) {
 	switch {
 	case run.timesOut:
@@ -217,17 +220,17 @@ func (c *controller) actOnDevice(run agentStart) (result error) {
 	return result
 }
 
-// provesDown reports whether the success of a fence agent would prove to the cluster that the machine is down. The
-// device must be a power switch, and the only device in its fencing level. Only then does the success complete the
-// fencing operation at once.
+// provesDown reports whether the cluster can be certain that the target is down if the given fence agent succeeds.
+// The device must be a power switch, and must be the only device in its fencing level. With any other device, one
+// successful agent does not immediately complete the fencing operation.
 func (w *world) provesDown(run agentStart) bool {
 	circuit := run.device.circuit
 	if len(w.cfg.devicesOfLevel(circuit.level)) > 1 || circuit.kind != "switch" || run.fault == "lies" {
 		return false
 	}
-	// With storage fencing, a success is also inconclusive if the target returned from a network split while the
-	// agent ran. The target might have become the DC, and a DC ignores the success if that DC might have lacked
-	// quorum at any time after the request.
+	// In a cluster with storage fencing, a successful agent also proves nothing if the target returned from a
+	// network split while the agent ran. The target might have become the DC. A DC ignores the agent's result
+	// unless the DC is sure to have had quorum ever since the fencing was requested.
 	return !w.isFencingInconclusive(run) && (!w.cfg.hasStorage() || run.target.limits.splitEndedAt < run.at)
 }
 
@@ -264,9 +267,9 @@ type agentStart struct {
 // seen the fencing operation, or might have abandoned the operation.
 //
 // In the second case, the target's controller has restarted, so the target might have booted after the fence agent
-// acted. The target must then be fenced again, unless the cluster is in contact with the target and has
-// successfully probed every resource there. Those probes are not enough if quorum depends on the vote of a node
-// whose controller is down.
+// acted. The cluster must then fence the target again. There is one exception: the cluster is in contact with the
+// target, and has successfully probed every resource there. The exception does not apply if quorum depends on the
+// vote of a node whose controller is down.
 func (w *world) isFencingInconclusive(run agentStart) bool {
 	const bootToJoin = 10 * time.Second
 	m, st := run.target, &run.target.fencingStatus
@@ -315,8 +318,8 @@ func (w *world) switchOff(run agentStart) bool {
 // switchOutletOff turns off a machine's outlet on a power strip or storage device. It reports whether the machine is
 // now cut off on all redundant devices too.
 //
-// A "reboot" needs no separate handling. Package crmd/fencer converts it to "off" for storage devices and for levels
-// with several devices, and power strips always come in pairs.
+// The action "reboot" needs no separate handling here. Package crmd/fencer converts "reboot" to "off" for storage
+// devices and for fencing levels with several devices. A level with power strips always has at least two devices.
 func (w *world) switchOutletOff(d *device, m *machine) bool {
 	d.outlets[m] = false
 	w.logf(m, "%s is off", d.name)

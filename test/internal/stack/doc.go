@@ -93,11 +93,12 @@
 //	set resource reload     ticket revoke                     add-node, remove-node node
 //	unmanage resource node for                                connection do
 //
-// By default, a step waits until the cluster is idle. With the argument "healed", the step also waits for the end
-// of all earlier faults. With "after", the step waits for a fixed time instead of waiting for an idle cluster.
-// With "on", the step first waits for an event, which this package calls a moment. A moment is the beginning of an
-// agent's action (start, stop, promote, demote, migrate_to, migrate_from, probe), or one of the events "queued",
-// "fence", "switched" (a fence device has acted), "unfence", "join" and "merge".
+// By default, a step waits until the cluster is idle. With the argument "healed", the step also waits until all
+// earlier faults have ended. With the argument "after", the step waits for a fixed time instead of waiting for an
+// idle cluster. With the argument "on", the step first waits for an event, which this package calls a moment. One
+// kind of moment is the beginning of an agent's action (start, stop, promote, demote, migrate_to, migrate_from,
+// probe). The other moments are "queued", "fence", "switched" (a fence device has acted), "unfence", "join" and
+// "merge".
 //
 // A step selects a machine by name, or with "dc", "host:RESOURCE", "spare:RESOURCE" (a healthy
 // node other than the host), "fenced" (the machine that was fenced last), "it" (the machine where the

@@ -5,10 +5,10 @@ package stack
 
 import "testing"
 
-// This test checks that the cluster does not overlook a clone instance that arrives on a migration's target after
-// the target has been probed. The migrate_to action times out, but its agent cannot be killed and delivers the
-// instance later. Before the instance arrives, a refresh causes a probe on the target, and a configuration change
-// interrupts the recovery. Each control case runs the same scenario without the refresh.
+// This test checks that the cluster notices a migrating clone instance that arrives after the target node has been
+// probed. The migrate_to action times out, but the agent cannot be killed and completes the migration later.
+// Before the instance arrives, a refresh causes a probe on the target node, and a configuration change interrupts
+// the recovery. Each control case runs the same scenario without the refresh.
 func TestMigratingInstanceArrivesAfterTargetIsProbed(t *testing.T) {
 	const refresh = "\nrefresh resource=vm after=22s"
 	for _, target := range []string{"node4", "far"} {

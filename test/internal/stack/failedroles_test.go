@@ -214,10 +214,10 @@ func TestRecoveryContinuesWhenFailureExpiresDuringDemotion(t *testing.T) {
 	}
 }
 
-// This test checks that the cluster does not promote a second instance when it has no probe result for the
-// promoted instance. The promoted instance of db runs on node1, which is in maintenance. An administrator
+// This test checks that the cluster does not promote a second instance of db while the probe result of the
+// promoted instance is missing. The promoted instance runs on node1, which is in maintenance. An administrator
 // refreshes db. A daemon on node1 then dies and stays down, so the result of the probe is never recorded. Finally,
-// the administrator stops the cluster stack on node1, which leaves the instance promoted there.
+// the administrator stops the cluster stack on node1, and the instance there stays promoted.
 func TestNoSecondPromotionAfterUnprobedNodeShutsDown(t *testing.T) {
 	const (
 		head = `cluster nodes=3

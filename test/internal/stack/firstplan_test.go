@@ -11,14 +11,16 @@ import (
 	"testing"
 )
 
-// takeoverFaults lists ways to lose or disturb the DC. Each step lacks the time at which it happens.
+// takeoverFaults lists scenario steps that kill, suspend, disconnect or shut down the DC. Each test appends the
+// arguments that say when the step happens.
 var takeoverFaults = []string{
 	"kill node=dc daemon=crmd", "kill node=dc daemon=cibd for=2m", "hang node=dc daemon=crmd for=40s",
 	"power-off node=dc for=200s", "partition node=dc for=100s", "shutdown node=dc for=100s",
 }
 
-// The DC changes while the first level of a fencing runs, and that level then fails. The fencing is still needed, so the
-// new DC must complete it. The simulation checks all guarantees.
+// This test checks that a new DC completes a fencing that is still needed. The DC changes while the device in the
+// first fencing level is running, and that level then fails. The test relies on the simulation's checkers to
+// detect any violated guarantee.
 func TestNewDCCompletesANeededFencing(t *testing.T) {
 	causes := map[string]string{
 		"power loss":     "resource name=web prefer=nodeN\npower-off node=nodeN for=20m\n",
@@ -42,8 +44,9 @@ func TestNewDCCompletesANeededFencing(t *testing.T) {
 	}
 }
 
-// The cause of a fencing ends while its first level runs, and the DC changes shortly before that level fails. The new DC
-// must not start another agent against the healthy node.
+// This test checks that a new DC abandons a fencing that is no longer needed. A resource with on-fail=fence fails,
+// and an administrator cleans up the failure while the device in the first fencing level is running. The DC
+// changes, and the first level then fails. The new DC must not start another fence agent against the healthy node.
 func TestNewDCDropsAnUnneededFencingAfterAnyTakeover(t *testing.T) {
 	const cleanup = `cluster nodes=4
 device kind=switch level=1 time=90s

@@ -8,10 +8,10 @@ import (
 	"testing"
 )
 
-// This test checks that the cluster remembers that a VM might have migrated to a node until storage fencing has
-// cut that node off. The VM migrates from node1 to node3. The controller on node3 dies before it has listed the VM
-// as active there, but the VM still arrives. The cluster cuts node3 off from the shared disks and recovers the VM
-// on another node. The cluster stack on node3 is then restarted.
+// This test checks that the cluster keeps track of a VM that might have migrated to a node that is later fenced
+// from storage. The VM migrates from node1 to node3. The controller on node3 dies before it has recorded the VM as
+// active, but the VM still arrives. The cluster cuts node3 off from the shared disks and recovers the VM on
+// another node. An administrator then restarts the cluster stack on node3.
 //
 // The cluster must not unfence node3 while the old copy of the VM still runs there. This must hold even if a
 // second fault makes the DC stop tracking the migrate_to action before node3 is fenced.

@@ -46,8 +46,8 @@ func GenerateFencing(seed uint64) Scenario {
 	return g.scenario
 }
 
-// spareCIBOfMigrations removes the faults of cibd from the theme if resources can migrate. Without cibd, the
-// source node of a migration cannot record the migration, and limits.md lists that problem as a known limitation.
+// spareCIBOfMigrations keeps the generator from injecting faults into cibd if the scenario has resources that can
+// migrate. Without cibd, the source node cannot record a migration, which limits.md lists as a known limitation.
 func (g *generator) spareCIBOfMigrations() {
 	if g.has("vm") {
 		g.theme = new(*g.theme)

@@ -37,9 +37,9 @@ type instance struct{ resource, node string }
 type Judge struct {
 	cfg Config
 
-	// The held map tracks the resource instances that may be active. An entry is false while the
-	// instance is starting, and true once it has started. For the promotable clone, the map tracks
-	// promotions instead of starts.
+	// The field held tracks the resource instances that might be active. An entry is false while the instance is
+	// starting, and true once the instance has started. For the promotable clone, the entries describe promotions
+	// instead of starts.
 	held     map[instance]bool
 	clones   map[instance]bool // active instances of the promotable clone
 	unfenced map[instance]bool // instances on lost nodes; removed when the node is fenced or probed
@@ -50,8 +50,8 @@ type Judge struct {
 	violations []Violation
 }
 
-// A round holds the faults of the current test round. They determine which nodes the cluster may
-// fence and which resources it may stop.
+// A round holds the faults of the current test round. The faults determine which nodes the cluster may fence and
+// which resources the cluster may stop.
 type round struct {
 	faults   int             // number of major and minor faults on cluster nodes
 	faulty   map[string]bool // nodes that had a major fault
@@ -255,8 +255,8 @@ func (j *Judge) onFault(e Event) {
 	if e.Kind == Fault {
 		j.round.faulty[e.Node] = true
 		j.round.mayStop[e.Node] = true
-		// The faulty node may be running the remote connection resource, so the resource on the
-		// remote node is allowed to stop too.
+		// The faulty node might host the connection to the remote node. The cluster is therefore also allowed to
+		// stop the resource that runs on the remote node.
 		j.allowStops(j.cfg.OnRemote)
 	}
 }
