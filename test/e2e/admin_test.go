@@ -38,8 +38,8 @@ func TestStandbyAndMoveCommandsWorkAsInTutorial(t *testing.T) {
 	c.awaitOnline(c.members()...)
 	c.checkStaysOn(second, 2*time.Second)
 
-	// A group's stickiness is the sum of its three members' stickiness. A location score of 50 is
-	// below that sum, so the group stays. A score of 1000 moves it.
+	// A group's stickiness is the sum of the stickiness values of its three members. A location score of 50 for
+	// another node is below that sum, so the group does not move. A score of 1000 makes the group move.
 	c.setLocationScore(one, first, 50)
 	c.checkStaysOn(second, 2*time.Second)
 	c.setLocationScore(one, first, 1000)
@@ -47,7 +47,8 @@ func TestStandbyAndMoveCommandsWorkAsInTutorial(t *testing.T) {
 	c.run(one, "cibadmin", "-D", "-o", "constraints", "-X", `<rsc_location id="prefer"/>`)
 	c.checkStaysOn(first, 2*time.Second)
 
-	// A move adds a constraint. Clearing the constraint leaves the group where it is.
+	// Moving the group by command adds a location constraint. When that constraint is cleared, the group stays on
+	// its new node.
 	third := c.otherNode(first, second)
 	c.run(one, "crm_resource", "--move", "-r", "web", "-N", third.Name)
 	c.awaitWebOn(third)

@@ -102,8 +102,8 @@ func tail(text string, n int) string {
 	return strings.Join(all[max(0, len(all)-n):], "\n")
 }
 
-// watchForRestarts records the PIDs of all daemons. It returns a function that fails the test if any daemon has been
-// restarted since.
+// watchForRestarts records the PIDs of all daemons and returns a check function. The check function fails the test
+// if any daemon has been restarted after the PIDs were recorded.
 func (c *cluster) watchForRestarts() func() {
 	before := map[string][]int{}
 	for _, n := range c.members() {
@@ -227,8 +227,8 @@ func TestMisbehavingAgentsDoNotAffectOtherResources(t *testing.T) {
 	}
 	lab.Until(t, settleTimeout, "the child processes of the killed agents are gone", func() error {
 		for _, n := range c.members() {
-			// One process may remain: the one that left the agent's process group with setsid. It
-			// would survive under Pacemaker too. All of the agent's other processes must be gone.
+			// One child process has used setsid to leave the agent's process group. That process is allowed to
+			// survive, as it would under Pacemaker. All other processes of the agent must be gone.
 			if left := len(n.Processes("sleep")); left > 1 {
 				return fmt.Errorf("%d processes remain on %s", left, n.Name)
 			}

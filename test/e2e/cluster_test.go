@@ -26,8 +26,8 @@ const (
 	toolTimeout   = 20 * time.Second
 )
 
-// These variables describe the parts of the web service that the witness watches. Each part must be present on at
-// most one node at a time.
+// These variables describe the IP address, the mount and the listening port of the web service. A [lab.Witness]
+// watches them to check that each is present on at most one node at a time.
 var (
 	addressThing = lab.FloatingAddress(floatingIP)
 	mountThing   = lab.MountedOn(lab.WebRoot)
@@ -44,9 +44,8 @@ type cluster struct {
 	witness *lab.Witness
 }
 
-// newCluster configures and boots the given number of nodes. It also starts the witness,
-// which watches for resources that run on two nodes. It does not start the cluster
-// daemons.
+// newCluster configures and boots the given number of nodes, but does not start the cluster daemons. It also
+// starts a [lab.Witness], which detects resources that are active on two nodes at once.
 func newCluster(t *testing.T, size int, quorum ...string) *cluster {
 	t.Helper()
 	c := &cluster{Lab: resetLab(t), t: t, key: lab.NewKey(), size: size}
@@ -120,7 +119,8 @@ func logDir() string {
 	return filepath.Join(os.TempDir(), "quorate-e2e-logs")
 }
 
-// units returns the systemd units that start a cluster node. $E2E_UNITS overrides them, for testing another stack.
+// units returns the systemd units that start a cluster node. To test a different cluster stack, set $E2E_UNITS to
+// the units of that stack.
 func units() []string {
 	if u := os.Getenv("E2E_UNITS"); u != "" {
 		return strings.Fields(u)

@@ -15,16 +15,18 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// A daemonName names a daemon that the test kills. If keepsGoing is true, killing the daemon must
-// not interrupt the node's resources.
+// A daemonName names a daemon that the test kills. If the field keepsGoing is true, the node's resources must keep
+// running when the daemon is killed.
 type daemonName struct {
 	name       string
 	keepsGoing bool
 }
 
-// daemons lists the daemons of a node. Killing a Quorate daemon must not affect running resources.
-// If $E2E_UNITS is set, the list has the daemons of corosync and Pacemaker instead. Killing
-// corosync may move resources, because the node briefly leaves the cluster.
+// daemons lists the daemons of a node. By default, these are Quorate's daemons, and resources must keep running
+// when any of them is killed.
+//
+// If $E2E_UNITS is set, the list contains the daemons of corosync and Pacemaker instead. Resources are allowed to
+// move when corosync is killed, because the node then briefly leaves the cluster.
 func daemons() []daemonName {
 	if os.Getenv("E2E_UNITS") != "" {
 		return []daemonName{

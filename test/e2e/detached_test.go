@@ -11,10 +11,10 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// detachedAgent is a resource agent that loses track of its daemon. It starts the daemon through a login shell,
-// which clears the environment and might move the daemon to another cgroup. The agent's stop action leaves the
-// daemon running, as if the PID file had not been written yet. If the start action runs a second time, as it does
-// after a crash of lrmd, it succeeds at once.
+// detachedAgent is a resource agent that loses track of its daemon. The start action launches the daemon through a
+// login shell. That shell clears the environment and might move the daemon to another cgroup. The stop action
+// leaves the daemon running, like an agent whose daemon has not written its PID file yet. If the start action is
+// repeated, which happens after a crash of lrmd, the second run succeeds immediately.
 const detachedAgent = `#!/bin/sh
 state=/run/$OCF_RESOURCE_INSTANCE.state
 case $1 in

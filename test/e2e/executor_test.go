@@ -12,9 +12,10 @@ import (
 
 const slowAgentPath = "/usr/lib/ocf/resource.d/heartbeat/Slow"
 
-// This test checks that a resource moves without fencing and without running twice, even if lrmd restarts on the
-// old node during the stop and on the new node during the start. The test agent runs its commands in a new
-// session, as su does, so the commands keep running when lrmd dies.
+// This test checks that restarts of lrmd during a move cause no fencing and do not make the resource run twice.
+// The resource moves from node1 to node2. The test restarts lrmd on node1 during the stop, and on node2 during the
+// start. The resource agent runs its commands in a new session, as su does, so the commands keep running when lrmd
+// dies.
 func TestResourceMovesDespiteExecutorRestartsOnBothNodes(t *testing.T) {
 	agent := fmt.Sprintf(`#!/bin/sh
 held() { ip address show lo | grep -q %s; }
@@ -80,9 +81,9 @@ func TestStopOperationSurvivesExecutorRestartUnderSystemd(t *testing.T) {
 	}
 }
 
-// This test checks that monitors do not time out when they slow each other down. The monitors share a lock, so
-// only one makes progress at a time, as on a busy disk or with a tool that has a global lock. As long as the
-// executor observes its concurrency limit, each monitor finishes well before its timeout.
+// This test checks that monitors do not time out when they slow each other down. All monitors take the same lock,
+// so only one makes progress at a time. This simulates a busy disk, or a tool with a global lock. If the executor
+// stays within its limit on concurrent operations, each monitor finishes well before its timeout.
 func TestMonitorsDoNotTimeOutUnderContention(t *testing.T) {
 	const script = `#!/bin/sh
 state=/run/${0##*/}.active

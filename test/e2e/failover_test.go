@@ -69,9 +69,10 @@ func TestPowerLossCausesFailoverWithinFourSeconds(t *testing.T) {
 	}
 }
 
-// slowAgentAllowance returns the extra failover time to allow on a busy machine. It measures how much longer than
-// usual the web group took to start, and returns three times that delay. One third of the result covers the start
-// on the new node. The other two thirds cover the time that the cluster gives the lost node to stop its resources.
+// slowAgentAllowance returns the extra time that a failover is allowed to take on a busy machine. The function
+// compares the start time of the web group with the usual start time, and returns three times the difference. The
+// difference counts once for the start on the new node. It counts twice more for the time that the cluster gives
+// the lost node to stop its resources.
 func (c *cluster) slowAgentAllowance(n *lab.Node) time.Duration {
 	c.t.Helper()
 	const usual = 300 * time.Millisecond
@@ -107,7 +108,8 @@ func (c *cluster) awaitTakeover(client *lab.Client, from *lab.Node) lab.Outage {
 	return outage
 }
 
-// This test runs and fails over the web group with Quorate's own agents instead of Debian's.
+// This test checks that the web group starts, moves and fails over when it uses Quorate's own resource agents
+// instead of Debian's.
 func TestWebGroupFailsOverWithQuorateAgents(t *testing.T) {
 	c := startedCluster(t, 3)
 	own := strings.ReplaceAll(webGroup, `provider="heartbeat"`, `provider="quorate"`)

@@ -19,10 +19,10 @@ const quickAddress = `<primitive id="address" class="ocf" provider="lab" type="s
   <operations><op id="address-monitor" name="monitor" interval="10s" timeout="20s"/></operations>
 </primitive>`
 
-// This test measures how long an IP address is unavailable after its node loses power,
-// with default timeouts. On an idle machine, the outage is at most 1.6 s without fencing,
-// and 1.2 s with a fence device that responds immediately. A busy machine takes longer, so
-// the test only reports the times.
+// This test measures how long an IP address is unavailable after its node loses power. The cluster uses the
+// default timeouts. On an idle test machine, the outage lasts at most 1.6 s if fencing is disabled. It lasts at
+// most 1.2 s with a fence device that responds immediately. Outages are longer on a busy machine, so the test
+// reports the times but does not enforce a limit.
 func TestFiguresOfFailover(t *testing.T) {
 	if os.Getenv("E2E_FIGURES") == "" {
 		t.Skip("set E2E_FIGURES=1 to run this measurement")

@@ -227,8 +227,9 @@ func TestHeartbeatServicesDoNotMoveBackWithoutFailback(t *testing.T) {
 	p.run(p.one, "quorate", "convert", "heartbeat", "--apply")
 	p.awaitText(p.two, "crm_resource -r flag-green --locate", "is running on")
 
-	// Stop node1, change its haresources and convert the file again. When node1 rejoins, its new configuration
-	// must replace the CIB of node2, which kept running.
+	// Stop node1, edit its haresources file, and convert the file to a CIB again. Node2 keeps running in the
+	// meantime. When node1 rejoins, the newly converted configuration must replace the configuration in node2's
+	// CIB.
 	p.service("heartbeat", "stop", p.one)
 	p.run(p.one, "sed", "-i", "s/flag::green/flag::red/", "/etc/ha.d/haresources")
 	p.run(p.one, "quorate", "convert", "heartbeat", "--apply")

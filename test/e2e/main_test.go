@@ -31,8 +31,9 @@ func TestMain(m *testing.M) {
 	os.Exit(code)
 }
 
-// labs holds the test containers. Sequential tests reuse one lab. Each running test that calls t.Parallel reserves its
-// own lab. A test that checks a duration must not call t.Parallel.
+// labs is the pool of labs, each of which is a set of containers that serve as cluster nodes. Sequential tests all
+// reuse one lab. A test that calls t.Parallel reserves a lab for itself while it runs. Tests that check how long
+// something takes must not call t.Parallel.
 var labs = labPool{users: map[*lab.Lab]string{}}
 
 type labPool struct {
@@ -42,7 +43,8 @@ type labPool struct {
 	skipReported atomic.Bool         // the reason for skipping the lab tests has been printed
 }
 
-// acquire returns the lab that the test already uses, or else reserves one until the test ends.
+// acquire returns a lab for the test. If the test already has a lab, acquire returns the same lab again.
+// Otherwise, it reserves a lab until the test ends.
 func (p *labPool) acquire(t *testing.T) (*lab.Lab, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -90,9 +90,9 @@ func TestDatabaseStaysPromotedWhileAllDaemonsRestart(t *testing.T) {
 	c.checkBlockedShutdown("plain")
 }
 
-// checkBlockedShutdown shuts down a node on which a resource fails to stop, which blocks the
-// shutdown. Both crm_mon and the controller's systemd status must show the reason until the failure
-// is cleaned up.
+// checkBlockedShutdown checks that the cluster explains why a node's shutdown is blocked. It makes the stop action
+// of the given resource fail, and then shuts down the node that runs the resource. Until the failure is cleaned
+// up, the reason must appear in crm_mon and in the systemd status of the controller.
 func (c *cluster) checkBlockedShutdown(id string) {
 	c.t.Helper()
 	s, err := c.Node(1).Status(c.t.Context())

@@ -1,10 +1,12 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Command exechelper replaces Pacemaker's cts-exec-helper. It accepts the options that
-// cts-exec passes and makes the corresponding calls to lrmd. cts-exec registers a resource
-// before it runs operations, but lrmd has no registration step and expects the agent with
-// each operation. This program therefore stores the registrations in files.
+// Command exechelper replaces Pacemaker's cts-exec-helper. It accepts the options that Pacemaker's test suite
+// cts-exec passes, and makes the corresponding calls to lrmd.
+//
+// The suite registers each resource before it runs operations on the resource. However, lrmd has no registration
+// step, and expects every request for an operation to name the resource agent. This program therefore stores the
+// registrations in files.
 package main
 
 import (

@@ -233,8 +233,8 @@ func (n *Node) SignalDaemon(name string, sig syscall.Signal) int {
 // processes lists the node's processes with the given name, or all of them if name is "".
 func (n *Node) processes(name string) []int { return Processes(n.root, name) }
 
-// Processes lists the processes whose QUORATE_ROOT environment variable equals root. If name is not "", it lists
-// only those with that name.
+// Processes returns the PIDs of the processes in whose environment QUORATE_ROOT is the given root directory. If a
+// process name is given, the result is limited to processes with that name.
 func Processes(root, name string) []int {
 	dirs, _ := filepath.Glob("/proc/[0-9]*")
 	want := []byte("QUORATE_ROOT=" + root + "\x00")

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 
 // Package bare runs a cluster on this machine without root privileges. Each node consists of a directory, an
-// address in 127/8 and a "quorate run" process. Several clusters can run at once. Every process has its node's
-// directory in its environment, which is how the package finds and kills it.
+// address in 127/8 and a "quorate run" process. Several clusters can run at once. Every process of a node has the
+// node's directory in the environment variable QUORATE_ROOT. The package uses this variable to find and kill the
+// node's processes.
 package bare

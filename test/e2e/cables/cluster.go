@@ -185,8 +185,8 @@ func (c *Cluster) Down() error {
 // Cable plugs a node's cable into the switch, or unplugs it.
 func (n *Node) Cable(link int, in bool) error { return n.c.hub.set(plugName(n.Number, link), in) }
 
-// Interface sets a node's interface up or down. When it goes down, the kernel removes its routes and IPv6
-// addresses.
+// Interface sets a node's network interface up or down. When an interface goes down, the kernel removes the routes
+// and IPv6 addresses of that interface.
 func (n *Node) Interface(link int, up bool) error {
 	return n.space.set(ifaceName(link), up)
 }

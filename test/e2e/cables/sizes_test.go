@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// awaitSize waits until a node uses the given packet size toward a peer.
+// awaitSize waits until a node reports the given MTU for its link to a peer.
 func awaitSize(t *testing.T, n *Node, peer, want int) {
 	t.Helper()
 	poll(t, fmt.Sprintf("%s: packets of %d bytes to node %d", nodeName(n.Number), want, peer), func(context.Context) (string, bool) {
@@ -20,8 +20,8 @@ func awaitSize(t *testing.T, n *Node, peer, want int) {
 }
 
 // This test checks that large messages keep flowing without a membership change when the path MTU to a node
-// shrinks. The test lowers the MTU in four ways: it simulates a switch without jumbo frames, a tunnel and an MTU
-// black hole, and it changes the MTU of the local interface.
+// shrinks. The test first drops large packets to simulate a switch without jumbo frames, a tunnel, and an MTU
+// black hole. It then lowers the MTU of the sender's own interface.
 func TestLargeMessagesAreDeliveredAfterPathMTUShrinks(t *testing.T) {
 	if !isLongRun() {
 		t.Skip("QUORATE_CABLES_LONG is not set")

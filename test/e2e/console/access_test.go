@@ -30,8 +30,8 @@ property enable-acl=true`)
 			b.t.Errorf("%s: %d", q, got)
 		}
 	}
-	// Check that the console passes the user's identity to the controller. The controller is the only component
-	// that checks permissions for this request, so a rejection proves that the controller received the identity.
+	// Check that the console passes the user's identity to the controller. Only the controller checks permissions
+	// for a device check. If the request is rejected, the controller must therefore have received the identity.
 	if got := b.post("/check-device", "id=power"); got != http.StatusForbidden {
 		b.t.Errorf("device check: got status %d, want 403", got)
 	}

@@ -189,8 +189,8 @@ func (b *tab) press(within, label string) {
 		b.do(chromedp.KeyEvent(kb.Enter))
 		return
 	}
-	// A live update of the page may move the control just before the click. A script in
-	// the page discards a click that misses, and this loop then clicks again.
+	// A live update of the page might move the control just before the click. If the click misses the control, a
+	// script in the page discards the click, and this loop tries again.
 	lab.Until(b.t, waitTimeout, "a click on "+label, func() error {
 		at := awaitJS[[]float64](b, `probe.aim(probe.find(%s, %s))`, within, label)
 		b.do(chromedp.MouseClickXY(at[0], at[1]))

@@ -17,9 +17,9 @@ import (
 )
 
 func powerCut(b *tab) {
-	// The test needs a saved scheduler input in which the resource "shop" is already running. A saved input shows
-	// the state before the resulting actions ran, so trigger one more scheduler run by restarting another
-	// resource.
+	// The test needs a saved scheduler input in which the resource "shop" is already running. Each saved input
+	// shows the cluster before the actions of that scheduler run were executed. Restart another resource, so that
+	// the scheduler runs once more and saves such an input.
 	b.sh(2, "crm_resource --restart -r report")
 	b.visit(2, "/")
 	// Block the fence agent until the test has read the page, so that the result does not
@@ -35,8 +35,8 @@ func powerCut(b *tab) {
 	b.press("nav", "Fencing")
 	b.awaitText("#proof-3", `worked \d+ s ago`)
 	b.auditPage("fencing")
-	// Wait until node3 is back. If node3 was the DC, it is the only node that has the earlier
-	// scheduler inputs.
+	// Wait until node3 has rejoined. If node3 was the DC before it lost power, no other node has the scheduler
+	// inputs from that time.
 	b.awaitNodes()
 	b.press("nav", "History")
 	b.awaitText("#content", `node3 is lost.*node3 is fenced.*shop-web goes down with node3, starts on.*node3 was fenced \(reboot\) with power`, "!No response", "!reading")
@@ -174,8 +174,8 @@ func manyServices(b *tab) {
 	tabs[9].auditPage("many")
 }
 
-// memoryMB returns the memory use, in MB, of node 2's console and its login helpers. It counts the pages of each
-// executable only once.
+// memoryMB returns the total memory use, in MB, of the consoled and console-login processes on node 2. If several
+// processes share the pages of an executable, those pages are counted only once.
 func (b *tab) memoryMB() (mb int) {
 	fmt.Sscan(b.sh(2, `for p in $(pidof consoled console-login); do cat /proc/$p/status; done | awk '/^RssAnon/ {n += $2} /^Name/ {name = $2} /^Rss(File|Shmem)/ && !seen[name $1]++ {n += $2} END {print int(n / 1000)}'`), &mb)
 	return mb

@@ -149,9 +149,9 @@ func (c *Client) AnsweredSince(t time.Time) string {
 	return ""
 }
 
-// Outages returns the periods without a response that lasted longer than the given minimum. The
-// wait for the first response does not count as an outage. The exception is a client that has never
-// received a response: its whole run is one outage.
+// Outages returns the periods in which the client received no response. It omits periods that are not longer than
+// the given minimum. Normally, the time before the first response does not count as an outage. If the client has
+// never received a response, however, the whole time since its start counts as one outage.
 func (c *Client) Outages(least time.Duration) []Outage {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -151,7 +151,8 @@ func (n *Node) signalAll(sig syscall.Signal) {
 	if err != nil {
 		return
 	}
-	// Make two passes, because the first misses any process that is being forked.
+	// Signal all processes twice, because the first pass misses any child process that is being forked at that
+	// moment.
 	for range 2 {
 		for _, p := range inNamespace(ns) {
 			_ = syscall.Kill(p, sig)

@@ -63,9 +63,8 @@ func (f *Fence) Refuse(yes bool) {
 	f.refuse = yes
 }
 
-// Lie turns false confirmations on or off. While they are on, the simulated power switch confirms
-// fencing requests but does not power the node off. The node keeps running, as it would with fabric
-// fencing.
+// Lie turns false fencing confirmations on or off. If the argument is true, the simulated power switch confirms
+// each fencing request without powering the target off. The target keeps running, as it would with fabric fencing.
 func (f *Fence) Lie(yes bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -51,8 +51,8 @@ func newHub() (*hub, error) {
 	return h, nil
 }
 
-// NewNamespace creates a network namespace. It does so on a thread that then exits, so that no other goroutine ever
-// runs in the namespace.
+// NewNamespace creates a network namespace. Creating a namespace moves the calling thread into it. The function
+// therefore uses a temporary thread, so that no other goroutine ever runs in the namespace.
 func NewNamespace() (netns.NsHandle, error) {
 	type result struct {
 		ns  netns.NsHandle

@@ -14,9 +14,11 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// layerDir returns the directory that every node overlays on the host's root. The directory has a file system of
-// its own, because it would otherwise be part of the host's root, and overlayfs rejects a lower layer that lies
-// inside another lower layer.
+// layerDir returns the directory that holds the installed software. Every node mounts this directory as an overlay
+// on top of the host's root file system.
+//
+// The directory must be a separate file system. Both the directory and the host's root are lower layers of the
+// overlay, and overlayfs rejects a lower layer that lies inside another one.
 func (l *Lab) layerDir() string { return filepath.Join(l.dir, "layer") }
 
 func (l *Lab) install(ctx context.Context) error {
@@ -73,8 +75,9 @@ func writeFiles(root string, files []nodeFile) error {
 		if err := os.MkdirAll(filepath.Dir(p), 0o755); err != nil {
 			return fmt.Errorf("lab: %w", err)
 		}
-		// Remove any existing symbolic link, such as a masked or aliased unit, so that the write cannot follow it
-		// out of the node.
+		// The path might already exist as a symbolic link, for example if it is a masked or aliased unit. Remove
+		// it first. Otherwise, the write would follow the link and could change a file outside the node's root
+		// directory.
 		if err := os.RemoveAll(p); err != nil {
 			return fmt.Errorf("lab: %w", err)
 		}

@@ -20,10 +20,12 @@ import (
 type Options struct {
 	// Nodes is the number of machines, at most 50. They are named node1 to nodeN.
 	Nodes int
-	// Image is a directory to overlay on the host's root instead of the output of make install. It can hold another
-	// build, or another stack to compare with.
+	// Image is an optional directory with the software to test. If it is set, the nodes overlay this directory on
+	// the host's root, and the lab does not run "make install". The directory can hold another build of Quorate,
+	// or a different cluster stack for comparison.
 	Image string
-	// Packages are installed in a layer between the host's root and the image.
+	// Packages lists additional Debian packages for the nodes. Their files override the host's root, and are
+	// overridden by the software under test.
 	Packages Packages
 	// Log receives progress messages.
 	Log func(format string, args ...any)

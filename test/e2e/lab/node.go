@@ -128,9 +128,9 @@ func (n *Node) disableHostServices() error {
 	return relink("/lib/systemd/system/multi-user.target", filepath.Join(units, "default.target"))
 }
 
-// disableAtBoot keeps a service from starting at boot. The argument is the symbolic link that
-// enables the service. For a systemd unit, the link is removed. For an init script, it is renamed
-// from S… to K… instead, because update-rc.d fails if the link is missing.
+// disableAtBoot keeps a service from starting at boot. The argument is the path of the symbolic link that enables
+// the service. If the service is a systemd unit, the function removes the link. If the service is an init script,
+// the function renames the link from S… to K…, because update-rc.d would fail if the link were missing.
 func disableAtBoot(link string) error {
 	if filepath.Ext(link) == ".service" {
 		return os.Remove(link)
@@ -148,7 +148,8 @@ func relink(to, name string) error {
 	return nil
 }
 
-// disableJournalRateLimit turns off the journal's rate limit, because a burst of messages often explains a failed test.
+// disableJournalRateLimit turns off the journal's rate limit. The limit would drop bursts of messages, which are
+// often needed to understand why a test failed.
 func (n *Node) disableJournalRateLimit() error {
 	return writeFiles(n.Root(), []nodeFile{{
 		"/etc/systemd/journald.conf.d/lab.conf", 0o644,
@@ -213,8 +214,8 @@ func (n *Node) Boot(ctx context.Context) error {
 	return nil
 }
 
-// startSupervisor starts the container's supervisor in its own control groups. It records the
-// supervisor's PID for the cleanup process (see [Reap]).
+// startSupervisor starts systemd-nspawn, which supervises the node's container, in the node's own control groups.
+// The function also records the PID of systemd-nspawn for the cleanup process (see [Reap]).
 func (n *Node) startSupervisor() (int, error) {
 	console, err := os.Create(filepath.Join(n.dir, "console"))
 	if err != nil {

@@ -10,9 +10,9 @@ import (
 
 const pollPeriod = 50 * time.Millisecond
 
-// Until polls a condition until the condition returns nil, and returns the elapsed time. If the
-// time limit is exceeded, the test fails with the last error. Tests should use Until instead of
-// sleeping.
+// Until calls the check function repeatedly until that function returns nil, and then returns the elapsed time. If
+// the time limit is exceeded first, Until fails the test with the most recent error. Tests should call this
+// function instead of sleeping.
 func Until(t testing.TB, limit time.Duration, what string, check func() error) time.Duration {
 	t.Helper()
 	began := time.Now()
@@ -29,8 +29,8 @@ func Until(t testing.TB, limit time.Duration, what string, check func() error) t
 	}
 }
 
-// For checks that a condition stays true for the given period. It polls the condition, and fails
-// the test as soon as the condition returns an error.
+// For is an assertion that a condition stays true for the given period. It calls the check function repeatedly,
+// and fails the test as soon as that function returns an error.
 func For(t testing.TB, period time.Duration, what string, check func() error) {
 	t.Helper()
 	for began := time.Now(); time.Since(began) < period; <-time.After(pollPeriod) {

@@ -42,10 +42,9 @@ func Reap() {
 	os.Exit(0)
 }
 
-// Guard arranges for a directory to be cleaned up when this process exits. The cleanup
-// kills all processes whose QUORATE_ROOT is under the directory and then removes the
-// directory. Closing the result triggers the cleanup immediately. Guard is meant for
-// clusters that are created without a [Lab].
+// Guard arranges for a directory to be cleaned up when this process exits. It is meant for clusters that are
+// created without a [Lab]. The cleanup first kills every process whose QUORATE_ROOT is under the directory. It
+// then removes the directory. To clean up immediately, call Close on the returned value.
 func Guard(dir string) (io.Closer, error) { return startReaper(dir) }
 
 // startReaper starts a process that destroys the lab when this process exits.

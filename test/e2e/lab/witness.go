@@ -25,17 +25,20 @@ type Thing struct {
 	held func(*Node) bool
 }
 
-// FloatingAddress returns a Thing that a node holds if it has the address on any interface.
+// FloatingAddress returns a [Thing] that represents an IP address. A node holds this Thing if the address is
+// configured on any of the node's interfaces.
 func FloatingAddress(a netip.Addr) Thing {
 	return Thing{"address " + a.String(), func(n *Node) bool { return n.hasAddress(a) }}
 }
 
-// MountedOn returns a Thing that a node holds if it has a file system mounted on dir.
+// MountedOn returns a [Thing] that represents a mount point. A node holds this Thing if a file system is mounted
+// on dir inside the node.
 func MountedOn(dir string) Thing {
 	return Thing{"mount " + dir, func(n *Node) bool { return n.hasMount(dir) }}
 }
 
-// ListeningOn returns a Thing that a node holds if it listens on a TCP port with the wildcard address.
+// ListeningOn returns a [Thing] that represents a TCP port. A node holds this Thing if the node has a socket that
+// listens on the port and is bound to the wildcard address.
 func ListeningOn(port uint16) Thing {
 	return Thing{"port " + strconv.Itoa(int(port)), func(n *Node) bool { return n.isListening(port) }}
 }
@@ -170,9 +173,9 @@ func (w *Witness) Holders(thing Thing) []string {
 	return nil
 }
 
-// FirstHeld returns the first time at which the named node had the given address, mount or port. It
-// ignores everything before the time in the last argument. An empty node name matches any node. If
-// there is no match, FirstHeld returns the zero time.
+// FirstHeld returns the earliest time at which the named node had the given address, mount or port. The search
+// begins at the time that is passed as the last argument. An empty node name matches any node. If there is no
+// match, FirstHeld returns the zero time.
 func (w *Witness) FirstHeld(thing Thing, node string, after time.Time) time.Time {
 	for _, s := range w.Timeline() {
 		if s.Thing != thing.Name || s.To.Before(after) || len(s.Holders) == 0 {

@@ -13,8 +13,8 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// statusAgent is like diskAgent, but also has the action "status". The action "off" waits while the file
-// "hold-fencing" exists.
+// statusAgent is a fence agent like diskAgent, but it also supports the "status" action. Its "off" action blocks
+// as long as the file "hold-fencing" exists.
 const statusAgent = `#!/bin/sh
 cd @DIR@
 in=$(cat)
@@ -62,9 +62,10 @@ func (c *cluster) checkUnfencedWithoutService() {
 	c.awaitService(3)
 }
 
-// This test checks that node3 is unfenced if the fence agent revokes its disk access after the fencing was
-// reported as failed. The test kills node1's controller while the agent is running, and lets the agent finish
-// afterward. The service must stop on node3 before node3 regains access to the disk.
+// This test checks that the cluster unfences a node after a fencing that was reported as failed but still took
+// effect. The test kills node1's controller while the fence agent is fencing node3, so the fencing is reported as
+// failed. The agent then finishes and revokes node3's access to the disk. The cluster must stop the service on
+// node3 first, and then restore node3's access.
 func TestUnfencingAfterControllerCrashDuringFencing(t *testing.T) {
 	c := startWithSharedDisk(t, "pcmk_off_timeout=10s pcmk_reboot_timeout=10s", "location monitor disk 100: node1")
 	c.write("hold-fencing", 0o644, "")
@@ -77,9 +78,10 @@ func TestUnfencingAfterControllerCrashDuringFencing(t *testing.T) {
 	c.checkUnfencedWithoutService()
 }
 
-// This test checks that a service stops before its node is unfenced, even if the cluster has no record that the
-// node lost access to the disk. In maintenance mode, the test removes node3's key while the daemons on node3 are
-// stopped.
+// This test checks that the cluster stops a service before it unfences the service's node, even if no fencing was
+// recorded. In maintenance mode, the test stops the daemons on node3, removes node3's reservation key from the
+// disk, and starts the daemons again. After the maintenance, the service must stop before node3 regains access to
+// the disk.
 func TestServiceStopsBeforeNodeRegainsDiskAccess(t *testing.T) {
 	c := startWithSharedDisk(t, "", "")
 	c.loadConfig(2, "property maintenance-mode=true")
@@ -95,6 +97,10 @@ func TestServiceStopsBeforeNodeRegainsDiskAccess(t *testing.T) {
 	c.checkUnfencedWithoutService()
 }
 
+// This test checks that a node without disk access can rejoin the cluster in maintenance mode. The test removes
+// node3's reservation key, and then restarts node3's daemons twice. Each time, the status must say that the
+// service is still active on node3. After the maintenance, the service must stop before node3 regains access to
+// the disk.
 func TestNodeWithoutDiskAccessRejoinsAfterDaemonRestarts(t *testing.T) {
 	c := startWithSharedDisk(t, "", "")
 	c.loadConfig(2, "property maintenance-mode=true")
@@ -110,7 +116,8 @@ func TestNodeWithoutDiskAccessRejoinsAfterDaemonRestarts(t *testing.T) {
 	c.checkUnfencedWithoutService()
 }
 
-// This test checks that the service keeps running if a partition heals before the delayed fencing takes place.
+// This test checks that a brief network partition does not restart the service. Node3, which runs the service, is
+// isolated and is due to be fenced after a delay of 60 s. The network is repaired before that delay has passed.
 func TestBriefPartitionDoesNotRestartService(t *testing.T) {
 	c := startWithSharedDisk(t, "pcmk_delay_base=60s", "property no-quorum-policy=freeze")
 	c.dropPackets("ip saddr 127.0.0.13 meta l4proto udp")

@@ -113,10 +113,11 @@ func (c *cluster) runSizedStep(line string) string {
 	return ""
 }
 
-// This test checks that two instances are never promoted at once after a parameter has changed in maintenance
-// mode. The test changes "address", triggers a probe, and raises the promotion score of node2. The probe uses the
-// new address, so it reports the promoted instance on node3 as merely running, although that instance still holds
-// the old address. The cluster must still treat the instance as promoted.
+// This test checks that a parameter change in maintenance mode does not lead to two promoted instances. The
+// instance on node3 is promoted and holds an address. The test changes the parameter "address", triggers a probe,
+// and raises the promotion score of node2. The probe looks for the new address, so it reports that the instance on
+// node3 is unpromoted. That instance still holds the old address, so the cluster must continue to treat it as
+// promoted.
 func TestProbeWithNewParameterKeepsPromotedRole(t *testing.T) {
 	during := func(step string) string {
 		return "CLONE; MAINTENANCE true; SET address -v B;" + step + "; SWITCH; MAINTENANCE false"

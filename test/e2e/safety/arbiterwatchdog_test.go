@@ -102,10 +102,10 @@ func TestReleaseChangeWithArbiterCausesNoWatchdogReset(t *testing.T) {
 	}
 }
 
-// This test checks that the winning site is not reset when the link between two sites fails in one direction. Each
-// site has two nodes, and the cluster uses an arbitration server and watchdog fencing. The server cannot vote
-// until both sites have formed new rings. While the winning site waits for that vote, its watchdogs must not
-// expire.
+// This test checks that a one-way link failure between two sites does not reset the site that keeps quorum. Each
+// site has two nodes, and the cluster uses an arbitration server and watchdog fencing. The server cannot give its
+// vote to a site until both sites have formed new rings. The site that will get the vote has to wait until then,
+// and its watchdogs must not expire during that wait.
 func TestWinningSiteIsNotResetAfterOneWayLinkFailure(t *testing.T) {
 	bin := fakeWatchdogPrograms(t)
 	const first, second = "{ 127.0.0.11, 127.0.0.12 }", "{ 127.0.0.13, 127.0.0.14 }"

@@ -45,8 +45,8 @@ func removeNodeDuringUpdate(t *testing.T, removal string, simultaneous bool) {
 		case simultaneous:
 			var both sync.WaitGroup
 			both.Go(update)
-			// This sleep does not wait for an event. It starts the removal at a different moment of the update in
-			// each round, so that some round hits the race.
+			// The purpose of this sleep is to vary the timing. It delays the removal by a different amount in each
+			// round, so that the removal races with the update in at least one round.
 			both.Go(func() { time.Sleep(time.Duration(round%20) * 2 * time.Millisecond); remove() })
 			both.Wait()
 		case round%2 == 0:
@@ -103,8 +103,9 @@ func TestAttributeIncrementsSurviveCrashAndPowerLoss(t *testing.T) {
 				if _, err := c.try(n, "crm_attribute --node node1 --name count --update value++"); err == nil {
 					acknowledged.Add(1)
 				} else {
-					// Back off while cibd is down. Each failed attempt raises the highest count that the test
-					// accepts, and so makes the check weaker.
+					// Back off while cibd is down, to keep the number of failed attempts low. The test accepts any
+					// final count up to the total number of attempts, so many failed attempts would weaken that
+					// check.
 					time.Sleep(200 * time.Millisecond)
 				}
 			}

@@ -10,10 +10,10 @@ import (
 	"time"
 )
 
-// This test checks that an attribute change that a node makes during a network outage survives when the partitions
-// merge. While all nodes are isolated, node3 turns its standby attribute off. Its CIB daemon is then stopped until
-// the daemon's saved snapshot has expired. The merge must not restore the value from before the outage, whether
-// node3 or a peer had set that value.
+// This test checks that an attribute change made during a network outage survives the merge of the partitions.
+// Before the outage, node3 or one of its peers sets the attribute standby=on for node3. All nodes are then
+// isolated from each other, and node3 sets standby=off. The test stops node3's CIB daemon for so long that the
+// snapshot that the daemon has saved expires. After the merge, the value must still be "off".
 func TestAttributeUpdateSurvivesMergeAfterSnapshotExpires(t *testing.T) {
 	t.Parallel()
 	for title, setter := range map[string]int{"first set by the node": 3, "first set by a peer": 1} {
@@ -50,7 +50,8 @@ func TestLaterLocalUpdateOverridesRepeatedPeerUpdates(t *testing.T) {
 			c.splitAll()
 			c.pause(4 * time.Second)
 			for range requests {
-				// Make the request on both peers, because the merge might choose the status section of either one.
+				// Set the attribute on both node1 and node2, because the merge might keep the CIB status section
+				// of either node.
 				c.run(1, "crm_attribute -N node3 -l reboot -n standby -v on")
 				c.run(2, "crm_attribute -N node3 -l reboot -n standby -v on")
 			}
@@ -80,7 +81,8 @@ func TestLaggingReplicaDoesNotRestoreClearedFailCount(t *testing.T) {
 				c.signalProcesses(3, "messagingd", syscall.SIGKILL)
 			}
 			c.pause(2 * time.Second)
-			// The command clears the fail count, and then fails because node3 cannot erase its record of the failure.
+			// The cleanup command clears the fail count. It then reports an error, because node3 cannot erase the
+			// failed operation from its history.
 			if out, _ := c.try(1, "crm_resource --cleanup -r svc -N node3"); !strings.Contains(out, "unusable on node3") {
 				t.Fatalf("the cleanup did not report the outage of node3:\n%s", out)
 			}
@@ -94,10 +96,11 @@ func TestLaggingReplicaDoesNotRestoreClearedFailCount(t *testing.T) {
 	}
 }
 
-// This test checks that a slow restart of cibd does not restore an old attribute value. A restarted cibd has no
-// status section until it has synchronized with its peers. The node's controller must not conclude that the
-// section was lost, because it would then write back the outdated values that it saw last. In the meantime,
-// attribute queries on that node, such as those of agents, must return the current value.
+// This test checks that a slow restart of cibd does not restore an old attribute value. The test restarts cibd on
+// node3 and delays its synchronization with the peers. Until that synchronization, node3's CIB has no status
+// section. If node3's controller concluded that the section had been lost, it would write back outdated attribute
+// values. During the delay, attribute queries on node3 must also return the current value, because agents make
+// such queries.
 func TestSlowCIBDaemonRestartDoesNotRevertAttribute(t *testing.T) {
 	c := clusterWithAttributes(t, 0, "")
 	c.run(1, "attrd_updater -N node3 -n lag -U old")

@@ -60,11 +60,11 @@ func TestRestartedInstanceIsMonitoredWhilePromotionIsBlocked(t *testing.T) {
 	})
 }
 
-// This test checks that the DC does not keep sending a monitor to an unreachable remote node. An instance whose
-// promotion is blocked runs on the remote node, node4. The test makes the instance fail, waits for its recovery,
-// and then powers off node1. The cluster cannot reconnect to node4, because the connection depends on a resource
-// that can run only on node1. The DC must still recover an unrelated group without delay. In the control case, the
-// instance does not fail.
+// This test checks that the DC does not repeatedly try to start a monitor on an unreachable remote node. The
+// remote node, node4, runs an instance of a promotable clone, and the promotion of that instance is blocked. The
+// test makes the instance fail, waits for its recovery, and then powers off node1. The connection to node4 depends
+// on a resource that can run only on node1, so the cluster cannot reconnect. When an unrelated group then fails,
+// the DC must recover the group without delay. In the control case, the instance does not fail.
 func TestMonitorIsNotRepeatedOnUnreachableRemoteNode(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := newHookedCluster(t, "")

@@ -39,10 +39,10 @@ func (c *cluster) checkTakeoverFollowsRevocation() {
 	}
 }
 
-// This test checks that fencing stays safe after a change of the reservation keys. It sets key_value=hash on the
-// fence_scsi device while all nodes are online, which gives each node a different key than before. It then freezes
-// node3. A node that still used its old key could not be cut off from the disk: the agent would look for the new
-// key, find that it is not registered, and report success.
+// This test checks that fencing stays safe after a change of the SCSI reservation keys. While all nodes are
+// online, the test sets key_value=hash on the fence_scsi device, which changes the key of every node. The test
+// then freezes node3. If node3 still used its old key, fencing would not cut it off from the disk. The fence agent
+// would look only for the new key, and would report success because that key is not registered.
 func TestFencingIsSafeAfterReservationKeyChange(t *testing.T) {
 	for title, tc := range map[string]struct{ meta, before, after string }{
 		"control":          {},

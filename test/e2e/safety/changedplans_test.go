@@ -22,10 +22,10 @@ func TestBundleWithAnonymousInstancesKeepsRunning(t *testing.T) {
 	})
 }
 
-// This test checks that a service on a remote node is still monitored after its planned stop is called off. The
-// service is waiting to stop or move when the remote node's connection moves to another cluster node. The test
-// then removes the reason for the stop, so the service stays. Finally, the test makes the service fail, and the
-// cluster must restart it.
+// This test checks that a service on a remote node is still monitored after its planned stop has been canceled.
+// The stop has to wait for a dependent resource. During that wait, the connection to the remote node moves to
+// another cluster node. The test then removes the reason for the stop, so the service keeps running on the remote
+// node. Finally, the test makes the service fail, and the cluster must restart it.
 func TestRemoteServiceIsMonitoredAfterCanceledStop(t *testing.T) {
 	const config = tracedRemote + tracedService + "location far svc 200: node4\nprimitive app ocf:test:traced\n" +
 		"location near app inf: node2\norder o Mandatory: svc app"

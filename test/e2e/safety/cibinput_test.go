@@ -27,10 +27,10 @@ func (c *cluster) logStatusAtEnd(node int) {
 	c.t.Logf("%d fencings, actions:\n%s\n%s", c.fencings(), c.read("actions.log"), out)
 }
 
-// This test checks that a leftover timer does not shorten the dampening delay of an attribute, which is 10 s.
-// Node2 starts a timer by repeating an update that has already been written to the CIB. Node3 then deletes its own
-// value and sets it again 4 s later. The timer expires between these two steps. It must not write the deletion to
-// the CIB, because the instance on node3 would then stop.
+// This test checks that a timer from an earlier update does not shorten an attribute's dampening delay of 10 s.
+// Node2 repeats an update that is already in the CIB, which starts a dampening timer. Node3 then deletes its own
+// value of the attribute, and sets the value again 4 s later. Node2's timer expires during those 4 s. The deletion
+// must not be written to the CIB at that point, because the clone instance on node3 would then stop.
 func TestLeftoverTimerDoesNotShortenDampening(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := clusterWithAttributes(t, 0, "")
@@ -85,7 +85,8 @@ func TestRenamedPropertySetDoesNotDisableRecovery(t *testing.T) {
 	c.awaitIdle(2)
 }
 
-// Setting an attribute for a node that has not been seen must not exempt that node from startup fencing.
+// This test checks that a node that has not joined since the cluster started is still subject to startup fencing
+// after an attribute has been set for it.
 func TestAttributeOfUnseenNodeDoesNotPreventFencing(t *testing.T) {
 	c := startedCluster(t, fenceDevice+service)
 	c.powerOff(1, 2, 3)
@@ -117,7 +118,8 @@ func TestOfflineEditAfterPowerLossKeepsRecentWrites(t *testing.T) {
 	})
 }
 
-// A request that replaces the status element with another element must be refused, or at least be harmless.
+// This test checks that a request to replace the CIB's status element with a tickets element does not disable
+// recovery. The cluster is allowed to refuse the request. When the DC loses power afterward, it must be fenced.
 func TestMistypedStatusReplacementDoesNotDisableRecovery(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := clusterWithAttributes(t, 0, "")

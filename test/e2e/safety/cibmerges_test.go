@@ -100,9 +100,9 @@ func TestUndoKeepsPositionOfRenamedGroupMember(t *testing.T) {
 	})
 }
 
-// This test checks that a rollback keeps resource c ordered before resource d, as it is in every committed
-// version. An unconfirmed commit puts c in a group, and a later commit deletes another resource from the same
-// order constraint.
+// This test checks that resource c is still ordered before resource d after a rollback. Every committed version of
+// the configuration has that order. An unconfirmed commit puts c in a group. Before that commit is rolled back, a
+// second commit deletes resource b, which appears in the same order constraint as c and d.
 func TestRollbackOfNewGroupKeepsOrderConstraint(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := editableChain(t, "order o Mandatory: c ( a b d )")
@@ -193,7 +193,8 @@ func TestIDRefIgnoresNodeWithSameID(t *testing.T) {
 	})
 }
 
-// editableChain is like chainCluster, but its agent declares the parameter "mark", so that edits need no force.
+// editableChain is like chainCluster, but the metadata of the resource agent declares the parameter "mark". Edits
+// of the configuration therefore pass validation without the force option.
 func editableChain(t *testing.T, order string) *cluster {
 	t.Helper()
 	c := chainCluster(t, order)

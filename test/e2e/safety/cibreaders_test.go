@@ -12,9 +12,10 @@ import (
 	"time"
 )
 
-// clusterAfterTimedMaintenance returns a cluster without fencing in which a date rule has just changed
-// maintenance-mode. The rule has turned maintenance on if operation is "gt", and off if operation is "lt". The
-// service runs on node3, which is not the DC. If faulty is false, an unrelated change of the CIB follows.
+// clusterAfterTimedMaintenance returns a cluster in which a date rule has just turned maintenance mode on or off.
+// Pass the date operation "gt" to turn maintenance mode on, or "lt" to turn it off. Fencing is disabled, and the
+// service runs on node3, which is not the DC. If the argument faulty is false, the function also makes an
+// unrelated CIB change after the rule has taken effect.
 func clusterAfterTimedMaintenance(t *testing.T, operation string, faulty bool) *cluster {
 	c := newCluster(t, 3)
 	c.start(1, 2)
@@ -100,9 +101,11 @@ func TestUndoKeepsDeviceAddedToOtherFencingLevel(t *testing.T) {
 	})
 }
 
-// This test checks that combining two edits of an order constraint keeps each resource in its resource set. One
-// edit adds or removes a whole set. The other edit adds the stopped resource x to the set before svc, so svc must
-// not start. A session commit or an undo combines the edits, and the cluster is allowed to refuse it.
+// This test checks that a resource stays in the right resource set when two edits of an order constraint are
+// merged. The first edit adds or removes a whole set. The second edit adds the stopped resource x to the set that
+// precedes the service svc. The merge happens when a "crm configure" session commits, or when "cib undo" reverts
+// the first edit. The cluster is allowed to refuse the merge. In every case, svc must not start, because x is
+// stopped.
 func TestConcurrentEditsKeepResourceInOrderSet(t *testing.T) {
 	for _, title := range []string{"session removes", "session adds", "undo addition", "undo removal"} {
 		t.Run(title, func(t *testing.T) {
@@ -139,8 +142,8 @@ func TestConcurrentEditsKeepResourceInOrderSet(t *testing.T) {
 	}
 }
 
-// commitAfter loads text into a "crm configure" session, calls the function meanwhile, and then commits the
-// session without force.
+// commitAfter loads configuration text into a "crm configure" session, and calls the given function while the
+// session is still open. It then commits the session without the force option.
 func (c *cluster) commitAfter(text string, meanwhile func()) {
 	c.write("session.crm", 0o644, text+"\n")
 	var out strings.Builder

@@ -12,9 +12,10 @@ import (
 )
 
 // This test checks that each instance of a clone is stopped with the agent that started it. An administrator
-// changes the agent of a clone with two instances. The resulting restart is blocked, because a dependent resource
-// fails to stop. After a cleanup has ended the block, the stops must use the old agent, which is the only agent
-// that deactivates item b.
+// changes the agent of a clone with two instances. The old agent manages two dummy items, a and b, and the new
+// agent manages only item a. The resulting restart is blocked, because a dependent resource fails to stop. After a
+// cleanup has unblocked the restart, the instances must stop with the old agent. Otherwise, item b would stay
+// active.
 func TestCloneStopsWithOldAgentAfterBlockedRestart(t *testing.T) {
 	withControl(t, func(t *testing.T, isBlocked bool) {
 		c := newHookedCluster(t, "")

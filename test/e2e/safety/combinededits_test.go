@@ -17,9 +17,10 @@ func (c *cluster) runConfigure(commands string) {
 	c.t.Log(c.run(1, "crm -f "+c.path("script.crm")))
 }
 
-// This test checks that a "crm configure" session removes the fencing levels that it has deleted, even if the CIB
-// has an unrelated concurrent write or an unconfirmed commit. The session replaces the levels of the individual
-// nodes with one common level that cuts both power supplies. Nobody else edits the levels.
+// This test checks that fencing levels that were deleted in a "crm configure" session are really gone after the
+// commit. The session replaces the separate levels of the three nodes with one common level that cuts both power
+// supplies. In one case, an unrelated CIB write happens while the session is open. In another case, an unrelated
+// commit is waiting for its confirmation. Neither of these changes touches the fencing levels.
 func TestSessionReplacesFencingLevelsDespiteOtherWrites(t *testing.T) {
 	t.Parallel()
 	for _, title := range []string{"control", "unrelated write", "unconfirmed commit"} {
@@ -105,9 +106,10 @@ func TestUndoDoesNotBanWrongNode(t *testing.T) {
 	})
 }
 
-// This test checks that an accepted commit has the member order that the session loaded. The session loads a group
-// definition with c before d, which is the order that the session's copy of the CIB already has. Before the
-// session commits, another administrator swaps c and d. The cluster is also allowed to refuse the commit.
+// This test checks that a concurrent change does not override the order of group members that a "crm configure"
+// session commits. The group initially has the members c and d, in that order. The session loads a new definition
+// of the group, which also has c before d. Before the session commits, another administrator swaps c and d. The
+// cluster must either refuse the commit or start c before d.
 func TestLoadedGroupOrderAppliesDespiteConcurrentSwap(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := editableChain(t, "group o c d")

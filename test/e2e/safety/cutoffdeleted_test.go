@@ -40,11 +40,12 @@ func TestRemoteNodeWithDeletedConnectionStaysFenced(t *testing.T) {
 	}
 }
 
-// This test checks that only one instance of a clone can use the disks after node4 was fenced while its connection
-// resource was deleted. The clone has one instance, which is recovered on node1. An administrator then adds the
-// connection again, makes the clone unmanaged, and restarts the cluster in maintenance mode. The clone stays
-// unmanaged, so the instance on node1 keeps running. The old instance on node4 must therefore not regain the
-// disks.
+// This test checks that only one instance of a clone can use the disks after a remote node has been fenced. The
+// clone's single instance runs on the remote node node4. An administrator deletes node4's connection resource. The
+// cluster cuts node4 off from the disks and starts a new instance on node1. The administrator then adds the
+// connection again, makes the clone unmanaged, and restarts the cluster in maintenance mode. The instance on node1
+// keeps running, because the clone stays unmanaged. The old instance on node4 must therefore not regain access to
+// the disks.
 func TestRemoteNodeWithCloneAndDeletedConnectionStaysFenced(t *testing.T) {
 	for title, isDeleted := range map[string]bool{"control": false, "deleted": true} {
 		t.Run(title, func(t *testing.T) {

@@ -163,9 +163,10 @@ func TestRemoteNodeStaysFencedAfterMergeAndRefresh(t *testing.T) {
 	c.checkNode4IsNotUnfencedUnderOldCopy()
 }
 
-// This test checks that a fenced remote node is not unfenced before its resources are known. Node4 is cut off from
-// its disks and hangs, and the cluster is restarted. While the connection to node4 is still starting, a CIB write
-// causes another scheduler run. That run must not give node4 access to the disks.
+// This test checks that the cluster does not unfence a remote node before it knows which resources run there. The
+// remote node node4 is cut off from its disks. The test then stops the cluster, freezes node4, and starts the
+// cluster again. While the connection to node4 is still starting, a CIB write causes another scheduler run. That
+// run must not give node4 access to the disks.
 func TestRemoteNodeStaysFencedWhileConnectionStarts(t *testing.T) {
 	c := remoteFabricCluster(t, false)
 	c.cutOffNode4()

@@ -26,8 +26,9 @@ monitor) [ -e "active-$self" ] && exit 8; [ -e "running-$self" ] || exit 7 ;;
 esac
 `
 
-// remoteFabricCluster starts three nodes and the remote node4, all behind one fabric switch. The resource svc is active
-// on node4, and node1 is its second choice. If promotable is set, svc is a promotable clone and "active" means promoted.
+// remoteFabricCluster starts three cluster nodes and a remote node, node4. All four nodes are connected to one
+// fabric switch. The resource svc is active on node4, and moves to node1 if it cannot run on node4. If the
+// argument promotable is true, svc is a promotable clone, and only its promoted instance counts as active.
 func remoteFabricCluster(t *testing.T, promotable bool) *cluster {
 	t.Helper()
 	c := portCluster(t, "", "primitive fabric stonith:fence_port params unit=fabric "+

@@ -10,7 +10,8 @@ import (
 	"time"
 )
 
-// rolesAgent is like listAgent, but can be promoted. Its stop waits while the file "slow-stop" exists.
+// rolesAgent is a resource agent like listAgent, but it also supports promotion. Its stop action blocks as long as
+// the file "slow-stop" exists.
 const rolesAgent = `#!/bin/sh
 cd @DIR@
 node=${QUORATE_ROOT##*/}
@@ -31,10 +32,10 @@ done
 [ "$1" != monitor ] || [ ! -e "leads-$node" ] || exit 8
 `
 
-// This test checks that a promoted instance is stopped with the parameters that it was started with. An
-// administrator changes the parameter items from "a,b" to "a", and refreshes the resource before the resulting
-// restart. The executor crashes between the demotion and the stop, but its journal survives. The stop must still
-// deactivate both items.
+// This test checks that a promoted instance is stopped with the parameters that it was started with. The parameter
+// "items" lists the dummy items that the resource activates. An administrator changes the list from "a,b" to "a",
+// and refreshes the resource before the resulting restart. The executor crashes between the demotion and the stop,
+// but the executor's journal survives. The stop must still deactivate both items.
 func TestDemotedInstanceStopsWithOldParametersAfterExecutorCrash(t *testing.T) {
 	for _, faults := range []string{"refresh and crash", "refresh", "crash"} {
 		t.Run(faults, func(t *testing.T) {
@@ -73,8 +74,9 @@ func TestDemotedInstanceStopsWithOldParametersAfterExecutorCrash(t *testing.T) {
 }
 
 // This test checks that a primitive is stopped with the parameters that it was started with, even if the executor
-// crashes during the stop. An administrator changes the parameter items from "a,b" to "a", and refreshes the
-// resource before the resulting restart. Both items must be deactivated.
+// crashes during the stop. The parameter "items" lists the dummy items that the resource activates. An
+// administrator changes the list from "a,b" to "a", and refreshes the resource before the resulting restart. The
+// stop must still deactivate both items.
 func TestInterruptedStopUsesOldParametersAfterRefresh(t *testing.T) {
 	c := newHookedCluster(t, "")
 	c.write("ocf/test/roles", 0o755, strings.ReplaceAll(rolesAgent, "@DIR@", c.dir))
@@ -96,8 +98,8 @@ func TestInterruptedStopUsesOldParametersAfterRefresh(t *testing.T) {
 	c.checkNoItemIsLeftOnNode3("shares")
 }
 
-// checkNoItemIsLeftOnNode3 moves the resource to node1 and sets its parameter items back to "a,b". It fails the
-// test if item b is then still active on node3.
+// checkNoItemIsLeftOnNode3 moves the resource to node1 and sets its parameter "items" back to "a,b". The function
+// fails the test if item b is still active on node3 afterward.
 func (c *cluster) checkNoItemIsLeftOnNode3(resource string) {
 	c.t.Helper()
 	c.pause(2 * time.Second)

@@ -12,9 +12,9 @@ import (
 )
 
 // This test checks that a failed live migration to a remote node does not leave the service running on two nodes.
-// During the migration, an administrator refreshes the service and then shuts down the remote daemon of the
-// target. The migrate_to action fails, but the service still arrives on the target before the source has stopped
-// it. The control case omits the refresh.
+// The service migrates from node1 to the remote node node4. During the migration, an administrator refreshes the
+// service and then shuts down the remote daemon on node4. The migrate_to action reports a failure, but the service
+// nevertheless arrives on node4 while node1 is stopping it. The control case omits the refresh.
 func TestFailedMigrationToRemoteNodeDuringShutdown(t *testing.T) {
 	withControl(t, func(t *testing.T, refreshes bool) {
 		c := newHookedCluster(t, hookedService+"op migrate_to timeout=90s meta allow-migrate=true\nlocation home svc 100: node1")

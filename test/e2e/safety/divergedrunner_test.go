@@ -11,10 +11,11 @@ import (
 	"time"
 )
 
-// This test checks that a node with a diverged CIB does not fence with an outdated outlet number. A network outage
-// isolates node2 and node3, and the majority corrects the outlet of node3 in the device configuration. Only node2
-// is allowed to run the device. Node2 rejoins while its CIB daemon is down. Node3 must be fenced through the
-// correct outlet, even if writes without quorum have raised the version of node2's CIB.
+// This test checks that a node with a diverged CIB does not fence a peer through the wrong outlet of a power
+// strip. Only node2 is allowed to run the fence device. A network outage isolates node2 and node3. The majority
+// partition then corrects node3's outlet number in the device's configuration. Node2 rejoins while its CIB daemon
+// is down. Node3 must be fenced through the correct outlet, even if node2 has raised the version of its own CIB by
+// writing to it during the outage.
 func TestNodeWithDivergedCIBFencesThroughCorrectOutlet(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := clusterWithSeparateCIBsOf(t, 5, powerStrip("a", "a", 4)+"location reach a rule -inf: #uname ne node2\n"+

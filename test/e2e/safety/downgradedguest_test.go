@@ -9,10 +9,11 @@ import (
 )
 
 // This test checks that an upgrade does not disturb a guest node whose container was replaced under an older
-// release. This build connects to the guest node4, and records that vm is its container. The cluster is
-// downgraded. An administrator stops the guest and moves it to the container vm2, where the guest runs the service
-// again. The cluster is then upgraded in maintenance mode, as the manual describes. The service must keep running,
-// and must not start a second time. In the control case, the container is replaced before the downgrade.
+// release. The cluster first runs the current build, which records that the resource "vm" is the container of the
+// guest node node4. The cluster is then downgraded. An administrator stops "vm" and makes the resource "vm2" the
+// container of node4. The service runs on node4 again. Finally, the cluster is upgraded in maintenance mode, as
+// the manual describes. The service must keep running, and must not start a second time. In the control case, the
+// container is replaced before the downgrade.
 func TestGuestReplacedAfterRollbackSurvivesUpgrade(t *testing.T) {
 	const (
 		setUp    = "load primitive vm" + guestOfNode4Agent + " | location c vm 100: node1" + prefersNode4 + "runs a-node4;"

@@ -22,8 +22,8 @@ func clusterWithOutdatedNode3(t *testing.T, config, change string) *cluster {
 	return c
 }
 
-// startNodes2And3 starts node2 and node3, and gives them time to act. If emptied is set, it first deletes the
-// stored CIB of node2.
+// startNodes2And3 starts node2 and node3. It then waits until dc-deadtime has passed, because the DC waits that
+// long for the absent node1. If the argument emptied is true, the function first deletes node2's CIB from disk.
 func (c *cluster) startNodes2And3(emptied bool) {
 	if emptied {
 		c.check(os.RemoveAll(c.path("node2/var/lib/pacemaker")))
@@ -33,9 +33,9 @@ func (c *cluster) startNodes2And3(emptied bool) {
 	c.pause(28 * time.Second) // The DC first waits for the absent node for dc-deadtime.
 }
 
-// This test checks that two nodes that both lack the latest configuration do not start resources. Node3 was
-// stopped when an order constraint was added, and node2 has lost its stored CIB. When only these two nodes start,
-// the service must not run without its prerequisite.
+// This test checks that two nodes do not start resources if neither of them has the latest configuration. An order
+// constraint is added while node3 is down. The other nodes then stop, and node2 loses its stored CIB. When only
+// node2 and node3 start again, the service must not run without the prerequisite that the constraint names.
 func TestNodesWithoutCurrentCIBDoNotViolateOrder(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := clusterWithOutdatedNode3(t, fenceDevice,
@@ -66,9 +66,9 @@ func TestNodesWithoutCurrentCIBDoNotSkipFencing(t *testing.T) {
 	})
 }
 
-// This test starts only node2, which has lost its stored CIB, and node3, whose CIB is outdated. It checks that the
-// status explains why they wait for node1, and that both suggested remedies work: starting node1 and removing
-// node1.
+// This test checks that the cluster status explains why two nodes without a current CIB are waiting for node1.
+// Node2 has lost its stored CIB, node3 has an outdated CIB, and node1 is down. The status suggests two remedies:
+// starting node1, or removing node1 from the cluster. The test checks that each remedy works.
 func TestNodesWithoutCurrentCIBResumeAfterSuggestedRemedy(t *testing.T) {
 	t.Parallel()
 	for title, remedy := range map[string]func(*cluster){

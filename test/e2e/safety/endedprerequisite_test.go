@@ -5,9 +5,10 @@ package safety
 
 import "testing"
 
-// This test checks that a dependent resource does not start after its unmanaged prerequisite was lost in a planned
-// restart of a guest node. The prerequisite, base, runs in the guest and dies with it. The cluster does not start
-// base again, so the dependent must not start either. In the control case, base is managed.
+// This test checks that a resource does not start if its unmanaged prerequisite has died in a planned restart of a
+// guest node. The prerequisite, named "base", runs in the guest and dies when the guest stops. The cluster does
+// not restart an unmanaged resource, so the resource that depends on "base" must stay stopped too. In the control
+// case, "base" is managed.
 func TestDependentDoesNotStartAfterPlannedRestartOfGuest(t *testing.T) {
 	const (
 		base      = tracedGuest + "primitive base ocf:test:traced op monitor interval=2s\nlocation in base inf: g\n"
@@ -25,10 +26,11 @@ func TestDependentDoesNotStartAfterPlannedRestartOfGuest(t *testing.T) {
 	})
 }
 
-// This test checks that a dependent resource does not start after its prerequisite was lost with a guest node in
-// maintenance. The guest runs the promoted instance of db, which the resource "lead" needs. An administrator puts
-// the guest's host in standby, which stops the guest and forces "lead" to move. That resource must not start
-// without a promoted instance. In the control cases, the guest is not in maintenance.
+// This test checks that a resource does not start if its prerequisite has died because a guest node in maintenance
+// was stopped. The resource "lead" needs the promoted instance of the clone "db", which runs in the guest. An
+// administrator puts the guest's host in standby. This stops the guest, and also forces "lead" off that host. The
+// cluster must not start "lead" elsewhere while no instance of "db" is promoted. In the control cases, the guest
+// is not in maintenance.
 func TestDependentDoesNotStartAfterGuestInMaintenanceStops(t *testing.T) {
 	const (
 		home     = "location leadhome lead 100: node3\nlocation leadout lead -inf: g\n"

@@ -11,8 +11,8 @@ import (
 	"time"
 )
 
-// A heldMigration is a live migration between the two nodes that are not the DC. Its migrate_to has not moved the
-// service yet.
+// A heldMigration is a live migration that the test has paused. The migrate_to action has begun, but has not moved
+// the service yet. Neither the source nor the target is the DC.
 type heldMigration struct {
 	*cluster
 	dc, source, target int
@@ -41,7 +41,7 @@ func beginHeldMigration(t *testing.T, exitCode string) heldMigration {
 
 func (m heldMigration) prefer(node int) { m.loadConfig(m.dc, "location home svc 100: "+name(node)) }
 
-// deliver lets migrate_to move the service to the target.
+// deliver resumes the paused migrate_to action, and waits until the service has arrived on the target.
 func (m heldMigration) deliver() {
 	m.write("resume", 0o644, "")
 	m.awaitCreation("active-" + name(m.target))
@@ -92,10 +92,11 @@ func TestMigrationHistoryErasedDuringDCFailover(t *testing.T) {
 	}
 }
 
-// This test checks that the target of a live migration is probed even if its controller misses the request for the
-// probe. The migration is erased from the history of the source, so the DC asks the target to erase its own
-// history for a new probe. The target's controller hangs, and is restarted before it has read the request. The new
-// controller restores the old history, which must not count as proof that the service is stopped on the target.
+// This test checks that the target of a live migration is probed even if the target's controller misses the DC's
+// request. The test erases the migration from the operation history of the source. To trigger a new probe, the DC
+// then asks the target to erase its history too. The target's controller hangs, and is restarted before it has
+// read that request. The restarted controller restores the old history, which says that the service is stopped on
+// the target. The DC must not rely on that history.
 func TestMigrationTargetIsProbedAfterControllerHang(t *testing.T) {
 	for title, tc := range map[string]struct {
 		hangs   bool

@@ -62,8 +62,8 @@ func TestInstanceCountsAsPromotedAfterCleanupDuringStop(t *testing.T) {
 
 // This test checks that an instance still counts as promoted after a cleanup of its failed stop. The promoted
 // instance on node3 becomes unresponsive, so its monitor, demotion and stop all fail. An administrator cleans up
-// the failures, and the resulting probe fails too. Nothing shows that the instance has left the promoted role, so
-// node1 must not be promoted.
+// the failures, and the resulting probe fails too. The cluster has no evidence that the instance was demoted, so
+// it must not promote the instance on node1.
 func TestCleanupOfFailedStopKeepsPromotedRole(t *testing.T) {
 	for _, tc := range []struct{ title, policy, status string }{{"block", "on-fail=block", "blocked"}, {"default", "", "UNCLEAN"}} {
 		for _, command := range []string{"control", "cleanup"} {

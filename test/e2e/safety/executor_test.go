@@ -41,8 +41,8 @@ func TestRunningResourceIsFoundWhenJournalDiskIsFull(t *testing.T) {
 	c.start(1, 2)
 	c.startWithSeparateDaemon(3, "lrmd")
 	c.awaitOnline(1, 2, 3)
-	// The padding makes each journal record so large that it needs a new page in the file
-	// system.
+	// The 4096-byte parameter "padding" makes the service's records in the executor's journal so large that each
+	// record needs a new page in the file system.
 	c.loadConfig(1, noFencing+service+" padding="+strings.Repeat("x", 4096)+
 		" meta target-role=Stopped resource-stickiness=1000 op monitor interval=2s"+preferNode3)
 	c.awaitIdle(1)
@@ -85,6 +85,8 @@ func TestNewDCDoesNotDuplicatePendingStart(t *testing.T) {
 	c.awaitService(1, 2)
 }
 
+// This test checks that the service ends up on exactly one node if the target of a live migration shuts down
+// during the migration.
 func TestServiceIsActiveOnOneNodeAfterMigrationTargetShutsDown(t *testing.T) {
 	c := newCluster(t, 3)
 	c.start(2)

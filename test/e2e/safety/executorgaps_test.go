@@ -27,9 +27,9 @@ func (c *cluster) hangDirectory(dir string) {
 	c.check(syscall.Mount("hung", c.path(dir), "fuse", 0, fmt.Sprintf("fd=%d,rootmode=40000,user_id=0,group_id=0", fd)))
 }
 
-// This test checks that a monitor times out and recovery begins if the volume that holds an init script hangs. The
-// file in /etc/init.d is a wrapper that calls the script (the control case), a symbolic link to the script, or a
-// script whose interpreter is on the volume.
+// This test checks that a monitor times out and recovery begins if an init script depends on a volume that hangs.
+// In the control case, the file in /etc/init.d is a wrapper that calls a script on the volume. In the second case,
+// the file is a symbolic link to that script. In the third case, only the script's interpreter is on the volume.
 func TestMonitorTimesOutIfVolumeOfScriptHangs(t *testing.T) {
 	for _, kind := range []string{"wrapper", "link", "interpreter"} {
 		t.Run(kind, func(t *testing.T) {
@@ -119,9 +119,10 @@ func TestLeftoverProcessDoesNotHideFailedStop(t *testing.T) {
 	}
 }
 
-// This test checks that a clone notification does not kill a stop that began before the executor restarted. Like
-// the Delay agent, the test's agent returns at once if an earlier call has begun the stop. The prerequisite of the
-// clone must not stop until the original stop has finished.
+// This test checks that a clone notification does not kill a stop action that is still running from before a
+// restart of the executor. The first stop action takes 35 s. A repeated stop action returns immediately, as it
+// does with the Delay agent. The clone depends on a second clone, which must not stop until the first stop action
+// has finished.
 func TestNotificationDoesNotKillStopAfterExecutorRestart(t *testing.T) {
 	for _, title := range []string{
 		"notify=false restart and controller crash",
@@ -176,6 +177,10 @@ func TestCloneWithNotificationsStaysBlockedAfterExecutorRestart(t *testing.T) {
 	}
 }
 
+// This test checks that a refresh does not hide the outcome of an action that was running when the executor
+// crashed. The refresh is requested while the executor is down. If the action was a start, the cluster must stop
+// the service without fencing. If the action was a stop, which fails in this test, the cluster must fence the
+// node.
 func TestCommandDuringExecutorOutageKeepsOrder(t *testing.T) {
 	for _, action := range []string{"start", "stop"} {
 		for _, command := range []string{"crm_mon -1", "crm_resource --refresh -r svc", "crm_resource --refresh"} {

@@ -11,9 +11,9 @@ import (
 	"time"
 )
 
-// This test checks that a reboot through a fencing level does not leave an outlet switched off. While the first
-// device is switching off, the requesting client exits, and an administrator adds a device to the level. The first
-// outlet must still be switched on again.
+// This test checks that a power outlet is not left off if a fencing level changes during a reboot. The level has
+// two devices, a and b. While device a is switching its outlet off, the client that requested the reboot exits. An
+// administrator then adds a third device to the level. Device a must still switch its outlet on again.
 func TestFencingLevelExtendedDuringRebootRestoresPower(t *testing.T) {
 	for title, level := range map[string]string{"unchanged": "a,b", "extended": "a,b,c"} {
 		t.Run(title, func(t *testing.T) {

@@ -11,7 +11,8 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// hookedListener is like listenerAgent, but has the hooks of hookedAgent.
+// hookedListener is a resource agent like listenerAgent. In addition, a test can inject shell code into the next
+// run of an action by writing the file hook-ACTION-NODE, as with hookedAgent.
 var hookedListener = strings.NewReplacer("case $1 in\n", `if mv "hook-$1-$node" "ran-$1-$node" 2>/dev/null; then . "./ran-$1-$node"; fi
 case $1 in
 `).Replace(listenerAgent)
@@ -32,10 +33,10 @@ func newListenerCluster(t *testing.T, operations string) *cluster {
 	return c
 }
 
-// This test checks that an instance that is demoted after a failure is reloaded before it is monitored. The
-// promoted instance fails one monitor with on-fail=demote while it is unmanaged. One commit then changes its
-// reloadable port and makes it managed again. A monitor before the reload would fail and get the healthy node
-// fenced.
+// This test checks that a pending reload runs before the next monitor when a failed instance is demoted. While the
+// clone is unmanaged, a monitor with on-fail=demote fails once on the promoted instance. A single commit then
+// changes the reloadable parameter "port" and makes the clone managed again. If a monitor ran before the reload,
+// it would fail, and the cluster would fence a healthy node.
 func TestReloadPrecedesMonitorAfterOnFailDemote(t *testing.T) {
 	const operations = "op monitor interval=2s on-fail=fence op monitor interval=3s role=Promoted on-fail=demote"
 	withControl(t, func(t *testing.T, changesPort bool) {

@@ -10,9 +10,10 @@ import (
 	"time"
 )
 
-// buildFakeDriver is a build script like buildFakeWatchdog, but the resulting lrmd runs its real watchdog code.
-// That code uses a regular file as the device, and the fake ioctl hook of the unit tests as the driver. The driver
-// fails every request once the file "watchdog-failed" exists in the node's root directory.
+// buildFakeDriver is a shell script that builds lrmd with a fake watchdog driver. Unlike with buildFakeWatchdog,
+// lrmd runs its real watchdog code. A regular file stands in for the device, and the ioctl calls go to the fake
+// driver through the hook that the unit tests use. The fake driver fails every request once the file
+// "watchdog-failed" exists in the node's root directory.
 const buildFakeDriver = `set -e
 cd ../../..
 cp $QUORATE_SAFETY/{quorate,messagingd,cibd,pengined,transitiond,crmd} $OUT
@@ -47,8 +48,9 @@ go build -overlay $OUT/overlay.json -o $OUT/lrmd ./cmd/lrmd`
 
 var fakeDriverPrograms = variantFromScript(buildFakeDriver).programs
 
-// clusterWithFailedWatchdog returns three nodes with watchdog fencing. Node1 and node2 run only their messaging
-// daemons, so they miss the news that the watchdog of node3 has failed. Node3 runs the service.
+// clusterWithFailedWatchdog returns a three-node cluster with watchdog fencing. Node3 runs the service, and its
+// watchdog has failed. Node1 and node2 do not know about the failure, because all their daemons except messagingd
+// were stopped beforehand.
 func clusterWithFailedWatchdog(t *testing.T, bin string) *cluster {
 	c := newCluster(t, 3)
 	c.bin = bin
@@ -103,7 +105,8 @@ func TestTimerResetsIsolatedNodeWithFailedWatchdog(t *testing.T) {
 	}
 }
 
-// An administrator turns watchdog fencing off because the device has failed. The node has quorum and must not be reset.
+// This test checks that a node with quorum is not reset when an administrator disables watchdog fencing after the
+// node's watchdog device has failed.
 func TestDisablingFailedWatchdogDoesNotResetNode(t *testing.T) {
 	bin := fakeDriverPrograms(t)
 	withControl(t, func(t *testing.T, disables bool) {
@@ -119,10 +122,10 @@ func TestDisablingFailedWatchdogDoesNotResetNode(t *testing.T) {
 	})
 }
 
-// This test checks that a node keeps its old watchdog timeout while its peers still rely on that timeout. The
-// peers run only their messaging daemons, so they do not see that an administrator raises
-// stonith-watchdog-timeout. The node that runs the service then restarts its Pacemaker daemons, and is isolated.
-// It must be reset before a peer takes over the service.
+// This test checks that a node keeps its old watchdog timeout while its peers still rely on that timeout. The test
+// stops all daemons except messagingd on the peers. An administrator then raises stonith-watchdog-timeout on the
+// node that runs the service, and the peers do not see this change. The test restarts that node's Pacemaker
+// daemons and isolates the node. The isolated node must be reset before a peer takes over the service.
 func TestOldWatchdogTimeoutSurvivesStackRestart(t *testing.T) {
 	bin := fakeWatchdogPrograms(t)
 	for title, size := range map[string]int{"tie-breaker": 2, "majority": 3} {

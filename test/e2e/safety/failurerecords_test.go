@@ -12,7 +12,8 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// prependToAgent makes the hooked agent run a command before each action.
+// prependToAgent edits the resource agent ocf:test:hooked, so that it runs the given shell command before each
+// action.
 func (c *cluster) prependToAgent(command string) {
 	c.write("ocf/test/hooked", 0o755, strings.Replace(c.read("ocf/test/hooked"), "case $1 in", command+"\ncase $1 in", 1))
 }
@@ -76,8 +77,9 @@ func TestStopTimeoutFencesNodeDespiteShortFailureTimeout(t *testing.T) {
 }
 
 // This test checks that a service does not start a second time when the failure of its probe expires. The service
-// runs on node3, but every action there reports "not installed". The stop of the service has to wait for a slow
-// dependent resource, and failure-timeout passes meanwhile.
+// runs on node3, but its agent on node3 begins to return "not installed" for every action. The cluster cannot stop
+// the service until a slow dependent resource has stopped. The failure-timeout of the service expires during that
+// wait.
 func TestExpiredNotInstalledFailureDoesNotDuplicateService(t *testing.T) {
 	for _, expiry := range []string{"0", "10s"} {
 		t.Run(expiry, func(t *testing.T) {
@@ -96,7 +98,8 @@ func TestExpiredNotInstalledFailureDoesNotDuplicateService(t *testing.T) {
 }
 
 // This test checks that a service still counts as active if its probe fails with on-fail=ignore. The service keeps
-// running on node3, but its health check fails. The policy "ignore" does not apply to the stop operation.
+// running on node3, but its health check fails. In this test's configurations, on-fail=ignore covers the probe but
+// not the stop operation.
 func TestIgnoredProbeFailureStillCountsAsActive(t *testing.T) {
 	t.Parallel()
 	for title, policy := range map[string]string{
@@ -149,9 +152,10 @@ func TestExpiredProbeFailureStillCountsAsActive(t *testing.T) {
 	}
 }
 
-// This test checks that a node that has left an unhealthy service running is fenced, even after the failure of the
-// service's probe has expired. The probe fails on node3 in maintenance mode, and the cluster stack on node3 then
-// stops. The service must not run twice when the maintenance ends.
+// This test checks that a node is fenced if it leaves the cluster while an unhealthy service is still running on
+// it. In maintenance mode, the probe of the service fails on node3, and the cluster stack on node3 then stops. The
+// failure expires before the maintenance ends. The cluster must nevertheless fence node3, and the service must not
+// run twice.
 func TestDepartedNodeIsFencedDespiteExpiredProbeFailure(t *testing.T) {
 	t.Parallel()
 	for _, expiry := range []string{"0", "15s"} {

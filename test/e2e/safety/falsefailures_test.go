@@ -42,6 +42,8 @@ func TestStoppedRoleMonitorWaitsForProbe(t *testing.T) {
 	}
 }
 
+// This test checks that a monitor for the Stopped role does not get a node fenced if the resource agent reports
+// "not installed" on that node.
 func TestStoppedRoleMonitorSparesNodeWithoutSoftware(t *testing.T) {
 	const monitor = "op monitor interval=3s role=Stopped"
 	for title, config := range map[string]string{

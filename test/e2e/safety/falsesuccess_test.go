@@ -11,8 +11,8 @@ import (
 	"time"
 )
 
-// installShipped installs one of Quorate's own agents as ocf:test:AGENT. If prefix is not empty, it is a command
-// through which the agent is run.
+// installShipped installs one of Quorate's own resource agents under the name ocf:test:AGENT. The argument prefix
+// is an optional wrapper command that runs the agent.
 func (c *cluster) installShipped(agent, prefix string) {
 	c.write("ocf/test/"+agent, 0o755, "#!/bin/sh\nexec "+prefix+" quorate ocf "+agent+" \"$@\"\n")
 }
@@ -142,8 +142,8 @@ func TestAttributeResourceSurvivesOutageOfCIBDaemon(t *testing.T) {
 }
 
 // This test checks that a degraded service keeps running and is still monitored after a refresh or a restart of
-// the executor. The monitor reports "degraded" from its first run on, so its pending record in the history is
-// never replaced by an ordinary result.
+// the executor. The recurring monitor returns "degraded" every time, including the first time. The operation
+// history therefore keeps the monitor's "pending" entry, which an ordinary result would have replaced.
 func TestDegradedServiceIsKeptAndStillMonitored(t *testing.T) {
 	for title, disturb := range executorDisturbances {
 		t.Run(title, func(t *testing.T) {
@@ -181,9 +181,10 @@ func TestSimulatedFailureDoesNotWithdrawFencing(t *testing.T) {
 	}
 }
 
-// This test checks that the order of a group holds if a refresh is requested while the executor is down. The
-// executor crashes during a start or stop. The agent changes the state that a probe sees at once, but needs 10 s
-// more to finish. The action of the other group member must not begin before then.
+// This test checks that the members of a group start and stop in order even if a refresh is requested while the
+// executor is down. The executor crashes while the member "svc" is starting or stopping. That action takes 10 s,
+// but a probe would report the new state from the beginning. The other member must not begin its own start or stop
+// until the action of "svc" has finished.
 func TestGroupOrderHoldsAfterRefreshDuringExecutorOutage(t *testing.T) {
 	for _, tc := range []struct{ action, change, group string }{
 		{"start", "touch", "svc next meta target-role=Stopped"},

@@ -15,9 +15,12 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// outletAgent simulates a device with numbered outlets. It records each call in calls.log, and each outlet that it has
-// switched in outlets.log. If the file stall-UNIT exists, the next switching action renames it to stalled-UNIT and
-// waits until that file is gone. The action then fails if the file broken-UNIT exists.
+// outletAgent is a fence agent that simulates a power strip with numbered outlets. It logs every call to
+// calls.log, and every successful on, off or reboot action to outlets.log.
+//
+// A test can inject faults with files whose names contain the device's "unit" parameter. If stall-UNIT exists, the
+// next on, off or reboot action renames the file to stalled-UNIT, and blocks until the test removes stalled-UNIT.
+// If broken-UNIT exists, these actions fail.
 const outletAgent = `#!/bin/sh
 cd @DIR@
 eval "$(grep -E '^(action|plug|unit)=')"
@@ -37,8 +40,8 @@ esac
 exit 0
 `
 
-// outletCluster starts three nodes with the given fence devices and a service on node3. The DC is node1. The executor
-// of node2 has a supervisor of its own.
+// outletCluster starts three nodes with the given fence devices and a service on node3. The DC is node1. Node2's
+// executor runs under a separate "quorate run" process, so that a test can stop the executor alone.
 func outletCluster(t *testing.T, devices string) *cluster {
 	t.Helper()
 	c := newCluster(t, 3)
@@ -73,8 +76,9 @@ func (c *cluster) awaitText(file, text string) {
 	lab.Until(c.t, limit, file+" has "+text, c.fileContains(file, text))
 }
 
-// checkNoMoreSwitching calls release, and checks that no fence device switches node3 afterward. It ignores the
-// outlets of other nodes, because a node whose executor stays down is legitimately fenced.
+// checkNoMoreSwitching calls the given function, and checks that no fence device switches an outlet of node3
+// afterward. Actions on the outlets of other nodes are ignored, because the cluster is right to fence a node whose
+// executor stays down.
 func (c *cluster) checkNoMoreSwitching(release func()) {
 	c.t.Helper()
 	before := c.read("outlets.log")
@@ -87,10 +91,11 @@ func (c *cluster) checkNoMoreSwitching(release func()) {
 	})
 }
 
-// This test checks that a running fencing does not combine the old fencing levels with new device parameters.
-// Node3 has two power supplies. While the management controller of node3 is not answering, one commit maps node3
-// to both power strips and puts the strips in one level. Neither the old nor the new configuration allows a single
-// strip to fence node3, so both strips must switch it off.
+// This test checks that a fencing operation in progress does not combine the old fencing levels with new device
+// parameters. Node3 has two power supplies, and its management controller (BMC) does not answer. While the cluster
+// is waiting for the BMC, a single commit assigns node3 an outlet on each of two power strips, and puts both
+// strips in one fencing level. Both strips must then switch node3 off, because neither the old nor the new
+// configuration allows one strip to fence node3 alone.
 func TestFencingDoesNotCombineOldLevelsWithNewParameters(t *testing.T) {
 	const (
 		devices = `primitive bmc stonith:fence_outlets params unit=bmc pcmk_host_list=node3
@@ -128,8 +133,9 @@ fencing_topology node3: bmc strip-a,strip-b`
 	}
 }
 
-// The cluster stops waiting for a fence agent when its timeout has passed. The agent must be dead by then, or it can
-// reset a target that has since been fenced and is back in service.
+// This test checks that a fence agent is killed when its timeout expires and the cluster stops waiting for it. An
+// agent that survived could reset the target much later, after another attempt has fenced the target and the
+// target has rejoined.
 func TestFenceAgentIsKilledAtTimeout(t *testing.T) {
 	for title, fault := range map[string]func(*cluster){
 		"executor works":      func(*cluster) {},
@@ -161,8 +167,10 @@ location device bmc 100: node2`)
 	}
 }
 
-// This test checks that a paused controller does not fence a node that has rejoined during the fencing delay. When
-// the controller resumes, it must process the return of the target before it acts on the expired delay.
+// This test checks that a node is not fenced if it rejoins during the fencing delay, even if the controller that
+// runs the device is paused. The test pauses node2's controller while that controller is waiting to fence node3.
+// Node3 then rejoins, and the delay expires. When the controller resumes, it must handle the return of node3
+// before it handles the expired delay.
 func TestPausedControllerDoesNotFenceReturnedNode(t *testing.T) {
 	for title, sig := range map[string]syscall.Signal{"running": syscall.SIGCONT, "paused": syscall.SIGSTOP} {
 		t.Run(title, func(t *testing.T) {

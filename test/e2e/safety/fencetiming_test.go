@@ -27,7 +27,9 @@ off | reboot) echo "$(date +%T.%3N) reset $hostname" >>outlets.log ;;
 esac
 `
 
-// A delay on the device that fences node1 must let node1 survive a split. It must not delay the fencing of node2.
+// This test checks that the delay of a fence device applies only to the target of that device. The device that
+// fences node1 has a delay, and the device that fences node2 has none. When the two-node cluster splits, node2
+// must be fenced first, so that node1 survives.
 func TestDeviceDelayDoesNotApplyToOtherTargets(t *testing.T) {
 	const (
 		first  = "\nprimitive fence-node1 stonith:fence_controller params hostname=node1 pcmk_delay_base=10s"
@@ -61,7 +63,8 @@ func TestDeviceDelayDoesNotApplyToOtherTargets(t *testing.T) {
 	}
 }
 
-// The time that the executor spends on an agent's metadata must count toward the timeout of the fencing.
+// This test checks that the fencing timeout includes the time that the executor spends waiting for the fence
+// agent's metadata action.
 func TestSlowMetadataCountsTowardFencingTimeout(t *testing.T) {
 	for title, slow := range map[string]bool{"fast metadata": false, "slow metadata": true} {
 		t.Run(title, func(t *testing.T) {
@@ -113,7 +116,8 @@ func TestFailedManualFencingsDoNotHoldUpRecovery(t *testing.T) {
 	}
 }
 
-// A file with one fencing_topology line for each node must be applied in full, or be refused.
+// This test checks that "crm configure load" does not drop any fencing levels from a file that has a separate
+// fencing_topology line for each node. The command must either apply all the lines or reject the file.
 func TestLoadKeepsAllFencingTopologyLines(t *testing.T) {
 	for title, separator := range map[string]string{"one line": " ", "two lines": "\nfencing_topology "} {
 		t.Run(title, func(t *testing.T) {

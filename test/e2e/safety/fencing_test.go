@@ -55,9 +55,9 @@ location device switch 100: node3`)
 	c.awaitService(1, 2)
 }
 
-// fenceNode3 fences node3, with the test acting as the power switch. It starts "stonith_admin
-// --reboot", powers node3 off, calls beforeConfirming, and then lets the fence agent report
-// success. It returns the stonith_admin command without waiting for it.
+// fenceNode3 fences node3, and the test itself plays the part of the power switch. The function starts
+// "stonith_admin --reboot", powers node3 off, and calls the function beforeConfirming. It then lets the fence
+// agent report success. It returns the stonith_admin command, which might still be running.
 func (c *cluster) fenceNode3(beforeConfirming func()) *exec.Cmd {
 	c.t.Helper()
 	c.write("hold-fencing", 0o644, "")

@@ -33,9 +33,9 @@ func TestServiceWaitsForStopOfGuestBootedByHand(t *testing.T) {
 	})
 }
 
-// This test checks that a guest node is connected after a probe has found its container on a host that the
-// container has to leave. The guest runs no resources and is disconnected at the time of the probe. After the
-// container has moved, the service must start in the guest.
+// This test checks that the cluster connects to a guest node whose container has to move right after a probe. The
+// probe finds the container running on the wrong host. At that time, the guest runs no resources and is not
+// connected. After the container has moved, the service must start in the guest.
 func TestMigratableGuestFoundByProbeIsConnected(t *testing.T) {
 	const (
 		idle = "|crm resource stop svc|idle"

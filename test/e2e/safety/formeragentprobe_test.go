@@ -8,9 +8,9 @@ import (
 	"testing"
 )
 
-// newWideAgentCluster returns a cluster that runs the resource "shares" on node3 with the agent "wide", which
-// manages items a and b. The service on node2 is ordered after that resource. The function also installs the agent
-// "narrow", which manages only item a.
+// newWideAgentCluster returns a cluster with two resource agents. The agent "wide" manages two dummy items, a and
+// b, and the agent "narrow" manages only item a. The resource "shares" runs on node3 and uses "wide". The resource
+// "svc" runs on node2 and is ordered after "shares".
 func newWideAgentCluster(t *testing.T, stopPolicy string) *cluster {
 	c := newHookedCluster(t, "")
 	for agent, items := range map[string]string{"wide": "a,b", "narrow": "a"} {
@@ -41,9 +41,10 @@ func (c *cluster) checkItemBMovesToNode1() {
 	}
 }
 
-// This test checks that a resource is stopped with the agent that started it. An administrator changes the agent
-// from "wide" to "narrow". The resulting restart is blocked, because a dependent resource fails to stop. After a
-// cleanup has ended the block, the stop must use "wide", which is the only agent that deactivates item b.
+// This test checks that a resource is stopped with the agent that started it. The agent "wide" manages two dummy
+// items, a and b, and the agent "narrow" manages only item a. An administrator changes the resource's agent from
+// "wide" to "narrow". The resulting restart is blocked, because a dependent resource fails to stop. After a
+// cleanup has unblocked the restart, the resource must stop with "wide". Otherwise, item b would stay active.
 func TestResourceStopsWithOldAgentAfterBlockedRestart(t *testing.T) {
 	withControl(t, func(t *testing.T, isBlocked bool) {
 		c := newWideAgentCluster(t, "on-fail=block")

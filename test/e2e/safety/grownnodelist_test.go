@@ -10,9 +10,9 @@ import (
 	"time"
 )
 
-// clusterWithSpareNodes starts node1 to node3 with fake watchdogs and a nodelist of only these three nodes. The
-// service runs on the node whose number is home. The function then extends the nodelist in each corosync.conf to
-// size nodes, but does not reload the files.
+// clusterWithSpareNodes starts node1, node2 and node3 with fake watchdogs and a nodelist that contains only these
+// three nodes. It then extends the nodelist in each corosync.conf, but does not reload the files. The argument
+// size is the length of the extended nodelist. The argument home is the number of the node that runs the service.
 func clusterWithSpareNodes(t *testing.T, bin string, size, home int) *cluster {
 	c := newCluster(t, size)
 	c.bin = bin

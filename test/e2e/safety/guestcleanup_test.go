@@ -5,9 +5,10 @@ package safety
 
 import "testing"
 
-// This test checks that a cleanup does not make a crashed guest node count as connected. The guest crashes while
-// its container is unmanaged, and the container's monitor still succeeds. A resource that is ordered after the
-// guest's service must not start after the cleanup.
+// This test checks that the cluster does not consider a crashed guest node to be connected after a cleanup. The
+// guest crashes while its container resource is unmanaged, and the container's monitor keeps reporting success.
+// The resource "app" is ordered after the service in the guest. An administrator cleans up the container, and
+// "app" must still not start.
 func TestCleanupDoesNotStartDependentOfLostGuest(t *testing.T) {
 	const (
 		app     = "primitive app ocf:test:traced params needs=up.svc meta target-role=Stopped\nlocation near app inf: node2\n"
@@ -21,10 +22,10 @@ func TestCleanupDoesNotStartDependentOfLostGuest(t *testing.T) {
 	})
 }
 
-// This test checks that a crashed guest node is recovered once its container is managed again, even after a
-// cleanup. The guest crashes while the container is unmanaged. Only the monitor of the connection reports the
-// crash, because the service has no monitor. After a cleanup, the cluster first tries to reconnect until
-// remote-connect-timeout has passed.
+// This test checks that a cleanup does not prevent the recovery of a crashed guest node. The guest crashes while
+// its container resource is unmanaged. The service in the guest has no monitor, so only the monitor of the
+// connection reports the crash. An administrator cleans up the container and makes it managed again. The cluster
+// first tries to reconnect to the guest. When remote-connect-timeout has passed, it must recover the guest.
 func TestLostGuestIsRecoveredAfterCleanup(t *testing.T) {
 	const (
 		guest = tracedGuest + "primitive svc ocf:test:traced\nlocation far svc 200: g|" +

@@ -5,8 +5,9 @@ package safety
 
 import "testing"
 
-// A guest crashes while its host is in maintenance. A dependent of the guest's service must not start until the
-// service is back.
+// This test checks that a resource does not start while its prerequisite is down because a guest node has crashed.
+// The prerequisite runs in the guest, and the guest crashes while its host is in maintenance. The dependent
+// resource must wait until the prerequisite is running again.
 func TestDependentWaitsForCrashedGuestDuringHostMaintenance(t *testing.T) {
 	const (
 		guest = serviceInGuest + "primitive app ocf:test:traced params needs=up.svc meta target-role=Stopped\n" +

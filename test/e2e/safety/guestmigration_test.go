@@ -56,7 +56,8 @@ func TestGuestMigratedByHandSurvivesLossOfFormerHost(t *testing.T) {
 	runNestedCases(t, map[string]string{
 		"control": moved + manage,
 		"loss":    moved + losesHost("3") + manage,
-		// The guest's daemon has died meanwhile, so the attempt to connect fails and the guest is restarted.
+		// In this case, the test also kills the guest's remote daemon before the container is managed again. The
+		// cluster then fails to connect to the guest, and must restart the guest.
 		"no answer": moved + losesHost("3") + "|sleep 10|sh kill -9 $(cat up.vm.node1)|crm resource manage vm|event start svc",
 	})
 }

@@ -8,10 +8,11 @@ import (
 	"testing"
 )
 
-// This test checks that a refresh of all resources tells the cluster that a service in a guest node runs with new
-// parameters. The guest is in maintenance because its host is. An administrator adds item b to the service's
-// parameters, restarts the service by hand, and refreshes all resources. That refresh also erases the history of
-// the container. The next stop must use the new parameters, so that it deactivates item b.
+// This test checks that, after a refresh of all resources, the cluster knows that a service in a guest node runs
+// with new parameters. The guest's host is in maintenance, so the guest is in maintenance too. An administrator
+// changes the service's parameter "items" from "a" to "a,b", and restarts the service by hand. The administrator
+// then refreshes all resources, which also erases the history of the guest's container. The next stop of the
+// service must use the new value. Otherwise, item b would stay active.
 func TestGuestServiceStopsWithNewParametersAfterFullRefresh(t *testing.T) {
 	for title, refresh := range map[string]string{
 		"control":       "crm_resource --refresh -r shares",
@@ -39,10 +40,11 @@ func TestGuestServiceStopsWithNewParametersAfterFullRefresh(t *testing.T) {
 	}
 }
 
-// This test checks that a refresh of a service in a guest node takes effect while the guest's container is being
-// probed. The guest's host is in maintenance, and an administrator has restarted the service by hand with new
-// parameters. The administrator refreshes the container, and refreshes the service before the container's probe
-// has finished. The guest still counts as in maintenance, so the next stop must use the new parameters.
+// This test checks that a service in a guest node can be refreshed while the guest's container is being probed.
+// The guest's host is in maintenance, and an administrator has restarted the service by hand with new parameters.
+// The administrator refreshes the container, and then refreshes the service before the container's probe has
+// finished. During that probe, the cluster must still treat the guest as being in maintenance. The next stop of
+// the service must therefore use the new parameters.
 func TestRefreshOfGuestServiceDuringContainerProbe(t *testing.T) {
 	c := newRemoteRollbackCluster(t, "guest")
 	c.write("ocf/test/list", 0o755, strings.ReplaceAll(listAgent, "@DIR@", c.dir))

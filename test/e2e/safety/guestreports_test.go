@@ -5,7 +5,7 @@ package safety
 
 import "testing"
 
-// Configurations and steps for [runNestedCases].
+// These constants are configuration snippets and steps for the test scripts that [runNestedCases] runs.
 const (
 	serviceInGuest     = tracedGuest + tracedService + "location far svc 200: g\n"
 	stepsColdStart     = "|off 1|off 2|off 3|start 1|start 2|start 3|online"
@@ -18,8 +18,9 @@ const (
 	banningRule   = "rule -inf: not_defined ready"
 )
 
-// stepsAdmit returns steps that restrict the service, by the given location rule, to nodes with the attribute
-// "ready". The steps set that attribute permanently on node1, and as a transient attribute on the given node.
+// stepsAdmit returns script steps that allow the service to run only on nodes with the attribute "ready". The
+// argument rule is the location rule that enforces this restriction. The steps set "ready" as a permanent
+// attribute on node1, and as a transient attribute on the given node.
 func stepsAdmit(node, rule string) string {
 	return "|crm_attribute -n ready -v 1 -N node1|crm_attribute -n ready -v 1 -l reboot -N " + node +
 		"|load location usable svc " + rule + "|idle"

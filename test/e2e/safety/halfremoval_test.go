@@ -11,8 +11,9 @@ import (
 )
 
 // This test checks that a node is not fenced while it is being removed from the cluster. Node4 has shut down
-// cleanly and has a standby attribute. An administrator removes node4 on another node, which is slow to delete
-// node4's entry from the CIB, or crashes before it does so.
+// cleanly and has a standby attribute. An administrator runs "crm_node --remove node4" on one of the remaining
+// nodes. On that node, a daemon is down, pauses or crashes, which delays or prevents the deletion of node4's entry
+// from the CIB.
 func TestNodeWithAttributesIsNotFencedDuringRemoval(t *testing.T) {
 	t.Parallel()
 	for _, fault := range []string{"control", "cibd is down", "crmd pauses", "crmd crashes"} {
@@ -33,8 +34,9 @@ func TestNodeWithAttributesIsNotFencedDuringRemoval(t *testing.T) {
 				c.awaitIdle(dc)
 				c.signal(admin, "cibd", syscall.SIGKILL)
 			case strings.HasPrefix(fault, "crmd"):
-				// Pausing the ring only serves to time the fault. The controller must fail after it has sent its
-				// message, but before the message is delivered.
+				// The controller on the administrator's node must fail after it has sent its message about the
+				// removal, but before that message is delivered. To get this timing, stall message delivery by
+				// suspending messagingd on another node.
 				c.signalProcesses(third, "messagingd", syscall.SIGSTOP)
 			}
 			done := make(chan struct{})

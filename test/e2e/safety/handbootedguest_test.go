@@ -35,10 +35,10 @@ func TestServiceInGuestBootedByHandDoesNotStartTwice(t *testing.T) {
 }
 
 // This test checks that a service does not start elsewhere while the container of its guest node is being probed.
-// During a storage outage, both the guest and the service fail to start. An administrator then puts the guest's
-// host and the service in maintenance, starts the guest and the service by hand, and refreshes all resources. The
-// maintenance ends while the container's probe is still running. In the control case, the cluster never tries to
-// start the guest.
+// During a storage outage, both the guest and the service fail to start. After the outage, an administrator turns
+// on maintenance for the guest's host and for the service. The administrator starts the guest and the service by
+// hand, and refreshes all resources. The maintenance ends while the container's probe is still running. In the
+// control case, the cluster does not try to restart the guest during the outage.
 func TestServiceWaitsForProbeOfContainerThatFailedToStart(t *testing.T) {
 	const (
 		config = tracedGuest + "location only vm rule -inf: #uname ne node2\n" + tracedService + "location far svc 200: g\n"

@@ -110,10 +110,10 @@ func TestBlockAfterFailedMigrationSurvivesExecutorCrash(t *testing.T) {
 	}
 }
 
-// This test checks that a resource does not become active or promoted on two nodes through a leftover process. A
-// start or promotion fails on node3, but leaves a background process. That process completes the work and exits
-// while the following stop or demotion is running. The executor crashes during that stop or demotion, except in
-// the control case.
+// This test checks that a leftover process of a failed action cannot make a resource active or promoted on two
+// nodes. A start or promotion fails on node3, but leaves a background process running. The cluster reacts with a
+// stop or demotion. While that action is running, the background process completes the failed start or promotion,
+// and exits. The executor also crashes during the stop or demotion, except in the control case.
 func TestLeftoverProcessCannotDuplicateServiceAfterExecutorCrash(t *testing.T) {
 	for _, tc := range []struct{ action, undo, state string }{{"start", "stop", "active"}, {"promote", "demote", "promoted"}} {
 		for _, fault := range []string{"nothing", "crash"} {
@@ -147,6 +147,9 @@ func TestLeftoverProcessCannotDuplicateServiceAfterExecutorCrash(t *testing.T) {
 	}
 }
 
+// This test checks that the instance on node1 is not promoted until the old promoted instance on node3 has
+// stopped. The demotion on node3 fails, and node3's executor crashes or restarts during the slow stop that
+// follows.
 func TestPromotionWaitsForOldPrimaryToStopDespiteExecutorRestart(t *testing.T) {
 	for _, fault := range []string{"crash", "restart"} {
 		t.Run(fault, func(t *testing.T) {
@@ -181,7 +184,8 @@ func (c *cluster) stopExecutorOfNode3() {
 	c.signal(3, "lrmd", syscall.SIGKILL)
 }
 
-// Every run of the stop succeeds within its timeout, so a crash of the executor must not get the node fenced.
+// This test checks that a node is not fenced if its executor crashes during a slow stop and has to repeat the
+// stop. Each attempt takes 18 s, which is within the stop timeout of 20 s.
 func TestRepeatedSlowStopDoesNotFence(t *testing.T) {
 	for _, fault := range []string{"control", "crash"} {
 		t.Run(fault, func(t *testing.T) {
@@ -201,7 +205,8 @@ func TestRepeatedSlowStopDoesNotFence(t *testing.T) {
 	}
 }
 
-// A stop that exits with any code but 0 has failed, whether or not the executor crashes meanwhile.
+// This test checks that a stop counts as failed if it exits with 7 (not running) or 190 (degraded). The node must
+// be fenced, even if the executor crashes during the stop.
 func TestStopWithUnusualExitCodeFailsDespiteExecutorCrash(t *testing.T) {
 	for _, code := range []string{"7", "190"} {
 		for _, fault := range []string{"control", "crash"} {

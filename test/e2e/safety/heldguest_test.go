@@ -5,7 +5,8 @@ package safety
 
 import "testing"
 
-// The resource d is ordered after the container vm, and is blocked if its stop fails.
+// These constants are building blocks for the test scripts in this file. They define a resource "d" that is
+// ordered after the guest's container "vm". The stop operation of "d" has on-fail=block.
 const (
 	containerDependent = "primitive d ocf:test:traced op stop interval=0 timeout=20s on-fail=block\n" +
 		"location dhome d inf: node2\norder o Mandatory: vm d\n"
@@ -51,9 +52,11 @@ func TestFailedDemotionInUnfenceableGuestBlocksPromotion(t *testing.T) {
 	})
 }
 
-// This test checks that a prerequisite of a group in a guest node does not stop until the guest's host has been
-// fenced. The host, node3, is isolated, and a colocation constraint then forces the prerequisite on node2 to stop.
-// A resource that depends on the guest's container is blocked, except in the control case.
+// This test checks that the prerequisite of a group keeps running until the group is known to have stopped. The
+// group runs in a guest node on node3, and the prerequisite runs on node2. The test isolates node3, and a
+// colocation constraint then forces the prerequisite to stop. That stop must wait until node3 has been fenced. In
+// one case, a resource that depends on the guest's container is blocked. In another case, the container is in
+// maintenance.
 func TestPrerequisiteStopsOnlyAfterGuestHostIsFenced(t *testing.T) {
 	const (
 		config = tracedGuest + containerDependent + tracedService + "group apps svc\nlocation far apps inf: g\n" +
@@ -93,7 +96,8 @@ func TestOldFailedMigrationDoesNotExceedCloneMax(t *testing.T) {
 	})
 }
 
-// The host of a guest dies while a dependent of the container is blocked. The guest's service must be recovered.
+// This test checks that the service in a guest node is recovered when the guest's host loses power. The recovery
+// must happen even if a resource that depends on the guest's container is blocked by a failed stop.
 func TestServiceOfGuestIsRecoveredDespiteBlockedDependent(t *testing.T) {
 	const (
 		config = tracedGuest + containerDependent + tracedService + "location far svc 200: g|file up.svc.vm@node3"
@@ -102,10 +106,10 @@ func TestServiceOfGuestIsRecoveredDespiteBlockedDependent(t *testing.T) {
 	runWalkCases(t, map[string]string{"control": config + loss, "blocked dependent": config + blockContainerDependent + loss})
 }
 
-// This test checks that no other instance is promoted while a guest node still runs an instance whose demotion has
-// failed. The monitor of the guest's container fails too, but an administrator puts the container in maintenance
-// before the cluster has stopped it. One control case omits the maintenance, and the other omits the failure of
-// the demotion.
+// This test checks that the cluster does not promote a second instance after a demotion has failed in a guest node
+// that keeps running. The monitor of the guest's container also fails, so the cluster plans to stop the container.
+// An administrator prevents that stop by putting the container in maintenance. In one control case, the container
+// is not put in maintenance. In the other control case, the demotion succeeds.
 func TestFailedDemotionInUnmanagedGuestBlocksPromotion(t *testing.T) {
 	const (
 		config = tracedGuest + containerDependent + "primitive db ocf:test:traced params many=1\n" +

@@ -60,7 +60,8 @@ func TestManualFencingWorksDuringCIBDaemonOutage(t *testing.T) {
 	}
 }
 
-// A request to switch a node on must not overtake an earlier request to switch it off. It may be refused.
+// This test checks that a request to power a node on is not executed before an earlier request to power the node
+// off. The cluster is allowed to refuse the power-on request instead.
 func TestPowerOnDoesNotOvertakePowerOff(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := clusterWithSeparateCIBs(t, powerStrip("a", "a", 3))
@@ -138,10 +139,10 @@ func TestNodeKeepsResourcesWhileCIBDaemonSynchronizes(t *testing.T) {
 	})
 }
 
-// This test checks that a fencing through an outdated outlet number does not count as a successful fencing. Node1
-// is down while the outlet of node3 is corrected. Node1 then starts alone, and an administrator requests the
-// fencing of node3 there. Once node1 has regained quorum and received the current CIB, node3 must be fenced
-// through the correct outlet.
+// This test checks that a node does not count as fenced if the wrong outlet of a power strip was switched. While
+// node1 is down, an administrator corrects node3's outlet number in the device's configuration. Node1 then starts
+// alone with its outdated CIB, and the administrator asks node1 to fence node3. Once node1 has regained quorum and
+// received the current CIB, node3 must be fenced through the correct outlet.
 func TestFencingThroughOutdatedOutletIsRepeatedWithQuorum(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := outletCluster(t, powerStrip("a", "a", 4))
@@ -164,7 +165,8 @@ func TestFencingThroughOutdatedOutletIsRepeatedWithQuorum(t *testing.T) {
 	})
 }
 
-// Requests that never reached a device must not delay the cluster's own fencing.
+// This test checks that refused manual fencing requests do not delay automatic fencing. The requests never reach a
+// fence device, so they must not cause the backoff that follows a failed fencing attempt.
 func TestRefusedRequestsCauseNoBackoff(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := outletCluster(t, powerStrip("a", "a", 3))

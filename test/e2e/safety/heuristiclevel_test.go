@@ -11,10 +11,10 @@ import (
 	"time"
 )
 
-// This test checks that a node stays cut off from its disks after it was fenced by a level that begins with a
-// heuristic device. Only the storage device of the level has an effect, so the service keeps running on node3
-// without its disks. When the cluster stack on node3 starts again during maintenance, that old copy of the service
-// must not regain the disks.
+// This test checks that a node stays cut off from its disks if it was fenced by a fencing level whose first device
+// is a heuristic. The level cuts node3 off from its disks but does not power it off, so the old copy of the
+// service keeps running on node3. The cluster stack on node3 then starts again in maintenance mode. The old copy
+// of the service must not regain access to the disks.
 func TestNodeStaysFencedByLevelWithHeuristicDevice(t *testing.T) {
 	for title, level := range map[string]string{"control": "other,ping,disk", "fault": "ping,other,disk"} {
 		t.Run(title, func(t *testing.T) {
@@ -51,8 +51,8 @@ fencing_topology `+level+"\n"+service+preferNode3+"\nlocation spare svc 50: node
 	}
 }
 
-// This test checks that two nodes that have fenced each other at a fabric switch do not both unfence themselves
-// and run the service. Their fencing level begins with a heuristic device.
+// This test checks that the service does not run twice after two nodes have fenced each other at a fabric switch.
+// The service would run twice if each node unfenced itself. The first device in the fencing level is a heuristic.
 func TestMutualFencingByLevelWithHeuristicDevice(t *testing.T) {
 	for title, level := range map[string]string{"control": "other,ping,disk", "fault": "ping,other,disk"} {
 		t.Run(title, func(t *testing.T) {
