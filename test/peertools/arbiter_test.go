@@ -131,8 +131,8 @@ func (s *site) stop() {
 	}
 }
 
-// awaitVotes waits until each node reports the given vote total, and checks that the totals
-// stay the same for a while. A node with at least two votes must be quorate.
+// awaitVotes waits until the first and the second node report the given total numbers of votes. It then checks
+// that those totals stay the same for a while. A node must report quorum if and only if its total is at least two.
 func (s *site) awaitVotes(first, second int) {
 	s.t.Helper()
 	holds := func() error {

@@ -116,8 +116,8 @@ func (s stack) run(t *testing.T, table []step) []string {
 			if members > 0 && !strings.Contains(out.Stdout, fmt.Sprintf("Nodes:            %d", members)) || members == 0 && out.Code != 1 {
 				return errors.New(out.String())
 			}
-			// Also wait for the link status, which can still say "connected" shortly after a node
-			// has stopped.
+			// Also wait until the link status is up to date. For a short time after a node has stopped, the link
+			// to that node can still be shown as "connected".
 			out = first.Exec(ctx, "corosync-cfgtool", "-s")
 			if members > 0 && strings.Count(out.Stdout, ":\tconnected\n") != members-1 {
 				return errors.New(out.String())

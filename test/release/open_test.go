@@ -78,9 +78,8 @@ func TestCIBOfEachReleaseCanBeRead(t *testing.T) {
 			if root == nil {
 				t.Fatalf("no CIB was loaded: %v", notes)
 			}
-			// If the release has no change log and the backup CIB was loaded, skip the comparison, because the
-			// backup might be outdated. If the release has a change log, replaying the log must bring even the
-			// backup up to date.
+			// A backup of the CIB might be outdated, and only replaying the change log brings the backup up to
+			// date. Therefore, skip the comparison if the backup was loaded and the release has no change log.
 			complete := len(notes) == 0 || hasLogs(t)
 			if got := document.Child(root, "configuration"); complete && !document.Equal(got, want) {
 				t.Errorf("loaded configuration:\n%s\nwant the one that the release reported:\n%s", document.Format(got), document.Format(want))
@@ -90,7 +89,7 @@ func TestCIBOfEachReleaseCanBeRead(t *testing.T) {
 		if notes := open(); len(notes) > 0 {
 			t.Errorf("loading the CIB produced warnings: %v", notes)
 		}
-		// The backup must load if cib.xml is lost.
+		// If cib.xml is lost, the store must load the backup of the CIB instead.
 		if err := os.Remove(filepath.Join(dir, "cib.xml")); err != nil {
 			t.Fatal(err)
 		}

@@ -127,8 +127,8 @@ func (n *node) cibWithLogOnlyChanges() map[string][]byte {
 		}
 		files[backup] = n.read(cibDir + "/" + backup)
 		files[changeLog] = n.read(cibDir + "/" + changeLog)
-		// Check that cib.xml still lacks the writes. On a busy machine, cib.xml might have been updated in the
-		// meantime.
+		// Return the files only if cib.xml does not contain the two writes yet. On a busy machine, cib.xml might
+		// have been updated while the files were being read.
 		if !bytes.Contains(n.read(cibDir+"/cib.xml"), []byte(marker)) {
 			return files
 		}

@@ -190,9 +190,9 @@ func (l *loadedRing) sample(t *testing.T, at time.Duration) {
 	}
 }
 
-// countChanges returns the number of new rings since the load began, and the number of times that the membership
-// protocol entered its gather state. Each node counts separately, and each result is the highest count among the
-// nodes.
+// countChanges returns two counts for the time since the load began. The first is the number of new rings, and the
+// second is how often the membership protocol entered its gather state. Each node keeps its own counters, and
+// countChanges returns the highest value of each counter.
 func (l *loadedRing) countChanges() (rings, gathers int64) {
 	for i := range l.nodes {
 		rings = max(rings, l.last[i].rings-l.baseline[i].rings)

@@ -125,8 +125,8 @@ func (l *bareLab) measureFormation(tb testing.TB) time.Duration {
 	return l.logIfSlow(tb, "start", awaitRing(tb, began, l.nodes).Sub(began))
 }
 
-// measureDeath powers a machine off and returns the time until the others have formed a ring
-// without it. It then starts the machine again.
+// measureDeath powers a machine off, and returns how long the remaining machines take to form a new ring. It boots
+// the machine again before it returns.
 func (l *bareLab) measureDeath(tb testing.TB, victim *bareNode) time.Duration {
 	tb.Helper()
 	l.awaitFullRing(tb)
@@ -146,8 +146,9 @@ func (l *bareLab) measureDeath(tb testing.TB, victim *bareNode) time.Duration {
 	return took
 }
 
-// measureMerge disconnects a machine until both sides have formed their own rings, reconnects
-// it, and returns the time until the rings have merged.
+// measureMerge returns how long two rings take to merge. It disconnects one machine from the network, and waits
+// until that machine and the remaining machines have formed separate rings. It then reconnects the machine and
+// measures the time from that moment.
 func (l *bareLab) measureMerge(tb testing.TB, victim *bareNode) time.Duration {
 	tb.Helper()
 	l.awaitFullRing(tb)

@@ -60,8 +60,8 @@ func BenchmarkScale(b *testing.B) {
 	}
 }
 
-// checkRingStays checks that the ring does not change during the period that is set in the environment variable
-// named by HoldVariable.
+// checkRingStays waits for a period, and checks that the ring has not changed in that time. The period comes from
+// an environment variable (see HoldVariable). If the variable is not set, checkRingStays does nothing.
 func (l *bareLab) checkRingStays(tb testing.TB) {
 	tb.Helper()
 	period, err := time.ParseDuration(os.Getenv(HoldVariable))
@@ -93,9 +93,9 @@ func (l *bareLab) counts(tb testing.TB) []memberStats {
 	return all
 }
 
-// measureStream sends messages from the first node for the given period. It returns the benchmark
-// result and the token rotation time. It averages the rotation time over each sampling interval and
-// returns the lowest of these averages.
+// measureStream sends messages from the first node for the given period. It returns the benchmark result and the
+// token rotation time. To determine the rotation time, it divides the period into sampling intervals, computes the
+// average for each interval, and takes the lowest average.
 func (l *bareLab) measureStream(tb testing.TB, size int, period time.Duration) (runResult, time.Duration) {
 	tb.Helper()
 	var rotation time.Duration

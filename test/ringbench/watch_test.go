@@ -82,8 +82,9 @@ func (w *watcher) last() (view, <-chan struct{}) {
 	return w.views[len(w.views)-1], w.changed
 }
 
-// changedAt returns the time at which the client last changed from a different view to v. It
-// ignores views that arrived before the given time.
+// changedAt returns the time at which the client's view most recently became equal to v. If the client received
+// that view several times in a row, the first arrival counts. Views that arrived before the given moment are
+// ignored.
 func (w *watcher) changedAt(moment time.Time, v view) time.Time {
 	w.mu.Lock()
 	defer w.mu.Unlock()

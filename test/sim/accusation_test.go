@@ -42,9 +42,9 @@ func isRingOf(nodes []*node) bool {
 	return !slices.ContainsFunc(nodes, func(n *node) bool { return n.ring != nodes[0].ring || len(n.membs) != len(nodes) })
 }
 
-// This test checks that a node that loses its links to two peers at once is the only node to leave the ring. All
-// other nodes can still reach each other, so they must stay together. They must form their new ring before the
-// shortest recommended quorum lease expires.
+// This test checks that the ring excludes only the faulty node when one node loses its links to two peers at once.
+// All other nodes can still reach each other, so they must stay together. They must form their new ring before the
+// shortest recommended quorum lease would expire.
 func TestOnlyNodeWithTwoBrokenLinksLeavesRing(t *testing.T) {
 	for _, bothWays := range []bool{true, false} {
 		for seed := range uint64(40) {
@@ -68,8 +68,8 @@ func TestOnlyNodeWithTwoBrokenLinksLeavesRing(t *testing.T) {
 
 // This test checks that crashed nodes are removed from the ring without waiting for the consensus timeout. If a
 // member reports one peer as dead, the other members must accept the report immediately. If a member reports two
-// peers as dead, the other members must accept the report once it has been repeated. The reporting member must
-// stay in the ring.
+// peers as dead, the other members must accept the report when the member sends it a second time. In both cases,
+// the member that sent the report must stay in the ring.
 func TestDeadNodesAreRemovedWithoutWaitingForConsensus(t *testing.T) {
 	const formation = 10 * time.Millisecond
 	for seed := range uint64(40) {

@@ -163,8 +163,8 @@ func (c *cluster) isDrained() bool {
 	return true
 }
 
-// tripleLossPercent returns the percentage of all three-packet losses that the test samples. The percentage does
-// not apply to losses of one or two packets.
+// tripleLossPercent returns the percentage of three-packet combinations whose loss the test simulates. The test
+// always covers all losses of one or two packets.
 func tripleLossPercent(t *testing.T) int {
 	percent := 5
 	if testing.Short() {
@@ -203,10 +203,10 @@ func (s *lossSweep) runWithLosses(count *atomic.Int64, late time.Duration, lost 
 	return packets
 }
 
-// sweepFrom tests the loss of packet i, both alone and combined with the loss of up to two later packets. Each
-// loss changes the traffic that follows. The sweep therefore first runs the scenario with only the earlier losses,
-// and picks the next packet to drop from the packets of that run. The sweep ignores packets that are sent after
-// the ring has become stable, because losing those packets makes no difference.
+// sweepFrom tests the loss of packet i, both alone and together with the loss of one or two later packets. Losing
+// a packet changes which packets are sent afterward. To choose an additional packet to drop, sweepFrom therefore
+// first runs the scenario with only the losses chosen so far. It ignores packets that are sent after the ring has
+// become stable, because losing those packets makes no difference.
 func (s *lossSweep) sweepFrom(i int) {
 	n := s.runWithLosses(&s.singles, 0, i)
 	for late := 500 * time.Microsecond; late < 20*time.Millisecond; late = late * 3 / 2 {

@@ -368,9 +368,9 @@ func (d *device) notifyLater() {
 	})
 }
 
-// onRegularConfig handles a new regular (not transitional) ring configuration. It
-// withdraws the device's vote for the previous ring. If quorum depends on the device's
-// vote, it also delays the ring's synchronization.
+// onRegularConfig is called when the node installs a new regular (not transitional) ring configuration. The method
+// withdraws the vote that the quorum device cast for the previous ring. If the new ring's quorum depends on the
+// device's vote, the method also makes the ring's synchronization wait for that vote.
 func (d *device) onRegularConfig(b *voteState, a *totem.ConfChange) {
 	if d.core == nil {
 		return

@@ -47,8 +47,8 @@ type configRecord struct {
 type history struct {
 	id      incarnationID
 	configs []*configRecord
-	// The seen slice has one entry for each message. An entry is 0 if the node has not delivered the message.
-	// Otherwise, the entry is the number of the ring on which the message was delivered, plus 1.
+	// The slice "seen" has one entry for each message. The entry is 0 if the node has not delivered the message.
+	// If the node has delivered the message on ring number n, the entry is n+1.
 	seen    []int32
 	last    map[stream]uint64 // counter of the latest delivered message in each stream
 	crashed bool
@@ -61,8 +61,9 @@ func (h *history) currentConfig() *configRecord {
 	return h.configs[len(h.configs)-1]
 }
 
-// A checker records what applications see, and detects violations of the messaging invariants, which this package
-// calls rules. The checker keeps a single list of violations, whether it finds them during the run or afterward.
+// A checker records what applications see, and detects violations of the messaging invariants. This package calls
+// those invariants rules. Some rules are checked during the run and others at its end, but all violations go into
+// the same list.
 type checker struct {
 	sent         []sentMessage
 	incarnations map[incarnationID]*history
@@ -73,8 +74,7 @@ type checker struct {
 	ringSeq      map[messaging.NodeID]uint64 // each node's newest ring, across all its incarnations
 	// versions holds the protocol version of each ring.
 	versions map[messaging.RingID]protocol.Version
-	// The holdSync flag is set if ordinary messages must not be delivered until a new ring has
-	// synchronized.
+	// The flag holdSync is set if a new ring must finish its synchronization before it delivers ordinary messages.
 	holdSync       bool
 	faults         []string
 	spans          *groupSyncChecker
@@ -145,8 +145,8 @@ func (k *checker) submitted(id msgID, ev *totem.Submit) {
 	k.sent = append(k.sent, sentMessage{id: id, sync: ev.Sync, flow: ev.Flow, sum: crc32.ChecksumIEEE(ev.Body)})
 }
 
-// deliveredIn returns the number of the ring in which the node delivered message m. The result is
-// offset by 1, so that 0 can mean that the node never delivered the message.
+// deliveredIn returns n+1 if the node delivered message m on ring number n. It returns 0 if the node never
+// delivered the message.
 func (h *history) deliveredIn(m int) int32 {
 	if m >= len(h.seen) {
 		return 0

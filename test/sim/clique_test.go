@@ -18,8 +18,8 @@ import (
 // oneWayCuts is a set of (sender, receiver) pairs of node indexes whose packets are dropped.
 type oneWayCuts [][2]int
 
-// runUntilStable forms a ring with the real encryption and link layer, blocks the one-way paths that are listed in
-// the set o, and then runs the simulation for 120 s. It returns the resulting rings, and the number of ring
+// runUntilStable forms a ring that uses the real encryption and link layer. It then blocks each one-way path in
+// the receiver o, and runs the simulation for 120 s. It returns the resulting rings, and the number of ring
 // changes in the last 60 s.
 func (o oneWayCuts) runUntilStable(t *testing.T, seed uint64, nodes int) (rings string, changes int) {
 	t.Helper()
@@ -61,10 +61,10 @@ func (o oneWayCuts) runUntilStable(t *testing.T, seed uint64, nodes int) (rings 
 	return fmt.Sprint(all), len(c.check.rings) - before
 }
 
-// This test checks that three nodes form stable rings when some links work in only one direction. It blocks every
-// combination of one-way paths between the nodes. The sizes of the resulting rings must not depend on which node
-// notices the fault first. All members of a ring must be able to receive from each other, and the rings must be
-// stable after a minute.
+// This test checks that three nodes form stable rings when some links work in only one direction. The test tries
+// each combination of blocked one-way paths in turn. The sizes of the resulting rings must not depend on which
+// node notices the fault first. All members of a ring must be able to receive from each other, and the rings must
+// be stable after a minute.
 func TestOneWayLinksProduceStableRings(t *testing.T) {
 	directions := [][2]int{{0, 1}, {1, 0}, {0, 2}, {2, 0}, {1, 2}, {2, 1}}
 	step, seeds := 1, uint64(3)
@@ -249,7 +249,7 @@ func TestResumedNodeDoesNotDeclarePeersDead(t *testing.T) {
 	before := c.check.checks["links go down"]
 	n.host.Pause()
 	c.w.Run(c.w.Now()+500*time.Millisecond, nil)
-	// The boot-time clock has advanced by an hour during the suspend.
+	// Simulate a suspend of one hour by advancing the node's clock, which counts the time since boot.
 	n.host.SetClock(sim.Clock{Origin: time.Hour})
 	n.host.ResumeTimersFirst()
 	c.w.Run(c.w.Now()+5*time.Second, nil)

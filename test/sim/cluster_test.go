@@ -42,8 +42,8 @@ func makeBody(id msgID, number int, sync bool, contents []byte) []byte {
 	return append(b, contents...)
 }
 
-// filler returns pseudo-random bytes that depend on id, so that misplaced data is
-// detected.
+// filler returns pseudo-random bytes for the body of a message. The bytes depend on the message's ID, so the
+// simulation can detect data that ends up in the wrong message.
 func filler(id msgID, size int) []byte {
 	b := make([]byte, (max(size, 0)+7)/8*8)
 	x := uint64(id.node)*0x9e3779b97f4a7c15 ^ id.count ^ uint64(id.incarnation)<<32
@@ -75,8 +75,8 @@ type node struct {
 	core        *totem.Core
 	incarnation int
 	disk        uint64 // persisted ring sequence
-	// The tracked field simulates the file in which the node stores the highest expected_votes
-	// value that it has seen.
+	// The field "tracked" simulates a file on the node's disk. The file holds the highest expected_votes value
+	// that the node has seen.
 	tracked  uint32
 	highest  uint32        // highest expected_votes value seen; reset when the disk is lost
 	resuming bool          // the node is processing events queued during a pause

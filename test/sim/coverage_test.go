@@ -10,8 +10,9 @@ import (
 	"github.com/quorate/quorate/messaging/totem"
 )
 
-// coverage counts the situations that occurred in a run. It counts each reason for which nodes entered Totem's
-// gather state, and each kind of event and fault that occurred in each protocol state.
+// coverage counts the situations that occurred in a simulation run. It counts how often nodes entered Totem's
+// gather state, separately for each reason. It also counts events and faults, separately for each kind and for
+// each protocol state.
 type coverage struct {
 	counts  map[string]uint64
 	packets [5][8]uint64 // indexed by protocol state and packet type

@@ -129,9 +129,10 @@ func TestOneWayOutageWithCustomLinkTimeout(t *testing.T) {
 	}
 }
 
-// This test checks how a two-node cluster treats a node whose packets are delayed. If the delayed node is already
-// a member, it must stay in the ring, because excluding it would split a ring that might still work into two
-// halves. If the delayed node leaves and starts again, the healthy node must keep it out of the ring.
+// This test checks how a two-node cluster treats a node whose packets are delayed. While the delayed node is a
+// member, it must stay in the ring. Excluding the node would leave two single-node rings, although the two-node
+// ring might still work. However, if the delayed node leaves and then starts again, the healthy node must not let
+// it join.
 func TestDelayBetweenTwoNodes(t *testing.T) {
 	for seed := range uint64(5) {
 		c, nodes := formDefaultRing(t, seed, 2, 1, true)

@@ -240,9 +240,10 @@ func (s *groupSyncChecker) view(k *checker, n *node, client uint64, ev *messagin
 	// leaves again, the same name occurs twice on one ring.
 	name := fmt.Sprint(ev.Ring, ev.Members)
 	if sp := s.now[id]; sp != nil {
-		// Add the joins and leaves to the key, because clients can reach the same member list in different ways.
-		// For example, suppose that two nodes separate and then merge again. Both nodes end up with the same
-		// member list, but each node has seen its peer leave and rejoin.
+		// Add the joins and leaves to the key, because two clients can arrive at the same member list through
+		// different changes. For example, suppose that nodes A and B separate and then merge again. Both nodes end
+		// up with the same member list. However, A has seen B leave and rejoin, whereas B has seen A leave and
+		// rejoin.
 		key := fmt.Sprint(sp.from, " to ", name, ev.Joined, ev.Left)
 		got := sp.msgs.String()
 		if want, ok := s.seen[key]; ok {

@@ -19,8 +19,8 @@ type linkLayout struct {
 	ports    []int // number of links of each node, starting with link 0
 	mode     link.Mode
 	priority [link.MaxLinks]uint8
-	// If the late flag is set, each node starts with its highest-numbered link down and brings that
-	// link up later.
+	// If the flag "late" is set, the highest-numbered link of each node is down when the node starts. The node
+	// brings that link up later.
 	late bool
 }
 
@@ -183,8 +183,8 @@ func (w *multiNetwork) hasSpareLink(y direction) bool {
 }
 
 // injectLoss makes the given one-way paths lose packets for the duration d. It does nothing if one of the paths is
-// already losing packets. If w.spare is set, it also does nothing if the loss would leave two nodes without a
-// working link between them.
+// already losing packets. If the flag w.spare is set, each pair of nodes must keep one working link, and
+// injectLoss skips any loss that would violate this rule.
 func (w *multiNetwork) injectLoss(ways []direction, loss float64, d time.Duration) {
 	if slices.ContainsFunc(ways, func(y direction) bool { s := w.ways[y]; return s != nil && s.loss > 0 || w.spare && !w.hasSpareLink(y) }) {
 		return

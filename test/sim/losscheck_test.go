@@ -10,8 +10,8 @@ import (
 	"time"
 )
 
-// separatesWithin runs the simulation for at most the given period. It reports whether the given nodes were
-// separated, which means that one of them had a ring that lacked another one of them.
+// separatesWithin runs the simulation for at most the given period, and reports whether the given nodes became
+// separated. The nodes are separated if any of them is in a ring that does not contain all of them.
 func separatesWithin(c *cluster, period time.Duration, nodes []*node) bool {
 	return c.w.Run(c.w.Now()+period, func() bool {
 		return slices.ContainsFunc(nodes, func(a *node) bool {
@@ -20,9 +20,9 @@ func separatesWithin(c *cluster, period time.Duration, nodes []*node) bool {
 	})
 }
 
-// checkSeeds runs a scenario on three nodes for many seeds, both with and without the named condition. The
-// function "fails" runs the scenario for one seed, and reports whether the scenario failed. Its argument "applies"
-// is true if the condition is in effect.
+// checkSeeds runs a three-node scenario for many seeds, both with and without the named condition. The callback
+// "fails" runs the scenario for one seed, and reports whether the scenario failed. The callback's argument
+// "applies" tells the callback whether to run with the condition.
 func checkSeeds(t *testing.T, condition string, seeds uint64, fails func(c *cluster, nodes []*node, applies bool) bool) {
 	if testing.Short() {
 		seeds /= 10

@@ -116,8 +116,9 @@ func TestSurvivorsStayTogetherOnSlowNetwork(t *testing.T) {
 	})
 }
 
-// This test checks that two nodes stay in one ring at 75% packet loss. When all peers are affected, the loss check
-// tolerates this rate, because the whole network might be congested.
+// This test checks that two nodes stay in one ring at 75% packet loss. The link layer's packet loss check
+// tolerates this rate if all of a node's peers are affected, because the cause might then be congestion of the
+// whole network.
 func TestTwoNodesSurviveHeavyLoss(t *testing.T) {
 	compareLossCheck(t, 2, func(c *cluster, nodes []*node) bool {
 		loseFor(c, 10*time.Second, 0.75, everyPacket)

@@ -37,7 +37,8 @@ func TestOnlyLossyNodeIsExcluded(t *testing.T) {
 	}
 }
 
-// staysWithout reports whether the healthy nodes soon form a ring of their own, and then keep it.
+// staysWithout reports whether the healthy nodes soon form a ring that excludes all other nodes, and whether that
+// ring then stays unchanged for 20 s.
 func staysWithout(c *cluster, healthy []*node) bool {
 	isSplit := func() bool {
 		return slices.ContainsFunc(healthy, func(n *node) bool { return len(n.membs) < len(healthy) })

@@ -68,8 +68,9 @@ var plans = map[string]plan{
 	"half is a majority":                                  {kind: "plain"},
 }
 
-// defaultTests lists the tests that are run against a mutant by default. They run in this order until one fails.
-// The second test can take a very long time if the mutant slows the ring down.
+// defaultTests lists the tests that are run against a mutant by default. The tests run in this order until one of
+// them fails. The order matters because the second test can take a very long time if the mutant slows the ring
+// down.
 var defaultTests = []string{"^TestRings$", "^TestRingRecoversFromEveryPacketLoss$"}
 
 // diskVoteTest selects the simulation of nodes that share a quorum disk.

@@ -27,14 +27,15 @@ type options struct {
 	// algorithm is the arbitration server's algorithm, if there is a device.
 	algorithm qnet.Algorithm
 	tie       qnet.TieBreaker
-	// admin is the kind of request that an administrator makes at run time, or "".
+	// The field "admin" names the kind of request that an administrator makes during the run. It is "" if the run
+	// has no such requests.
 	admin string
 	// The static flag is set if vote counts are fixed and nothing else affects quorum. In such a
 	// run, any two quorate memberships must have a node in common.
 	static bool
-	// The mayBreak flag is set if the documentation allows two quorate partitions with this run's options. That
-	// applies to two_node, to master_wins, and to last_man_standing without wait_for_all. It also applies after an
-	// administrator has lowered the expected votes.
+	// The flag mayBreak is set if, according to the documentation, this run's options can lead to two quorate
+	// partitions. That is possible with two_node, with master_wins, and with last_man_standing if wait_for_all is
+	// off. It is also possible after an administrator has lowered the expected votes.
 	mayBreak bool
 }
 
@@ -149,8 +150,8 @@ func (o *options) lastManTie(intn func(int) int, n int, window time.Duration) {
 }
 
 // lowerExpectedVotes reduces the expected votes by one if the number of nodes is odd. The reduction is safe
-// because the number of votes for a majority does not change. For example, a majority is 3 votes both out of 4 and
-// out of 5. The cluster raises the expected votes again once all nodes have joined.
+// because a majority still needs the same number of votes. For example, a majority needs 3 votes whether 4 or 5
+// votes are expected. The cluster raises the expected votes again once all nodes have joined.
 func (o *options) lowerExpectedVotes(n int) {
 	if n%2 == 1 && n > 1 {
 		o.cfg.ExpectedVotes--

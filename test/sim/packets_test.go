@@ -107,7 +107,7 @@ func TestCorruptedPacketsAreRejected(t *testing.T) {
 			t.Errorf("the link's state has changed: %+v, was %+v", s, heard[i])
 		}
 	}
-	// The genuine packets must still be accepted.
+	// The node must still accept the original, unmodified packets.
 	taken := 0
 	for _, p := range lost {
 		if _, err := n.wire.guard.Open(nil, n.host.Now(), netip.Addr{}, p); err == nil {
@@ -199,9 +199,9 @@ func TestMalformedPacketsCauseNoPanicOrMemoryGrowth(t *testing.T) {
 		for range 500 {
 			p := bytes.Clone(packets[r.IntN(len(packets))])
 			if r.IntN(8) > 0 {
-				// Try to get the packet past the receiver's header checks, so that the receiver also processes the
-				// packet's body. The mutation usually leaves the header intact, and half of the packets are also
-				// given the receiver's ring ID.
+				// The receiver processes a packet's body only if the header passes its checks. The function mutate
+				// therefore usually leaves the header intact. In addition, the code below writes the receiver's
+				// ring ID into half of the packets.
 				p = mutate(r, p)
 			}
 			if len(p) >= 16 && r.IntN(2) == 0 && p[1] != byte(wire.TypeJoin) {

@@ -15,8 +15,8 @@ import (
 type quorumChecker struct {
 	c *cluster
 	o *options
-	// The outcomes map lists the results of each ring's vote counts, in order. The first count
-	// happens when the ring has synchronized, and another follows each change of votes.
+	// The map "outcomes" holds the results of each ring's vote counts, in chronological order. The nodes first
+	// count the votes when the ring has synchronized, and count again whenever the votes change.
 	outcomes map[messaging.RingID][]outcome
 	// quorate holds the rings that some node considered quorate.
 	quorate map[messaging.RingID][]messaging.NodeID
@@ -111,9 +111,9 @@ func (k *quorumChecker) checkCountsAgree(b *voteState) {
 	k.outcomes[b.ring] = append(list, now)
 }
 
-// checkTie checks the quorum decision of a ring that has exactly half of the nodes. Such a ring
-// must be quorate if and only if it contains the current tie breaker node. If a change of the tie
-// breaker is in progress, the ring must contain both the old and the new one.
+// checkTie checks the quorum decision of a ring that has exactly half of the nodes. Such a ring must be quorate if
+// and only if it contains the node that is currently the tie breaker. While the tie breaker role is moving to
+// another node, the ring needs both the old and the new tie breaker to be quorate.
 //
 // There are two exceptions to this rule. First, the ring must not be quorate if a member has restarted and might
 // have forgotten which node is the tie breaker. Second, the ring is allowed to be inquorate while wait_for_all
@@ -129,9 +129,9 @@ func (k *quorumChecker) checkTie(b *voteState, words map[messaging.NodeID]syncPa
 	k.c.check.expect("auto_tie_breaker", quorate == wins || waits && !quorate, "node %d: quorate=%v on ring %v of %v with %+v", b.n.id, quorate, b.ring, b.members, m)
 }
 
-// checkDownscale checks the allow_downscale option after members have left a ring cleanly. The node must plan to
-// lower the expected votes if and only if the ring was quorate and its expected votes exceeded the configured
-// value.
+// checkDownscale checks the allow_downscale option when members leave a ring cleanly. The node must plan to lower
+// the expected votes if and only if two conditions held before the members left. First, the ring was quorate.
+// Second, the ring's expected votes exceeded the configured value.
 func (k *quorumChecker) checkDownscale(b *voteState, clean []messaging.NodeID, before quorum.Result) {
 	isMember := func(id messaging.NodeID) bool { return slices.Contains(b.members, id) }
 	if !k.o.cfg.AllowDownscale || !slices.ContainsFunc(clean, isMember) || k.votesChanged {
@@ -160,8 +160,9 @@ func (k *quorumChecker) checkRuleInEffect(b *voteState) {
 	}
 }
 
-// checkQuorumKept checks that the node has not lost quorum because of an administrator's request that was
-// accepted.
+// checkQuorumKept checks that a request has not made the node lose quorum. It is called after the node has
+// accepted a vote change from an administrator, and after the node has handled the confirmation of a new quorum
+// rule.
 func (k *quorumChecker) checkQuorumKept(b *voteState, before bool, format string, args ...any) {
 	k.c.check.expect("requests keep quorum", !before || b.core.Result().Quorate || b.moving, "node %d ring %v: "+format, append([]any{b.n.id, b.ring}, args...)...)
 }
@@ -275,8 +276,8 @@ func (k *quorumChecker) checkAllQuorate() {
 		return
 	}
 	if k.o.algorithm != 0 {
-		// Allow time for the nodes to reconnect and for the server's earlier votes to
-		// expire.
+		// Give the nodes time to reconnect to the arbitration server, and wait until the votes that the server
+		// cast earlier have expired.
 		k.c.w.Run(k.c.w.Now()+deviceConnect+deviceTimeout+deviceBeat, k.c.failed)
 	}
 	for _, n := range k.c.nodes {

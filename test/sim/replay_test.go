@@ -94,9 +94,9 @@ func TestReplayReproducesRecordedRun(t *testing.T) {
 	}
 }
 
-// This test checks that a replay reports a difference from the recording if one state machine is altered during
-// the replay. The replay can detect the difference either at the next output, or when it compares the state at the
-// end of the recorded segment.
+// This test checks that a replay detects when it deviates from the recording. The test alters one state machine in
+// the middle of the replay. The replay is allowed to detect the deviation at either of two points: at the next
+// output, or in the state comparison at the end of the recorded segment.
 func TestReplayDetectsInjectedDifference(t *testing.T) {
 	injected := map[string]int{}
 	injections := map[string]func(*tape.Cores){

@@ -15,8 +15,9 @@ import (
 	"github.com/quorate/quorate/messaging/totem"
 )
 
-// A scenario is the configuration generated from a seed. Each kind of fault is enabled
-// or disabled for the whole run (swarm testing), which produces extreme combinations.
+// A scenario is the configuration of one simulation run, and is generated from a seed. The seed enables or
+// disables each kind of fault for the whole run. This technique, known as swarm testing, produces extreme
+// combinations of faults.
 type scenario struct {
 	seed     uint64
 	nodes    int
@@ -414,9 +415,9 @@ func (s *scenario) healAndCheck(c *cluster) {
 	c.w.Run(c.w.Now()+2*s.cfg.Token, c.failed)
 }
 
-// settleTimeout returns how long the nodes may take to form one ring after the faults end. The time
-// covers the longest backoff on the slowest clock. It also covers several attempts to form the
-// ring, because some packet loss continues.
+// settleTimeout returns how long the nodes may take to form one ring after the faults have ended. The timeout is
+// long enough for the maximum backoff, even on the node with the slowest clock. The timeout also allows for
+// several attempts to form the ring, because the network still loses some packets.
 func (s *scenario) settleTimeout() time.Duration {
 	const penalty, attempts = 20*time.Second + 20*time.Second*20_000/1_000_000, 10
 	return penalty + attempts*(s.cfg.Token+s.cfg.Consensus) + s.cfg.Merge

@@ -35,8 +35,8 @@ func testFuncs(t *testing.T, dirs ...string) map[string]bool {
 	return found
 }
 
-// This test checks that every test, script, rule, fault and mutant that docs/design/messaging-checks.md names
-// really exists.
+// This test checks that docs/design/messaging-checks.md refers only to tests, scripts, rules, faults and mutants
+// that exist.
 func TestInvariantTableInDocsNamesExistingTests(t *testing.T) {
 	table, err := os.ReadFile("../../docs/design/messaging-checks.md")
 	if err != nil {
@@ -51,8 +51,9 @@ func TestInvariantTableInDocsNamesExistingTests(t *testing.T) {
 		kind := ""
 		for i, part := range strings.Split(line, "`") {
 			if i%2 == 0 {
-				// Find the last keyword in this piece of text, such as "rule" or "mutant". The keyword says what
-				// kind of name follows, and applies to all following names until another keyword appears.
+				// This part of the line is plain text between quoted names. Find the last keyword in it, such as
+				// "rule" or "mutant". The keyword determines the kind of all the names that follow, up to the next
+				// keyword.
 				last := -1
 				for _, k := range []string{"rule", "mutant", "fault ", "script"} {
 					if at := strings.LastIndex(part, k); at > last {

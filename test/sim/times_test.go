@@ -15,8 +15,8 @@ import (
 // lan simulates a local network with short delays and no packet loss.
 var lan = sim.Faults{MinDelay: 100 * time.Microsecond, MaxDelay: 300 * time.Microsecond}
 
-// formRing starts n nodes with the default configuration, spread over the given period. It
-// returns the time at which they formed one ring.
+// formRing starts n nodes with the default configuration, each at a random time within the given period. It
+// returns the cluster and the time at which the nodes had formed one ring.
 func formRing(t *testing.T, seed uint64, n int, within time.Duration) (*cluster, time.Duration) {
 	t.Helper()
 	c := newCluster(seed, n, totem.DefaultConfig(1, n))

@@ -32,8 +32,8 @@ func (w *watcher) sent(n *node, a *totem.Send) {
 	}
 }
 
-// checkFewDiskWrites checks that a node does not write its ring number to disk for every new ring. The allowed
-// number of writes is roughly the total number of node starts in the cluster.
+// checkFewDiskWrites checks that a node writes its ring number to disk only rarely, rather than for every new
+// ring. The node is allowed roughly one write for each time that any node of the cluster has started.
 func (n *node) checkFewDiskWrites() {
 	starts := 0
 	for _, o := range n.c.nodes {

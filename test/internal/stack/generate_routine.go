@@ -14,8 +14,8 @@ var routineTheme = theme{
 }
 
 // GenerateRoutine returns a scenario of everyday administration: a long series of commands, daemon restarts and
-// orderly reboots. Each step waits until the cluster is idle. The series builds up a long history, with many
-// operations and many changes of DC. The scenarios from [Generate] are too short to build up such a history.
+// orderly reboots. Each step waits until the cluster is idle. By the end of the scenario, the cluster has run many
+// operations and has changed its DC many times. The scenarios from [Generate] are too short to reach that state.
 func GenerateRoutine(seed uint64) Scenario {
 	g := &generator{rng: rand.New(rand.NewPCG(seed, 4)), theme: &routineTheme} //nolint:gosec // a seed must be repeatable
 	for range 1 + g.rng.IntN(3) {

@@ -147,8 +147,9 @@ func (g *generator) pickMoment(verb string) string {
 	return oneOf(g, moments...)
 }
 
-// pickTarget returns a random machine selector, such as "dc" or "host:RESOURCE". If atMoment is
-// true, the step waits for an event, and the selector may name a machine involved in that event.
+// pickTarget returns a random machine selector, such as "dc" or "host:RESOURCE". The argument atMoment is true if
+// the selector is for a step that waits for an event. In that case, the selector can also refer to a machine that
+// is involved in the event.
 func (g *generator) pickTarget(atMoment bool) string {
 	switch {
 	case atMoment && g.percent(70):
@@ -191,8 +192,8 @@ func (g *generator) anyDaemon() string {
 	return oneOf(g, daemonNames...)
 }
 
-// pickDuration returns how long a fault lasts. The longest duration exceeds the deadline for
-// recovery (G4).
+// pickDuration returns a random duration for a fault. The longest possible duration exceeds the time that
+// guarantee G4 allows for a recovery.
 func (g *generator) pickDuration() string {
 	long := "4m"
 	if len(g.others) > 0 || g.has("token") {

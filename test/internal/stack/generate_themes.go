@@ -9,11 +9,13 @@ import "strings"
 // such a limit, random steps rarely affect the same code. A theme only restricts the choice of steps.
 // Their order, targets and timing are still random.
 //
-// Each field is a list of words, and a word that is listed twice is drawn twice as often.
+// Each field of a theme is a list of words from which the generator picks at random. A word that is listed twice
+// is picked twice as often.
 type theme struct {
 	features string // the features from which a scenario draws
 	daemons  string // the daemons to kill, hang or crash
-	// These three fields hold the verbs for the parts of an episode.
+	// These three fields list the step verbs for the three parts of an episode. The first part sets up a
+	// condition, the second part gives the cluster work to do, and the third part interferes with that work.
 	conditions, work, interferences string
 }
 
@@ -81,8 +83,9 @@ func (g *generator) drawTheme() {
 
 func (g *generator) word(list string) string { return oneOf(g, strings.Fields(list)...) }
 
-// drawThemedSteps generates episodes from the theme's verbs. An episode usually waits until the cluster has
-// recovered from the previous episode, and therefore tests the state that the previous episode left behind.
+// drawThemedSteps generates episodes (short series of related steps) from the theme's verbs. An episode usually
+// begins only after the cluster has recovered from the previous episode. Each episode therefore tests the cluster
+// in whatever state the previous episode produced.
 func (g *generator) drawThemedSteps() {
 	t := g.theme
 	g.daemon = g.word(t.daemons)

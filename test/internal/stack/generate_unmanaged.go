@@ -27,8 +27,8 @@ func GenerateUnmanaged(seed uint64) Scenario {
 		l = Line{Verb: "unmanage"}.withArg("node", oneOf(g, "host:"+resource, "host:"+resource, "spare:"+resource, "dc"))
 	}
 	l = l.withArg("for", oneOf(g, "3s", "20s", "1m", "4m")).withArg("after", g.maybeOneOf(30, "20ms", "1s"))
-	// Do not insert the "unmanage" step directly before a step with the argument "on". Such a step waits for an
-	// event that the preceding step causes.
+	// A step with the argument "on" waits for an event that the preceding step causes. Do not insert the
+	// "unmanage" step between those two steps.
 	at := firstStep + g.rng.IntN(len(s)-firstStep)
 	for at > firstStep && s[at].has("on") {
 		at--

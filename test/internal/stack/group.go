@@ -30,8 +30,8 @@ type member struct {
 	deliver func(from messaging.MemberID, body []byte)
 }
 
-// join adds a member to its process group. If the messaging daemon dies, the "lost" callback runs in
-// the client.
+// join adds a member to its process group. If the messaging daemon dies later, the callback "lost" is called in
+// the member's client process.
 func (b *bus) join(m *member, lost func()) {
 	b.w.network.clients++
 	m.bus, m.id = b, messaging.MemberID{Node: b.m.id, Client: b.w.network.clients}
@@ -87,9 +87,10 @@ func (r *ring) membersOf(g group) []*member {
 	return list
 }
 
-// announce tells each member of a process group how the group has changed. When a new ring has
-// formed, the "previous" map holds each daemon's former ring. A member from a different ring has
-// missed messages, so it is reported as having left and rejoined.
+// announce tells each member of a process group how the group has changed. If a new ring has formed, the argument
+// "previous" maps each daemon to the ring that it was in before. Two members that come from different rings have
+// missed each other's messages. Each of the two is therefore told that the other member has left the group and
+// rejoined.
 func (r *ring) announce(g group, previous map[*bus]*ring, left *messaging.MemberChange) {
 	members := r.membersOf(g)
 	if g == controllerGroup && len(members) > 0 {

@@ -9,10 +9,10 @@ import (
 	"time"
 )
 
-// This test checks that the cluster still finds a running member of a cloned group after a failed probe. An
+// This test checks that a failed probe does not make the cluster overlook a running member of a cloned group. An
 // administrator refreshes dbx, the second member of the group, and one of the resulting probes fails. The cluster
-// must still find the copy of dbx that is really running. That copy must be stopped in the correct order before
-// the group starts or is promoted on another node.
+// must still find the instance of dbx that is really running. The cluster must stop that instance, in the correct
+// order, before it starts or promotes the group on another node.
 func TestFailedProbeAfterRefreshOfClonedGroupMember(t *testing.T) {
 	for _, kind := range []string{"promotable max=1", "clone max=2"} {
 		for _, c := range []struct{ name, fault string }{{"control", ""}, {"failed probe", "fail-action resource=dbx action=probe at=4s\n"}} {

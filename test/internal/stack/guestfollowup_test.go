@@ -5,11 +5,11 @@ package stack
 
 import "testing"
 
-// This test checks that the DC runs the scheduler again after it has fenced a guest node, so that a group from
-// that guest is recovered. One member of the group is unmanaged. The guest's container fails, and stays stopped
-// because of on-fail=stop. While the container is stopping, an unrelated CIB write makes the DC run the scheduler.
-// Stopping the container fences the guest and erases the guest's operation history, so the DC must run the
-// scheduler once more.
+// This test checks that a group is recovered after the guest node that ran the group has been fenced. One member
+// of the group is unmanaged. The guest's container resource fails, and on-fail=stop keeps the container from being
+// restarted. While the container is stopping, an unrelated CIB write makes the DC run the scheduler. The completed
+// stop then counts as the fencing of the guest, and erases the guest's operation history. The DC must run the
+// scheduler once more after that erasure.
 //
 // The last step of the scenario changes nothing, and only keeps the simulation running.
 func TestGroupIsRecoveredAfterGuestIsFenced(t *testing.T) {

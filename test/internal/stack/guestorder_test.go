@@ -5,8 +5,9 @@ package stack
 
 import "testing"
 
-// A failed guest node is fenced by stopping its container. That stop must not wait for resources
-// inside the guest, even if an ordering constraint says that they stop before the container.
+// This test checks that the fencing of a failed guest node does not wait for the resources inside the guest. The
+// cluster fences a guest node by stopping the guest's container. The container must stop even if an ordering
+// constraint says that a resource inside the guest has to stop first.
 func TestGuestRecoveryDoesNotWaitForResourcesInGuest(t *testing.T) {
 	for name, resources := range map[string]string{
 		"primitive":  "resource name=ip after=box prefer=inner",

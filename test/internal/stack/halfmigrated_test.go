@@ -47,7 +47,8 @@ func TestInterruptedMigrationIsCompleted(t *testing.T) {
 	}
 }
 
-// actionsAfterMove lists the starts, stops and migrations of "vm" that follow the first move.
+// actionsAfterMove lists the start, stop and migration actions of the resource "vm" in a trace. It ignores the
+// part of the trace before the first "move" step.
 func actionsAfterMove(trace string) string {
 	_, trace, _ = strings.Cut(trace, "STEP move")
 	var list []string

@@ -10,9 +10,9 @@ import (
 	"testing"
 )
 
-// playWithManualBoot runs a scenario. At the scenario's first "write" step, if there is one, the function
-// simulates an administrator who boots the guest node "inner" on node2 by hand and starts the service "web" in
-// that guest.
+// playWithManualBoot runs a scenario and simulates an administrator who boots a guest node by hand. At the
+// scenario's first "write" step, the administrator boots the guest "inner" on node2, and starts the service "web"
+// in that guest. If the scenario has no "write" step, the administrator does nothing.
 func playWithManualBoot(t *testing.T, text string) {
 	t.Helper()
 	s, err := Parse(text)
@@ -49,11 +49,11 @@ func stepsAndActions(trace string) string {
 	return strings.Join(regexp.MustCompile(`.*(STEP|agent: (start|stop)).*`).FindAllString(trace, -1), "\n")
 }
 
-// This test checks that a service in a manually booted guest node does not start a second time if the DC receives
-// the container's probe result late. The guest and its service are stopped at first. In maintenance mode, an
-// administrator starts both by hand and refreshes all resources. The container's probe finishes while the
-// container's host, node2, cannot report to the DC. The DC does not change. When maintenance mode ends, the
-// service must not start on another node before the container has stopped.
+// This test checks that a late probe result does not cause a second start of a service that runs in a manually
+// booted guest node. At first, neither the guest nor its service is running. In maintenance mode, an administrator
+// starts both by hand and refreshes all resources. Node2, which hosts the guest's container, probes the container,
+// but cannot report the result to the DC right away. The DC does not change. After maintenance mode has ended, the
+// service must not start on another node until the container has stopped.
 func TestManuallyBootedGuestWithLateProbeResult(t *testing.T) {
 	const before = `cluster nodes=3
 resource name=box guest=inner prefer=node2 monitor=2s stop=5s

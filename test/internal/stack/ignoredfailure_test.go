@@ -8,10 +8,10 @@ import (
 	"testing"
 )
 
-// This test checks that an ignored failure in the past does not hide a later parameter change. A monitor with
-// on-fail=ignore fails once, and succeeds from then on. A minute later, an administrator refreshes the resource,
-// and then changes a parameter that identifies the service. The cluster must still stop the service with the old
-// parameters.
+// This test checks that the cluster notices a parameter change even if it has ignored an earlier failure of the
+// resource. A monitor with on-fail=ignore fails once, and succeeds from then on. A minute later, an administrator
+// refreshes the resource, and then changes a parameter that identifies the service. The cluster must pass the old
+// parameters to the action that stops the service.
 func TestPastIgnoredFailureDoesNotHideParameterChange(t *testing.T) {
 	const (
 		failure = "\nfail-action resource=web action=monitor how=error"
@@ -23,8 +23,9 @@ disable resource=app for=30s after=70s` + refresh + `
 set resource=web after=3s
 move resource=web to=node3 after=90s`
 	)
-	// After a refresh, the simulated agent normally stops the service even if it is called with the new
-	// parameters. A real agent needs the old parameters, so this test requires them.
+	// A real agent can stop the service only if the agent is called with the old parameters. After a refresh, the
+	// simulated agent normally accepts the new parameters too. This function makes the simulated agent as strict
+	// as a real one.
 	requireOldParams := func(w *world) {
 		if s := w.machine("node2").services["web"]; s != nil {
 			s.forgotten = false

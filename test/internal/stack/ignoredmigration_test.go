@@ -12,9 +12,9 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// playWithPolicy runs a scenario in which only the operation with the given ID has an on-fail policy. The policy
-// cannot be part of the scenario's text, because it would then apply to the monitors too, and on-fail=ignore in
-// the text would disable the recovery check (G4).
+// playWithPolicy runs a scenario after setting an on-fail policy on the operation with the given ID. The policy
+// cannot be written in the scenario's text, for two reasons. A policy in the text would apply to the monitors too.
+// In addition, on-fail=ignore in the text would disable the recovery check (G4).
 func playWithPolicy(t *testing.T, text, opID, policy string) (w *world, trace string) {
 	t.Helper()
 	s, err := Parse(text)

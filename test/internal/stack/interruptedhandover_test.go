@@ -15,9 +15,9 @@ var holderDeaths = []struct{ name, steps string }{
 	{"during a move", "disable do=move-connection\npower-off node=host:far for=30s after=10ms\n"},
 }
 
-// afterHolderDeath runs a scenario for each entry of holderDeaths, with several timings, and calls check after
-// each run. In each scenario, the cluster node that holds the remote connection loses power, and fencing that node
-// takes 8 s. The step lastStep happens during that fencing.
+// afterHolderDeath runs a scenario for each entry of holderDeaths, with several timings, and calls the function
+// "check" after each run. In each scenario, the cluster node that holds the remote connection loses power, and the
+// cluster takes 8 s to fence that node. The argument lastStep is a scenario step that runs during those 8 s.
 func afterHolderDeath(t *testing.T, options, lastStep string, check func(t *testing.T, timing int, far *machine)) {
 	t.Helper()
 	for _, death := range holderDeaths {
@@ -52,6 +52,8 @@ func TestRemoteNodeShutdownWhileConnectionHostIsFenced(t *testing.T) {
 	})
 }
 
+// This test checks that a resource failure with on-fail=fence causes the fencing of the remote node that runs the
+// resource. The resource crashes while the cluster is fencing the node that held the remote connection.
 func TestFailureFencesRemoteNodeWhileConnectionHostIsFenced(t *testing.T) {
 	afterHolderDeath(t, "on-fail=fence", "crash-service resource=web", func(t *testing.T, timing int, far *machine) {
 		t.Helper()

@@ -5,11 +5,11 @@ package stack
 
 import "testing"
 
-// This test checks that a fencing request is not satisfied by an earlier fencing if the target has already booted
-// again. The cluster reboots the partitioned node3 through two power strips, and node3 boots as soon as the first
-// strip is on again. An administrator then requests another reboot of node3. In the "fault" case, the request
-// arrives while the second strip is being switched on. In the "control" case, the request arrives later. The
-// request may succeed only if the running machine is switched off again.
+// This test checks that a new fencing request cannot reuse the result of an ongoing fencing once the target has
+// booted again. Node3 is cut off from the network, and the cluster reboots it through two power strips. Node3
+// boots as soon as the first strip is on again. An administrator then requests another reboot of node3. In the
+// "fault" case, this request arrives while the second strip is being switched on. In the "control" case, the
+// request arrives later. The cluster must switch node3 off again before it reports success for the request.
 func TestFencingRequestWhilePowerIsBeingRestored(t *testing.T) {
 	for name, wait := range map[string]string{"control": "110s", "fault": "85s"} {
 		t.Run(name, func(t *testing.T) {
@@ -28,9 +28,10 @@ fence node=node3 via=node1 after=` + wait)
 	}
 }
 
-// This test checks that a delayed fencing request does not reboot a DC that has already restarted. A client
-// requests a reboot of the DC just as the DC loses power. The client is told that the target has restarted. The
-// request itself reaches the DC only after the DC has booted again, and the DC must not execute it.
+// This test checks that a delayed fencing request does not reboot a node that has already restarted. The target of
+// the request is the DC, which loses power just as a client sends the request. The client receives the answer that
+// the target has restarted. However, the request is still in transit, and reaches the target after the target has
+// booted again. The target must not execute the request.
 func TestDelayedFencingRequestDoesNotResetRebootedDC(t *testing.T) {
 	s, err := Parse(`cluster nodes=2 timing=486
 device kind=reservation level=1 time=2s

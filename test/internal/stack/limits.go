@@ -31,18 +31,18 @@ const (
 // A limitStatus holds the facts about a machine that decide whether a known limit applies.
 type limitStatus struct {
 	splitEndedAt time.Duration // when the node last returned to a ring from the smaller side of a split
-	// restartedInSplitAt is the last time that the node's controller started or exited during a network split. For
-	// this purpose, a split lasts until the node has rejoined.
+	// restartedInSplitAt is the most recent time at which the node's controller started or exited during a network
+	// split. The split counts as ongoing until the node has rejoined the cluster.
 	restartedInSplitAt time.Duration
-	// isAnswerLate describes the last fence agent that acted on the node. The flag is set if two conditions hold.
-	// First, the node rebooted after the agent had started but before the agent acted. Second, the agent answers
-	// more than maxAnswerDelay after acting.
+	// isAnswerLate is set if the last fence agent that acted on the node met both of the following conditions.
+	// First, the node rebooted between the start of the agent and the agent's action. Second, the agent takes
+	// longer than maxAnswerDelay to report the result of its action.
 	isAnswerLate bool
 }
 
-// maxAnswerDelay applies when a node reboots and rejoins while a fence agent is running, and the agent then takes
-// the node down again. The cluster attributes the loss of the node to the agent only if the agent answers within
-// maxAnswerDelay.
+// maxAnswerDelay is the longest time that a fence agent may take to report its result after it has switched a node
+// off. The limit matters if the node rebooted and rejoined while the agent was running. If the result arrives
+// later than this, the cluster does not conclude that the agent caused the loss of the node.
 const maxAnswerDelay = 5 * time.Second
 
 // limitOfStopUnder is called when a resource stops although a dependent resource is still running. It returns the
@@ -65,8 +65,8 @@ func (m *machine) noteControllerChange() {
 	}
 }
 
-// noteReturns is called for a new ring. If the ring ends a network split, noteReturns records the time for each
-// node that was on a side without a majority.
+// noteReturns records the time at which nodes return from a network split. It is called for each new ring. It
+// records the time only for nodes whose side of the split had no majority.
 func (w *world) noteReturns(r *ring, previous map[*bus]*ring) {
 	for _, b := range r.members {
 		companions := slices.DeleteFunc(slices.Clone(r.members), func(o *bus) bool { return previous[o] != previous[b] })
@@ -108,8 +108,8 @@ func (w *world) limitOfSecondFencing(by, target *machine) string {
 	if target.limits.isAnswerLate && target.fencingStatus.downBy != orderlyShutdown {
 		return limitLateAnswer
 	}
-	// The remaining limitations apply only if some controller did not see the node go down, and therefore has to
-	// learn from the CIB that the node is down.
+	// The remaining limitations apply only if at least one controller missed the moment at which the target went
+	// down. Such a controller has to learn from the CIB that the target is down.
 	st := &target.fencingStatus
 	if !slices.ContainsFunc(controllersOf(by.bus), func(c *controller) bool { return !slices.Contains(st.knownDownBy, c) }) {
 		return ""

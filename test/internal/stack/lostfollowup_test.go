@@ -15,9 +15,10 @@ func unmanageApp(w *world) {
 	}
 }
 
-// sweepWrites runs an outage scenario several times, each time with a different delay before the scenario's CIB
-// write. Several delays are needed because the run times of the fence device and the scheduler vary. With some of
-// the delays, the fencing finishes while the scheduler is running.
+// sweepWrites runs an outage scenario several times, and varies the delay before the scenario's CIB write. The
+// write makes the DC run the scheduler, and the goal is for the fencing to finish during that scheduler run. A
+// single delay would not hit that moment reliably, because neither the fence device nor the scheduler takes a
+// fixed time.
 func sweepWrites(t *testing.T, writingAfter func(delay string) outage) {
 	t.Helper()
 	t.Run("control with an earlier write", writingAfter("1s").mustEnd)
@@ -32,10 +33,10 @@ func sweepWrites(t *testing.T, writingAfter func(delay string) outage) {
 // group with one unmanaged member, and loses power. While node2 is being fenced, an unrelated CIB write makes the
 // DC run the scheduler, and the fencing succeeds during that run.
 //
-// The old transition is still stopping the resource "proxy", so the new transition replaces the old one before the
-// old one can end. The new transition does not contain the fencing. The DC must nevertheless run the scheduler
-// once more, because the scheduler has not yet seen that the fencing erased node2's history. In the control cases,
-// the write comes earlier or later.
+// The previous transition is still stopping the resource "proxy" at that time. The transition from the new
+// scheduler run therefore replaces an unfinished transition, and contains no fencing action of its own. The DC
+// must nevertheless run the scheduler once more, because the last scheduler run did not see that the fencing had
+// erased node2's operation history. In the control cases, the CIB write happens earlier or later.
 func TestFencingFinishesDuringSchedulerRun(t *testing.T) {
 	writingAfter := func(delay string) outage {
 		return outage{service: "db", watch: unmanageApp, text: `cluster fence-time=2s compute-time=300ms

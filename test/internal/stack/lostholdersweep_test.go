@@ -10,9 +10,9 @@ import (
 	"testing"
 )
 
-// migrationWithLostHolder returns a scenario in which a VM migrates to or from a remote node, and the cluster node
-// that holds the remote connection loses power. The result isIdle is true if all migrations end before the power
-// loss and leave the remote node without resources.
+// migrationWithLostHolder returns a scenario in which a VM migrates to or from a remote node. The cluster node
+// that holds the remote connection loses power at some point. The return value isIdle is true if, by that point,
+// all migrations have finished and the remote node runs no resources.
 func migrationWithLostHolder(seed uint64) (v variant, isIdle bool) {
 	r := rand.New(rand.NewPCG(seed, 78))
 	one := func(list ...string) string { return list[r.IntN(len(list))] }

@@ -82,8 +82,8 @@ func (m *machine) wall() time.Time { return epoch.Add(m.w.now + m.skew) }
 // bootID returns the kernel's ID of the current boot.
 func (m *machine) bootID() string { return fmt.Sprintf("%s-boot-%d", m.name, m.boots) }
 
-// untilPowerLoss returns a function that calls f only if the machine has not lost power in the
-// meantime.
+// untilPowerLoss wraps the function f. The returned function calls f, unless the machine has lost power at any
+// time after the call to untilPowerLoss.
 func (m *machine) untilPowerLoss(f func()) func() {
 	boots := m.boots
 	return func() {
@@ -207,8 +207,8 @@ func (m *machine) kill(d daemon) {
 	m.w.noteFencingCause(m, d.String()+" died")
 	m.procs[d].exit()
 	m.startLater(d, restartDelay+m.w.randomBetween(10*time.Millisecond, 100*time.Millisecond))
-	// If the node is shutting down and its controller has died, the remaining daemons can be stopped. The same
-	// applies when the only daemon of a remote node dies.
+	// A shutdown normally waits for the controller to exit. If the controller was killed during a shutdown, stop
+	// the remaining daemons now. Do the same on a remote node, which has only one daemon.
 	if m.stopping && (d == controllerDaemon || m.remote != nil) {
 		m.stopDaemons()
 	}
@@ -288,8 +288,8 @@ func (m *machine) allDaemonsRunning() bool {
 	return true
 }
 
-// feedWatchdog feeds the watchdog, which resets the machine unless it is fed again in
-// time. A timeout of 0 disarms the watchdog.
+// feedWatchdog pings the machine's watchdog. The watchdog resets the machine unless the next ping arrives within
+// the timeout. A timeout of 0 disarms the watchdog.
 func (m *machine) feedWatchdog(timeout time.Duration) {
 	m.watchdog++
 	m.fencingStatus.armed = timeout != 0

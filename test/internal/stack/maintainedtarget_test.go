@@ -8,10 +8,10 @@ import (
 	"testing"
 )
 
-// This test checks that a VM does not start a second time after its migration target has left the cluster in
-// maintenance. The target node is put into maintenance while migrate_to is running, so migrate_from never runs.
-// The cluster stack on the target is then stopped, which leaves the VM running there. The cluster must not start
-// the VM on another node. In the control cases, the maintenance begins after the migration has finished.
+// This test checks that a VM does not start a second time after its migration target has shut down during
+// maintenance. The target node is put into maintenance while migrate_to is running, so migrate_from never runs. An
+// administrator then stops the cluster stack on the target, and the VM keeps running there. The cluster must not
+// start the VM on another node. In the control cases, the maintenance begins after the migration has finished.
 func TestMigrationTargetShutsDownInMaintenance(t *testing.T) {
 	plain := variant{text: `cluster fencing=device
 resource name=vm prefer=node1 kind=vm migrate_to=15s
@@ -42,11 +42,10 @@ shutdown node=node2 for=3m after=30s`}
 	}
 }
 
-// This test checks that an unmanaged VM does not start a second time after its remote migration target has shut
-// down. The VM becomes unmanaged while it is migrating to a remote node, so migrate_from never runs. The daemon on
-// the remote node is then stopped, which leaves the VM running there. When the VM is managed again, the cluster
-// must not start it on the source node. In the control case, the VM becomes unmanaged after the migration has
-// finished.
+// This test checks that a VM does not start a second time after its migration target, a remote node, has shut
+// down. The VM becomes unmanaged during the migration, so migrate_from never runs. An administrator then stops the
+// daemon on the remote node, and the VM keeps running there. When the VM is managed again, the cluster must not
+// start the VM on the source node. In the control case, the VM becomes unmanaged after the migration has finished.
 func TestRemoteMigrationTargetShutsDownWhileVMIsUnmanaged(t *testing.T) {
 	const (
 		begin = `cluster nodes=3
@@ -75,11 +74,11 @@ shutdown node=node4 for=3m after=30s
 ` + last}
 }
 
-// This test checks that the cluster knows which clone instance has migrated, even after the source node has lost
-// its record of the migration. The instance migrates from node3 to node4, and node4 leaves the cluster in
-// maintenance. A refresh or a power loss then removes node3's record. The cluster must keep the migrated instance,
-// rather than the clone's first instance, from starting on another node. In the control cases, the maintenance
-// begins after the migration has finished.
+// This test checks that the cluster remembers which clone instance has migrated, even after the source node has
+// lost its record of the migration. An instance migrates from node3 to node4, and node4 shuts down while it is in
+// maintenance. A refresh or a power loss then removes node3's record. The cluster must not start the migrated
+// instance on another node. It would be a mistake to block the clone's first instance instead. In the control
+// cases, the maintenance begins after the migration has finished.
 func TestMigratedInstanceDoesNotStartTwiceWithoutSourceHistory(t *testing.T) {
 	for kind, args := range map[string]string{"unique": "kind=unique", "anonymous": "kind=clone max=2"} {
 		for name, last := range map[string]string{
@@ -93,8 +92,9 @@ func TestMigratedInstanceDoesNotStartTwiceWithoutSourceHistory(t *testing.T) {
 	}
 }
 
-// This test checks that an anonymous clone does not exceed clone-max after a migration target has left the cluster
-// in maintenance. The migrated instance keeps running on the target, so the cluster must not start a replacement.
+// This test checks that an anonymous clone does not exceed clone-max. An instance migrates, and the target node
+// shuts down its cluster stack while it is in maintenance. The instance keeps running on the target node, so the
+// cluster must not start a replacement.
 func TestCloneMaxHoldsAfterMigrationTargetShutsDown(t *testing.T) {
 	const kind = "kind=clone max=2"
 	keepsGuarantees(t, cloneTargetLeaves(kind, "node2", "25s", ""), cloneTargetLeaves(kind, "node2", "5s", ""), nil)

@@ -81,10 +81,10 @@ func TestGuaranteesHoldInInterruptedMigrations(t *testing.T) {
 	}
 }
 
-// This test checks that a new DC does not fence the former DC because of a migration that has already been
-// resolved. Node1 is both the DC and the target of a migration. Node1 fences the source node, probes the resource,
-// and then shuts down immediately. The next DC still remembers that the migrate_to action was sent, but must not
-// fence node1.
+// This test checks that a new DC does not fence the former DC because of an interrupted migration whose outcome is
+// already known. Node1 is both the DC and the target of the migration. Node1 fences the source node, probes the
+// resource, and then shuts down immediately. The new DC still remembers that the migrate_to action was sent, but
+// must not fence node1.
 func TestFormerDCIsNotFencedAfterResolvedMigration(t *testing.T) {
 	const shutdown = "\nshutdown for=3m node=node1 after=2s"
 	v := variant{text: `cluster nodes=3 compute-time=300ms

@@ -16,7 +16,8 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// An outage is a scenario after which a managed service must run again.
+// An outage is a test scenario that interrupts a managed service. The cluster is expected to start the service
+// again.
 type outage struct {
 	text    string
 	service string
@@ -68,8 +69,9 @@ func (o outage) mustEnd(t *testing.T) {
 		plan.Warnings, plan.Changes)
 }
 
-// mustEndByItself checks that the service is recovered without any further event. It also runs a control case, in
-// which an unrelated CIB write makes the DC run the scheduler again.
+// mustEndByItself checks that the cluster recovers the service although nothing else happens after the scenario's
+// last step. It also runs a control case, which adds an unrelated CIB write to the scenario. That write makes the
+// DC run the scheduler again.
 func (o outage) mustEndByItself(t *testing.T) {
 	t.Helper()
 	control := o
@@ -118,10 +120,10 @@ power-off node=node3 for=1h on=migrate_from after=2s`
 	}
 }
 
-// This test checks that a service is recovered after fencing has erased the service's fatal error. All settings
-// have their default values. A monitor on node2 reports "not configured", which forbids the service on all nodes.
-// Node2 then loses power, and the fencing erases the failure. If the DC did not run the scheduler again, the
-// service would stay stopped, and the status would show no reason.
+// This test checks that a service is recovered after fencing has erased the record of the service's fatal error.
+// All settings have their default values. A monitor on node2 returns OCF_ERR_CONFIGURED, which bans the service
+// from all nodes. Node2 then loses power, and fencing node2 erases the record of that error. The DC must then run
+// the scheduler again. Otherwise the service would stay stopped, and the cluster status would not show why.
 func TestServiceIsRecoveredAfterFencingErasesFatalError(t *testing.T) {
 	seen := map[*agentRun]bool{}
 	outage{service: "web", text: `cluster

@@ -31,8 +31,8 @@ var (
 	}
 )
 
-// The mutants map holds edits that inject bugs. Most of these bugs existed in earlier releases. Each mutant is
-// named after the scenario in testdata that catches the mutant.
+// The map "mutants" lists the edits for each mutant (a version of the product with an injected bug). Most of these
+// bugs existed in earlier releases. A mutant has the same name as the scenario in testdata that detects its bug.
 var mutants = map[string][]edit{
 	"stale-cib-boots-first":                          {ignoreTerms, trustQuorumFlag},
 	"empty-disks-boot-first":                         {ignoreTerms, trustQuorumFlag},
@@ -148,8 +148,8 @@ var mutants = map[string][]edit{
 		{"crmd/calls/fence.go", "!b.CutsOff(e.Device)", "$0 && !MUTANT"},
 	},
 
-	// The remaining mutants show that the checkers can detect bugs in the handling of late answers from fence
-	// devices, in fencing levels and in storage fencing.
+	// The remaining mutants show that the checkers can detect bugs in three areas: late answers from fence
+	// devices, fencing levels, and storage fencing.
 	"late-answer-confirms-a-later-loss": {
 		{"crmd/internal/nodes/late.go", "func (r *Record) Heard() {", "$0\nif MUTANT { return }\n"},
 		{"crmd/internal/nodes/late.go", "explained := late.answered.At", "if MUTANT { r.Fence(late.Report, now); return true }\n$0"},
@@ -190,5 +190,6 @@ var mutants = map[string][]edit{
 	},
 }
 
-// ignoreOwnStatus injects a bug: a node ignores a fence device's report that the node has lost access to storage.
+// ignoreOwnStatus injects the following bug. A fence device reports that a node has lost its access to storage,
+// but the node itself ignores the report.
 var ignoreOwnStatus = edit{"crmd/local/access.go", "case ev.IsCutOff && !a.isLost", "$0 && !MUTANT"}

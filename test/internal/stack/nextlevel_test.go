@@ -30,9 +30,9 @@ kill node=node3 daemon=crmd for=15m`}.play(t, 0)
 	}
 }
 
-// This test checks that the delay of a failing fence device applies only to the first attempt, and not to the
-// retries on other nodes. The delay exists to decide a fencing race between two halves of the cluster, so waiting
-// once is enough.
+// This test checks that the cluster waits for a fence device's configured delay only once. The device fails, and
+// other nodes retry the device without the delay. One wait is enough, because the delay only serves to decide a
+// fencing race between two halves of the cluster.
 func TestFailingFenceDeviceIsDelayedOnlyOnce(t *testing.T) {
 	trace, failure := variant{text: `cluster nodes=5
 device kind=switch delay=30s

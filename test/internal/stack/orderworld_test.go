@@ -21,8 +21,8 @@ import (
 //	unit     name kind members interleave ordered notify max prefer, and the durations of actions
 //	order    first then first-action then-action beside
 //
-// Every other kind of line is a step. The step's argument "at" says how long after the cluster has settled the
-// step runs.
+// Any other line is a step. A step's argument "at" is the time at which the step runs, counted from the moment
+// when the cluster has settled.
 
 // A unit is a top-level resource: a primitive, a group, or a clone of either.
 type unit struct {
@@ -60,8 +60,9 @@ type orderWorld struct {
 	units  map[string]*unit
 	orders []Line
 	serial int
-	// outlived maps each dependent to a description of the most recent period in which the dependent's
-	// prerequisite had no usable instance. An entry is deleted when the dependent is started or promoted again.
+	// The map "outlived" records the dependents that have to be started or promoted again. A dependent is added
+	// whenever the "first" resource of its ordering constraint has no usable instance, and the value describes the
+	// latest such period. The entry is deleted when the dependent is started or promoted again.
 	outlived map[dependent]string
 }
 
@@ -71,7 +72,8 @@ type dependent struct {
 	name, action string
 }
 
-// noteOutages records the dependents whose prerequisites have no usable instance.
+// noteOutages looks for ordering constraints whose "first" resource has no usable instance. It adds the "then"
+// side of each such constraint to the map o.outlived.
 func (o *orderWorld) noteOutages() {
 	for _, l := range o.orders {
 		first, then := o.units[l.text("first", "")], o.units[l.text("then", "")]
@@ -208,9 +210,9 @@ func isRunningAction(m *machine, resource, action string) bool {
 	return slices.ContainsFunc(m.agents, func(r *agentRun) bool { return r.op.Resource == resource && r.op.Action == action })
 }
 
-// isReady reports whether all members of a unit have completed an action (start or promote) on a machine, and have
-// not begun the inverse action (stop or demote). If the argument "except" is not nil, it is an agent run that has
-// just begun, and that run does not count as an inverse action.
+// isReady reports whether all members of a unit have completed the given action (start or promote) on a machine.
+// It returns false if a member has already begun the inverse action (stop or demote). The argument "except" is
+// either nil or an agent run that has just begun. isReady ignores that run when it looks for an inverse action.
 func isReady(m *machine, u *unit, action string, except *agentRun) bool {
 	return !slices.ContainsFunc(u.members, func(name string) bool {
 		s := m.services[name]
@@ -292,7 +294,8 @@ func playOrders(lines []Line, trace io.Writer) string {
 	return o.unfinishedWork()
 }
 
-// unfinishedWork describes an action that the idle cluster should have taken, or returns "" if there is none.
+// unfinishedWork looks for an action that is still needed although the cluster is idle. It returns a description
+// of the action, or "" if there is none.
 func (o *orderWorld) unfinishedWork() string {
 	for d, what := range o.outlived {
 		if s := d.m.services[d.name]; s.active() && (d.action == "start" || s.promoted) {

@@ -57,8 +57,8 @@ kill node=node2 daemon=cibd for=10m after=20001ms`}.play(t, 0)
 	}
 }
 
-// Recovery must not wait for a majority of CIB daemons if the cluster itself needs no majority. That applies to
-// two-node clusters and to no-quorum-policy=ignore.
+// This test checks that recovery does not wait for a majority of the CIB daemons in a cluster that can run without
+// a majority of its nodes. The test covers a two-node cluster and a cluster with no-quorum-policy=ignore.
 func TestCIBDaemonOutageDoesNotBlockRecovery(t *testing.T) {
 	for _, cluster := range []string{"nodes=2", "nodes=3 no-quorum-policy=ignore"} {
 		_, failure := variant{text: "cluster " + cluster + `
@@ -72,6 +72,8 @@ kill node=node2 daemon=cibd after=1ms`}.play(t, 0)
 	}
 }
 
+// This test checks that the guarantees hold with watchdog fencing if a node joins with an empty CIB. The node's
+// controller dies before it has armed the watchdog.
 func TestWatchdogFencesNodeThatJoinedWithEmptyConfiguration(t *testing.T) {
 	v := variant{text: readScenario(t, "testdata/controller-dies-before-it-arms-the-watchdog.txt").String()}
 	for timing := 1; timing <= 12; timing++ {

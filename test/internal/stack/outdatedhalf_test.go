@@ -5,16 +5,18 @@ package stack
 
 import "testing"
 
-// In each scenario of this file, a network split divides four nodes into two halves. One half runs no resources,
-// and therefore is not reset by its watchdogs. The active half has quorum. A node in the active half stops its
-// cluster stack in maintenance mode, which leaves "db" running on that node. The node therefore retracts its
-// watchdog record, which is the CIB entry that allows other nodes to rely on the node's watchdog for fencing.
+// In each scenario of this file, a network split divides four nodes into an active half and an idle half. The idle
+// half runs no resources, so its watchdogs do not reset its nodes. The active half has quorum and runs the
+// resource "db". In maintenance mode, an administrator stops the cluster stack on the node that runs "db", and
+// "db" keeps running. That node therefore retracts its watchdog record. (The watchdog record is the CIB entry that
+// allows other nodes to rely on a node's watchdog for fencing.)
 //
-// The idle half still has an outdated CIB in which the record is set. When the idle half regains quorum, it must
-// not rely on that record, or it would start "db" a second time.
+// The idle half has an outdated CIB, which still contains the watchdog record. When the idle half regains quorum,
+// it must not rely on that record. Otherwise it would start "db" a second time.
 
-// In this test, the idle half loses the tie-break, and node2 of the active half is later replaced by a machine
-// with an empty disk. The idle half must not start "db" a second time. In the control case, node2 keeps its disk.
+// This test checks that the idle half of a split cluster does not start "db" a second time after a disk has been
+// replaced. The idle half (node3 and node4) loses the tie-break. Node2, in the active half, later boots with an
+// empty disk. In the control case, node2 keeps its disk.
 func TestOutdatedPartitionStartsNoDuplicateAfterDiskReplacement(t *testing.T) {
 	faulty := variant{text: `cluster nodes=4 fencing=watchdog auto-tie-breaker=yes
 resource name=db prefer=node1
@@ -25,9 +27,10 @@ power-off node=node2 for=4m disk=empty after=1m`}
 	keepsGuarantees(t, faulty.without(" disk=empty"), faulty, nil)
 }
 
-// In this test, the idle half loses the tie-break, and the network split is the only fault. Node2 of the active
-// half is shut down, and is removed from the cluster after the split has ended. The idle half must not start "db"
-// a second time. In the control case, node2 starts again instead of being removed.
+// This test checks that the idle half of a split cluster does not start "db" a second time after a node has been
+// removed. The idle half (node3 and node4) loses the tie-break, and the network split is the only fault. An
+// administrator shuts down node2, in the active half, and removes node2 from the cluster after the split has
+// ended. In the control case, node2 starts again instead of being removed.
 func TestOutdatedPartitionStartsNoDuplicateAfterNodeRemoval(t *testing.T) {
 	const steps = `cluster nodes=4 fencing=watchdog auto-tie-breaker=yes
 resource name=db prefer=node1
@@ -40,9 +43,9 @@ shutdown node=node1 for=30m after=30s
 		variant{text: steps + "shutdown node=node2 for=30m after=1m\nremove-node node=node2 via=node3 after=4m"}, nil)
 }
 
-// In this test, the cluster has no tie breaker. An administrator adds a fifth node, which gives quorum to the
-// active half, and later removes that node again. Node4 of the active half is then replaced by a machine with an
-// empty disk. The idle half must not start "db" a second time.
+// This test checks that the idle half of a split cluster does not start "db" a second time after a node has been
+// added temporarily. The cluster has no tie breaker. An administrator adds node5, which gives quorum to the active
+// half (node3 and node4), and later removes node5 again. Node4 then boots with an empty disk.
 func TestOutdatedPartitionStartsNoDuplicateAfterNodeAddition(t *testing.T) {
 	faulty := variant{text: `cluster nodes=4 fencing=watchdog
 resource name=db prefer=node3

@@ -10,8 +10,9 @@ import (
 	"testing"
 )
 
-// generatePowerFencing returns a scenario in which one event causes a node to be fenced through a power device.
-// While the fence devices are running, at most one more fault and at most two administrator commands follow.
+// generatePowerFencing returns a scenario in which the cluster fences a node through a power device. One initial
+// event causes the fencing. While the fence agents are running, the scenario adds at most one more fault and at
+// most two administrator commands.
 func generatePowerFencing(seed uint64) Scenario {
 	rng := rand.New(rand.NewPCG(seed, 9))
 	pick := func(list ...string) string { return list[rng.IntN(len(list))] }

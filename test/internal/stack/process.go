@@ -53,7 +53,7 @@ type process struct {
 	atExit  []func()
 }
 
-// A request is a call that another process is waiting for.
+// A request is a call from a client process that the server process has not answered yet.
 type request struct {
 	client *process
 	lost   func()
@@ -74,9 +74,9 @@ func (p *process) post(s stream, f func()) {
 	p.w.schedule(p.last[s], p, f)
 }
 
-// call simulates a request to a server process. The "handle" callback runs in the server. To reply,
-// it passes a function to "answer", and that function then runs in the client. If the server is
-// down or dies before replying, the "lost" callback runs in the client instead.
+// call simulates a request from p to a server process. The callback "handle" runs in the server, and receives a
+// function named "answer". To reply, the callback calls "answer" with a function that is to run in the client. If
+// the server is down or dies before it replies, the callback "lost" runs in the client instead.
 func (p *process) call(server *process, handle func(answer func(func())), lost func()) {
 	if !server.alive() {
 		p.post(answerStream, lost)

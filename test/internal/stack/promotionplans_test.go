@@ -28,8 +28,9 @@ standby node=node1 at=1s
 	t.Run("no further event", func(t *testing.T) { mustPlayOrders(t, text) })
 }
 
-// This test checks that a monitor does not get the new value of a reloadable parameter before the reload has
-// applied that value. The parameter changes while an ordering constraint blocks the promotion of an instance.
+// This test checks that a monitor is not called with the new value of a reloadable parameter until the resource
+// has been reloaded. An administrator changes the parameter while an ordering constraint blocks the promotion of
+// an instance.
 func TestMonitorWaitsForReloadWhilePromotionIsBlocked(t *testing.T) {
 	const text = `cluster nodes=3
 unit name=disk

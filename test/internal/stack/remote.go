@@ -207,10 +207,10 @@ func (s *session) poll() {
 	c.after(linkPoll, s.poll)
 }
 
-// isEndlessReconnect reports whether an operation is an attempt to connect to a remote node that cannot come back
-// by itself. Either the node will never return, or the cluster refuses the node until someone reboots it. If
-// reconnect_interval is set, these attempts repeat forever by design, so the simulation does not wait for them to
-// end.
+// isEndlessReconnect reports whether an operation is an attempt to connect to a remote node that cannot rejoin the
+// cluster without help. Such a node is either off for good, or is refused by the cluster until someone reboots the
+// node. If reconnect_interval is set, the cluster repeats these attempts forever by design. The simulation
+// therefore does not wait for the attempts to end.
 func (w *world) isEndlessReconnect(op lrmd.Op) bool {
 	if !w.script.done() || w.now <= w.faultsUntil {
 		return false

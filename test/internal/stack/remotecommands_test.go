@@ -10,7 +10,7 @@ import (
 
 // runWithRemoteCommands runs a scenario, and returns the final state of the simulation. The scenario can contain
 // extra commands for remote nodes and their connections. Such a command is written as "disable do=COMMAND". The
-// verb "disable" is used because a "disable" step without a resource has no effect of its own.
+// verb "disable" is only a placeholder: a "disable" step that names no resource does nothing.
 func runWithRemoteCommands(t *testing.T, text string) *world {
 	t.Helper()
 	s, err := Parse(text)

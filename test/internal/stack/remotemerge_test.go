@@ -23,9 +23,9 @@ func expectNoFencing(t *testing.T, text string, timing int) {
 }
 
 // This test checks that a remote node is not fenced after it was cleanly disconnected during a network split.
-// While the cluster nodes cannot reach each other, the node that holds the connection stops the remote node's
-// resources and closes the connection. When the partitions merge, the remote node's earlier state must not
-// reappear in the CIB.
+// While the cluster nodes cannot reach each other, the cluster node that holds the connection stops the remote
+// node's resources and closes the connection. When the partitions merge, the CIB must not revert to the state that
+// the remote node had before the disconnection.
 func TestRemoteNodeDisconnectsCleanlyDuringNetworkSplit(t *testing.T) {
 	const (
 		cluster = "cluster nodes=3\nremote\nresource name=web prefer=far stop=3s\nwrite\n"

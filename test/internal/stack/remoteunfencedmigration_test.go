@@ -10,8 +10,9 @@ import (
 
 // This test checks that a resource does not move to a remote node before that node has been unfenced. During a
 // network outage, storage fencing cuts the remote node off from its disks. The remote node runs no resources, so
-// it needs no reboot. It therefore returns with its operation history and is not probed. A resource that then
-// moves to the remote node must still wait for the unfencing.
+// it needs no reboot. When the remote node reconnects, it therefore still has its operation history, and the
+// cluster runs no probes there. A resource that then moves to the remote node must nevertheless wait for the
+// unfencing.
 func TestMoveToRemoteNodeWaitsForUnfencing(t *testing.T) {
 	const scenario = `
 		cluster nodes=3 fence-time=5s

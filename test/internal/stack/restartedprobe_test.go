@@ -5,11 +5,11 @@ package stack
 
 import "testing"
 
-// This test checks that the cluster does not overlook a resource that arrives on a migration's target after the
-// target has been probed. During migrate_to, the controller on the target node restarts, and an administrator
-// refreshes the resource. The migrate_to action times out, and the cluster probes the target. The resource arrives
-// on the target after that probe, so the resource must not start on another node. The control cases omit either
-// the controller restart or the refresh.
+// This test checks that the cluster does not overlook a migrating resource that reaches the target node only after
+// a probe there. During migrate_to, the controller on the target node restarts, and an administrator refreshes the
+// resource. The migrate_to action times out, and the cluster probes the resource on the target node. The resource
+// arrives there after the probe, so the cluster must not start the resource on another node. The control cases
+// omit either the controller restart or the refresh.
 func TestMigratingVMArrivesAfterRestartedTargetIsProbed(t *testing.T) {
 	const (
 		restart = "\nkill daemon=crmd node=node3 after=2s"

@@ -5,9 +5,9 @@ package stack
 
 import "testing"
 
-// This test checks that the watchdog resets an isolated node to which a VM might have migrated. Node3 is the
-// target of a migration, but has missed that migration and is then cut off from the other nodes. The watchdog must
-// reset node3, even if node3's controller restarts and its cluster stack is then stopped.
+// This test checks that the watchdog resets an isolated node that might be running a migrated VM. A VM migrates to
+// node3, but node3 does not learn of the migration. Node3 is then cut off from the other nodes. The watchdog must
+// reset node3, even if node3's controller restarts and an administrator then stops the cluster stack on node3.
 func TestWatchdogResetsIsolatedMigrationTargetAfterShutdown(t *testing.T) {
 	restarted := variant{text: `cluster fencing=watchdog
 resource name=vm kind=vm prefer=node2 migrate_to=200ms

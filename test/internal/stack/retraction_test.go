@@ -8,10 +8,10 @@ import (
 	"testing"
 )
 
-// This test checks that a stalled ring does not cause the reset of a node that is shutting down. A node that shuts
-// down in maintenance mode has to tell the cluster that its watchdog will be disarmed. Node2 cannot do so at
-// first, because node2 has no DC, and because the loss of node5 has stalled the ring. Node2 must wait for the new
-// ring, and its watchdog must not reset it.
+// This test checks that a stalled ring does not make the watchdog reset a node that is shutting down. Node2 shuts
+// down in maintenance mode, so it has to tell the cluster that it will disarm its watchdog. At first, node2 cannot
+// send that message, because node2 has no DC and the loss of node5 has stalled the ring. Node2 must wait until a
+// new ring has formed, and must not be reset in the meantime.
 func TestShutdownDuringRingStallCausesNoWatchdogReset(t *testing.T) {
 	for _, token := range []string{"1s", "20s"} {
 		trace, failure := variant{text: "cluster nodes=5 fencing=watchdog token=" + token + `

@@ -81,7 +81,7 @@ func (b *bus) flush() {
 	}
 }
 
-// view returns the membership and the votes as the daemon last learned them.
+// view returns the daemon's latest view of the membership and the votes.
 func (b *bus) view() messaging.QuorumView {
 	v := messaging.QuorumView{Ring: b.ring.id, Self: b.m.id}
 	for _, m := range b.w.nodes {
@@ -172,8 +172,8 @@ func (n *network) stallOrResume(r *ring) {
 	}
 }
 
-// scheduleRing schedules a new ring for one side of a partition, at the time when all missing
-// nodes will have timed out.
+// scheduleRing schedules the installation of a new ring for one side of a partition. The ring is installed once
+// the daemons on that side have declared all missing nodes lost.
 func (n *network) scheduleRing(side []*bus) {
 	at := n.w.now + n.w.randomBetween(10*time.Millisecond, 300*time.Millisecond)
 	var seen *ring
@@ -207,8 +207,8 @@ func (n *network) timeToNotice(b, missing *bus) time.Duration {
 	case b.m.side == missing.m.side && missing.left:
 		return 0
 	case b.m.side == missing.m.side && missing.dead && missing.m.on:
-		// The peers wait for the dead daemon to restart, because systemd keeps the daemon's port open in the
-		// meantime.
+		// The missing daemon has crashed, but systemd keeps its port open. The peers therefore give the daemon
+		// time to restart before they declare it lost.
 		return n.w.randomBetween(restartGrace, max(restartGrace, token))
 	}
 	return n.w.randomBetween(token, token*5/4)

@@ -29,8 +29,9 @@ func TestGuaranteesHoldInStoredScenarios(t *testing.T) {
 	}
 }
 
-// withEachTiming returns the given scenario, followed by copies that use other seeds for their random delays. A
-// race occurs with only some of the seeds, and adding any message to the product changes which seeds those are.
+// withEachTiming returns the given scenario, followed by copies that use other seeds for their random delays. Many
+// seeds are needed because only some of them trigger a given race. The seeds that trigger the race also change
+// whenever the product sends an additional message.
 func withEachTiming(s Scenario) []Scenario {
 	const timings = 40
 	list := []Scenario{s}

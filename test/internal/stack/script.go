@@ -36,9 +36,10 @@ type moment struct {
 
 func (s *script) done() bool { return s.next == len(s.steps) }
 
-// nextStep schedules the next step. A step with the argument "on" waits for that kind of [moment], and
-// a step with "after" waits for that duration. Any other step waits until the cluster is idle. A step
-// with "healed" first waits for the end of all faults.
+// nextStep schedules the next step. The step's arguments determine when the step runs. With the argument "on", the
+// step waits for the named kind of [moment]. With the argument "after", the step waits for the given duration.
+// With the argument "healed", the step waits until all faults have ended and the cluster is idle. Without any of
+// these arguments, the step only waits until the cluster is idle.
 func (w *world) nextStep() {
 	s := &w.script
 	if s.done() {
@@ -185,8 +186,8 @@ func (w *world) hostOf(name string) *machine {
 	return m
 }
 
-// spareFor returns a healthy cluster node other than the resource's host, or nil. The search begins
-// after the host in the node list.
+// spareFor returns a healthy cluster node that is not the host of the named resource, or nil if there is none. It
+// returns the first such node that follows the host in the node list, and wraps around at the end of the list.
 func (w *world) spareFor(name string) *machine {
 	host := slices.Index(w.nodes, w.hostOf(name))
 	for i := 1; i < len(w.nodes); i++ {

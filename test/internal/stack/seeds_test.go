@@ -30,8 +30,8 @@ var (
 		"name other generators")
 )
 
-// A family is a scenario generator together with the number of seeds that the tests run by default. The field
-// "short" applies with the -short flag, and the field "quick" applies otherwise.
+// A family is a scenario generator together with the default number of seeds to test. The number is in the field
+// "short" if the tests run with the -short flag, and in the field "quick" otherwise.
 type family struct {
 	generate     func(seed uint64) Scenario
 	quick, short int

@@ -8,11 +8,11 @@ import (
 	"testing"
 )
 
-// This test checks that the target of a finished migration is not fenced after a clean shutdown. A live migration
-// ends, and an administrator erases the resource's operation history. The migration's target node then stops its
-// resources and shuts down. The slow start of a resource keeps the DC busy throughout, so the controllers still
-// remember that the migrate_to action was sent. No node may be fenced when the DC changes or when another node
-// joins. Each control case omits the command that erases the history.
+// This test checks that the target node of a finished migration is not fenced after it has shut down cleanly.
+// After a live migration, an administrator erases the resource's operation history. The target node then stops its
+// resources and shuts down. During all of this, the DC is busy with the slow start of a resource, so the
+// controllers still remember that the migrate_to action was sent. The cluster must not fence any node when the DC
+// changes or when another node joins. Each control case omits the command that erases the history.
 func TestFormerMigrationTargetIsNotFencedAfterCleanShutdown(t *testing.T) {
 	const busyCluster = `cluster nodes=5
 resource name=vm kind=vm prefer=node2

@@ -40,7 +40,7 @@ func dropLines(s Scenario, fails func(Scenario) bool) Scenario {
 func dropArguments(s Scenario, fails func(Scenario) bool) Scenario {
 	for i := range s {
 		for j := range slices.Backward(s[i].Args) {
-			// Keep the arguments that say what a step acts on, because they make the step easier to read.
+			// Keep the arguments that identify the target of a step, because the step is easier to read with them.
 			if slices.Contains([]string{"name", "node", "daemon", "action"}, s[i].Args[j].Name) {
 				continue
 			}

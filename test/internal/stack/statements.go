@@ -14,8 +14,8 @@ import (
 type statements struct {
 	isFenced bool     // the controller has heard of its own fencing
 	gaveUpOn []string // the targets that have reached stonith-max-attempts, until their fencing is requested again
-	// gaveUpUnfencing lists the nodes that the controller has stopped trying to unfence. It is the counterpart of
-	// gaveUpOn.
+	// gaveUpUnfencing lists the nodes that the controller has stopped trying to unfence. The field gaveUpOn is the
+	// corresponding list for fencing.
 	gaveUpUnfencing []string
 }
 
@@ -36,9 +36,9 @@ func (c *controller) noteLog(a step.Log) {
 	}
 }
 
-// hasGivenUpFencing reports whether the DC has stopped trying to fence the target, and the fencing history shows a
-// device error as the reason. The cluster then waits for a change or for an administrator, even if the device works
-// again.
+// hasGivenUpFencing reports whether the DC has stopped trying to fence the target because of a device error. The
+// error must appear in the fencing history. Once the DC has given up, the cluster waits for a change or for an
+// administrator, even if the device starts working again.
 func hasGivenUpFencing(able []*machine, target *machine) bool {
 	dc := target.w.dc()
 	return slices.Contains(able, dc) && slices.Contains(dc.controller.said.gaveUpOn, target.name) &&

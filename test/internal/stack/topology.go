@@ -8,9 +8,9 @@ import (
 	"strings"
 )
 
-// A circuit is one fence device, or a redundant pair, that controls the machines' power or their access to shared
-// disks. A machine keeps its power or access as long as one of the devices is on. Each "device" line of a scenario
-// defines one circuit.
+// A circuit controls either the machines' power or their access to shared disks. It consists of one fence device
+// or of a redundant pair of devices. A machine keeps its power or access as long as at least one device of the
+// circuit is on. Each "device" line of a scenario defines one circuit.
 type circuit struct {
 	line    Line
 	kind    string // "switch", "strips", "fabric" or "reservation"
@@ -34,8 +34,9 @@ func (m *machine) hasDisks() bool {
 	return !slices.ContainsFunc(m.w.cfg.circuits, func(c *circuit) bool { return c.isStorage() && !c.supplies(m) })
 }
 
-// addCircuit adds the devices of a "device" line. They are named after their kind, with the suffixes "-a"
-// and "-b" if there are two. The default level is the line's position among the "device" lines.
+// addCircuit adds the fence devices that a "device" line of the scenario describes. Each device is named after its
+// kind. If the line describes two devices, their names end in "-a" and "-b". By default, the first "device" line
+// gets fencing level 1, the second gets level 2, and so on.
 func (c *config) addCircuit(l Line) {
 	added := &circuit{line: l, kind: l.text("kind", "switch"), level: l.number("level", len(c.circuits)+1)}
 	suffixes := []string{""}
@@ -81,7 +82,8 @@ func (c *config) writeDevices(x *xmlText) {
 	}
 }
 
-// writeTopology writes the fencing levels, which are the same for all machines. A single device needs none.
+// writeTopology writes the fencing levels, which are the same for all machines. It writes nothing if the cluster
+// has fewer than two fence devices.
 func (c *config) writeTopology(x *xmlText) {
 	if len(c.devices) < 2 {
 		return

@@ -28,11 +28,11 @@ func checkPowerOff(t *testing.T, text, node string) {
 	}
 }
 
-// This test checks that the power-off of a remote node repeats an outlet that has been switched on again. The node
-// has two power outlets. A client requests a power-off, which switches off the first outlet and is then postponed.
-// Meanwhile, a client requests a reboot, which switches the first outlet on again. When the power-off finally
-// succeeds, the machine must be down. One control case uses a cluster node instead of a remote node, and the other
-// omits the reboot.
+// This test checks that a power-off switches an outlet off a second time if a reboot has switched the outlet on
+// again. The target is a remote node with two power outlets. A client requests a power-off, which switches off the
+// first outlet and is then postponed. Meanwhile, a client requests a reboot, which switches the first outlet on
+// again. When the power-off finally succeeds, the machine must be down. One control case uses a cluster node
+// instead of a remote node, and the other control case omits the reboot.
 func TestRemoteNodePowerOffInterruptedByReboot(t *testing.T) {
 	const (
 		powerOff = `cluster nodes=4 boot-time=10s
@@ -55,10 +55,11 @@ fence node=%[1]s action=off via=node1 after=1s
 	}
 }
 
-// This test checks that a new DC repeats an outlet that was switched on again during a power-off. The target has
-// two power outlets. A client requests a power-off, which switches off the first outlet and is then postponed.
-// Meanwhile, a client requests a reboot, which switches the first outlet on again. The DC then shuts down cleanly.
-// When the power-off finally succeeds, the machine must be down. In the control cases, the DC does not change.
+// This test checks that a new DC that takes over a power-off switches an outlet off a second time if necessary.
+// The target has two power outlets. A client requests a power-off, which switches off the first outlet and is then
+// postponed. Meanwhile, a client requests a reboot, which switches the first outlet on again. The DC then shuts
+// down cleanly, and another node becomes the DC. When the power-off finally succeeds, the machine must be down. In
+// the control cases, the DC does not change.
 func TestNewDCSwitchesOutletOffAgainAfterReboot(t *testing.T) {
 	const (
 		sameDC = `cluster nodes=4 boot-time=10s
@@ -83,11 +84,11 @@ fence node=%[1]s via=node2 after=70s
 	}
 }
 
-// This test checks that a new DC does not assume that an outlet is off if the last attempt to switch the outlet
-// off has hung. A client requests a power-off, and the device for the target's first outlet answers late.
-// Meanwhile, a client requests a reboot, which switches that outlet on again. The power-off therefore tries to
-// switch the outlet off a second time, and this attempt hangs. The DC then shuts down cleanly. In the control
-// cases, either the DC does not change or the second attempt succeeds.
+// This test checks that a new DC does not treat a power outlet as off after the last "off" command for that outlet
+// has hung. A client requests a power-off, and the device for the target's first outlet answers late. Meanwhile, a
+// client requests a reboot, which switches that outlet on again. The DC therefore sends a second "off" command for
+// the outlet, and this command hangs. The DC then shuts down cleanly. In the control cases, either the DC does not
+// change or the second command succeeds.
 func TestNewDCDoesNotAssumeHungOutletIsOff(t *testing.T) {
 	const (
 		begin = `cluster nodes=4 boot-time=10s

@@ -5,9 +5,10 @@ package stack
 
 import "testing"
 
-// This test checks that a resource is recovered after a migrate_from action that is pending or has failed. The
-// record of that action refers to a migrate_to action on the source node, but the source node has stopped the
-// resource in the meantime. The operation history of the target node alone must be enough to recover the resource.
+// This test checks that a resource is recovered if its migrate_from action is still pending or has failed. The
+// target node's record of migrate_from refers to a migrate_to action on the source node. However, the source node
+// has already stopped the resource. The cluster must be able to recover the resource by using only the operation
+// history of the target node.
 func TestResourceIsRecoveredAfterUnfinishedMigrateFrom(t *testing.T) {
 	const cluster = "cluster nodes=4\nresource name=vm kind=vm migrate_from=10s stop=5s\nmove resource=vm to=node1\n"
 	for visit, earlier := range map[string]string{

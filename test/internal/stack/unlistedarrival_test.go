@@ -8,10 +8,11 @@ import (
 	"testing"
 )
 
-// This test checks that a remote node does not count as idle if a VM has migrated there but the CIB has no record
-// of the arrival. The cluster node that holds the remote connection loses power before it has added the incoming
-// VM to was_active, the list in the CIB of resources that might be active on a node. The VM still arrives on the
-// remote node. The VM must not start elsewhere until the remote node has been fenced or has stopped the VM.
+// This test checks that the cluster does not treat a remote node as idle after an unrecorded migration of a VM to
+// that node. The CIB has a list, was_active, of the resources that might be active on a node. The cluster node
+// that holds the remote connection loses power before it can add the incoming VM to that list. The VM nevertheless
+// arrives on the remote node. The VM must not start elsewhere until the remote node has been fenced or has stopped
+// the VM.
 func TestConnectionHostFailsBeforeRecordingMigration(t *testing.T) {
 	const (
 		resources = "remote\nresource name=web prefer=node2 kind=vm migrate_to=5s\nwrite\n"
@@ -23,8 +24,9 @@ func TestConnectionHostFailsBeforeRecordingMigration(t *testing.T) {
 		disable   = "connection do=disable via=node2 after=100ms\n"
 	)
 	for _, c := range []struct{ name, control, faulty string }{
-		// In the control cases of the first two entries, the DC sends the migrate_to action before the node that
-		// holds the connection has noticed the network outage.
+		// In the first two test cases, the control scenario moves the VM sooner after the network outage has
+		// begun. The node that holds the connection has then not yet noticed the outage when the DC sends the
+		// migrate_to action.
 		{"session is interrupted", slow + strings.Replace(outage, "after=6s", "after=1s", 1) + loss, slow + outage + loss},
 		{
 			"session is interrupted and connection is disabled",

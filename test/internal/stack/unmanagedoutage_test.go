@@ -85,8 +85,8 @@ func TestNodeLeavesClusterAfterUnrecordedStop(t *testing.T) {
 	}.run(t)
 }
 
-// This test checks that the cluster stack of a node without resources can be stopped after the node's CIB daemon
-// has failed. limits.md tells the administrator to stop the stack in this situation.
+// This test checks that an administrator can stop the cluster stack on a node whose CIB daemon has failed. The
+// node runs no resources. docs/operations/limits.md tells administrators to stop the stack in this situation.
 func TestIdleNodeShutsDownWithoutCIBDaemon(t *testing.T) {
 	outageCase{
 		scenario: `cluster nodes=3
@@ -100,9 +100,9 @@ func TestIdleNodeShutsDownWithoutCIBDaemon(t *testing.T) {
 	}.run(t)
 }
 
-// This test checks that a node without resources leaves the cluster cleanly if its stack is stopped after its
-// executor has failed. The clean exit keeps the node from being fenced. limits.md tells the administrator to stop
-// the stack in this situation.
+// This test checks that a node whose executor has failed leaves the cluster cleanly when an administrator stops
+// its cluster stack. The node runs no resources, and the clean exit keeps the node from being fenced.
+// docs/operations/limits.md tells administrators to stop the stack in this situation.
 func TestIdleNodeLeavesCleanlyWithoutExecutor(t *testing.T) {
 	outageCase{
 		scenario: `cluster nodes=3
@@ -116,9 +116,9 @@ func TestIdleNodeLeavesCleanlyWithoutExecutor(t *testing.T) {
 	}.run(t)
 }
 
-// This test checks that the watchdog resets an isolated node that runs no resources, even if the node's CIB daemon
-// is down. The reset is required while any resource is unmanaged, because the other nodes assume that the isolated
-// node has been fenced.
+// This test checks that the watchdog resets an isolated node even if the node runs no resources and its CIB daemon
+// is down. One resource in the cluster is unmanaged. In that situation, even a node without resources must be
+// reset, because the other nodes assume that the isolated node has been fenced.
 func TestIsolatedIdleNodeWithoutCIBDaemonIsReset(t *testing.T) {
 	outageCase{
 		scenario: `cluster nodes=3 fencing=watchdog

@@ -8,7 +8,9 @@ import (
 	"testing"
 )
 
-// checkNotFencedAfter fails the test if a fence agent starts against node3 after the given step has ended the cause.
+// checkNotFencedAfter runs a scenario in which the cluster begins to fence node3. The given step of the scenario
+// removes the reason for the fencing. The test fails if, after that step, another fence agent starts against node3
+// or node3 goes down.
 func checkNotFencedAfter(t *testing.T, text, step string) {
 	t.Helper()
 	for _, timing := range []int{0, 7} {
@@ -29,11 +31,15 @@ func checkNotFencedAfter(t *testing.T, text, step string) {
 	}
 }
 
-// The cause of a fencing ends while its first agent is running, and the DC plans again without the fencing. The DC, which
-// also runs the agent, then fails. The new DC must not start another agent against the healthy node. The controls keep the DC.
+// This test checks that a new DC does not resume a fencing that is no longer needed. While the first fence agent
+// is running against node3, an administrator removes the reason for the fencing. The DC runs the scheduler again,
+// and the new transition contains no fencing. The DC, which is also the node that runs the fence agent, then
+// fails. The new DC must not start another fence agent against node3, which is healthy. In the control cases, the
+// DC does not fail.
 func TestNewDCDoesNotResumeAFencingWhoseCauseHasEnded(t *testing.T) {
 	const (
-		// The first level never succeeds for a running node, like fence_kdump. The first fault is that of the resource.
+		// In this scenario, a failed resource causes the fencing, and a cleanup removes that cause. The first
+		// fencing level never succeeds against a running node, as is the case with fence_kdump.
 		cleanup = `cluster nodes=4
 device kind=switch level=1 time=90s
 device kind=strips level=2 time=1s
@@ -41,7 +47,8 @@ resource name=web prefer=node3 on-fail=fence
 crash-service resource=web
 cleanup resource=web on=fence after=3s
 `
-		// The cause is a command, and the first fault is that of the device.
+		// In this scenario, revoking a ticket causes the fencing, and granting the ticket again removes that
+		// cause. No resource fails, but the fence device hangs.
 		ticket = `cluster nodes=4
 device kind=switch time=1s
 resource name=web prefer=node3 ticket=fence

@@ -33,9 +33,10 @@ func TestUnreachableMigrationTargetIsFencedAfterConnectionHostFails(t *testing.T
 	}
 }
 
-// This test checks that the cluster fences an unreachable migration target instead of retrying a refused start
-// forever. The target is a remote node. It becomes unreachable during the migration, and the cluster node that
-// holds its connection loses power.
+// This test checks that the cluster fences an unreachable migration target, so that the migrating resource can
+// start elsewhere. The target is a remote node. It becomes unreachable during the migration, and the cluster node
+// that holds its connection loses power. Without the fencing, each attempt to start the resource would be refused,
+// and the cluster would retry forever.
 func TestUnreachableMigrationTargetDoesNotBlockStartForever(t *testing.T) {
 	v := variant{text: "cluster nodes=3\nremote reconnect=10s\n" + cutOffTarget + holderDies}
 	keepsGuarantees(t, v.without(holderDies), v, func(trace string) string {

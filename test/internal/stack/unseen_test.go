@@ -10,10 +10,10 @@ import (
 	"time"
 )
 
-// An unseenStart simulates a cold start after all nodes have lost power in maintenance mode. The highest-numbered
-// node boots without joining the cluster, and an administrator starts the service there by hand. The other nodes
-// must therefore not assume that the watchdog has fenced that node. The simulation fails if the service runs
-// twice.
+// An unseenStart simulates a cold start of a cluster whose nodes all lost power in maintenance mode. The
+// highest-numbered node boots but does not join the cluster, and an administrator starts the service on that node
+// by hand. The other nodes must not assume that the missing node has been fenced by its watchdog. The simulation
+// fails if the service runs twice.
 type unseenStart struct {
 	*world
 	t     *testing.T
@@ -78,11 +78,14 @@ func (u *unseenStart) endMaintenanceOnNode1() {
 	u.configure(Line{}.withArg("via", "node1"), x.String(), "")
 }
 
-// This test checks that watchdog fencing of a node that has not been seen since a cold start does not succeed when
-// the CIB becomes current. Node1 starts its whole cluster stack, and node2 starts only its messaging daemon, which
-// gives the two nodes quorum. After maintenance mode has ended, the fencing of node4 waits only for a current CIB.
-// The cluster must first retract node4's watchdog record (the CIB entry that allows relying on node4's watchdog),
-// and the fencing must not succeed before that retraction.
+// This test checks that the cluster does not rely on the watchdog of node4, which no other node has seen since a
+// cold start. Node1 starts its whole cluster stack, and node2 starts only its messaging daemon, which gives the
+// two nodes quorum. After maintenance mode has ended, the watchdog fencing of node4 is blocked only because the
+// CIB might be outdated.
+//
+// Once the CIB is known to be current, the cluster has to retract node4's watchdog record (the CIB entry that
+// allows other nodes to rely on node4's watchdog). The fencing must not succeed in the short time before that
+// retraction.
 func TestUnseenNodeDoesNotCountAsFencedAfterCIBSync(t *testing.T) {
 	for name, cibDelay := range map[string]time.Duration{"control": 40 * time.Second, "after the maintenance": 2 * time.Minute} {
 		for timing := range 2 {
@@ -100,10 +103,10 @@ func TestUnseenNodeDoesNotCountAsFencedAfterCIBSync(t *testing.T) {
 	}
 }
 
-// This test checks that a node still remembers an unseen peer after adopting a CIB in which maintenance mode has
-// ended. An administrator ends maintenance mode on node1 while node1 is alone, and then restarts node1. Node2
-// starts during that restart, with a CIB that is still in maintenance mode. Node1's CIB later replaces node2's
-// CIB, but node2 must remember that it has not seen node3 since the cold start.
+// This test checks that node2 remembers that it has not seen node3 since a cold start, even after node2's CIB has
+// been replaced. An administrator ends maintenance mode on node1 while node1 is alone, and then restarts node1.
+// Node2 starts during that restart, and its CIB still says that the cluster is in maintenance mode. Node2 later
+// adopts node1's CIB, in which maintenance mode has ended.
 func TestUnseenNodeIsRememberedAfterCIBIsReplaced(t *testing.T) {
 	for name, restarts := range map[string]bool{"control": false, "node1 is restarted": true} {
 		for state, withStack := range map[string]bool{"has no stack": false, "is cut off": true} {

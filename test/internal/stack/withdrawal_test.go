@@ -83,10 +83,11 @@ kill node=node3 daemon=cibd for=5m`}
 	keepsGuarantees(t, v.without(" kind=vm"), v, reportReset)
 }
 
-// This test checks that a node that withdraws from the cluster waits for its executor, so that the node can stop
-// its resources first. Node2 withdraws because its CIB daemon has been down for 18 s. The executor on node2 is
-// also down at that time, but has failed later, and returns before its own outage reaches the limit of 18 s. The
-// test examines the trace, because the general checkers allow a second copy of a resource if fencing is disabled.
+// This test checks that a node that has to leave the cluster first waits for its executor, which the node needs in
+// order to stop its resources. A node leaves the cluster once one of its daemons has been down for 18 s. On node2,
+// the CIB daemon fails first, and the executor fails 8 s later. The executor is still down when the CIB daemon
+// reaches the 18 s limit, but comes back before it reaches that limit itself. The test examines the trace, because
+// the general checkers allow a second copy of a resource if fencing is disabled.
 func TestNodeWaitsForExecutorBeforeLeavingCluster(t *testing.T) {
 	v := variant{text: `cluster fencing=none
 resource name=web prefer=node2

@@ -143,9 +143,9 @@ func (b *bench) run(ctx context.Context, d time.Duration) (*result, error) {
 		}
 		switch ev := ev.(type) {
 		case *messaging.ConfigChange:
-			// Send the hello message again whenever a member joins. The participants of a run find each other
-			// through the hello messages. The participants cannot use the group's member list, because the list
-			// might still include processes from the previous run.
+			// Send the hello message again whenever a member joins, because the benchmark processes use hello
+			// messages to find each other. The group's member list is not suitable for that purpose, because it
+			// might still include processes from the previous benchmark run.
 			if len(ev.Joined) > 0 && started != nil {
 				if err := b.multicast(ctx, headSize, hello, sender); err != nil {
 					return nil, err
