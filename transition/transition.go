@@ -48,9 +48,9 @@ type Run interface {
 	Next(ctx context.Context) (Step, error)
 	// Confirm reports the result of an action.
 	Confirm(ctx context.Context, c Confirm) error
-	// Abort ends the transition early. No new actions start, and Next returns a [Done]
-	// once the running actions have finished. If Abort is called several times, the call
-	// with the highest priority wins.
+	// Abort ends the transition early. After the call, a synapse can fire only if its priority is at least the
+	// priority of the abort. Next returns a [Done] once the running actions have finished. If Abort is called
+	// several times, the call with the highest priority takes effect.
 	Abort(ctx context.Context, a Abort) error
 }
 
@@ -86,10 +86,10 @@ func (*Done) step()    {}
 type Confirm struct {
 	ActionID int
 	Failed   bool
-	// CanFail marks a failure that the graph tolerates (on-fail=ignore or can_fail).
+	// CanFail is set if the transition can continue despite a failure of the action (on-fail=ignore or can_fail).
 	CanFail bool
-	// Quiet marks a failure that blocks the dependent actions but does not abort the
-	// transition. It is used for failed fencing that will be retried after a delay.
+	// If Quiet is set, a failure blocks the dependent actions but does not abort the transition. The caller sets
+	// Quiet for a failed fencing that it will retry after a delay.
 	Quiet bool
 }
 

@@ -90,7 +90,8 @@ type step struct {
 	err error
 }
 
-// receive reads steps from the stream until it ends or the context passed to Begin is canceled.
+// receive reads steps from the stream. It returns when the stream ends, or when the context that was passed to
+// Begin is canceled.
 func (r *run) receive() {
 	defer close(r.steps)
 	defer r.cancel()

@@ -78,8 +78,9 @@ func (a *Action) StartsExclusive() bool {
 	return a.Operation == "start" && a.isExclusive()
 }
 
-// NeedsCertificate reports whether the action requires proof that it is safe. That applies to
-// promotions, and to starts and migrations of resources that must not run on more than one node.
+// NeedsCertificate reports whether the action needs a certificate, which is the DC's proof that the action is safe
+// to run. All promotions need a certificate. Starts and migrations need one if the resource must not run on more
+// than one node.
 func (a *Action) NeedsCertificate() bool {
 	switch a.Operation {
 	case "start", "migrate_to", "migrate_from":
@@ -109,9 +110,9 @@ func (a *Action) Parameters() map[string]string {
 	return m
 }
 
-// StartsLater reports whether the action is a recurring operation with a start delay. Such
-// an action counts as complete as soon as it is initiated. With interval-origin, its first
-// run may be a day away, and the cluster must not wait that long.
+// StartsLater reports whether the action is a recurring operation with a start delay. Such an action counts as
+// complete as soon as it is initiated, because the delay can be too long to wait for. For example, interval-origin
+// can delay the first run of the operation by a day.
 func (a *Action) StartsLater() bool {
 	return isPositive(a.Attr("CRM_meta_interval")) && isPositive(a.Attr("CRM_meta_start_delay"))
 }
@@ -121,9 +122,8 @@ func isPositive(ms string) bool {
 	return err == nil && n > 0
 }
 
-// An Input refers to an action that must complete before a synapse can fire. The ActionID field
-// identifies that action. The other fields repeat the action's own fields, because the XML format
-// requires them.
+// An Input refers to an action that must complete before a synapse can fire. The field ActionID identifies that
+// action. The other fields are copies of the action's fields, and exist only because the XML format requires them.
 type Input struct {
 	ActionID     int
 	Kind         Kind

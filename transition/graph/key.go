@@ -14,8 +14,8 @@ import (
 // ErrBadKey is returned for a malformed transition key, transition magic or operation key.
 var ErrBadKey = errors.New("graph: malformed key")
 
-// A Key identifies the transition and action that an operation belongs to, and the expected exit
-// code. It is stored as transition-key in the operation history.
+// A Key links an operation to the transition and the action that requested it. The key also holds the exit code
+// that the operation is expected to return. The operation history stores the key in the attribute transition-key.
 type Key struct {
 	ActionID     int
 	TransitionID int

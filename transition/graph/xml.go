@@ -243,7 +243,7 @@ func (p *parser) token(tok xml.Token) error {
 	return nil
 }
 
-// handleStartElement handles a start tag according to its parent element.
+// handleStartElement handles an XML start tag. The meaning of the tag depends on the enclosing element.
 func (p *parser) handleStartElement(e xml.StartElement) error {
 	attrs := attrMap(e)
 	parent := ""

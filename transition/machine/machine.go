@@ -41,8 +41,9 @@ type synapse struct {
 	waiting int // number of inputs that have not completed
 	open    int // number of its own actions that have not completed
 	state   synState
-	// afterFailure is set if one of the synapse's inputs has failed. The flag is also set if an earlier action
-	// failed and synapses with infinite priority passed that failure on to this synapse.
+	// afterFailure is set if one of the synapse's inputs has failed, directly or indirectly. An input fails
+	// indirectly if it belongs to a synapse with infinite priority that fired despite a failure among its own
+	// inputs.
 	afterFailure bool
 }
 
@@ -164,9 +165,9 @@ func (m *Machine) Start(now time.Duration) Output {
 	return out
 }
 
-// Confirm records the result of an action. The caller may report a failure for an action
-// that has not been fired, for example because its node is gone. Such an action never
-// runs. A second confirmation of an action has no effect. An unknown ID is an error.
+// Confirm records the result of an action. The caller may also report a failure for an action that has not been
+// fired yet, for example because the action's node is gone. The machine then never fires that action. Confirming
+// an action a second time has no effect. Confirm returns an error if the action ID is unknown.
 func (m *Machine) Confirm(now time.Duration, c transition.Confirm) (Output, error) {
 	var out Output
 	a := m.actions[c.ActionID]
@@ -301,9 +302,10 @@ func (m *Machine) finish(a *action, failed bool) {
 	m.notifyDependents(a)
 }
 
-// notifyDependents updates the synapses that wait for a finished action. If the action failed, only synapses with
-// infinite priority may proceed. Those synapses pass the failure on to their own dependents. Otherwise, a clone's
-// "running" pseudo action could signal that the clone has started although the start failed.
+// notifyDependents updates the synapses that are waiting for a finished action. If the action failed, only
+// synapses with infinite priority can proceed. The dependents of those synapses then treat their input as failed
+// too. Without this rule, a clone's "running" pseudo action could signal that the clone has started, even though
+// the start failed.
 func (m *Machine) notifyDependents(a *action) {
 	failed := a.failed || a.syn.afterFailure
 	for _, dep := range m.dependents[a.src.ID] {
@@ -388,8 +390,8 @@ func (m *Machine) fire(now time.Duration, syn *synapse, out *Output) {
 			continue
 		}
 		out.Fire = append(out.Fire, src)
-		// An action with a start delay counts as complete right away. If it fails while
-		// the transition is still in progress, the transition is aborted as usual.
+		// An action with a start delay counts as complete right away. If the action then fails before the
+		// transition has ended, the failure aborts the transition like any other failure.
 		a.early = src.StartsLater()
 		if a.early || value.True(src.Attr("CRM_meta_op_no_wait")) {
 			m.finish(a, false)

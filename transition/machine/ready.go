@@ -10,9 +10,9 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// A limitGroup identifies the synapses that are subject to the same concurrency limits. If the first synapse in a
-// group cannot fire, the rest of the group can be skipped. As a result, the time that it takes to handle an
-// action's result does not depend on the number of waiting probes.
+// A limitGroup identifies a set of synapses that are subject to the same concurrency limits. If a limit keeps the
+// first synapse of a group from firing, the machine can skip the rest of the group. The machine therefore handles
+// each action result in the same time, no matter how many probes are waiting to fire.
 type limitGroup struct {
 	kind     graph.Kind
 	node     string // the node whose limit applies

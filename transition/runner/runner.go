@@ -114,8 +114,9 @@ type run struct {
 	began    time.Duration
 	fired    map[int]time.Duration // when each action was fired; owned by the loop goroutine
 
-	// wake is signaled when steps are queued for [transition.Run.Next]. The length of that queue is limited by the
-	// size of the graph, because each action fires once and times out at most once.
+	// The channel "wake" is signaled when steps are added to the queue from which [transition.Run.Next] reads. The
+	// size of the graph limits the length of that queue, because each action fires once and times out at most
+	// once.
 	wake  chan struct{}
 	mu    sync.Mutex
 	steps []transition.Step // guarded by mu

@@ -111,7 +111,8 @@ func ToOptions(b *transitionv1.Begin) transition.Options {
 		o.NodeLimits[n] = int(limit)
 	}
 	for _, r := range b.GetRunning() {
-		// Cap the value at a year, which exceeds any timeout and cannot overflow.
+		// Cap the elapsed time at one year. A year is longer than any timeout, but short enough not to overflow a
+		// time.Duration.
 		ms := min(max(r.GetForMs(), 0), (365 * 24 * time.Hour).Milliseconds())
 		o.Running = append(o.Running,
 			transition.Running{ActionID: int(r.GetActionId()), For: time.Duration(ms) * time.Millisecond})
