@@ -63,9 +63,9 @@ type Request struct {
 	// Started is called for each process that is launched for this request. It is called
 	// right after the launch, before the agent class waits for the process.
 	Started func(Process)
-	// If the Subreaper field is set, the agent runs as the child of a subreaper process, which tracks the processes
-	// that the agent leaves behind. An agent class ignores this field if its agents never start the resource's
-	// processes themselves.
+	// If the Subreaper field is set, the agent runs as the child of a subreaper process. The subreaper tracks the
+	// processes that the agent leaves behind. Some agent classes ignore this field, because their agents never
+	// start a resource's processes directly.
 	Subreaper *Subreaper
 }
 
@@ -82,8 +82,8 @@ type Subreaper struct {
 	// agent has ended.
 	Lingers func(Process)
 	// Handover is the optional path of a file in which the subreaper saves the agent's outcome. If Handover is
-	// set, the agent keeps running when the process that started the subreaper exits. The next attempt to run the
-	// same command returns the saved outcome and does not run the agent again.
+	// set, the agent keeps running even after the subreaper's parent process has exited. When the same command is
+	// requested again, the saved outcome is returned, and the agent is not run a second time.
 	Handover string
 }
 
@@ -110,8 +110,8 @@ type Result struct {
 	Started, Ended time.Time
 	// Stuck is set if the agent's process could not be killed and is still running.
 	Stuck bool
-	// If Stuck is set, Survivors lists the process groups that could not be killed. The list may include
-	// groups that were created by the agent's commands. The entries have no start times.
+	// If the Stuck field is set, the Survivors field lists the process groups that could not be killed. The list
+	// can include groups that the agent's child processes created. The Start field of each entry is not set.
 	Survivors []Process
 }
 

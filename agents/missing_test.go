@@ -16,8 +16,9 @@ import (
 	"github.com/quorate/quorate/agents/ocf"
 )
 
-// This test checks that a probe or stop of a nonexistent agent reports "not installed", "not running" or success,
-// whatever the resource's configuration is. An execution error would cause the node to be fenced.
+// This test checks the results of a probe and a stop for an agent that does not exist. Whatever the resource's
+// configuration is, the probe must report "not installed" or "not running", and the stop must report "not
+// installed" or success. An execution error would cause the node to be fenced.
 func TestProbeAndStopOfMissingAgentNeverFail(t *testing.T) {
 	none := t.TempDir()
 	classes := map[string]interface {

@@ -96,14 +96,14 @@ func (r Runner) Run(ctx context.Context, c Command) Outcome {
 		if out, ok := runBelowSubreaper(ctx, ck, c); ok {
 			return out
 		}
-		// The subreaper could not be started, for example for lack of memory. That alone must not make a
-		// stop action fail, so run the program without a subreaper.
+		// The subreaper could not be started, for example for lack of memory. A missing subreaper is not a
+		// sufficient reason to fail a stop action, so run the program without a subreaper.
 	}
 	return runChild(ctx, ck, c, killTree)
 }
 
-// runChild runs the program as a direct child of this process. If the program must be killed, runChild calls the
-// function kill, which must return the IDs of the killed process groups.
+// runChild runs the program as a direct child of this process. The last argument is a function that kills the
+// program if necessary. That function must return the IDs of the process groups that it has killed.
 func runChild(ctx context.Context, ck clock.Clock, c Command, kill func(leader int) []int) Outcome {
 	out := Outcome{Started: ck.Wall()}
 	if err := ctx.Err(); err != nil {
@@ -182,7 +182,8 @@ func (w *waiter) wait() {
 	w.state, _ = w.p.Wait() // does not block, because the process has exited
 }
 
-// kill kills the process and the commands that it runs, unless the process has already been reaped.
+// The kill method kills the process together with the commands that the process is running. The method does
+// nothing if the process has already been reaped.
 func (w *waiter) kill() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -206,8 +207,9 @@ func (w *waiter) survivors() []agents.Process {
 
 func (w *waiter) groupSurvives() bool { return len(w.survivors()) > 0 }
 
-// hasExited asks the kernel whether the process has exited. The channel w.exited is not a reliable check, because
-// it may be closed some time after the exit, especially if the calling process has been paused.
+// hasExited asks the kernel whether the process has exited. Checking the channel w.exited would not be reliable,
+// because the channel is closed only some time after the exit. The delay can be long if the calling process has
+// been paused.
 func (w *waiter) hasExited() bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()

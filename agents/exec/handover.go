@@ -17,9 +17,9 @@ import (
 // The code in this file lets a program keep running after the process that called [Runner.Run] has exited. See the
 // Handover field of [agents.Subreaper].
 
-// ErrCallerExits is the cancellation cause that a process passes to the contexts of its [Runner.Run] calls when it
-// is about to exit. If a command has a handover file, Run then reports a cancellation but leaves the program
-// running. Any other command is canceled as usual.
+// ErrCallerExits is a context cancellation cause. A process that is about to exit uses this cause to cancel its
+// [Runner.Run] calls. For a command with a handover file, Run then reports a cancellation but leaves the program
+// running. A command without a handover file is canceled as usual.
 var ErrCallerExits = errors.New("the caller is exiting")
 
 // A savedOutcome is the content of a handover file.
@@ -59,8 +59,8 @@ func takeSavedOutcome(c Command) (Outcome, bool) {
 	return saved.Outcome, true
 }
 
-// IsSupervising reports whether the program that a subreaper started is still running under that subreaper. After
-// IsSupervising has returned false, the subreaper does not write to the handover file.
+// IsSupervising reports whether the given subreaper is alive and its program is still running. Once IsSupervising
+// has returned false, the subreaper will not write to its handover file.
 func IsSupervising(subreaper agents.Process) bool {
 	name, _ := os.ReadFile("/proc/" + strconv.Itoa(subreaper.PID) + "/comm")
 	return strings.TrimSpace(string(name)) != idleName && IsAlive(subreaper)

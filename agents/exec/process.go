@@ -32,9 +32,9 @@ func StartTime(pid int) uint64 {
 // killWait limits how long KillLeftOver waits for a killed process to exit.
 const killWait = 2 * time.Second
 
-// KillLeftOver kills the session whose leader is p, a process that an earlier instance of this program left
-// behind. It does nothing if the PID of p has been reused by a different process. KillLeftOver waits briefly for p
-// to exit, and reports whether anything was killed.
+// KillLeftOver kills the process p and the rest of its session. The process must be a session leader that an
+// earlier instance of this program left behind. KillLeftOver does nothing if a different process has reused the
+// PID. Otherwise it waits briefly for p to exit. The result reports whether anything was killed.
 func KillLeftOver(p agents.Process) bool {
 	if p.PID <= 1 || p.Start == 0 {
 		return false
@@ -63,10 +63,10 @@ func KillLeftOver(p agents.Process) bool {
 	}
 }
 
-// KillOrphans kills the processes that remain in a session after its leader p has exited. Because the
-// kernel may have reused the session ID, nothing is killed unless at least one member has the given
-// KEY=value entry in its environment. KillOrphans waits briefly for the members to exit, and reports
-// whether anything was killed.
+// KillOrphans kills the processes that remain in a session after the session leader p has exited. The kernel might
+// have reused the session ID for an unrelated session. Therefore, the processes are killed only if at least one of
+// them has the given KEY=value entry in its environment. KillOrphans waits briefly for the processes to exit, and
+// reports whether anything was killed.
 func KillOrphans(p agents.Process, mark string) bool {
 	if p.PID <= 1 || StartTime(p.PID) != 0 {
 		return false
@@ -83,12 +83,12 @@ func KillOrphans(p agents.Process, mark string) bool {
 	return true
 }
 
-// FindMarked finds processes that an earlier run of this program started but did not record. A
-// process qualifies if it is a session leader, its environment contains the marker (a KEY=value
-// entry), and the match function accepts it. The result lists the processes in the order in which
-// they were accepted.
+// FindMarked finds processes that an earlier instance of this program started but did not record. A process must
+// meet three conditions: it is a session leader, its environment contains the given marker (a KEY=value entry),
+// and the callback returns true for it. The result lists the processes in the order of the callback's calls.
 //
-// A daemon that a marked process starts inherits the marker. The match function must therefore reject daemons.
+// If a marked process starts a daemon, the daemon inherits the marker. The callback must therefore return false
+// for daemons.
 func FindMarked(mark string, match func(args, env []string) bool) []agents.Process {
 	names, err := os.ReadDir("/proc")
 	if err != nil {
@@ -152,8 +152,8 @@ func awaitExit(pid int) {
 // still alive. Such a process is usually blocked on a device.
 func GroupSurvives(p agents.Process) bool { return hasMember(p, procstate.IsKilled) }
 
-// hasMember reports whether the match function accepts any living process in the process group or session whose
-// leader is p.
+// hasMember searches the process group and the session that the process p leads. It reports whether the callback
+// returns true for any living process there.
 func hasMember(p agents.Process, match func(pid int) bool) bool {
 	if p.PID <= 1 {
 		return false

@@ -73,8 +73,8 @@ func start(c Command) (*streams, *os.Process, error) {
 	}
 	p, err := s.startIn(dir, c)
 	if err != nil && dir != "/" {
-		// The kernel returns the same error for a missing working directory and a missing
-		// program. Retry in / to rule out the directory.
+		// The kernel returns the same error whether the working directory or the program is missing. In case the
+		// working directory is the problem, try again with "/" as the working directory.
 		p, err = s.startIn("/", c)
 	}
 	if err != nil {

@@ -167,10 +167,10 @@ func (s *subreaper) converse(c Command) {
 	}
 }
 
-// await waits for the subreaper's final report, and returns that report and the program's process. The report is
-// empty if the subreaper has died or hangs. If the report is overdue, await tells the subreaper to cancel the run
-// and then waits a little longer. The extra wait keeps a pause of the whole machine from being mistaken for a hung
-// subreaper.
+// The await method waits for the subreaper's final report, and returns that report and the program's process. The
+// returned report is empty if the subreaper is dead or hung. If the report is overdue, the method tells the
+// subreaper to cancel the run and then waits a little longer. Without the extra wait, a pause of the whole machine
+// could be mistaken for a hung subreaper.
 func (s *subreaper) await(ctx context.Context, ck clock.Clock, c Command) (last report, program agents.Process) {
 	timer := ck.NewTimer(c.Timeout + UnkillableAfter)
 	defer timer.Stop()
@@ -248,8 +248,8 @@ func IsAlive(p agents.Process) bool {
 // when they are gone.
 func KillDescendants(subreaper agents.Process) { sendSignal(subreaper, killSignal) }
 
-// FindSubreapers searches for the current user's subreaper processes whose environment contains mark, a KEY=value
-// entry. It calls the function found for each of those processes.
+// FindSubreapers searches for subreaper processes that belong to the current user and have the given KEY=value
+// entry in their environment. It calls the callback once for each matching process.
 func FindSubreapers(mark string, found func(p agents.Process, resource, action string)) {
 	var accepted [][]string
 	processes := FindMarked(mark, func(args, env []string) bool {

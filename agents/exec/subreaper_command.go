@@ -22,8 +22,8 @@ type wireCommand struct {
 	Keep             int
 }
 
-// writeCommand sends a command. It sends no trailing newline, because the subreaper takes any
-// further byte as a sign that its caller has gone.
+// writeCommand sends a command to a subreaper. It sends no trailing newline, because the subreaper would interpret
+// any byte after the command as a sign that its caller has exited.
 func writeCommand(w io.Writer, c Command) error {
 	b, err := json.Marshal(wireCommand{
 		Path:     []byte(c.Path),

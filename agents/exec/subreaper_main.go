@@ -102,9 +102,9 @@ func lastReport(c Command, o Outcome) report {
 	return r
 }
 
-// isSuccess reports whether the executor treats the given exit code of the command c as a success. Exit code 0 is
-// always a success. The code for "active but degraded" is a success only if the program is an OCF agent and the
-// action is not a stop.
+// isSuccess reports whether the executor will regard a command as successful, given the command's exit code. Exit
+// code 0 is always a success. The exit code for "active but degraded" is also a success if an OCF agent returns it
+// from an action other than stop.
 func isSuccess(c Command, code int) bool {
 	isOCF := slices.ContainsFunc(c.Env, func(v string) bool { return strings.HasPrefix(v, "OCF_RA_VERSION_MAJOR=") })
 	isStop := slices.Contains(os.Environ(), actionVariable+"stop")
@@ -118,8 +118,8 @@ type supervisor struct {
 	exits, kills chan os.Signal
 }
 
-// run runs the program. While the program is running, run reaps each orphaned process that exits, because the
-// program might be waiting for the PID of that process to disappear.
+// The run method runs the program. Meanwhile, the method reaps orphaned processes as they exit, because the
+// program might be waiting for an orphan's PID to disappear.
 func (s *supervisor) run(ctx context.Context, c Command) (Outcome, agents.Process) {
 	started, done := make(chan agents.Process), make(chan Outcome)
 	c.Started = func(p agents.Process) { started <- p }
@@ -144,9 +144,11 @@ func (s *supervisor) run(ctx context.Context, c Command) (Outcome, agents.Proces
 }
 
 // killProgram kills the program and returns the IDs of the killed process groups. Normally it also kills the
-// sessions that the program created. The exception is a run that is canceled after the subreaper's caller has
-// exited. In that case the program has not timed out, so one of the sessions might contain a healthy service. The
-// sessions are left running, and a later stop action can shut the service down cleanly.
+// sessions that the program created.
+//
+// Those sessions are spared if the run is canceled after the subreaper's caller has exited. In that case the
+// program has not timed out, so one of the sessions might contain a healthy service. A later stop action can shut
+// that service down cleanly.
 func (s *supervisor) killProgram(ctx context.Context, leader int) []int {
 	select {
 	case <-s.callerGone:

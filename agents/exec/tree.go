@@ -22,7 +22,7 @@ func killTree(leader int) []int {
 	return killGroups(groupsOf(leader, readProcesses()))
 }
 
-// killSession kills every process group of a session, and reports whether there was any.
+// killSession kills every process group of a session, and reports whether at least one group existed.
 func killSession(leader int) bool { return len(killGroupsOfSession(leader)) > 0 }
 
 // killGroupsOfSession kills every process group of a session, and returns those groups.
@@ -42,9 +42,9 @@ func killGroups(groups []int) (killed []int) {
 	return killed
 }
 
-// groupsOf returns the process groups that belong to the leader and its descendants, starting with the
-// leader's own group. It searches the leader's session and, recursively, the sessions that its members have
-// created. It does not find a daemon that has its own session and whose parent has exited.
+// groupsOf returns the process groups of a session leader and its descendants. The leader's own group comes first.
+// The search covers the leader's session and, recursively, every session that a process in a covered session has
+// created. The search misses a daemon that runs in its own session if the daemon's parent has exited.
 func groupsOf(leader int, processes map[int]procstate.Stat) []int {
 	groups, sessions := []int{leader}, map[int]bool{leader: true}
 	for before := 0; len(sessions) > before; {

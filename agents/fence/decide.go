@@ -97,8 +97,8 @@ func (o Options) InStatic(node string) bool {
 }
 
 // Excludes reports whether the device's parameters forbid using the device to fence a node. A configured host list
-// applies even with pcmk_host_check=status. The reason is that a device that controls a single machine answers a
-// status query for any node with the status of that one machine.
+// restricts the device even with pcmk_host_check=status, because a status query can be misleading. A device that
+// controls a single machine always reports the status of that machine, whichever node the query names.
 func (o Options) Excludes(node string) bool {
 	check := o.Check(Info{})
 	return (check == StaticList || check == StatusCheck && len(o.HostList) > 0) && !o.InStatic(node)
@@ -138,9 +138,9 @@ func (o Options) Verb(action string) string {
 	return action
 }
 
-// Timeout returns the configured timeout of an action on this device, or def if none is configured. A
-// reboot without a configured timeout gets the larger of def and the "off" timeout, because the "off"
-// action may run in place of the reboot.
+// Timeout returns the timeout that is configured for an action on this device. If none is configured, it returns
+// the default timeout def. For "reboot", the default is raised to the timeout of "off" if that timeout is longer,
+// because the "off" action might run in place of the reboot.
 func (o Options) Timeout(action string, def time.Duration) time.Duration {
 	if d := o.timeouts[action]; d > 0 {
 		return d
@@ -206,8 +206,9 @@ func Input(c Call, o Options, i Info) ([]byte, error) {
 		}
 		args := o.targetArguments(i)
 		if slices.Contains(args, "plug") || slices.Contains(args, "port") {
-			// Agents treat "plug" and "port" as synonyms. Remove both parameters unless they have a fixed value,
-			// because a placeholder such as port=dynamic would override the target that is passed as "plug".
+			// Agents treat the parameters "plug" and "port" as synonyms. Remove each of these parameters unless it
+			// is configured with a fixed value. A placeholder such as port=dynamic must not reach the agent,
+			// because it would override the target in the "plug" parameter.
 			maps.DeleteFunc(own, func(k, _ string) bool { return (k == "plug" || k == "port") && !c.hasFixed(k) })
 		}
 		if !slices.ContainsFunc(args, c.hasFixed) {
@@ -233,9 +234,9 @@ func Input(c Call, o Options, i Info) ([]byte, error) {
 	return []byte(strings.Join(lines, "\n") + "\n"), nil
 }
 
-// SelectsTarget reports whether the call tells the agent which outlet or machine to act on. Without that
-// information, the device might act on the same machine for every target. The result is false for all cluster-glue
-// plugins, because many plugins ignore the target name.
+// SelectsTarget reports whether the call passes its target to the agent, so that the target determines which
+// outlet or machine the agent acts on. If the result is false, the device might act on the same machine for every
+// target. The result is always false for a cluster-glue plugin, because many plugins ignore the target's name.
 func (c Call) SelectsTarget(o Options, i Info) bool {
 	args := o.targetArguments(i)
 	if o.HostArgument == "" && len(args) > 0 {
@@ -244,9 +245,9 @@ func (c Call) SelectsTarget(o Options, i Info) bool {
 	return !isPlugin(c.Agent) && len(args) > 0 && !slices.ContainsFunc(args, c.hasFixed)
 }
 
-// FixedPlug checks whether the device's configuration hard-codes the outlet or machine to fence, as in plug=3. It
-// returns the name of that parameter, or "" if there is none. It always returns "" for cluster-glue plugins, whose
-// "port" parameter is usually a network port.
+// FixedPlug returns the name of the device parameter that hard-codes the outlet or machine to fence, as in plug=3.
+// It returns "" if no parameter is hard-coded in this way. It always returns "" for a cluster-glue plugin, because
+// a plugin's "port" parameter is usually a network port.
 func (c Call) FixedPlug(o Options) string {
 	args := o.targetArguments(Info{Undescribed: true})
 	if at := slices.IndexFunc(args, c.hasFixed); at >= 0 && !isPlugin(c.Agent) {

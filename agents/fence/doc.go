@@ -6,10 +6,9 @@
 // name, such as external/ipmi, refers to a cluster-glue plugin, which is run through the
 // stonith program.
 //
-// [Class.Call] runs one action on a device. [ParseOptions] parses the pcmk_* parameters,
-// and the methods of [Options] determine which nodes a device can fence, what it calls
-// them, and the timeouts and retries. The controller chooses the device, the delay and
-// the node that runs the agent.
+// [Class.Call] runs one action on a device. [ParseOptions] parses the pcmk_* parameters. The methods of [Options]
+// determine which nodes a device can fence, the device's name for each node, and the timeouts and retries. The
+// controller, not this package, chooses the device, the delay and the node that runs the agent.
 //
 // [Class.Run] implements the actions of a STONITH resource. Start and monitor check that
 // the device responds, stop does not contact the device, and a probe reports whether the

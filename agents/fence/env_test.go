@@ -10,9 +10,10 @@ import (
 	"time"
 )
 
-// This test checks that a fence agent gets exactly one PCMK_service and one HA_service variable, and that both
-// name Pacemaker's fencer. The agent prints its raw environment in order to reveal duplicate entries, because
-// programs differ in which of two duplicates they use.
+// This test checks that a fence agent gets the environment variables PCMK_service and HA_service exactly once
+// each, and that both contain the name of Pacemaker's fencer. A duplicate entry would be harmful, because some
+// programs use the first entry and others use the last. The agent prints its raw environment, which would reveal
+// any duplicate.
 func TestFenceAgentEnvironmentNamesPacemakerFencer(t *testing.T) {
 	dir := t.TempDir()
 	const agent = "#!/bin/sh\ngrep -z _service= /proc/$$/environ | tr '\\0' ' '\n"

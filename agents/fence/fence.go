@@ -188,9 +188,9 @@ func (c *Class) buildCommand(ctx context.Context, path string, call Call) (exec.
 	return exec.Command{Path: path, Env: c.env(call.Env), Stdin: input}, err
 }
 
-// env returns the environment of an agent. The fence-agents library turns off its own short timeouts only if
-// PCMK_service names Pacemaker's fencer. With any other value, an action on a slow device would fail regardless of
-// the timeout that is configured in the cluster.
+// The env method returns the environment of an agent. It sets PCMK_service to the name of Pacemaker's fencer,
+// because only that value makes the fence-agents library turn off its own short timeouts. With those short
+// timeouts, an action on a slow device would fail even if a longer timeout were configured in the cluster.
 func (c *Class) env(more []string) []string {
 	env := slices.DeleteFunc(slices.Clone(c.cfg.Env), func(entry string) bool {
 		return strings.HasPrefix(entry, "PCMK_service=") || strings.HasPrefix(entry, "HA_service=")

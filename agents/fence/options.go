@@ -40,8 +40,9 @@ type Options struct {
 	HostArgument string
 	HostMap      map[string]string // maps lower-case node names to ports
 	HostList     []string
-	// HostCheck is the value of pcmk_host_check, or empty if that parameter is not set. As an exception, it defaults
-	// to [StaticList] if a host list or host map is set but contains no valid node. See [Options.Check].
+	// HostCheck is the value of pcmk_host_check. If that parameter is not set, the field is normally empty.
+	// However, the field defaults to [StaticList] if the device has a host list or host map without any valid
+	// node. See [Options.Check].
 	HostCheck HostCheck
 	DelayMax  time.Duration
 	// ActionLimit is how many actions can run on the device at once, or -1 for no limit.
@@ -215,9 +216,9 @@ func hostPrefix(s string) string {
 // earlier one for the same node. The boolean result is false if a pair is malformed, ends in a comma or contradicts an
 // earlier one.
 //
-// A pair is also skipped if the word after it looks like another outlet of the same node, as in "node1:1 2".
-// Otherwise only the first outlet would be switched off, and a node with two power supplies would keep running but
-// count as fenced.
+// A pair is also skipped if the next word looks like a further outlet of the same node, as in "node1:1 2". If that
+// pair were accepted, only the first outlet would be switched off. A node with two power supplies would then keep
+// running but count as fenced.
 func ParseHostMap(s string) (map[string]string, bool) {
 	m := map[string]string{}
 	good := true

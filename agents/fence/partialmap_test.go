@@ -5,9 +5,9 @@ package fence
 
 import "testing"
 
-// This test checks that a device does not fence a node whose list of outlets is split by a stray space or
-// semicolon in the host map. The map must also be reported as invalid. If the device switched off only the outlets
-// before the stray separator, the node would keep running but count as fenced.
+// This test checks the handling of a host map in which a stray space or semicolon splits a node's list of outlets.
+// The map must be reported as invalid, and the device must not be used to fence that node. If the device switched
+// off only the outlets before the stray separator, the node would keep running but count as fenced.
 func TestHostMapWithSplitOutletListExcludesNode(t *testing.T) {
 	for name, hostMap := range map[string]string{
 		"control":       "node1:1,2;node2:3,4",

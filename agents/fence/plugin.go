@@ -79,8 +79,8 @@ func pluginAction(verb, target string) ([]string, error) {
 	return []string{"-T", verb, target}, nil
 }
 
-// withPluginActions adds the list, on, off and reboot actions to a plugin's metadata.
-// Every plugin supports them, but none declares them. Without "list", the cluster would
+// withPluginActions adds the actions "list", "on", "off" and "reboot" to a plugin's metadata. Every plugin
+// supports these actions, but no plugin declares them. If "list" were missing from the metadata, the cluster would
 // assume that the device can fence any node.
 func withPluginActions(text string) string {
 	const actions = `<action name="list"/><action name="on"/><action name="off"/><action name="reboot"/>`

@@ -170,10 +170,10 @@ var (
 	wordOK      = lazy.Regexp(`\bOK\b`)
 )
 
-// outputSaysRunning reports whether the output of a status action describes a running service. Heartbeat has two
-// resource managers, and they interpret two kinds of output differently: "RUNNING" in upper case, and "OK" inside
-// a longer word. This function accepts the first kind only with exit code 0, and the second kind only if the
-// output does not also say that the service is stopped.
+// outputSaysRunning reports whether the output of a status action describes a running service. Heartbeat's two
+// resource managers disagree about two kinds of output, which this function handles as follows. The upper-case
+// word "RUNNING" means that the service is running only if the exit code is 0. "OK" inside a longer word means
+// that the service is running unless the output also says that the service is stopped.
 func outputSaysRunning(output string, code int) bool {
 	switch {
 	case notRunning().MatchString(output):

@@ -54,8 +54,8 @@ func (c *Cache) Get(ctx context.Context, path string, ask func(context.Context) 
 	return c.get(ctx, path, ask, true)
 }
 
-// Refresh is like [Cache.Get], but calls ask even if the metadata is cached. However, if a recent failure is
-// cached, Refresh returns that failure without calling ask.
+// Refresh is like [Cache.Get], but fetches the metadata again even if it is cached. However, if a recent attempt
+// to fetch the metadata has failed, Refresh returns the cached error instead.
 func (c *Cache) Refresh(ctx context.Context, path string, ask func(context.Context) (string, error)) (string, error) {
 	return c.get(ctx, path, ask, false)
 }

@@ -45,9 +45,9 @@ var (
 type Config struct {
 	// Dirs are the resource.d directories, in order of preference.
 	Dirs []string
-	// Root is the fallback for OCF_ROOT, the environment variable that tells an agent where to find the OCF shell
-	// library. OCF_ROOT is set to the first of these directories that contains the library: the parent of the
-	// agent's resource.d directory, then Root. If neither does, OCF_ROOT is /usr/lib/ocf.
+	// Root is a fallback value for OCF_ROOT, the environment variable that tells an agent where to find the OCF
+	// shell library. OCF_ROOT is normally the parent of the agent's resource.d directory. If the library is not
+	// installed there, Root is used. If the library is not installed under Root either, /usr/lib/ocf is used.
 	Root string
 	// Env is the base environment of every agent. See [BaseEnv].
 	Env []string
@@ -113,9 +113,9 @@ func (c *Class) Run(ctx context.Context, req agents.Request) agents.Result {
 	params, left := passableParams(params)
 	req.Params = params
 	if len(left) > 0 && req.Action != "monitor" && req.Action != "stop" {
-		// Some parameters cannot be passed to the agent, so the action fails. Monitor and stop actions are
-		// exempt and run without those parameters. That is safe, because the resource cannot have started
-		// with this configuration.
+		// Fail the action, because some parameters cannot be passed to the agent. Monitor and stop actions do not
+		// get here, and run without those parameters instead. Omitting the parameters is safe, because the
+		// resource cannot have been started with this configuration.
 		return agents.Failed(agents.InvalidParam, agents.StatusInvalid,
 			"cannot pass %s to the agent: the value contains a NUL byte or is too long", strings.Join(left, ", "))
 	}
@@ -155,8 +155,8 @@ func (c *Class) agentAction(ctx context.Context, path string, req agents.Request
 // resource.d directory if the OCF shell library is installed there. Otherwise, it returns
 // Config.Root.
 //
-// OCF_ROOT can differ between agents on one node. A node with a private root directory runs agents
-// both from that directory and from the host machine.
+// Two agents on the same node can get different values of OCF_ROOT. This happens if the node has its own root
+// directory, because the node then uses agents from two places: its root directory and the host machine.
 func (c *Class) ocfRoot(path string) string {
 	own := filepath.Dir(filepath.Dir(filepath.Dir(path)))
 	if hasLibrary(own) {
@@ -225,9 +225,9 @@ func exitReason(stderr []byte) string {
 	return s
 }
 
-// Metadata returns the output of the agent's meta-data action. The action runs on every call. The agent's file may
-// be only a wrapper script that an upgrade does not change, so the file does not show whether cached metadata is
-// outdated.
+// Metadata runs the agent's meta-data action and returns the output. It runs the action on every call, because
+// there is no way to tell whether cached metadata is outdated. The agent's file might be only a wrapper script,
+// which stays the same when the real agent is upgraded.
 func (c *Class) Metadata(ctx context.Context, provider, typ string) (string, error) {
 	path, err := c.Find(provider, typ)
 	if err != nil {
@@ -271,8 +271,8 @@ func (c *Class) List(_ context.Context, provider string) ([]string, error) {
 	return slices.Compact(types), nil
 }
 
-// Providers returns the sorted names of the providers that have an agent of the given
-// type, or of all providers if typ is "".
+// Providers returns the sorted names of the providers that have an agent of the given type. If the type is "", it
+// returns the names of all providers.
 func (c *Class) Providers(_ context.Context, typ string) ([]string, error) {
 	all := c.allProviders()
 	if typ == "" {

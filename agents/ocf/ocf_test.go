@@ -353,8 +353,8 @@ func TestMissingSecretFailsEveryActionExceptStop(t *testing.T) {
 	}
 }
 
-// This test checks that secrets are redacted from an agent's output. The output is visible to more users than the
-// configuration is.
+// This test checks that secrets are redacted from an agent's output. Redaction is needed because some users can
+// see the output although they cannot read the configuration.
 func TestSecretsAreRedactedFromAgentOutput(t *testing.T) {
 	dir := t.TempDir()
 	installAgent(t, dir, "p", "T", "#!/bin/sh\necho out $OCF_RESKEY_passwd\necho \"ocf-exit-reason:login with $OCF_RESKEY_passwd failed\" >&2\nexit 1")

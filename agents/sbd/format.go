@@ -81,8 +81,8 @@ func DefaultTimeouts() Timeouts {
 	return Timeouts{Watchdog: 5 * time.Second, Allocate: 2 * time.Second, Loop: time.Second, MsgWait: 10 * time.Second}
 }
 
-// Check returns an error if the timeouts are out of range or would let a node keep
-// running after it counts as fenced.
+// Check returns an error if the timeouts are out of range. It also returns an error if msgwait is so short that a
+// node could be considered fenced before its watchdog has fired.
 func (t Timeouts) Check() error {
 	switch {
 	case t.Watchdog < 2*time.Second || t.Loop < time.Second || max(t.Watchdog, t.Allocate, t.Loop, t.MsgWait) > maxTimeout:
@@ -143,8 +143,8 @@ type Slot struct {
 	stamp uint64
 }
 
-// maxStampSpread bounds the difference between the stamps of two messages from the same [Sender]. It is larger
-// than the number of messages that one Sender can write.
+// maxStampSpread is an upper bound on how much the stamps (message numbers) from one [Sender] can differ. A Sender
+// never writes that many messages.
 const maxStampSpread = 1 << 20
 
 // isSameDelivery reports whether one [Sender] wrote both messages. A Sender numbers its messages consecutively, starting
@@ -221,9 +221,9 @@ type Write struct {
 	Data   []byte
 }
 
-// Claim returns a disk write that assigns a free slot to a node and clears the slot's mailbox. The first choice is
-// a slot that the same node has freed earlier, and the second choice is a free slot that holds no name. A slot
-// that another node has freed is the last resort.
+// Claim returns a disk write that assigns a free slot to a node and clears the slot's mailbox. Claim prefers a
+// slot that the same node has freed earlier. Failing that, it takes a free slot that contains no node name. Only
+// as a last resort does it take a slot that another node has freed.
 func (t Table) Claim(node string) (*Write, error) {
 	free := t.FindFreed(node)
 	if free < 0 {
@@ -260,9 +260,9 @@ func (t Table) messageWrite(slot int, m Message, from string, stamp uint64) *Wri
 	return w
 }
 
-// A Reading is the result of reading one disk to find one node's slot. It contains the slots from the first up to
-// and including the node's slot, or all slots if the node has none. If the caller responds to a Reading with a
-// write, the disk is not read again until the write has finished.
+// A Reading is the result of reading one disk in search of one node's slot. It contains the disk's slots up to and
+// including the node's slot. If the node has no slot, it contains all slots. If the caller responds to a Reading
+// with a write, the disk is not read again until the write has finished.
 type Reading struct {
 	Table
 	Disk         int // index in the list of devices

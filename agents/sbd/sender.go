@@ -39,15 +39,15 @@ type delivery struct {
 	fault    error         // why delivery is incomplete; nil once a test or clear message has succeeded
 	lastRead time.Duration // when the mailbox was last read
 	sent     bool
-	// The fields below describe the poison pill on this disk: its content, its slot index,
-	// and the period during which it was seen on every read.
+	// The fields below describe the poison pill on this disk: the pill's content, the index of its slot, and the
+	// period during which every read has found the pill.
 	pill         Slot
 	slotIndex    int
 	since, until time.Duration
 }
 
-// NewSender returns a Sender for one message. The random number is stored with the message to
-// distinguish it from otherwise identical messages, so each Sender must be given a different one.
+// NewSender returns a Sender for one message. The caller must pass a different random number to each Sender. The
+// number is stored on the disks with the message, in order to distinguish messages that are otherwise identical.
 func NewSender(s Settings, to string, m Message, random uint64, now time.Duration) *Sender {
 	disks := make([]delivery, len(s.Devices))
 	for i := range disks {

@@ -15,11 +15,11 @@ const (
 	// Tick is the interval at which the caller polls a Watcher or Sender for its next
 	// action.
 	Tick = 250 * time.Millisecond
-	// senderGrace is how much longer than msgwait a node waits before it clears a stale poison pill
-	// from its mailbox. The extra time lets the sender see that the pill stayed for the whole of
-	// msgwait.
+	// senderGrace is an extra delay before a node clears a stale poison pill from its mailbox. The node waits for
+	// msgwait plus senderGrace. The extra delay gives the sender time to see that the pill stayed in the mailbox
+	// for the whole msgwait period.
 	senderGrace = 2 * time.Second
-	// maxHealthAge is the maximum age that a health confirmation has when it reaches the Watcher. A health
+	// maxHealthAge is how old a health confirmation can be, at most, when it reaches the Watcher. A health
 	// confirmation is the cluster's statement that the Watcher's node is not being fenced.
 	maxHealthAge = 4 * time.Second
 )
@@ -53,8 +53,9 @@ type diskState struct {
 	timeouts       Timeouts      // the timeouts in the last valid header
 	feedUntil      time.Duration // the watchdog may be fed until this time without another successful read
 	claimSettlesAt time.Duration // time by which another node's claim to the same slot would be visible
-	// seenEmpty is set once the mailbox has been seen empty since startup, or once this Watcher has claimed the slot.
-	// Any poison pill that is found after that is new and must be obeyed, unless [Watcher.isLate] recognizes it.
+	// seenEmpty is set if this Watcher has found the mailbox empty, or has claimed the slot itself. A poison pill
+	// that appears afterward is considered new and must be obeyed. The exception is a delayed pill from an earlier
+	// fencing (see [Watcher.isLate]).
 	seenEmpty  bool
 	stale      Slot
 	staleSince time.Duration
@@ -99,10 +100,10 @@ func (w *Watcher) Unchecked() []string {
 	return devices
 }
 
-// SetUnchecked tells a resumed Watcher which disks may still hold a poison pill from an earlier
-// fencing. The list comes from the previous Watcher's [Watcher.Unchecked]. If the list is outdated,
-// a new pill may be mistaken for an old one. That is safe, because a disk with any pill does not
-// count toward feeding the watchdog.
+// SetUnchecked tells a resumed Watcher which disks might still hold a poison pill from an earlier fencing. The
+// caller gets the list by calling [Watcher.Unchecked] on the previous Watcher. If the list is outdated, the
+// Watcher might mistake a new pill for an old one. That mistake is harmless: when the Watcher decides whether to
+// feed the watchdog, it never counts a disk that holds a pill, old or new.
 func (w *Watcher) SetUnchecked(devices []string) {
 	for i, path := range w.settings.Devices {
 		w.disks[i].seenEmpty = !slices.Contains(devices, path)
@@ -159,8 +160,8 @@ func (w *Watcher) handleReading(d *diskState, r Reading) (*Write, error) {
 	if r.Slots[at].Message == Clear {
 		return nil, nil
 	}
-	// A node answers a test message by clearing its mailbox. An exit message is also
-	// cleared, but it is not obeyed: if the watcher exited, nothing would monitor the
+	// Clear the mailbox, which is how a node answers a test message. An "exit" message, which asks the watcher to
+	// exit, is cleared in the same way and is otherwise ignored. If the watcher exited, nothing would monitor the
 	// node.
 	return r.messageWrite(at, Clear, "", 0), nil
 }
@@ -168,8 +169,9 @@ func (w *Watcher) handleReading(d *diskState, r Reading) (*Write, error) {
 // claimSlot returns a write that claims a slot on a disk where this node has none.
 //
 // As soon as the slot exists, a peer can use it to fence this node. The Watcher therefore obeys every poison pill
-// in the new slot, even during startup. That matters because the node might have freed an earlier slot while its
-// resources kept running. No slot is claimed during the startup delay, because the watchdog is not armed yet.
+// in the new slot, even during startup. Resources might be running even at that stage, because the node might have
+// freed an earlier slot without stopping them. No slot is claimed during the startup delay, because the watchdog
+// is not armed yet.
 func (w *Watcher) claimSlot(d *diskState, r Reading) (*Write, error) {
 	if !w.started && r.Ended < w.began+w.Delay() {
 		return nil, errDelayed
@@ -179,9 +181,9 @@ func (w *Watcher) claimSlot(d *diskState, r Reading) (*Write, error) {
 	return claim, cmp.Or(err, errClaiming)
 }
 
-// adoptTimeouts makes the Watcher use the timeouts t, which were read from a disk. It does so if the Watcher has no
-// timeouts yet, or if a majority of the disks agree on t. Once the watchdog has been fed, the timeouts never change,
-// because other nodes may rely on them.
+// adoptTimeouts decides whether the Watcher switches to the timeouts t, which were read from a disk. The Watcher
+// switches if it has no timeouts yet, or if a majority of the disks have the timeouts t. However, the timeouts
+// never change after the watchdog has first been fed, because other nodes might rely on them.
 func (w *Watcher) adoptTimeouts(t Timeouts) {
 	w.timeouts = cmp.Or(w.timeouts, t)
 	agreeing := 0
@@ -199,9 +201,9 @@ func (w *Watcher) adoptTimeouts(t Timeouts) {
 	}
 }
 
-// releaseUnsafeSlot returns a write that frees this node's slot if the disk's msgwait is shorter
-// than this node's, and nil otherwise. If the node kept its slot on such a disk, a sender would
-// wait only for the shorter msgwait, and could consider the node fenced before its watchdog fires.
+// releaseUnsafeSlot returns a write that frees this node's slot if the disk specifies a shorter msgwait than the
+// node is using. Otherwise it returns nil. If the node kept its slot on such a disk, a sender would wait only for
+// the shorter msgwait. The sender could then consider the node fenced before the node's watchdog has fired.
 func (w *Watcher) releaseUnsafeSlot(r Reading, at int) *Write {
 	if !w.started || at < 0 || r.Header.MsgWait >= w.timeouts.MsgWait {
 		return nil
@@ -230,11 +232,12 @@ func (w *Watcher) handlePoisonPill(d *diskState, r Reading, at int) (*Write, err
 	return nil, errStale
 }
 
-// isLate reports whether a poison pill belongs to a fencing that began before this node started. A fencing needs only a
-// majority of the disks, so a stalled write can reach the last disk after the node has rebooted and rejoined.
+// isLate reports whether a poison pill is a delayed write from a fencing operation that began before this node
+// started. Such a pill is possible because fencing succeeds as soon as a majority of the disks hold the pill. The
+// write to a remaining disk can stall until after the node has rebooted and rejoined the cluster.
 //
-// Once the watchdog is armed, it is safe not to obey such a pill, because a disk with any pill does not count toward
-// feeding the watchdog.
+// Ignoring such a pill is safe once the watchdog is armed. When the Watcher decides whether to feed the watchdog,
+// it never counts a disk that holds a pill.
 func (w *Watcher) isLate(pill Slot) bool {
 	return w.started && slices.ContainsFunc(w.disks, func(d diskState) bool { return d.lastStale.isSameDelivery(pill) })
 }
@@ -267,8 +270,8 @@ func (w *Watcher) Order(now time.Duration, healthy bool) Order {
 		w.lastFed = now
 		return Order{Feed: w.timeouts.Watchdog}
 	case now >= w.lastFed+w.timeouts.Watchdog-2*Tick:
-		// Perform the action that SBD_TIMEOUT_ACTION specifies just before the watchdog fires. If the watchdog
-		// fired, it would reset the node regardless of the configured action.
+		// The watchdog is about to fire, so perform the action that SBD_TIMEOUT_ACTION specifies now. If the
+		// watchdog fired first, it would reset the node regardless of the configured action.
 		w.end = Order{End: w.settings.OnTimeout, Why: fmt.Sprintf("too many SBD disks are unavailable: %v", w.Faults(now))}
 	}
 	return w.end

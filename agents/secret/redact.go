@@ -18,8 +18,8 @@ const (
 	// minRedactedLen is the minimum length in bytes of a value that is redacted. A shorter value
 	// is too weak a secret to be worth hiding, and redacting it would garble the text.
 	minRedactedLen = 3
-	// minSubstringLen is the length from which a secret is redacted even if it appears inside a
-	// longer word.
+	// minSubstringLen is the minimum length that a secret must have in order to be redacted inside a longer word.
+	// A shorter secret is redacted only where it forms a whole word.
 	minSubstringLen = 8
 )
 

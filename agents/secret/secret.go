@@ -55,7 +55,7 @@ func Resolve(dir, resource string, params map[string]string) (map[string]string,
 }
 
 // resolveAvailable returns the parameters with all readable secrets filled in. A secret that cannot be read keeps
-// its placeholder. If there are such secrets, the second result is the error for one of them.
+// its placeholder. If any secrets cannot be read, resolveAvailable also returns one of the read errors.
 func resolveAvailable(dir, resource string, params map[string]string) (out map[string]string, failure error) {
 	for name, value := range params {
 		if value != placeholder {
@@ -90,8 +90,8 @@ func read(dir, resource, name string) (string, error) {
 		dir = defaultDir
 	}
 	path := filepath.Join(dir, resource, name)
-	// [Folder.Set] might be replacing the secret right now. The checksum files are therefore read both before and
-	// after the value. The order of the reads guarantees that one of the checksums matches the value.
+	// [Folder.Set] might be replacing the secret right now. Therefore, read a checksum first, then the value, and
+	// then the checksums again. This order guarantees that one of the checksums matches the value.
 	before, _ := readFile(path + ".sign")
 	text, err := readFile(path)
 	if err != nil {

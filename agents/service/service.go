@@ -36,9 +36,10 @@ type Class struct {
 // New returns a Class that delegates to lsb and systemd.
 func New(lsb Scripts, systemd Manager) *Class { return &Class{lsb: lsb, systemd: systemd} }
 
-// WithState returns a copy of the class that keeps state files in dir. The files record which services run under
-// an init script, and make a stop fail if the service's script has been removed. Without the state files, the stop
-// would be sent to systemd, which knows nothing of the service's processes and would report success.
+// WithState returns a copy of the class that keeps state files in the directory dir. The files record which
+// services are running under an init script. If such a script is removed, the state file ensures that a stop of
+// the service fails. Without the state file, the stop would be sent to systemd, which knows nothing of the
+// service's processes and would report success.
 func (c *Class) WithState(dir string) *Class {
 	return &Class{lsb: c.lsb, systemd: c.systemd, state: dir}
 }
@@ -67,8 +68,8 @@ func (c *Class) Run(ctx context.Context, req agents.Request) agents.Result {
 	return res
 }
 
-// needsScript reports whether a service can be stopped only by its init script. That is the case if the service is
-// recorded as running under the script and systemd does not report it as active.
+// needsScript reports whether a service can be stopped only by its init script. The result is true if a state file
+// says that the service is running under the script, unless systemd reports the service as active.
 func (c *Class) needsScript(ctx context.Context, req agents.Request) bool {
 	if _, err := os.Stat(c.recordPath(req.Type)); err != nil {
 		return false

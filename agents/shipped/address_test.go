@@ -5,9 +5,9 @@ package shipped
 
 import "testing"
 
-// This test checks that parseAddress returns no address if the address of a clone instance is out of range, as it
-// is here for instance 2. The parser must not fall back to the configured address. That address belongs to
-// instance 0, and a stop of instance 2 would remove it.
+// This test checks that parseAddress returns no address if a clone instance's IP address is out of range. Here,
+// the address of instance 2 would be 192.0.2.254 plus 2. The parser must not fall back to the configured address,
+// which belongs to instance 0. With such a fallback, stopping instance 2 would remove the address of instance 0.
 func TestOutOfRangeCloneAddressIsRejected(t *testing.T) {
 	env := map[string]string{
 		"OCF_RESKEY_ip": "192.0.2.254", "OCF_RESKEY_unique_clone_address": "true",

@@ -26,10 +26,9 @@ import (
 // maxAnnounce limits how many times an address is announced.
 const maxAnnounce = 100
 
-// announce informs the network that the address has moved to this node. It sends one
-// announcement before the start action returns, so that traffic moves immediately.
-// Announcements can be lost, so it then repeats them. The repeats run in a background
-// process if the arp_bg parameter allows that.
+// The announce method informs the network that the IP address has moved to this node. The first announcement is
+// sent before the start action returns, so that traffic moves immediately. The announcement is then repeated,
+// because it might be lost. A background process sends the repetitions if the arp_bg parameter is enabled.
 func (c *Call) announce(ctx context.Context, a address, link netlink.Link) {
 	attrs := link.Attrs()
 	if a.arpCount == 0 || attrs.Flags&net.FlagLoopback != 0 || len(attrs.HardwareAddr) != macLen {

@@ -24,9 +24,10 @@ func dummyActions() map[string]action {
 	}
 }
 
-// dummyState returns the path of the state file. When the agent runs as ocf:pacemaker:Dummy, the path is the same
-// as in Pacemaker, because users delete that file to simulate a failure. However, if a state file already exists
-// at the path that earlier Quorate releases used, the existing file is used instead.
+// dummyState returns the path of the state file. The default directory is /run/resource-agents. When the agent
+// runs as ocf:pacemaker:Dummy, it uses the same path as Pacemaker's agent instead, because users delete that file
+// to simulate a failure. However, a state file that already exists in the default directory takes precedence,
+// because earlier Quorate releases created the file there.
 func (c *Call) dummyState() string {
 	file := c.stateFile("state")
 	if c.Getenv("OCF_RESOURCE_PROVIDER") == "pacemaker" && c.Getenv("HA_RSCTMP") == "" {

@@ -56,9 +56,9 @@ func (c *Call) parseFilesystem() (filesystem, error) {
 	return f, nil
 }
 
-// failFilesystem returns the exit code for an error from parseFilesystem. If the parameters are invalid,
-// the resource cannot have been mounted, so it counts as stopped. If the mount point could not be looked
-// up, the resource may still be mounted, so every action fails.
+// failFilesystem returns the exit code for an error from parseFilesystem. If the parameters are invalid, the
+// resource counts as stopped, because it cannot have been mounted. If the lookup of the mount point failed, every
+// action fails, because the resource might still be mounted.
 func (c *Call) failFilesystem(err error) agents.ExitCode {
 	if errors.Is(err, errLookup) {
 		return c.fail(agents.GenericError, "%v", err)

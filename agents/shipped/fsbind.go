@@ -14,13 +14,13 @@ import (
 // With shared mount propagation, a file system that is mounted below the source of a bind mount also
 // appears below the bind mount, as a copy. Unmounting that copy would unmount the original too.
 
-// ownSubmounts returns the file systems that were mounted directly under a bind mount, in unmount order. It omits
-// the submounts that the kernel propagated to the bind mount from elsewhere. The result hasCopies reports whether
-// any submount was omitted.
+// ownSubmounts returns the file systems that were mounted through a path under a bind mount, in unmount order. It
+// omits any submount that is only a copy, which the kernel has propagated to the bind mount from elsewhere. The
+// second result reports whether any copy was omitted.
 //
-// The kernel also propagates a copy of each returned mount to the bind mount's source directory. The caller must
-// unmount the returned mounts while propagation is still enabled. Otherwise those copies would stay mounted and
-// keep their disks in use.
+// Each returned mount has its own propagated copy under the bind mount's source directory. The caller must unmount
+// the returned mounts while propagation is still enabled, so that those copies are unmounted too. A copy that
+// stayed mounted would keep its disk in use.
 func ownSubmounts(list []mount, bind mount) (own []mount, hasCopies bool) {
 	above := mountsAbove(list, bind)
 	for _, m := range above {
@@ -36,8 +36,9 @@ func ownSubmounts(list []mount, bind mount) (own []mount, hasCopies bool) {
 	return own, len(own) < len(above)
 }
 
-// isCopy reports whether the kernel created m by mount propagation. It assumes so if m duplicates an older mount:
-// both expose the same files, and both are attached to the same directory of the same parent file system.
+// isCopy reports whether the kernel created the mount m by mount propagation. A mount is assumed to be such a copy
+// if it duplicates an older mount. Two mounts are duplicates if they expose the same files and are attached to the
+// same directory of the same parent file system.
 func isCopy(list []mount, m mount) bool {
 	place := func(m mount) string {
 		parent := mountByID(list, m.parent)
@@ -52,8 +53,8 @@ func isCopy(list []mount, m mount) bool {
 //
 // Once a bind mount is private, unmounting its submounts has no effect on other mount namespaces, such as those of
 // systemd services. The submounts would remain in those namespaces and keep the bind mount busy. This function
-// therefore first detaches the submounts in every namespace to which the kernel will propagate the unmount of the
-// bind mount.
+// therefore first detaches the submounts in the other namespaces. It skips a namespace if the later unmount of the
+// bind mount will not propagate there.
 func (c *Call) isolate(bind mount) error {
 	for _, v := range otherMountViews() {
 		m, mounted := mountAt(v.mounts, bind.dir)
@@ -61,8 +62,8 @@ func (c *Call) isolate(bind mount) error {
 			continue
 		}
 		err := v.enter(func() error { return unmountAbove(v.mounts, m, unix.MNT_DETACH) })
-		// Only log the error. If a submount remains, it is unmounted later, when the cluster stops the resource
-		// that owns the submount's disk.
+		// An error is only logged. Any submount that remains in the other namespace is unmounted later, when the
+		// cluster stops the Filesystem resource for that submount's disk.
 		if err != nil {
 			c.log("cannot unmount %s in the namespace of process %s: %v", m.dir, filepath.Base(v.proc), err)
 		}

@@ -34,16 +34,17 @@ func (f filesystem) configuredDisk() *disk {
 	return nil
 }
 
-// claimPrefix returns the first lines of the state file that records the resource's disk. The lines hold the device
-// number and the configured directory. If the parameters change, or the device name later refers to another disk, the
-// lines no longer match and the file is ignored.
+// claimPrefix returns the expected first lines of the resource's claim file, which is the state file that records
+// the resource's disk. The lines hold the device number and the configured directory. A claim file that begins
+// with different lines is ignored. That happens if the parameters have changed, or if the device name has come to
+// refer to another disk.
 func (c *Call) claimPrefix(d *disk) string {
 	return d.device + "\n" + c.param("directory", "") + "\n"
 }
 
-// claimDisk records in a state file that the disk belongs to this resource. It does so only if two conditions
-// hold: the disk is mounted at the resource's mount point, and no older mount exposes the files that are mounted
-// there.
+// claimDisk records in a state file that the disk belongs to this resource. The record is written only if the disk
+// is mounted at the resource's mount point. It is not written if the same files were already mounted elsewhere
+// before that mount was made.
 func (c *Call) claimDisk(f filesystem, list []mount) {
 	d := f.configuredDisk()
 	m, mounted := mountAt(list, f.dir)

@@ -24,18 +24,19 @@ type disk struct {
 	file   string // the device file, which may be gone
 	device string // major:minor of the file system in the mount table
 	root   string // the directory of the file system that the resource has claimed, or ""
-	// wasMounted is set if the resource has mounted the disk or recorded it in its state file. If wasMounted is
-	// false, a busy device does not make the stop fail, because something unrelated, such as a volume group, may be
-	// using the device.
+	// wasMounted is set if the resource has mounted the disk, or has recorded the disk in a state file. Only in
+	// that case does a stop fail because the device is busy. In any other case, the device might be in use by
+	// something unrelated, such as a volume group.
 	wasMounted bool
-	// The refusing field lists the mount namespaces in which the last unmount attempt failed because the mount was
-	// locked. The stuck field lists the namespaces in which the last two attempts both failed for that reason.
+	// These two fields list mount namespaces in which the disk could not be unmounted because the kernel had
+	// locked the mount. The first field lists the namespaces in which the latest attempt failed. The second lists
+	// those in which the latest two attempts both failed.
 	refusing, stuck []string
 }
 
-// findDisk returns the disk of a file system, or nil if the file system has no disk of its own, as with a bind
-// mount. It returns the disk even if the file system is not mounted here, because an interrupted stop might have
-// left the disk mounted in other namespaces.
+// findDisk returns the disk that holds a file system. It returns nil if there is no such disk, for example for a
+// bind mount. It returns the disk even if the file system is not mounted in this mount namespace, because an
+// interrupted stop might have left the disk mounted in other namespaces.
 func (c *Call) findDisk(f filesystem, list []mount) *disk {
 	if f.isBindMount() || f.isVirtual() {
 		return nil
@@ -68,9 +69,9 @@ func (d *disk) isSourceOf(m mount) bool {
 	return m.device == d.device || m.fstype == "btrfs" && blockDevice(m.source) == d.device
 }
 
-// release unmounts the disk in all other mount namespaces. It returns the reason why the disk is still mounted, or
-// "" on success. If the current namespace still has another mount of the disk, such as another Btrfs subvolume,
-// release does nothing, because that mount does not belong to the resource.
+// The release method unmounts the disk in all other mount namespaces. It returns "" on success, and otherwise the
+// reason why the disk is still mounted. The method does nothing if the disk is still mounted in the current
+// namespace, for example as another Btrfs subvolume. Such a remaining mount does not belong to the resource.
 func (d *disk) release() (why string, err error) {
 	list, err := readMounts()
 	if err != nil || slices.ContainsFunc(list, d.isSourceOf) {
@@ -131,9 +132,9 @@ func (d *disk) unmountIn(v mountView) error {
 	return nil
 }
 
-// users returns the processes that use a file on the disk, in any mount namespace and under any path. It
-// also returns all processes in the namespaces where the disk's mount is locked. The kernel locks the
-// mounts that a user namespace inherits, and the only way to remove them is to end every process in the
+// The users method returns the processes that use a file on the disk, in any mount namespace and under any path.
+// It also returns every process of a namespace in which the kernel has locked the disk's mount. The kernel locks
+// the mounts that a user namespace inherits. The only way to remove a locked mount is to end every process in its
 // namespace.
 func (d *disk) users() []int {
 	mounts := map[int]bool{}

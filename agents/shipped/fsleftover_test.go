@@ -76,7 +76,7 @@ func TestFilesystemIsActiveUntilDiskIsReleased(t *testing.T) {
 	}
 }
 
-// This test checks that a second stop, like the first, fails while the disk is in use. A stop can run twice if the
+// This test checks that two consecutive stops both fail while the disk is in use. A stop can run twice if the
 // executor restarts or an administrator retries the stop.
 func TestSecondFilesystemStopFailsIfDiskIsBusy(t *testing.T) {
 	if !inNamespace(t) {

@@ -48,8 +48,8 @@ func (c *Call) parseIntParams(into map[string]*int) (err error) {
 	return nil
 }
 
-// These constants describe the columns in the first line of /proc/stat. Only the first eight columns are used,
-// because they already include the times that the later columns report.
+// These constants describe the columns in the first line of /proc/stat. Only the first eight columns are used. The
+// CPU times in the remaining columns are already counted in those eight.
 const (
 	idleColumn   = 3
 	ioWaitColumn = 4

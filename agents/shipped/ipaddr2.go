@@ -56,9 +56,10 @@ func addressValidate(_ context.Context, c *Call) agents.ExitCode {
 	return agents.OK
 }
 
-// findAssigned returns the kernel's entries for the IP address. It searches the configured interface and the
-// interface that last had the address. If no interface is configured, it searches all interfaces except loopback.
-// An address on loopback is there for load balancing or routing and does not belong to the resource.
+// findAssigned returns the kernel's entries for the IP address. It searches the configured interface, and also the
+// interface on which the address was last seen. If no interface is configured, it searches all interfaces except
+// the loopback interface. An address on the loopback interface serves load balancing or routing, and does not
+// belong to the resource.
 func (a address) findAssigned() ([]netlink.Addr, error) {
 	list, err := listComplete(netlink.AddrList, nil, a.family())
 	if err != nil {
@@ -222,9 +223,9 @@ func (c *Call) failSyscall(err error, what string) agents.ExitCode {
 	return c.fail(agents.GenericError, "%s: %v", what, err)
 }
 
-// findInterface returns the interface and the prefix length for the address. A value
-// that is not configured is taken from the most specific directly connected network that
-// contains the address.
+// findInterface returns the interface and the prefix length to use for the IP address. If either is not
+// configured, it is taken from a directly connected network that contains the address. If several networks contain
+// the address, the one with the longest prefix is used.
 func (a address) findInterface() (netlink.Link, int, error) {
 	var link netlink.Link
 	var err error

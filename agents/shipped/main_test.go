@@ -97,7 +97,7 @@ func prepareNamespace() error {
 			return err
 		}
 	}
-	// Set the time for which duplicate address detection waits for an answer to 100 ms.
+	// Make duplicate address detection wait only 100 ms for an answer.
 	if err := os.WriteFile("/proc/sys/net/ipv6/neigh/eth0/retrans_time_ms", []byte("100"), 0o644); err != nil {
 		return err
 	}

@@ -71,9 +71,9 @@ func (v mountView) enter(f func() error) error {
 	go func() {
 		runtime.LockOSThread()
 		if unix.Gettid() == os.Getpid() {
-			// This goroutine is on the main thread, which must not change its namespace, because /proc/self
-			// describes that thread. Keep the main thread locked and call enter again. The goroutine of that call
-			// then has to run on another thread.
+			// This goroutine is running on the main thread. The main thread must not change its namespace, because
+			// /proc/self describes that thread. Keep the main thread locked and call v.enter again. The new call
+			// starts a new goroutine, which is then forced onto another thread.
 			defer runtime.UnlockOSThread()
 			done <- v.enter(f)
 			return

@@ -92,8 +92,9 @@ func mountsUnder(list []mount, dir string) []mount {
 	return found
 }
 
-// mountsOn returns the mounts at dir and all of their submounts, in unmount order. A mount whose path merely lies
-// under dir is not included if it is attached to some other file system.
+// mountsOn returns the mounts at the directory dir and all of their submounts, in unmount order. Having a path
+// below dir is not enough to make a mount a submount: it must be attached, directly or indirectly, to a mount at
+// dir.
 func mountsOn(list []mount, dir string) []mount {
 	under := mountsUnder(list, dir)
 	found := map[int]bool{}
@@ -136,10 +137,10 @@ func (m mount) holdsDisk() bool { return !strings.HasPrefix(m.device, "0:") || m
 // processesUsing returns the processes that use a path at or below dir as an open file, a mapped
 // file, a Unix socket, or their working or root directory.
 //
-// The function compares paths instead of devices, because the directory may be a bind mount.
-// Comparing devices would then match every user of the underlying file system. In another mount
-// namespace, such as a container, the same path may name a different directory. For a process in
-// such a namespace, both the path and the device must therefore match.
+// The function compares paths instead of devices, because the directory might be a bind mount. In that case, a
+// comparison of devices would match every process that uses the underlying file system. However, the same path can
+// name a different directory in another mount namespace, such as a container. For a process in another namespace,
+// both the path and the device must therefore match.
 func processesUsing(dir string, self int) []int {
 	entries, err := os.ReadDir("/proc")
 	if err != nil {

@@ -15,9 +15,9 @@ import (
 	"github.com/quorate/quorate/agents"
 )
 
-// This test checks that stopping a Filesystem resource that is not mounted leaves the mounts below its mount point
-// alone. The resource "inner" is started first, below the mount point of the resource "outer". The start of
-// "outer" therefore fails, and the cluster then stops "outer". That stop must not unmount "inner".
+// This test checks that stopping an unmounted Filesystem resource does not unmount other file systems below its
+// mount point. The resource "inner" has its mount point below that of the resource "outer", and is started first.
+// The start of "outer" therefore fails, and "outer" is then stopped. That stop must not unmount "inner".
 func TestStopOfUnmountedFilesystemPreservesNestedMounts(t *testing.T) {
 	if !inNamespace(t) {
 		return
@@ -69,8 +69,8 @@ func TestFilesystemActionsFailIfPathIsUnreadable(t *testing.T) {
 	}
 }
 
-// This test checks that a stop unmounts only the resource's file system, and not an older mount that this file
-// system hides.
+// This test checks that a stop unmounts only the resource's own file system. An older mount is hidden beneath the
+// resource's file system, and must still be mounted after the stop.
 func TestFilesystemStopPreservesHiddenMount(t *testing.T) {
 	if !inNamespace(t) {
 		return

@@ -63,9 +63,9 @@ func withNetworkNamespace(f action) action {
 	}
 }
 
-// checkFormerNamespace handles the case in which the network namespace that last had the address has lost the
-// given name. A stop action removes the address from that nameless namespace. Any other action fails if the
-// address is still there.
+// checkFormerNamespace checks whether the IP address was left behind in a network namespace that has lost its
+// name. The argument is the configured name of the namespace. A stop action removes the address from the nameless
+// namespace. Any other action fails if the address is still there.
 func (c *Call) checkFormerNamespace(ctx context.Context, name string) agents.ExitCode {
 	former := readText(c.stateFile(namespaceState))
 	if former == "" {
@@ -115,9 +115,10 @@ func enterUnnamedNamespace(id string) (bool, error) {
 	return false, nil
 }
 
-// enterNetworkNamespace moves the thread into the network namespace that a file refers to, and returns the ID of that
-// namespace. The ID is the target of the namespace's link in /proc, followed by the namespace's cookie. The kernel reuses
-// the inode number in the link, but never reuses a cookie. Before Linux 5.14, the cookie is always zero.
+// enterNetworkNamespace moves the thread into the network namespace that a file refers to, and returns an ID for
+// that namespace. The ID has two parts: the target of the link /proc/thread-self/ns/net, and the namespace's
+// cookie (SO_NETNS_COOKIE). The cookie is needed because the kernel reuses the inode number in the link, whereas
+// it never reuses a cookie. Before Linux 5.14, the cookie is always zero.
 func enterNetworkNamespace(path string) (string, error) {
 	ns, err := os.Open(path)
 	if err != nil {

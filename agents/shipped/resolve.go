@@ -50,9 +50,9 @@ func resolveMountPoint(path string) (string, error) {
 	return resolved, nil
 }
 
-// linkTarget returns the target of a symbolic link, or "" if path is not a link. If anything is mounted at or below
-// path, linkTarget assumes that path is a directory and does not access it. Accessing a failed file system could
-// return an error or hang.
+// linkTarget returns the target of a symbolic link, or "" if the given path is not a link. If anything is mounted
+// at or below the path, linkTarget treats the path as a directory without accessing it. The access is avoided
+// because a failed file system could return an error or hang.
 func linkTarget(list []mount, path string) (string, error) {
 	if len(mountsUnder(list, path)) > 0 {
 		return "", nil

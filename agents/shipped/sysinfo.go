@@ -48,8 +48,8 @@ func systemInfo() sensor {
 	}}
 }
 
-// parseSize parses a size such as "512M" and returns it in bytes. If the text has no suffix, the
-// unit argument gives the number of bytes per unit.
+// parseSize parses a size such as "512M" and returns it in bytes. A number without a suffix is multiplied by the
+// second argument, which is the size of the default unit in bytes.
 func parseSize(text string, unit float64) (float64, bool) {
 	m := regexp.MustCompile(`^([\d.]+) ?(?:([BKMGTP])I?B?)?$`).FindStringSubmatch(strings.ToUpper(text))
 	if m == nil {

@@ -5,25 +5,27 @@ package systemd
 
 import "sync"
 
-// An activation records what has been observed about a service with RemainAfterExit=yes since the service last
-// became active. The record is needed because the unit's current state does not show whether a stop has succeeded.
-// systemd discards the settings of a masked unit, and does not report whether a failed unit ever had a daemon.
+// An activation records what has been observed about a service since the service last became active. The record
+// matters mainly for a service with RemainAfterExit=yes, because the current state of such a service does not show
+// whether a stop has succeeded. systemd discards the settings of a masked unit, and does not report whether a
+// failed unit ever had a daemon.
 type activation struct {
 	ID             uint64 `json:"id"`               // see service.activated
-	HasStopCommand bool   `json:"has_stop_command"` // as of the last time that the unit file was loaded
+	HasStopCommand bool   `json:"has_stop_command"` // set only for Type=oneshot or RemainAfterExit=yes; kept if the unit is masked
 	Oneshot        bool   `json:"oneshot"`
 	Exited         bool   `json:"exited"` // the service was seen active without a main process
 	HadDaemon      bool   `json:"had_daemon"`
 	StopRequested  bool   `json:"stop_requested"` // the cluster has begun a stop, which has not succeeded
 	StatusWorks    bool   `json:"status_works"`   // the service's init script has reported that the service runs
-	// RanOutOfMemory is set if the out-of-memory killer had ended the service before the cluster began to stop it. The
-	// victim is then assumed to have been the service's daemon. A later victim could have been a stop command.
+	// RanOutOfMemory is set if the out-of-memory killer ended the service before the cluster began to stop the
+	// service. The killed process is then assumed to have been the service's daemon. The field is not set once the
+	// stop has begun, because the killed process could then be a stop command.
 	RanOutOfMemory bool `json:"ran_out_of_memory,omitempty"`
 }
 
 // needsStopCommand reports whether the service counts as stopped only after its stop commands have run. That is
 // the case for a service that has stop commands but no daemon. In contrast, a service with a daemon has stopped as
-// soon as its processes are gone.
+// soon as its processes are gone. A service is assumed to have had a daemon if RanOutOfMemory is set.
 func (a activation) needsStopCommand() bool {
 	return a.HasStopCommand && !a.RanOutOfMemory && (a.Oneshot || a.Exited && !a.HadDaemon)
 }
@@ -43,8 +45,8 @@ func (a activation) updated(u unit) activation {
 	return a
 }
 
-// An activationStore keeps the activation record of each service, in memory and on disk, until the cluster has
-// stopped the service.
+// An activationStore keeps the activation record of each service until the cluster has stopped the service. All
+// records are kept in memory. A record is also saved on disk if its HasStopCommand field is set.
 type activationStore struct {
 	dir     string // "" if the records are not saved
 	mu      sync.Mutex
@@ -56,13 +58,14 @@ type activationStore struct {
 func (s *activationStore) observe(name string, u unit, stopping bool) activation {
 	return s.update(name, u, func(a *activation) {
 		a.StopRequested = a.StopRequested || stopping
-		// At a stop, count even a young process as a daemon. That is safe, because the stop fails if the process survives.
+		// During a stop, count even a recently started process as a daemon, although it might be only a
+		// short-lived helper. This assumption is safe, because the stop fails if the process survives.
 		a.HadDaemon = a.HadDaemon || stopping && u.service.hasYoungProcess
 	})
 }
 
-// update adds the unit state u to the activation record of the named unit. It then calls the function change on
-// the record, and returns the result.
+// The update method adds the unit state u to the activation record of the named unit. It then lets the callback
+// modify the record, and returns the modified record.
 func (s *activationStore) update(name string, u unit, change func(*activation)) activation {
 	if u.service.activated == 0 {
 		return activation{}

@@ -77,9 +77,10 @@ func dialWith(ctx context.Context, dial func(...dbus.ConnOption) (*dbus.Conn, er
 	c.Conn, err = sd.NewConnection(func() (*dbus.Conn, error) {
 		opts := []dbus.ConnOption{dbus.WithContext(life)}
 		if c.manager != nil {
-			// This is the second of the two sockets, and it receives the signals for finished jobs. The
-			// stopTracker listens on the same socket, so it has seen all earlier state changes by the time a stop
-			// job ends. An interceptor is used because a signal channel can reorder the signals.
+			// The connection uses two sockets. This is the second one, which receives the signals for finished
+			// jobs. The stopTracker listens on the same socket, so it sees all earlier state changes before a stop
+			// job is reported as finished. The stopTracker gets the signals from an interceptor, because a signal
+			// channel could reorder them.
 			opts = append(opts, dbus.WithIncomingInterceptor(c.stops.observe))
 		}
 		conn, err := dial(opts...)

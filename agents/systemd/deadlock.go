@@ -26,7 +26,7 @@ type jobRole int
 const (
 	unrelated jobRole = iota
 	ownUnit
-	workerUnit    // a part, or another dependent that the resource's unit starts
+	workerUnit    // a part, a dependent that uses BindsTo=, or a dependent that the resource's unit starts
 	clientUnit    // a dependent that only uses the resource
 	otherResource // a dependent that is a resource itself
 )
@@ -37,12 +37,13 @@ type stopJob struct {
 	waitsFor []string // the units whose jobs must end first; empty if the job is running
 }
 
-// isOwn reports whether the resource's stop action must ensure that this job runs. That is true for the jobs of
-// the resource's own unit, of its workers and of its clients.
+// isOwn reports whether the resource's stop action is responsible for making this job run. The stop action is
+// responsible for the jobs of the resource's own unit and of that unit's dependents (workers and clients), except
+// for dependents that are cluster resources themselves.
 func (j stopJob) isOwn() bool { return j.role != unrelated && j.role != otherResource }
 
-// A jobGraph holds the stop jobs of one resource, and all other jobs that those stop jobs wait for. The key is the
-// unit name.
+// A jobGraph holds the stop jobs of one resource, together with every other job that they are waiting for. The key
+// is the name of the job's unit.
 type jobGraph map[string]stopJob
 
 var (
@@ -66,8 +67,8 @@ func (g jobGraph) waitsForCluster(name string) bool {
 	return slices.ContainsFunc(names, isClusterUnit)
 }
 
-// toExpedite returns the resource's units whose stop jobs should run now, without waiting for other jobs. The
-// argument late is true if half of the stop timeout has passed.
+// toExpedite selects the stop jobs of the resource that should run now, without waiting for other jobs. It returns
+// the names of their units. The argument is true if half of the stop timeout has passed.
 func (g jobGraph) toExpedite(late bool) []string {
 	var names []string
 	for name, job := range g {
@@ -101,9 +102,10 @@ func (g jobGraph) unfinished() string {
 	return ""
 }
 
-// superviseStop calls the function stop and resolves deadlocks while that function runs. The function must stop
-// the named unit and report whether it succeeded. If it succeeded, superviseStop returns the result of
-// awaitStopJobs, and otherwise nil. ctx must have a deadline.
+// superviseStop calls the given callback, which must stop the named unit and report whether the stop succeeded.
+// While the callback runs, superviseStop resolves deadlocks between systemd's jobs. After a successful stop,
+// superviseStop calls awaitStopJobs and returns its result. After a failed stop, it returns nil. The context must
+// have a deadline.
 func (c *Class) superviseStop(ctx context.Context, name string, stop func() bool) error {
 	limit := halfway(ctx)
 	running, cancel := context.WithCancel(ctx)
@@ -122,9 +124,10 @@ func (c *Class) superviseStop(ctx context.Context, name string, stop func() bool
 	return c.awaitStopJobs(ctx, name, limit)
 }
 
-// awaitStopJobs waits until the stop jobs of a unit and its workers have finished, and resolves deadlocks while it
-// waits. It returns immediately unless the cluster is shutting down. It returns an error if ctx is done before the
-// jobs have finished. The argument limit is the time at which half of the stop timeout has passed.
+// awaitStopJobs waits until the stop jobs of a unit and its workers have finished, and resolves deadlocks in the
+// meantime. It waits only while the cluster is shutting down, and returns nil immediately at any other time. It
+// also returns nil if its first query of the jobs fails. It returns an error if ctx is done before the jobs have
+// finished. The last argument is the time at which half of the stop timeout will have passed.
 func (c *Class) awaitStopJobs(ctx context.Context, name string, limit time.Time) error {
 	unfinished := ""
 	for {

@@ -30,8 +30,9 @@ func dropInText(name string) string {
 	return text
 }
 
-// These constants are the name and the text of a second drop-in file, which keeps systemd from unloading a unit
-// whose stop fails. The name begins with "zz" in order to override the administrator's drop-in files.
+// These constants are the name and the text of the drop-in file that is installed for the duration of a stop. The
+// file keeps systemd from unloading the unit if the stop fails. The name begins with "zz" so that the file
+// overrides the administrator's drop-in files.
 const stopDropInName, stopDropInText = "zz-pacemaker-stop.conf", "[Unit]\nCollectMode=inactive\n"
 
 // installDropIn writes a drop-in file of a unit, and makes systemd load it.

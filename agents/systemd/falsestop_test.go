@@ -16,7 +16,8 @@ import (
 	"github.com/quorate/quorate/agents"
 )
 
-// A switchingBus reads the state of a unit over D-Bus. A job does nothing except set a flag.
+// A switchingBus is a fake manager that reads the state of a unit over D-Bus but does not run jobs. A request for
+// a job only sets the flag hasRunJob.
 type switchingBus struct {
 	joblessBus
 	hasRunJob *atomic.Bool
@@ -27,7 +28,8 @@ func (b switchingBus) job(context.Context, string, string) (string, error) {
 	return "done", nil
 }
 
-// stopWithProperties stops a service that has the first set of properties before its stop job, and the second set afterward.
+// stopWithProperties runs a stop action against a fake systemd and returns the result. The fake reports the first
+// map of service properties until the stop job has run, and the second map afterward.
 func stopWithProperties(t *testing.T, before, after map[string]any) agents.Result {
 	t.Helper()
 	var hasRunJob atomic.Bool
@@ -61,8 +63,9 @@ func stopWithProperties(t *testing.T, before, after map[string]any) agents.Resul
 	return c.Run(t.Context(), agents.Request{Type: "web", Action: "stop", Timeout: time.Second})
 }
 
-// A main process in another control group outlasts the stop timeout. The stop must fail, even if systemd has unloaded the
-// unit and thus forgotten the process. The test's own process plays the daemon.
+// This test checks that a stop fails if the service's main process is still running when the stop times out. The
+// process runs outside the unit's control group. The stop must fail even if systemd has unloaded the unit and has
+// thereby discarded the PID. The test uses its own process as the main process.
 func TestStopFailsIfForgottenMainProcessOutlastsTheTimeout(t *testing.T) {
 	inState := func(active, sub string) map[string]any {
 		return map[string]any{
@@ -82,7 +85,8 @@ func TestStopFailsIfForgottenMainProcessOutlastsTheTimeout(t *testing.T) {
 	}
 }
 
-// The only stop command of a oneshot service is killed before it has done its work. The stop must fail, whatever killed it.
+// This test checks that the stop of a oneshot service fails if the service's only stop command is killed before it
+// finishes. The result must be the same for an ordinary signal and for the out-of-memory killer.
 func TestOneshotStopFailsIfItsCommandRunsOutOfMemory(t *testing.T) {
 	type command struct {
 		Path                                         string

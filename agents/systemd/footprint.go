@@ -13,16 +13,18 @@ import (
 	"time"
 )
 
-// systemd can lose track of a service that still runs. It drops an alias when the unit is disabled, discards the main
-// PID when it unloads a stopped unit, and deletes the PID file after a failed start. Each time, the resource would look
-// stopped. The Class therefore keeps its own record of these facts, and combines it with every state that it reads.
+// systemd can lose track of a running service in three ways. It drops an alias when the unit is disabled, it
+// discards the main PID when it unloads a stopped unit, and it deletes the PID file after a failed start. In each
+// case, the resource would appear to be stopped. The Class therefore keeps its own record of the unit's primary
+// name, main processes and PID files. [Class.queryUnit] combines that record with the state that systemd reports.
 
 // A footprint records where a resource might still be running. It is kept until the resource is known to be stopped.
 type footprint struct {
 	// Unit is the primary name of the unit, if the resource names the unit by an alias.
 	Unit string `json:"unit,omitempty"`
-	// PIDFiles holds the PID file of each service that the cluster has begun to start, and that has not been seen active
-	// since. The key is the name of a part, or "" for the resource's own unit.
+	// PIDFiles holds the paths of the PID files of services whose start is unfinished or has failed. An entry is
+	// added when the cluster begins the start, and is removed when the service is seen to be active. The key is ""
+	// for the resource's own unit, and the unit name for a part or worker.
 	PIDFiles map[string]string `json:"pid_files,omitempty"`
 	// StartedAt is the monotonic time of the cluster's last start action, in microseconds.
 	StartedAt uint64 `json:"started_at,omitempty"`
@@ -30,12 +32,13 @@ type footprint struct {
 	Processes []knownProcess `json:"processes,omitempty"`
 }
 
-// A knownProcess is a [mainProcess] in a footprint.
+// A knownProcess is the form in which a [footprint] stores the main process of a service (see [mainProcess]).
 type knownProcess struct {
 	PID     uint32 `json:"pid"`
 	KnownAt uint64 `json:"known_at"`
 	Part    string `json:"part,omitempty"` // the part that runs the process, or "" for the resource's own unit
-	// IsUnsupervised is set for the daemon of an unsuccessful start, which systemd does not know and does not signal.
+	// IsUnsupervised is set for a daemon that was launched by an unfinished or failed start. systemd does not know
+	// about such a process, and therefore does not send it any signal during a stop.
 	IsUnsupervised bool `json:"unsupervised,omitempty"`
 }
 
@@ -65,8 +68,9 @@ func (f *footprint) observe(name string, u unit) {
 	}
 }
 
-// forgetProcessesOf drops the PID file and the processes of a unit that is active, and that systemd therefore supervises.
-// Its earlier main processes no longer count, because a daemon may hand over to a successor.
+// forgetProcessesOf removes a unit's PID file and processes from the footprint. It is called when the unit is
+// active, because systemd then supervises the unit. The unit's earlier main processes are irrelevant at that
+// point, because a daemon can replace its main process with a new one.
 func (f *footprint) forgetProcessesOf(part string) {
 	delete(f.PIDFiles, part)
 	f.Processes = slices.DeleteFunc(f.Processes, func(p knownProcess) bool { return p.Part == part })
@@ -83,7 +87,7 @@ func (f *footprint) readPIDFiles() {
 	}
 }
 
-// isEmpty reports whether the footprint says nothing about where the resource might be running.
+// isEmpty reports whether the footprint records no unit name, no PID file and no process.
 func (f *footprint) isEmpty() bool { return f.Unit == "" && len(f.PIDFiles)+len(f.Processes) == 0 }
 
 // A footprintStore keeps the footprint of each resource in memory and on disk.
@@ -93,7 +97,7 @@ type footprintStore struct {
 	records map[string]footprint // by the unit name that the resource uses; guarded by mu
 }
 
-// update calls the function change on a resource's footprint, and returns the result.
+// The update method lets the callback modify a resource's footprint, and returns the modified footprint.
 func (s *footprintStore) update(name string, change func(*footprint)) footprint {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -117,7 +121,8 @@ func (s *footprintStore) update(name string, change func(*footprint)) footprint 
 	return f
 }
 
-// get returns the footprint of a resource, after it has checked the PID files of an unsuccessful start.
+// The get method returns the footprint of a resource. If a start is unfinished or has failed, the method first
+// reads the PID files and adds the processes that they name to the footprint.
 func (s *footprintStore) get(name string) footprint { return s.update(name, (*footprint).readPIDFiles) }
 
 func (s *footprintStore) observe(name string, u unit) {
@@ -127,8 +132,9 @@ func (s *footprintStore) observe(name string, u unit) {
 // primaryName returns the name under which systemd knows the unit of a resource, even if an alias has been removed.
 func (c *Class) primaryName(name string) string { return cmp.Or(c.footprints.get(name).Unit, name) }
 
-// queryUnit asks systemd once for the state of a unit, and combines the answer with the unit's footprint. A unit that is
-// not active is marked as abandoned while one of its recorded processes runs.
+// queryUnit asks systemd once for the state of a unit, and combines the answer with the unit's footprint. If the
+// unit is inactive or failed, but a process in the footprint is still running, queryUnit sets the field
+// "abandoned" in the result.
 func (c *Class) queryUnit(ctx context.Context, name string) (unit, error) {
 	u, err := c.mgr.unit(ctx, c.primaryName(name))
 	if err != nil || !hasEnded(u) {
@@ -144,14 +150,15 @@ func (c *Class) queryUnit(ctx context.Context, name string) (unit, error) {
 				return u, err
 			}
 		}
-		// A part that is still active is not abandoned. Its stop job might be waiting for the cluster to shut down.
+		// Ignore the process if it belongs to a part that is still active. systemd still supervises that part, and
+		// the part's stop job might be waiting for the cluster to shut down.
 		u.abandoned = u.abandoned || !isActive(part)
 	}
 	return u, nil
 }
 
-// hasAliasChanged reports whether the name that a resource uses no longer stands for the recorded unit. If systemd does
-// not answer, the result is true.
+// hasAliasChanged reports whether a resource's alias has stopped referring to the unit that was recorded for it
+// earlier. It also returns true if systemd does not answer.
 func (c *Class) hasAliasChanged(ctx context.Context, name, recorded string) bool {
 	u, err := c.mgr.unit(ctx, name)
 	return err != nil || u.id != recorded
@@ -161,9 +168,10 @@ func (c *Class) hasAliasChanged(ctx context.Context, name, recorded string) bool
 // file as soon as the start has failed.
 const pidFilePoll = 20 * time.Millisecond
 
-// recordStart records that the cluster is about to start the unit u, and watches the PID files of the unit and its parts
-// in the background. A part can still be starting after the start action has ended. The watch therefore lasts until the
-// deadline of ctx, unless all of those units have been seen active or the resource has stopped before then.
+// recordStart records that the cluster is about to start the unit u. It also starts a goroutine that polls the PID
+// files of the unit and its parts. The polling continues after the start action has ended, because a part might
+// still be starting. The polling ends at the deadline of ctx, or earlier if the resource stops or if every unit
+// with a PID file has been seen active.
 func (c *Class) recordStart(ctx context.Context, name string, u unit) {
 	c.footprints.update(name, func(f *footprint) {
 		if u.id != name {
@@ -186,9 +194,10 @@ func (c *Class) recordStart(ctx context.Context, name string, u unit) {
 	}()
 }
 
-// terminateUnsupervised sends SIGTERM to the daemons that an unsuccessful start has left behind. systemd would do the
-// same if it knew the processes. Call it after the unit's stop job has ended. It first waits for the parts that are still
-// stopping, so that it does not interrupt their stop commands.
+// terminateUnsupervised sends SIGTERM to the daemons that an unsuccessful start has left behind. systemd does not
+// terminate those daemons, because it does not know about them. The method must be called after the unit's stop
+// job has ended. Before it sends any signal, it waits for the unit's parts to finish stopping, so that their stop
+// commands are not interrupted.
 func (c *Class) terminateUnsupervised(ctx context.Context, name string) error {
 	if !slices.ContainsFunc(c.footprints.get(name).Processes, func(p knownProcess) bool { return p.IsUnsupervised }) {
 		return nil

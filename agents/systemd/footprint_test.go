@@ -16,8 +16,8 @@ import (
 	"github.com/quorate/quorate/agents"
 )
 
-// A namedUnits is a fake systemd that has a state for each unit name. A stop job makes a unit inactive under all of its
-// names.
+// namedUnits is a fake systemd that stores a state for each unit name. A unit with an alias has one entry for each
+// of its names, and a stop job sets all of those entries to inactive.
 type namedUnits struct {
 	*fake
 	units map[string]unit
@@ -79,8 +79,9 @@ func TestUnitIsStoppedAfterRemovalOfAlias(t *testing.T) {
 	}
 }
 
-// This test checks that a resource does not count as stopped while a main process that a monitor has seen still runs.
-// systemd has unloaded the unit in the meantime, and no longer knows the process.
+// This test checks that a resource does not count as stopped while its main process is still running. First, a
+// monitor sees the main process. systemd then unloads the unit and discards the PID. A further monitor and a stop
+// must both fail. After the process has been terminated, a stop must succeed.
 func TestMainProcessOutlivesUnloadedUnit(t *testing.T) {
 	dir, daemon := t.TempDir(), startDaemon(t)
 	units := map[string]unit{"web.service": {load: "loaded", active: "active", service: service{main: daemon}}}
@@ -97,7 +98,8 @@ func TestMainProcessOutlivesUnloadedUnit(t *testing.T) {
 	}
 }
 
-// This test checks that a stop ends both the recorded unit and the unit that has since taken over the alias.
+// This test checks that a stop action stops both units if the resource's alias has moved from one unit to another.
+// The alias web.service refers to nginx.service during a monitor, and to apache.service at the time of the stop.
 func TestStopAfterAliasHasMoved(t *testing.T) {
 	nginx, apache := unit{id: "nginx.service", load: "loaded", active: "active"}, unit{id: "apache.service", load: "loaded", active: "active"}
 	dir, units := t.TempDir(), map[string]unit{"web.service": nginx, "nginx.service": nginx, "apache.service": apache}
@@ -108,8 +110,9 @@ func TestStopAfterAliasHasMoved(t *testing.T) {
 	}
 }
 
-// This test checks which processes the stop terminates after a failed start. The PID file is trusted only if it is a
-// regular file, and if the process began after the start and before the file was written.
+// This test checks which processes a stop terminates after a failed start. The process in the PID file must be
+// terminated only if three conditions hold: the PID file is a regular file, the process was created after the
+// start action began, and the process was created before the PID file was written.
 func TestStopTerminatesDaemonOfFailedStart(t *testing.T) {
 	keep := func(string) error { return nil }
 	for name, tc := range map[string]struct {

@@ -23,10 +23,10 @@ import (
 // by using the init-d-script library.
 var statusAction = lazy.Regexp(`(?m)^[^#\n]*\bstatus["']?\s*[|)]|/init-d-script\b`)
 
-// hasLostDaemon reports whether an active unit was generated from an init script whose daemon has died. Many
-// scripts have a status action that never succeeds, so a "not running" status is trusted only under two
-// conditions. The unit must have no remaining process, and the status action must have succeeded at least once
-// since the service was started.
+// hasLostDaemon reports whether the daemon of an active unit has died. It applies only to a unit that systemd has
+// generated from an init script, and it asks the script's status action. Many scripts have a status action that
+// never succeeds, so the answer "not running" is trusted only under two conditions. The unit must have no
+// remaining process, and the status action must have succeeded at least once since the service was started.
 func (c *Class) hasLostDaemon(ctx context.Context, name string, u unit) bool {
 	if u.service.script == "" || u.active != "active" {
 		return false
@@ -55,8 +55,9 @@ func (c *Class) askScript(ctx context.Context, path string) agents.Result {
 
 // mayRunHalfStarted reports whether the daemon of an init script might be running even though the script's start
 // did not succeed. The argument s describes the service after that start, and u is the unit's current state. The
-// answer comes from the script's status action, because the daemon might run outside the unit's control group. If
-// the status action is inconclusive, any remaining process of the unit is assumed to be the daemon.
+// method runs the script's status action to find out, because the daemon might be running outside the unit's
+// control group. If the status action is inconclusive, any remaining process of the unit is assumed to be the
+// daemon.
 func (c *Class) mayRunHalfStarted(ctx context.Context, s service, u unit) bool {
 	if s.script == "" || !s.isHalfStarted {
 		return false
@@ -69,12 +70,12 @@ func halfStartedResult(name string) agents.Result {
 	return agents.Failed(agents.GenericError, agents.StatusDone, "systemd unit %s failed to start, but its daemon may be running", name)
 }
 
-// undoStart runs the stop action of an init script whose start has not succeeded. The script might have launched
-// its daemon anyway. However, after an unsuccessful start, systemd neither runs the script's stop action nor kills
-// the unit's processes.
+// undoStart runs the stop action of an init script after an unsuccessful start. The stop is needed because the
+// script might have launched its daemon despite the failure. systemd does not clean up after an unsuccessful
+// start: it neither runs the script's stop action nor kills the unit's processes.
 //
-// If the stop succeeds, undoStart resets the unit's failed state. Otherwise later probes would see the failed
-// start again and check for a leftover daemon.
+// If the stop succeeds, undoStart also resets the unit's "failed" state. If that state remained, later probes
+// would see the failed start again and check for a leftover daemon.
 func (c *Class) undoStart(ctx context.Context, name, path string) agents.Result {
 	deadline, _ := ctx.Deadline()
 	r := c.runDirectly(ctx, path, "stop", time.Until(deadline), func(code int) agents.ExitCode { return agents.ExitCode(code) })

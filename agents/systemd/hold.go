@@ -18,21 +18,25 @@ import (
 )
 
 // When the machine shuts down, systemd stops all units at once, except where ordering dependencies apply. Each
-// resource therefore gets a "hold unit": a transient service that does nothing, and that is ordered after the
-// resource's units and before the controller. Units stop in the reverse order, so systemd leaves the resource's
-// units running until the controller has exited. A hold unit changes no settings of the resource's units, and
-// needs no daemon reload. The hold unit also gets a stop job whenever the cluster is stopped. That is needed
-// because stopping the cluster makes systemd stop any unit that has Requires=corosync.service.
+// resource therefore gets a "hold unit", which is a transient service that does nothing. The hold unit is ordered
+// after the resource's units and before the cluster's controller. Units stop in the reverse order, so systemd
+// leaves the resource's units running until the controller has exited. A hold unit changes no settings of the
+// resource's units, and needs no daemon reload.
 //
-// The resource's units are not ordered before the controller directly, because a restart of the controller would
-// then wait for the jobs of those units. The hold unit is not ordered before pacemaker.service either, for two
-// reasons. First, pacemaker.service can be inactive while the controller runs. Second, pacemaker.service starts
-// before multi-user.target, so a resource's unit that starts after multi-user.target would create an ordering
-// cycle.
+// The same protection is needed when only the cluster is stopped, because systemd then stops any unit that has
+// Requires=corosync.service. The hold unit therefore has PartOf= dependencies on the cluster's units, so that it
+// gets a stop job in that case too.
+//
+// Two other orderings would not work. If the resource's units were ordered directly before the controller, a
+// restart of the controller would wait for the jobs of those units. If the hold unit were ordered before
+// pacemaker.service, there would be two problems. First, pacemaker.service can be inactive while the controller
+// runs. Second, pacemaker.service starts before multi-user.target, so there would be an ordering cycle for any
+// resource whose unit starts after multi-user.target.
 
 const (
 	holdPrefix = "cluster-hold-"
-	// holdTimeout limits how long the creation or removal of a hold unit can delay an action.
+	// holdTimeout limits how long the creation or removal of a hold unit can delay an action. It is also the
+	// timeout of [Class.currentState].
 	holdTimeout = 3 * time.Second
 	// lateHoldTimeout is the timeout for the second attempt to create a hold unit, which runs in the background.
 	lateHoldTimeout = 2 * time.Minute
@@ -45,9 +49,9 @@ func holdName(name string) string {
 	return fmt.Sprintf("%s%x.service", holdPrefix, sum[:8])
 }
 
-// track does the bookkeeping after a successful action on a unit. After a stop, it removes the unit from the set
-// of resources and deletes the unit's activation record. After any other action, it adds the unit to the set and
-// creates the hold unit if necessary.
+// The track method updates the records of a unit after a successful action. After a stop, it removes the unit from
+// the set of active resources, and deletes the unit's activation record and footprint. After any other action, it
+// adds the unit to that set and creates the hold unit if necessary.
 func (c *Class) track(ctx context.Context, req agents.Request, name string, r agents.Result) {
 	if !isSuccess(r) {
 		return
@@ -127,14 +131,15 @@ func (c *connection) unitsToHold(ctx context.Context, name string) ([]string, er
 	}
 	id, _ := p["Id"].(string)
 	units = append(units, id)
-	// Ordering the hold unit after a unit that starts after the controller would create an ordering cycle. The
-	// shutdown would then hang, or systemd would drop a job.
+	// Omit the units that start after the controller. The hold unit starts before the controller, so ordering it
+	// after one of those units would create an ordering cycle. The shutdown would then hang, or systemd would drop
+	// a job.
 	later, err := walk(controllerUnits, func(name string) ([]string, error) { return c.before(ctx, name) })
 	return slices.DeleteFunc(units, func(name string) bool { return slices.Contains(later, name) }), err
 }
 
-// before returns the Before property of the named unit. The property lists the units that start after the named
-// unit and stop before it.
+// The method named "before" returns a unit's Before property. If unit A lists unit B in that property, A starts
+// before B and stops after B.
 func (c *connection) before(ctx context.Context, name string) ([]string, error) {
 	p, err := c.GetUnitPropertyContext(ctx, name, "Before")
 	if err != nil {

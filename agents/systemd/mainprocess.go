@@ -34,9 +34,9 @@ func mainProcessOf(properties map[string]any) (m mainProcess) {
 }
 
 // currentMainProcess returns the main process of an active service. Normally that is the process that systemd
-// reports. If that process has ended, but the service's PID file names a running process, the process from the PID
-// file is returned instead. A process that started after the PID file was written has merely reused the PID, and
-// is ignored.
+// reports. If the reported process has ended, and the service's PID file names a running process, the result is
+// the process from the PID file. However, the PID file is ignored if its process was created after the file was
+// written, because the PID has then been reused.
 func currentMainProcess(properties map[string]any) mainProcess {
 	known := mainProcessOf(properties)
 	pidFile, _ := properties["PIDFile"].(string)
@@ -49,8 +49,8 @@ func currentMainProcess(properties map[string]any) mainProcess {
 	return known
 }
 
-// processInPIDFile returns the process that a PID file names. That process counts as running only if it started before
-// the file was written.
+// processInPIDFile returns the process whose PID is in a PID file. If the process was created after the file was
+// written, the PID has been reused, and [mainProcess.isRunning] returns false for the result.
 func processInPIDFile(pidFile string) mainProcess {
 	pid := readPID(pidFile)
 	info, err := os.Stat(pidFile)
@@ -61,7 +61,8 @@ func processInPIDFile(pidFile string) mainProcess {
 	return mainProcess{pid, uint64(written.Microseconds())} //nolint:gosec // It is not negative.
 }
 
-// terminate sends SIGTERM to the process if it still runs, and reports whether it has done so.
+// The terminate method sends SIGTERM to the process if the process is still running. It reports whether the signal
+// was sent.
 func (m mainProcess) terminate() bool {
 	return m.pid > 1 && m.isRunning() && unix.Kill(int(m.pid), unix.SIGTERM) == nil
 }
@@ -69,7 +70,8 @@ func (m mainProcess) terminate() bool {
 // clockTick is the unit of the times in /proc.
 const clockTick = 10 * time.Millisecond
 
-// isRunning reports whether the process still exists. A process that has reused its PID is ignored.
+// isRunning reports whether the process is still running. The result is false for a zombie, and if a newer process
+// has reused the PID. The result is true if /proc cannot be read.
 func (m mainProcess) isRunning() bool {
 	const slack = time.Second // systemd may take its timestamp just before it creates the process.
 	if m.pid == 0 {
@@ -82,7 +84,9 @@ func (m mainProcess) isRunning() bool {
 	return stat.IsAlive() && ageOf(stat)+slack >= timeSince(m.knownAt)
 }
 
-// beganAfter reports whether the process is known to have been created after the given monotonic time.
+// beganAfter reports whether the process was created after the given monotonic time. Because /proc counts in clock
+// ticks, the result can also be true for a process that was created up to one tick earlier. The result is false if
+// the age of the process cannot be read.
 func (m mainProcess) beganAfter(microseconds uint64) bool {
 	stat, err := procstate.ReadStat(int(m.pid))
 	return err == nil && ageOf(stat)-clockTick <= timeSince(microseconds)
@@ -95,9 +99,9 @@ func ageOf(stat procstate.Stat) time.Duration {
 	return time.Duration(uptime.Nano()) - time.Duration(stat.Start)*clockTick //nolint:gosec // The time is below the uptime.
 }
 
-// hasLostMainProcess reports whether the main process of a running service has ended and systemd has not noticed.
-// A daemon can replace its main process with a new one, so the result is false if the PID file names a running
-// process.
+// hasLostMainProcess reports whether the main process of a running service has ended without systemd noticing. A
+// daemon can replace its main process with a new one, so the result is false if the PID file names a running
+// process. The result is always false for a service without a PIDFile= setting.
 func hasLostMainProcess(properties map[string]any) bool {
 	main := mainProcessOf(properties)
 	pidFile, _ := properties["PIDFile"].(string)
@@ -129,8 +133,9 @@ func timeSince(microseconds uint64) time.Duration {
 	return time.Duration(now.Nano()) - time.Duration(microseconds)*time.Microsecond
 }
 
-// isTrustedPIDFile reports whether the owner of a PID file may signal the named process. An unprivileged service must not
-// be able to make the cluster terminate another user's process. For the same reason, the file must not be a symbolic link.
+// isTrustedPIDFile reports whether a PID file is owned by root or by the owner of the process with the given PID.
+// The check keeps an unprivileged service from making the cluster terminate another user's process. For the same
+// reason, the PID file must be a regular file and not a symbolic link.
 func isTrustedPIDFile(pidFile string, pid uint32) bool {
 	var file, process unix.Stat_t
 	if unix.Lstat(pidFile, &file) != nil || unix.Stat("/proc/"+strconv.Itoa(int(pid)), &process) != nil {

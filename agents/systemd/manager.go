@@ -37,10 +37,11 @@ type unit struct {
 	leftoverPart string // name of a part or worker that still runs although the unit has ended by itself
 	mountedPart  string // name of a mount that stops along with the unit, but is still mounted
 	killMode     string
-	// pidFiles holds the PID file of the unit itself under the key "", and those of its parts and workers under their names.
+	// pidFiles holds the paths of PID files. The key is "" for the unit itself, and the unit name for a part or
+	// worker.
 	pidFiles     map[string]string
 	survivors    []uint32 // the PIDs of the processes that remain in the unit's control group
-	stoppingPart string   // name of a part or worker that is still stopping
+	stoppingPart string   // name of a related unit, other than a client, that is still stopping or has left processes
 	// hasStoppingClient is set if a client (a dependent unit that is neither a part nor a worker) is still
 	// stopping.
 	hasStoppingClient bool
@@ -61,8 +62,8 @@ func (u *unit) addPIDFile(part, path string) {
 // [errReplyLost].
 type manager interface {
 	unit(ctx context.Context, name string) (unit, error)
-	// job starts, stops or restarts a unit, waits for the job and returns its result:
-	// done, failed, canceled, timeout, dependency or skipped.
+	// The job method starts, stops, restarts or reloads a unit, and waits for systemd's job to finish. It returns
+	// the job's result: done, failed, canceled, timeout, dependency or skipped.
 	job(ctx context.Context, verb, name string) (string, error)
 	// busy reports whether a unit has an unfinished job.
 	busy(ctx context.Context, name string) (bool, error)
@@ -73,8 +74,8 @@ type manager interface {
 	// unit, if there is one.
 	hold(ctx context.Context, name string) error
 	unhold(ctx context.Context, name string) error
-	// stopJobs returns the stop jobs of a unit and its dependents, and all jobs that those jobs wait for. The
-	// result is empty unless the cluster is shutting down.
+	// stopJobs returns the stop jobs of a unit and its dependents, together with every other job that they are
+	// waiting for. The result is empty unless the cluster is shutting down.
 	stopJobs(ctx context.Context, name string) (jobGraph, error)
 	// expedite makes the stop job of a unit run without waiting for other jobs.
 	expedite(ctx context.Context, name string) error
@@ -168,13 +169,14 @@ type process struct {
 // sparesChildren reports whether a kill mode lets the children of a unit's main process outlive the unit.
 func sparesChildren(killMode string) bool { return killMode == "process" || killMode == "none" }
 
-// readSurvivors records in u which processes of a unit are still running although the unit is not active.
-// systemd leaves processes behind if they survive SIGKILL or if the unit has SendSIGKILL=no. The
-// TasksCurrent property is not used, because it is available only with task accounting.
+// readSurvivors finds the processes that remain in an inactive or failed unit, and records them in u. It also
+// records the unit's kill mode and PID file. systemd leaves processes behind if they survive SIGKILL or if the
+// unit has SendSIGKILL=no. The TasksCurrent property is not used, because it is available only with task
+// accounting.
 func (c *connection) readSurvivors(ctx context.Context, name string, u *unit) error {
-	// Check a service even if it stopped cleanly, because a service can leave processes behind in that case too.
-	// Check a unit of any other type only if it has failed. After a clean stop, such a unit can leave harmless
-	// helper processes behind, as an NFS mount does.
+	// Look for the processes of a service even after a clean stop, because a service can leave processes behind in
+	// that case too. For other unit types, look only if the unit has failed. After a clean stop, their remaining
+	// processes can be harmless helpers, such as those of an NFS mount.
 	typ := typesWithProcesses[filepath.Ext(name)]
 	mayHaveSome := typ != "" && u.active == "failed" || typ == "Service" && u.active == "inactive" && u.load == "loaded"
 	if !mayHaveSome {

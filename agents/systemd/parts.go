@@ -13,14 +13,15 @@ import (
 	sd "github.com/coreos/go-systemd/v22/dbus"
 )
 
-// A target, or a unit such as postgresql.service, may have no processes of its own. The work of such a main unit
-// is done by its "parts", which are the units that name the main unit in PartOf=. When the main unit is stopped,
-// systemd stops the parts too, but reports the stop job as done without waiting for the parts.
+// A target, or a unit such as postgresql.service, might have no processes of its own. The work of such a main unit
+// is done by its "parts". A part is a unit that names the main unit in PartOf=, or that the main unit names in
+// PropagatesStopTo=. When the main unit is stopped, systemd stops the parts too, but reports the stop job as done
+// without waiting for the parts.
 //
-// systemd treats the main unit's other "dependents" in the same way. Those are the units that name the main unit
-// in BindsTo=, Requires= or Requisite=. Such a dependent is a "worker" if it uses BindsTo=, or if the main unit
-// also starts it. Any other dependent is a "client", such as a metrics exporter. A client never causes the
-// resource's stop action to fail.
+// The main unit can also have other "dependents", which name the main unit in BindsTo=, Requires= or Requisite=.
+// systemd stops these units too, again without waiting for them. Such a dependent is a "worker" if it uses
+// BindsTo=, or if starting the main unit also starts the dependent. Any other dependent is a "client", such as a
+// metrics exporter. A client never causes the resource's stop action to fail.
 
 // namesIn returns the unit names that the given properties list.
 func namesIn(properties map[string]any, keys ...string) []string {
@@ -37,8 +38,8 @@ func partsOf(properties map[string]any) []string {
 	return namesIn(properties, "ConsistsOf", "PropagatesStopTo")
 }
 
-// walk calls next for each of the given units and, recursively, for each unit that next returns. It returns the
-// names of all visited units.
+// The walk function traverses a graph of units, beginning with the given unit names. It calls the callback once
+// for each unit, and the callback returns further units to visit. The result lists the names of all visited units.
 func walk(names []string, next func(name string) ([]string, error)) ([]string, error) {
 	var visited []string
 	for queue := slices.Clone(names); len(queue) > 0; queue = queue[1:] {
@@ -63,19 +64,19 @@ func (c *connection) allParts(ctx context.Context, properties map[string]any) ([
 	})
 }
 
-// dependentsOf returns the units that systemd also stops when it stops the unit with the given properties. It
-// omits targets that merely require the unit, because a target such as local-fs.target represents a large part of
-// the machine.
+// dependentsOf returns the units that systemd stops along with a unit, given that unit's properties. It omits the
+// cluster's own units. It also omits targets that merely require the unit, because a target such as
+// local-fs.target represents a large part of the machine.
 func dependentsOf(properties map[string]any) []string {
 	names := namesIn(properties, "RequiredBy", "RequisiteOf")
 	names = slices.DeleteFunc(names, func(name string) bool { return strings.HasSuffix(name, ".target") })
 	return slices.DeleteFunc(slices.Concat(namesIn(properties, "BoundBy"), names, partsOf(properties)), isClusterUnit)
 }
 
-// unitsStoppedWhenUnneeded returns the units that have StopWhenUnneeded=yes and are started by the given unit or
-// its parts. The result also includes such units if another unit in the result starts them. systemd stops all
-// these units after the given unit, unless something else needs them. Units that are cluster resources themselves
-// are omitted.
+// unitsStoppedWhenUnneeded returns the units with StopWhenUnneeded=yes that the given unit or its parts start. The
+// search is recursive: if a returned unit starts another unit with StopWhenUnneeded=yes, that unit is returned
+// too. systemd stops all these units after the given unit, unless something else needs them. Units that are
+// cluster resources themselves are omitted.
 func (c *connection) unitsStoppedWhenUnneeded(
 	ctx context.Context, properties map[string]any, parts []string, resources *resourceSet,
 ) ([]string, error) {
@@ -102,9 +103,9 @@ type dependent struct {
 	role jobRole // workerUnit, clientUnit or otherResource
 }
 
-// allDependents returns the direct and indirect dependents of the unit with the given properties. If a dependent
-// is a cluster resource itself, the search does not continue to its dependents. Such a resource has its own stop
-// action, its own timeout and its own place in the cluster's stop order.
+// allDependents returns the direct and indirect dependents of a unit, given the unit's properties. A dependent
+// that is itself a cluster resource is returned, but its own dependents are not searched. Such a resource has its
+// own stop action, its own timeout and its own place in the cluster's stop order.
 func (c *connection) allDependents(ctx context.Context, properties map[string]any, resources *resourceSet) ([]dependent, error) {
 	var dependents []dependent
 	members := map[string][]string{}
@@ -175,19 +176,21 @@ func (r relatives) stoppedUnits() []string {
 	return names
 }
 
-// possibleWorkers returns the units that might be workers of the unit with the given properties. These are the
-// unit's parts, the units that name it in BindsTo=, and the units that systemd starts together with it.
+// possibleWorkers returns the units that might be workers of a main unit, given the main unit's properties. The
+// candidates are the main unit's parts, the units that name the main unit in BindsTo=, and the units that the main
+// unit causes to start.
 func possibleWorkers(properties map[string]any) []string {
 	return append(partsOf(properties), namesIn(properties, "BoundBy", "Wants", "Requires", "BindsTo", "Upholds", "Triggers")...)
 }
 
 // A resourceSet holds the names of the units that are active cluster resources. A unit is added when the cluster
-// starts it or finds it running, and is removed when the cluster stops it. The value for a name is true if the
-// hold unit for that unit has been created.
+// starts it or finds it running, and is removed when the cluster stops it. The value for each name is a bool,
+// which is true if the unit's hold unit has been created or is not needed.
 type resourceSet struct{ sync.Map }
 
-// contains reports whether the unit with the given properties is a cluster resource. A resource that was started
-// before this process began is not in the set, but is recognized by its drop-in file.
+// The contains method reports whether a unit is a cluster resource, given the unit's properties. A resource might
+// be missing from the set if it was started before this process began. Such a resource is recognized by its
+// drop-in file.
 func (s *resourceSet) contains(properties map[string]any) bool {
 	names, _ := properties["Names"].([]string)
 	for _, name := range names {
@@ -199,8 +202,10 @@ func (s *resourceSet) contains(properties map[string]any) bool {
 	return slices.ContainsFunc(dropIns, func(path string) bool { return filepath.Base(path) == dropInName })
 }
 
-// readDependents checks the relatives of the unit with the given properties. It records in u whether a relative is
-// still stopping, or has stopped but left processes running. Processes that a client has left running are ignored.
+// readDependents checks the units that stop along with a resource's unit, given the properties of the resource's
+// unit. It records in u whether one of them is still stopping, has left processes running, or is still mounted. It
+// also records the PID files of the parts and workers. The leftover processes of a client (a dependent unit that
+// only uses the resource) are ignored.
 func (c *connection) readDependents(ctx context.Context, properties map[string]any, resources *resourceSet, u *unit) error {
 	related, err := c.relativesOf(ctx, properties, resources)
 	if err != nil || len(related.parts)+len(related.unneeded)+len(related.dependents) == 0 {
@@ -246,11 +251,13 @@ func (c *connection) readDependents(ctx context.Context, properties map[string]a
 	return nil
 }
 
-// isLeftMounted reports whether s describes a mount that is still mounted, although it stops along with a unit that has
-// ended. systemd leaves a busy mount active, and does not report that in the result of the other unit's stop job.
+// isLeftMounted reports whether s describes a mount that should have been unmounted when the resource's unit
+// stopped, but is still mounted. The check is needed because systemd leaves a busy mount active, and does not
+// report that failure in the stop job of the resource's unit.
 //
-// The result is false for a mount that has a job, because the job might be waiting for the cluster to shut down. It is
-// also false for a cluster resource, and for a mount with StopWhenUnneeded=yes that another unit still needs.
+// The result is false for a mount that has a job, because the job might be waiting for the cluster to shut down.
+// It is also false for a mount that is a cluster resource itself. A mount that stops only because of
+// StopWhenUnneeded=yes counts only if systemd has recorded a failure for it and no other unit needs it.
 func (c *connection) isLeftMounted(ctx context.Context, s sd.UnitStatus, related relatives, resources *resourceSet) (bool, error) {
 	if filepath.Ext(s.Name) != ".mount" || s.ActiveState != "active" || s.JobType != "" {
 		return false, nil
@@ -277,9 +284,10 @@ func (c *connection) isLeftMounted(ctx context.Context, s sd.UnitStatus, related
 func isManager(s sd.UnitStatus) bool { return slices.Contains(managerUnits, s.Name) }
 
 // firstStopping returns the name of the first dependent unit that is stopping, or "" if there is none. The
-// argument holds the states of the dependent units and of the units in managerUnits. If a unit in managerUnits has
-// a stop or restart job, the cluster is shutting down. In that case, a dependent whose stop job is only queued
-// does not count as stopping, because the job might be waiting for the cluster's shutdown to finish.
+// argument holds the states of the dependent units, and also those of the cluster's services in managerUnits. A
+// stop or restart job for one of those services means that the cluster is shutting down. During that shutdown, a
+// queued stop job is not enough for a dependent to count as stopping, because the job might be waiting for the
+// shutdown to finish.
 func firstStopping(states []sd.UnitStatus) string {
 	clusterStopping := slices.ContainsFunc(states, func(s sd.UnitStatus) bool {
 		return isManager(s) && (s.JobType == "stop" || s.JobType == "restart")

@@ -62,7 +62,8 @@ func serveCalls(conn net.Conn, answer func(*dbus.Message) any) {
 
 // This test checks that a resource does not count as stopped while a dependent (PartOf=) unit still has processes.
 // Processes can remain if they survive SIGKILL or if the dependent unit has SendSIGKILL=no. systemd stops waiting
-// for such processes.
+// for such processes. The exception is a dependent unit with KillMode=process, whose child processes are meant to
+// keep running.
 func TestUnitIsActiveWhileDependentUnitHasProcesses(t *testing.T) {
 	for name, tc := range map[string]struct {
 		killMode  string

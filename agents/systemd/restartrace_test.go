@@ -11,7 +11,8 @@ import (
 	"github.com/quorate/quorate/agents"
 )
 
-// A restartingUnit is a fake systemd whose unit awaits a restart for a number of queries, and runs afterward.
+// A restartingUnit is a fake systemd with one unit. For a given number of queries, it reports that the unit is
+// waiting for an automatic restart. After that, it reports that the unit is running.
 type restartingUnit struct {
 	*fake
 	queriesLeft int
@@ -25,8 +26,9 @@ func (r *restartingUnit) unit(context.Context, string) (unit, error) {
 	return unit{load: "loaded", active: "active", sub: "running"}, nil
 }
 
-// An init script reports "not running" because its unit awaits a restart. The probe must not report the resource as
-// stopped, whenever that restart happens.
+// This test checks that a probe does not report a resource as stopped if systemd is about to restart the
+// resource's unit. Until the restart, the init script reports "not running". The test covers a restart during the
+// probe and a restart after the probe.
 func TestScriptProbeNoticesRestartAtAnyMoment(t *testing.T) {
 	for name, queries := range map[string]int{"control with a late restart": 100, "restart between two queries": 2} {
 		t.Run(name, func(t *testing.T) {

@@ -66,9 +66,9 @@ func (c *Class) hasSucceeded(ctx context.Context, action, name string) bool {
 	return false
 }
 
-// runJob runs a systemd job and returns the result. If the result is lost, the
-// request is sent again, unless the unit has already reached the desired state. Resending
-// is safe because systemd merges the request with any job that is still queued or running.
+// runJob runs a systemd job and returns the result. If the result is lost, runJob sends the request again.
+// However, a start or stop is not repeated if the unit has already reached the desired state. If the first job is
+// still queued or running, systemd merges the new request into that job.
 func (c *Class) runJob(ctx context.Context, verb, name string) (string, error) {
 	for wait := minPoll; ; wait = min(2*wait, maxPoll) {
 		result, err := c.mgr.job(ctx, verb, c.primaryName(name))

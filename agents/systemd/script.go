@@ -12,17 +12,18 @@ import (
 	"github.com/quorate/quorate/agents"
 )
 
-// RunScript performs an action of an init script by calling the function run, and returns the action's result.
-// Many init scripts delegate their actions to the systemd unit with the same name. During a shutdown of the
-// machine, RunScript keeps that unit running until the cluster stops the resource.
+// RunScript performs an action of an init script by calling the given callback, and returns the action's result.
+// Many init scripts delegate their actions to the systemd unit with the same name. RunScript therefore checks the
+// result of a monitor action against the state of that unit. It also ensures that, during a shutdown of the
+// machine, the unit keeps running until the cluster stops the resource.
 func (c *Class) RunScript(ctx context.Context, req agents.Request, run func(agents.Request) agents.Result) agents.Result {
 	name := strings.TrimSuffix(req.Type, ".sh") + ".service"
 	if !isRunnableUnitName(name) {
 		return run(req)
 	}
 	var r agents.Result
-	// If systemd is absent or does not answer, the hold unit cannot be removed, and the script's stop action is
-	// simply run.
+	// Before a stop, remove the hold unit. If the removal fails, for example because systemd is absent or does not
+	// answer, run the script's stop action without waiting for systemd.
 	if req.Action == "stop" && c.changeHold(ctx, name, c.mgr.unhold) {
 		r = c.stopScript(ctx, req, name, run)
 	} else {
@@ -38,10 +39,11 @@ func (c *Class) RunScript(ctx context.Context, req agents.Request, run func(agen
 	return r
 }
 
-// confirmStatus compares r, the result of an init script's monitor action, with the state of the script's unit. It
-// returns a failure in two cases: the unit is active but its daemon has ended, or the unit has ended but its
-// daemon or one of its parts is still running. A script that gets its status from systemd misses both cases. In
-// any other case, confirmStatus returns r.
+// confirmStatus compares r, the result of an init script's monitor action, with the state of the script's systemd
+// unit. It returns r unchanged, except in two cases in which it returns a failure. In the first case, the script
+// reports success, but the unit's daemon has ended. In the second case, the script reports "not running", but the
+// daemon or one of the unit's parts might still be running. A script that gets its status from systemd detects
+// neither case.
 func (c *Class) confirmStatus(ctx context.Context, req agents.Request, name string, r agents.Result) agents.Result {
 	ctx, cancel := context.WithTimeout(ctx, timeoutOf(req)-r.Ended.Sub(r.Started))
 	defer cancel()
@@ -66,11 +68,13 @@ func (c *Class) confirmStatus(ctx context.Context, req agents.Request, name stri
 	return failed
 }
 
-// stopScript runs the stop action of an init script whose hold unit has just been removed. During a shutdown of
-// the machine, removing the hold unit lets systemd stop the script's unit, and systemd might run the script to do
-// so. stopScript first waits for systemd's stop job, because a script must tolerate a repeated stop but need not
-// tolerate two concurrent stops. If systemd has stopped the service successfully, stopScript does not run the stop
-// action again, because both stops would have to fit into one timeout.
+// stopScript stops the service of an init script. The caller must have just removed the service's hold unit.
+//
+// During a shutdown of the machine, that removal lets systemd stop the script's unit, and systemd might run the
+// script for that purpose. stopScript therefore first waits for systemd's stop job, because a script is not
+// required to tolerate two concurrent stops. It then runs the script's stop action. It skips that action if
+// systemd has stopped the unit cleanly and the script reports "not running", because the timeout might be too
+// short for two stops.
 func (c *Class) stopScript(ctx context.Context, req agents.Request, name string, run func(agents.Request) agents.Result) agents.Result {
 	began, timeout := c.cfg.Clock.Wall(), timeoutOf(req)
 	ctx, cancel := context.WithTimeout(ctx, timeout)
@@ -104,11 +108,13 @@ func (c *Class) stopScript(ctx context.Context, req agents.Request, name string,
 	return r
 }
 
-// recheckStopped checks r, the result of a monitor in which an init script has reported "not running". A script that gets
-// its status from systemd also reports that while systemd re-executes itself, and while the unit is changing its state.
-// recheckStopped therefore waits for the unit, for at most half of the request's timeout. It runs the monitor again if the
-// unit is then active, and returns a failure if the unit is neither active nor stopped. It returns r if the unit is
-// stopped, or if systemd does not answer within a short time.
+// recheckStopped verifies the monitor result r, in which an init script has reported "not running". If the script
+// gets its status from systemd, the result can be wrong while systemd re-executes itself or while the script's
+// unit is changing its state. recheckStopped therefore waits until the unit is active, stopped or due for an
+// automatic restart. It waits for at most half of the request's timeout.
+//
+// If the unit is then active, recheckStopped runs the monitor again. If the unit is stopped, or if systemd does
+// not answer within a short time, it returns r. In any other case, it returns a failure.
 func (c *Class) recheckStopped(
 	ctx context.Context, req agents.Request, name string, r agents.Result, run func(agents.Request) agents.Result,
 ) agents.Result {

@@ -71,7 +71,8 @@ func (d *device) detectLayout(block bool) error {
 	return err
 }
 
-// The read method returns the bytes of the disk's header and of the given number of slots after it.
+// The read method returns the raw bytes at the start of the SBD data: the header, followed by the given number of
+// slots.
 func (d *device) read(slots int) ([]byte, error) {
 	b := alignedBuffer(sbd.Size(slots, d.sector))
 	_, err := d.ReadAt(b, d.base)

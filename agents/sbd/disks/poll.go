@@ -19,7 +19,8 @@ import (
 const (
 	// readTimeout is how long [Tables] and [Vacate] wait for a disk.
 	readTimeout = 5 * time.Second
-	// maxClaims limits how often [Allocate] retries after another node takes the slot.
+	// maxClaims is the maximum number of attempts that [Allocate] makes to claim a slot. An attempt fails if
+	// another node takes the same slot.
 	maxClaims = 8
 )
 
@@ -112,8 +113,9 @@ func Tables(ctx context.Context, c clock.Clock, devices []string) ([]sbd.Table, 
 	return readTables(ctx, c, devices, len(devices))
 }
 
-// MajorityOfTables is like [Tables], but returns as soon as it has usable tables from a majority of the devices.
-// Any node that can be fenced has a slot in at least one of those tables.
+// MajorityOfTables is like [Tables], but returns as soon as it has read usable slot tables from a majority of the
+// devices. A majority is enough to find every node that can be fenced, because such a node has a slot in at least
+// one of the returned tables.
 func MajorityOfTables(ctx context.Context, c clock.Clock, devices []string) ([]sbd.Table, []error) {
 	return readTables(ctx, c, devices, sbd.Majority(len(devices)))
 }
@@ -159,9 +161,10 @@ func Vacate(ctx context.Context, c clock.Clock, devices []string, node string) e
 	return sbd.Describe(devices, faults)
 }
 
-// Allocate assigns a slot on a disk to a node, unless the node already has one. Allocate returns an error if the
-// node has freed its slot on that disk. Such a node might be running without watching the disk, so a poison pill
-// in a new slot would count as delivered although the node never reads the pill.
+// Allocate assigns a slot on a disk to a node, unless the node already has a slot there. Allocate returns an error
+// if the node has previously freed its slot on that disk, because the node might be running without watching the
+// disk. If the node got a new slot, a poison pill in that slot would count as delivered although the node would
+// never read it.
 func Allocate(ctx context.Context, c clock.Clock, path, node string) error {
 	if err := sbd.CheckName(node); err != nil {
 		return err

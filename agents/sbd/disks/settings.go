@@ -33,7 +33,8 @@ func readVariables(node paths.Tree, files ...string) (sbd.Variables, error) {
 }
 
 // The Configured function returns the settings that a node needs to send SBD messages. If the devices argument is
-// empty, the function uses the disks that are configured on the node, either for lrmd or for the sbd daemon.
+// empty, the function uses the disks from Quorate's configuration file. If that file lists no disks, the function
+// uses the disks from the sbd daemon's configuration file.
 func Configured(node paths.Tree, devices []string) (sbd.Settings, error) {
 	v, err := Ours(node)
 	if err == nil && len(v.Devices()) == 0 {
