@@ -14,7 +14,7 @@ import (
 // of clone "b" is ordered after the promotion of clone "a". Once both clones are promoted, the test changes the
 // configuration so that "a" cannot be promoted. The constraint only forbids the promoted role of "b", so "b" must
 // not be stopped.
-func TestPromotionOrderingDoesNotStopDependentClone(t *testing.T) {
+func TestDependentCloneKeepsRunningAfterPrerequisiteIsDemoted(t *testing.T) {
 	for _, interleave := range []string{"false", "true"} {
 		for _, edit := range []string{"promoted-max=0", "promotable=false"} {
 			t.Run("interleave="+interleave+"/"+edit, func(t *testing.T) {

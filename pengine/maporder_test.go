@@ -21,7 +21,7 @@ import (
 // iteration order does not matter. The comment must be on the same line as the loop and must start with "any
 // order:". The rule exists because Go iterates over maps in random order, but the scheduler's result must depend
 // only on its input.
-func TestMapLoopsExplainWhyOrderIsIrrelevant(t *testing.T) {
+func TestEveryLoopOverMapHasJustifyingComment(t *testing.T) {
 	list, err := exec.Command("go", "list", "-export", "-deps", "-f", "{{.ImportPath}}={{.Export}}", "./status", "./sched").Output()
 	if err != nil {
 		t.Fatal(err)

@@ -154,7 +154,7 @@ func TestBlockedDemotionPreventsSecondPromotion(t *testing.T) {
 // This test checks that the scheduler does not promote a second clone instance after the demotion of the first one
 // has failed. An instance whose demotion has failed counts as promoted until it has stopped. In this test, an
 // ordering constraint prevents the failed instance from stopping.
-func TestBlockedStopAfterFailedDemotionPreventsPromotion(t *testing.T) {
+func TestFailedDemotionPreventsSecondPromotion(t *testing.T) {
 	for kind, instance := range map[string]string{"primitive": pairPrimitive("b1"), "group": pairGroup("bg", "b")} {
 		t.Run(kind, func(t *testing.T) {
 			p := newOrderedPair(t, pairPrimitive("a")+pairClone("b", instance, "promotable", "true"), "start", "start", "")

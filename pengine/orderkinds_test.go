@@ -131,7 +131,7 @@ func (p *orderedPair) ban(id string) {
 		"id", "ban", "rsc", id, "node", "node1", "score", "-INFINITY")
 }
 
-func TestGroupOrCloneMigrationWaitsForPrerequisite(t *testing.T) {
+func TestMigrationOfDependentWaitsForPrerequisite(t *testing.T) {
 	for name, b := range map[string]string{
 		"primitive": pairPrimitive("b", "allow-migrate", "true"),
 		"group":     pairGroup("b", "b", "allow-migrate", "true"),
@@ -158,7 +158,7 @@ func TestInstanceIsDemotedBeforePrerequisiteStops(t *testing.T) {
 	}
 }
 
-func TestDependentStopsWhileSoleCloneInstanceMoves(t *testing.T) {
+func TestDependentIsStoppedWhileRequiredInstanceMoves(t *testing.T) {
 	for action, meta := range map[string][]string{"promote": {"promotable", "true"}, "start": {"clone-max", "1"}} {
 		t.Run(action, func(t *testing.T) {
 			p := newOrderedPair(t, pairClone("a", pairPrimitive("a1"), meta...)+pairPrimitive("b"), action, "start", "")
@@ -175,7 +175,7 @@ func TestDependentStopsWhileSoleCloneInstanceMoves(t *testing.T) {
 // Resource "b" must not be active during that restart.
 //
 // The test is repeated for every order in which the three resources can appear in the configuration.
-func TestDependentStopsWhileSoleCloneInstanceRestarts(t *testing.T) {
+func TestDependentIsStoppedWhileRequiredInstanceRestarts(t *testing.T) {
 	for action, meta := range map[string][]string{"promote": {"promotable", "true"}, "start": {"clone-max", "1"}} {
 		for _, sequence := range []string{"abc", "acb", "bac", "bca", "cab", "cba"} {
 			for _, then := range []string{"start", action} {
@@ -194,7 +194,7 @@ func TestDependentStopsWhileSoleCloneInstanceRestarts(t *testing.T) {
 	}
 }
 
-func TestUnorderedGroupRestartsOnlyTheFailedMember(t *testing.T) {
+func TestOnlyFailedMemberOfUnorderedGroupRestarts(t *testing.T) {
 	a := `<group id="a">` + nvpairsXML("meta_attributes", "a-meta", "ordered", "false") + pairPrimitive("a1") + pairPrimitive("a2") + `</group>`
 	p := newOrderedPair(t, a+pairPrimitive("b"), "start", "start", "")
 	p.settle()
@@ -204,7 +204,7 @@ func TestUnorderedGroupRestartsOnlyTheFailedMember(t *testing.T) {
 	}
 }
 
-func TestDependentIsDemotedWhenPromotedGroupMemberFails(t *testing.T) {
+func TestOrderingHoldsWhenMemberOfPromotedGroupFails(t *testing.T) {
 	p := newOrderedPair(t, pairClone("a", pairGroup("ag", "a"), "promotable", "true")+
 		pairClone("b", pairPrimitive("b1"), "promotable", "true"), "promote", "promote", "")
 	p.settle()
@@ -221,7 +221,7 @@ func TestOptionalOrderingDoesNotHideMandatoryOrdering(t *testing.T) {
 	p.settle()
 }
 
-func TestClusterSettlesWhenCloneMinBlocksGroup(t *testing.T) {
+func TestClusterSettlesWithFewerInstancesThanCloneMin(t *testing.T) {
 	p := newOrderedPair(t, pairClone("a", pairPrimitive("a1"), "clone-min", "2")+pairGroup("b", "b"), "start", "start", "")
 	p.settle()
 	p.disableFirst()

@@ -71,7 +71,7 @@ func TestDependentKeepsRunningWhileEnoughInstancesRemain(t *testing.T) {
 // "a" that can never start. Clone "a" is itself ordered after clone "c", and is interleaved with it. Clone "c" is
 // started or promoted on only one node, so the instances of "a" on the other nodes are blocked. The scheduler
 // nevertheless plans to start those instances in every transition. Resource "b" must keep running.
-func TestBlockedInstanceDoesNotRestartDependents(t *testing.T) {
+func TestDependentsKeepRunningWhenInstanceCannotStart(t *testing.T) {
 	for action, meta := range map[string][]string{"start": {"clone-max", "1"}, "promote": {"promotable", "true"}} {
 		for name, instance := range map[string]string{"primitive": pairPrimitive("a1"), "group": pairGroup("ag", "a")} {
 			for _, b := range resourceKinds("b") {
@@ -91,7 +91,7 @@ func TestBlockedInstanceDoesNotRestartDependents(t *testing.T) {
 // This test checks that a parameter change on an unmanaged resource does not cause a restart loop. The unmanaged
 // resource is a member of the cloned group "a". Resource "b" is ordered after the clone, and must not restart in
 // every transition.
-func TestUnmanagedGroupMemberDoesNotRestartDependents(t *testing.T) {
+func TestChangingUnmanagedResourceDoesNotCauseRestartLoop(t *testing.T) {
 	p := newOrderedPair(t, pairClone("a", pairGroup("ag", "a"))+pairPrimitive("b"), "start", "start", "")
 	p.settle()
 	member := document.ByID(p.root, "primitive", "a2")
@@ -116,7 +116,7 @@ func TestAsymmetricalOrderingBlocksInterleavedClone(t *testing.T) {
 	}
 }
 
-func TestPromotedGroupKeepsMemberOrdering(t *testing.T) {
+func TestMembersOfPromotedGroupChangeRolesInOrder(t *testing.T) {
 	const group = "clone c meta.promotable=true\n  group g\n    primitive p op.monitor=9s,role=Promoted,on-fail=demote\n" +
 		"    primitive q op.monitor=9s,role=Promoted\nlocation l c n2 -INFINITY\nran n1 p promote\nran n1 q promote\n"
 	for name, c := range map[string]struct{ cluster, want string }{

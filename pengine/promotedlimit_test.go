@@ -66,7 +66,7 @@ func TestInstanceThatCannotBeDemotedCountsAsPromoted(t *testing.T) {
 	}
 }
 
-func TestMaintenanceDoesNotDisturbDependentsOfPromotedGroup(t *testing.T) {
+func TestDependentKeepsRunningWhenPrerequisiteIsInMaintenance(t *testing.T) {
 	ops := plannedOperations(t, inMaintenance, promotableGroup+promotedGroup+
 		"primitive x\nran n2 x start\norder o c x first-action=promote then-action=start\n")
 	if len(ops) > 0 {

@@ -336,7 +336,7 @@ func (d *simulatedDC) activeResources() string {
 // This test checks that replanning does not change the end result. If no other events occur, the same resources
 // must end up active whether or not the DC replans. Like TestClusterBecomesStable, this test skips clusters that
 // might never become stable.
-func TestReplanningKeepsTheSameResourcesActive(t *testing.T) {
+func TestReplanningKeepsSameResourcesActive(t *testing.T) {
 	setMinChecks(t, 300)
 	rapid.Check(t, func(t *rapid.T) {
 		root := drawCluster(t)

@@ -149,7 +149,7 @@ func (d *simulatedDC) runUntil(op string, first edit) {
 // This test checks how a new plan handles an action that finishes while the scheduler is running. If the action
 // succeeds, the result of the action is merged into the new plan. If the action fails, the new plan contains no
 // actions for the failed resource, and another plan is requested immediately.
-func TestActionResultDuringSchedulingUpdatesNewPlan(t *testing.T) {
+func TestActionFinishesWhileSchedulerIsRunning(t *testing.T) {
 	for _, bad := range []bool{false, true} {
 		d := &simulatedDC{t: t, root: smallCluster(t, dummy("a")+dummy("b")+dummy("x"), `<rsc_order id="o" first="a" then="b" kind="Mandatory"/>`)}
 		d.runUntil("a_start_0@node1", nil)

@@ -11,7 +11,7 @@ import (
 	"github.com/quorate/quorate/internal/clock"
 )
 
-func TestProgramStartedAfterDeadlineGetsNoInput(t *testing.T) {
+func TestProgramGetsNoInputAfterDeadline(t *testing.T) {
 	for _, subreaper := range []*agents.Subreaper{nil, {Mark: "TEST=deadline", Lingers: KillDescendants}} {
 		for left, want := range map[time.Duration]string{time.Minute: "action=on", -time.Second: ""} {
 			out := Runner{}.Run(t.Context(), Command{

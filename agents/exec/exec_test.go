@@ -249,7 +249,7 @@ func TestTimeoutKillsWholeProcessGroup(t *testing.T) {
 	}
 }
 
-func TestCancelKillsTheProcessGroup(t *testing.T) {
+func TestCancellationKillsProcessGroup(t *testing.T) {
 	path, line := fifo(t)
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan Outcome, 1)
@@ -378,7 +378,7 @@ func BenchmarkRun(b *testing.B) {
 
 // This test checks that the children of an agent are killed when the agent dies from a signal. If a child of a
 // start action survived, the child could start the service after the cluster has stopped the resource.
-func TestFatalSignalKillsTheProcessGroup(t *testing.T) {
+func TestFatalSignalKillsProcessGroup(t *testing.T) {
 	o := Runner{}.Run(t.Context(), sh("sleep 30 & echo $!; kill -TERM $$"))
 	child, err := strconv.Atoi(strings.TrimSpace(string(o.Stdout)))
 	if err != nil || o.Signal != syscall.SIGTERM || o.Stuck {

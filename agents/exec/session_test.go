@@ -20,7 +20,7 @@ import (
 // group. For example, timeout(1) creates a new group, and "su -c" creates a new session. A command that survived
 // could go on to start the service. The test cancels the run instead of waiting for a timeout, in order to control
 // the moment of the kill.
-func TestKillingAgentKillsChildrenInOtherProcessGroups(t *testing.T) {
+func TestChildrenInOtherProcessGroupsAreKilledWithAgent(t *testing.T) {
 	for name, wrapper := range map[string]string{"same group": "env", "own group": "timeout 300", "own session": "setsid -w"} {
 		t.Run(name, func(t *testing.T) {
 			file := filepath.Join(t.TempDir(), "pid")
@@ -58,7 +58,7 @@ func pollUntil(t *testing.T, what string, holds func() bool) {
 	}
 }
 
-func TestKillingAgentSparesUnrelatedProcessGroups(t *testing.T) {
+func TestUnrelatedProcessGroupsAreNotKilledWithAgent(t *testing.T) {
 	got := groupsOf(10, map[int]procstate.Stat{
 		1:  {Group: 1, Session: 1},
 		5:  {Parent: 1, Group: 5, Session: 5},    // the executor

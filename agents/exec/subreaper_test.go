@@ -31,7 +31,7 @@ func script(text string) Command {
 	return Command{Path: "/bin/sh", Args: []string{"-c", text}, Env: []string{"PATH=" + os.Getenv("PATH"), "BYTES=\xff"}, Timeout: time.Minute}
 }
 
-func TestSubreaperDoesNotChangeTheResult(t *testing.T) {
+func TestSubreaperDoesNotChangeResult(t *testing.T) {
 	slow := script("sleep 1000")
 	slow.Timeout = 50 * time.Millisecond
 	for name, c := range map[string]Command{

@@ -67,7 +67,7 @@ func TestFenceAgentInputHasExpectedFormat(t *testing.T) {
 	}
 }
 
-func TestFenceAgentInputRejectsMultilineValues(t *testing.T) {
+func TestMultilineParameterForFenceAgentIsRejected(t *testing.T) {
 	if _, err := Input(Call{Action: "off", Params: map[string]string{"ip": "a\naction=on"}}, Options{}, Info{}); err == nil {
 		t.Error("a value with a newline was accepted")
 	}
@@ -170,7 +170,7 @@ func TestHostListIsParsedIntoNodeNames(t *testing.T) {
 
 // If an agent does not support "reboot", the cluster runs "off" instead. The default timeout of "reboot"
 // must therefore be at least the timeout that is configured for "off".
-func TestRebootTimeoutDefaultsToPowerOffTimeout(t *testing.T) {
+func TestTimeoutForRebootDefaultsToTimeoutForOff(t *testing.T) {
 	for want, params := range map[time.Duration]map[string]string{
 		time.Minute:      {},
 		3 * time.Minute:  {"pcmk_off_timeout": "3min"},

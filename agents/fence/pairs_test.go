@@ -23,7 +23,7 @@ func TestNodeNameInDelayListIsNotMistakenForDuration(t *testing.T) {
 
 // This test checks that a host map is reported as invalid if it has two conflicting entries for one node. Only the
 // last entry is used for fencing, so a machine with two power supplies would keep running after it was fenced.
-func TestConflictingHostMapEntriesAreAnError(t *testing.T) {
+func TestConflictingEntriesInHostMapAreInvalid(t *testing.T) {
 	for hostMap, isValid := range map[string]bool{
 		"node1:1,2;node2:3": true, "node1:1;node1:1": true, "node1:1;node1:2": false, "node1:1;NODE1:2": false,
 	} {

@@ -61,7 +61,7 @@ func TestMetadataErrorIsCachedTemporarily(t *testing.T) {
 	}
 }
 
-func TestCallerCanCancelWaitForMetadata(t *testing.T) {
+func TestWaitingForMetadataCanBeCanceled(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "agent")
 	if err := os.WriteFile(path, nil, 0o600); err != nil {
 		t.Fatal(err)

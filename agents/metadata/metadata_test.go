@@ -77,7 +77,7 @@ func TestSecretParametersAreMarkedPrivate(t *testing.T) {
 	}
 }
 
-func TestBadMetadataIsAnError(t *testing.T) {
+func TestInvalidMetadataIsRejected(t *testing.T) {
 	bomb := `<!DOCTYPE r [<!ENTITY a "aaaaaaaaaa"><!ENTITY b "&a;&a;&a;">]><resource-agent name="x"><longdesc>&b;</longdesc></resource-agent>`
 	for name, text := range map[string]string{
 		"empty": "", "no XML": "usage: x {start|stop}", "cut": sample[:200], "another element": "<a/>", "entities": bomb,

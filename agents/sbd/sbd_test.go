@@ -83,7 +83,7 @@ func TestConcurrentSendersDoNotDelayEachOther(t *testing.T) {
 	}
 }
 
-func TestOnlyRunningWatcherAnswersTestMessage(t *testing.T) {
+func TestWatcherAnswersTestMessageOnlyWhileRunning(t *testing.T) {
 	w := newSimCluster(1, 3)
 	wantError(t, w.deliver(Test), "")
 	wantError(t, w.deliver(Off), "")
@@ -188,7 +188,7 @@ func FuzzVariables(f *testing.F) {
 	})
 }
 
-func TestRestartedWatcherIgnoresStalePillWhenDiskReturns(t *testing.T) {
+func TestRestartedWatcherIgnoresStalePillOnRecoveredDisk(t *testing.T) {
 	w := newSimCluster(1, 3)
 	n := w.nodes[1]
 	wantError(t, w.deliver(Reset), "")

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-func TestStopWithMissingSecretReceivesOtherSecrets(t *testing.T) {
+func TestStopReceivesAvailableSecretsIfOneIsMissing(t *testing.T) {
 	dir := t.TempDir()
 	if err := Folder(dir).Set(Key{Resource: "db", Param: "user"}, "owner"); err != nil {
 		t.Fatal(err)

@@ -156,7 +156,7 @@ func TestFilesystemProbeAndStopWorkWithInvalidParameters(t *testing.T) {
 	}
 }
 
-func TestFilesystemRefusesToHideExistingSubmount(t *testing.T) {
+func TestFilesystemAgentRefusesToHideExistingSubmount(t *testing.T) {
 	if !inNamespace(t) {
 		return
 	}

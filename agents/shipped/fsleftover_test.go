@@ -90,7 +90,7 @@ func TestSecondFilesystemStopFailsIfDiskIsBusy(t *testing.T) {
 	r.want("stop", agents.GenericError)
 }
 
-func TestFilesystemAgentIgnoresDiskMountedBySomeoneElse(t *testing.T) {
+func TestFilesystemAgentIgnoresUnrelatedMountOfSameDisk(t *testing.T) {
 	if !inNamespace(t) {
 		return
 	}

@@ -166,7 +166,7 @@ func TestFilesystemStopKeepsOlderMountOfSameDisk(t *testing.T) {
 	first.want("stop", agents.OK)
 }
 
-func TestBindMountStopPreservesSourceSubmounts(t *testing.T) {
+func TestStopOfBindMountPreservesSubmountsOfSource(t *testing.T) {
 	if !inNamespace(t) {
 		return
 	}

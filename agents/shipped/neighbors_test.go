@@ -142,7 +142,7 @@ func isMounted(t *testing.T, dir string) bool {
 
 // This test checks that stopping one IP address does not remove the other addresses in the same subnet. Unless
 // promote_secondaries is set, Linux deletes a subnet's secondary addresses together with the primary address.
-func TestStoppingIPAddressKeepsOtherAddressesInSubnet(t *testing.T) {
+func TestIPaddr2StopKeepsOtherAddressesInSubnet(t *testing.T) {
 	if !inNamespace(t) {
 		return
 	}

@@ -97,7 +97,7 @@ func TestDebianDummyLifecycle(t *testing.T) {
 	newResource(t, debianAgents, "heartbeat", "Dummy", nil).checkLifecycle()
 }
 
-func TestDummyHonorsFailStartOnParameter(t *testing.T) {
+func TestDummyFailsToStartOnConfiguredHost(t *testing.T) {
 	host, _ := os.Hostname()
 	r := newResource(t, shippedScript, "pacemaker", "Dummy", map[string]string{"fail_start_on": host})
 	r.want("start", agents.GenericError)

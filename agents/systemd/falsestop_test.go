@@ -66,7 +66,7 @@ func stopWithProperties(t *testing.T, before, after map[string]any) agents.Resul
 // This test checks that a stop fails if the service's main process is still running when the stop times out. The
 // process runs outside the unit's control group. The stop must fail even if systemd has unloaded the unit and has
 // thereby discarded the PID. The test uses its own process as the main process.
-func TestStopFailsIfForgottenMainProcessOutlastsTheTimeout(t *testing.T) {
+func TestStopFailsIfMainProcessOfUnloadedUnitSurvives(t *testing.T) {
 	inState := func(active, sub string) map[string]any {
 		return map[string]any{
 			"ActiveState": active, "SubState": sub, "ExecMainCode": int32(0), "ExecMainPID": uint32(os.Getpid()),
@@ -87,7 +87,7 @@ func TestStopFailsIfForgottenMainProcessOutlastsTheTimeout(t *testing.T) {
 
 // This test checks that the stop of a oneshot service fails if the service's only stop command is killed before it
 // finishes. The result must be the same for an ordinary signal and for the out-of-memory killer.
-func TestOneshotStopFailsIfItsCommandRunsOutOfMemory(t *testing.T) {
+func TestOneshotStopFailsIfCommandRunsOutOfMemory(t *testing.T) {
 	type command struct {
 		Path                                         string
 		Args                                         []string

@@ -63,7 +63,7 @@ func startDaemon(t *testing.T) mainProcess {
 	return mainProcess{uint32(cmd.Process.Pid), uint64(timeSince(0).Microseconds())}
 }
 
-func TestUnitIsStoppedAfterRemovalOfAlias(t *testing.T) {
+func TestStopFindsUnitAfterRemovalOfAlias(t *testing.T) {
 	dir, nginx := t.TempDir(), unit{id: "nginx.service", load: "loaded", active: "active"}
 	units := map[string]unit{"web.service": nginx, "nginx.service": nginx}
 	runInNewProcess(t, dir, units, "monitor")

@@ -11,7 +11,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-func TestMainProcessCheckDetectsExitAndPIDReuse(t *testing.T) {
+func TestDetectionOfExitAndPIDReuseForMainProcess(t *testing.T) {
 	cmd := exec.CommandContext(t.Context(), "sleep", "60")
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)

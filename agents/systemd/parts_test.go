@@ -39,7 +39,7 @@ func TestDetectionOfStoppingDependentUnits(t *testing.T) {
 
 // This test checks that neither a stop nor a monitor reports a unit as stopped while a dependent (PartOf=) unit is
 // still stopping.
-func TestUnitIsActiveWhileDependentUnitStops(t *testing.T) {
+func TestStopAndMonitorWaitWhileDependentUnitIsStopping(t *testing.T) {
 	for _, action := range []string{"stop", "monitor"} {
 		synctest.Test(t, func(t *testing.T) {
 			f := &fake{u: unit{load: "loaded", active: "inactive", stoppingPart: "web-main.service"}, jobResult: "done"}

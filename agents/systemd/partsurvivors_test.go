@@ -64,7 +64,7 @@ func serveCalls(conn net.Conn, answer func(*dbus.Message) any) {
 // Processes can remain if they survive SIGKILL or if the dependent unit has SendSIGKILL=no. systemd stops waiting
 // for such processes. The exception is a dependent unit with KillMode=process, whose child processes are meant to
 // keep running.
-func TestUnitIsActiveWhileDependentUnitHasProcesses(t *testing.T) {
+func TestStopAndMonitorFailIfDependentUnitHasProcesses(t *testing.T) {
 	for name, tc := range map[string]struct {
 		killMode  string
 		processes []process

@@ -20,7 +20,7 @@ import (
 // second half of the timeout. In the second half, the job of a worker (a unit that does some of the resource's
 // work) is expedited even if it is waiting for a slow unit. The jobs of other resources and of unrelated units are
 // never expedited.
-func TestSelectionOfStopJobsToExpedite(t *testing.T) {
+func TestOnlyBlockedStopJobsAreExpedited(t *testing.T) {
 	for name, tc := range map[string]struct {
 		role        jobRole
 		waitsFor    string
@@ -86,7 +86,7 @@ func connectToFakeUnits(t *testing.T, units map[string]relations) *connection {
 	return conn
 }
 
-func TestHoldUnitSkipsUnitsOrderedAfterController(t *testing.T) {
+func TestUnitsOrderedAfterControllerAreNotHeld(t *testing.T) {
 	conn := connectToFakeUnits(t, map[string]relations{
 		"pacemaker.service":    {"Before": {"multi-user.target"}},
 		"quorate-crmd.service": {"Before": {"client"}},
@@ -103,7 +103,7 @@ func TestHoldUnitSkipsUnitsOrderedAfterController(t *testing.T) {
 	}
 }
 
-func TestDependentsAreClassifiedAsWorkersClientsOrResources(t *testing.T) {
+func TestClassificationOfDependentUnits(t *testing.T) {
 	conn := connectToFakeUnits(t, map[string]relations{
 		"worker":  {"RequiredBy": {"helper", "found", "started", "local-fs.target", "pacemaker.service"}},
 		"helper":  {"RequiredBy": {"worker"}},

@@ -195,7 +195,7 @@ func TestActionsSurviveSystemdReexec(t *testing.T) {
 	}
 }
 
-func TestActionChecksUnitStateAfterLostJobResult(t *testing.T) {
+func TestRunJobHandlesLostReplyFromSystemd(t *testing.T) {
 	for takes, want := range map[bool]int{true: 1, false: 2} {
 		synctest.Test(t, func(t *testing.T) {
 			m := &reexecutingSystemd{fake: &fake{u: unit{load: "loaded", active: "inactive"}}, lost: 1, takes: takes}
@@ -208,7 +208,7 @@ func TestActionChecksUnitStateAfterLostJobResult(t *testing.T) {
 	}
 }
 
-func TestTimeoutReportsUnresponsiveSystemd(t *testing.T) {
+func TestMonitorTimesOutIfSystemdDoesNotRespond(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
 		m := &reexecutingSystemd{fake: &fake{u: unit{load: "loaded", active: "active"}}, lost: 1 << 30}
@@ -298,7 +298,7 @@ func (h *hookedSystemd) job(ctx context.Context, verb, name string) (string, err
 	return h.fake.job(ctx, verb, name)
 }
 
-func TestDropInFileExistsWhileUnitIsStarted(t *testing.T) {
+func TestDropInFileIsCreatedOnStartAndRemovedOnStop(t *testing.T) {
 	f := &fake{u: unit{load: "loaded", active: "active"}, jobResult: "done"}
 	c := class(t, f)
 	path := filepath.Join(c.cfg.DropInDir, "web.service.d", "50-pacemaker.conf")
@@ -330,7 +330,7 @@ func TestDropInFileExistsWhileUnitIsStarted(t *testing.T) {
 
 // This test checks that UnitName appends ".service" to a name that has no unit suffix, that List omits that
 // suffix, and that Metadata includes the description of the unit.
-func TestUnitNameListAndMetadata(t *testing.T) {
+func TestNamingListingAndDescribingUnits(t *testing.T) {
 	for in, want := range map[string]string{"web": "web.service", "web.service": "web.service", "x.socket": "x.socket", "a.b": "a.b.service", "t@i": "t@i.service"} {
 		if got := UnitName(in); got != want {
 			t.Errorf("%s is %s, not %s", in, got, want)

@@ -20,7 +20,7 @@ type severalUnits struct {
 
 func (s severalUnits) unit(_ context.Context, name string) (unit, error) { return s.units[name], nil }
 
-func TestStopWarnsAboutActiveTriggerUnits(t *testing.T) {
+func TestStopWarnsIfActiveSocketCanRestartService(t *testing.T) {
 	var log strings.Builder
 	f := &fake{jobResult: "done"}
 	c := class(t, f)

@@ -71,7 +71,7 @@ func TestACLRulesControlAccessToElements(t *testing.T) {
 	})
 }
 
-func TestDateRulesAreIgnoredForEnableACLOption(t *testing.T) {
+func TestEnablingACLsDoesNotDependOnDate(t *testing.T) {
 	set := func(content string) string {
 		return `<cib><configuration><crm_config>` + content + `</crm_config></configuration></cib>`
 	}

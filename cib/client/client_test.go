@@ -65,7 +65,7 @@ func serveIn(t testing.TB, dir string) (c *Client, stop func()) {
 	return c, stop
 }
 
-func TestClientPassesStoreTestSuite(t *testing.T) {
+func TestClientConformsToStoreInterface(t *testing.T) {
 	cibtest.RunStore(t, func(t *testing.T) cib.Store {
 		c, _ := serve(t)
 		return c

@@ -16,7 +16,7 @@ import (
 
 // An error that the client receives over gRPC must still say whether the write took effect. If the daemon is
 // unreachable, the error must say that the write was not sent.
-func TestClientErrorsReportWriteOutcome(t *testing.T) {
+func TestErrorFromClientSaysWhetherWriteTookEffect(t *testing.T) {
 	c, stop := serve(t)
 	away, err := Dial(filepath.Join(t.TempDir(), "none.sock"))
 	if err != nil {

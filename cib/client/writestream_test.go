@@ -63,7 +63,7 @@ func dialBusy(t *testing.T, srv *ipc.Server) *Client {
 
 const busyWrites = 3 * callsBeforeStream
 
-func TestFailedStreamedWriteIsNotRepeated(t *testing.T) {
+func TestWriteIsNotResentAfterStreamFails(t *testing.T) {
 	store := &fakeStore{onReplace: func(context.Context) error { return cib.ErrClosed }}
 	c := dialBusy(t, server.New(store, slog.New(slog.DiscardHandler)))
 	if c.writes.end == nil {
@@ -81,7 +81,7 @@ func TestFailedStreamedWriteIsNotRepeated(t *testing.T) {
 	}
 }
 
-func TestStreamedWritePropagatesDeadlineAndCancellation(t *testing.T) {
+func TestDeadlineAndCancellationReachServerOverStream(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
 	defer cancel()
 	hadDeadline := make(chan bool, 1)

@@ -144,7 +144,7 @@ func TestMissingFileFallsBackToNewestBackup(t *testing.T) {
 	}
 }
 
-func TestBackupOrderSurvivesBackwardClockJump(t *testing.T) {
+func TestBackupsStayInOrderWhenClockIsSetBack(t *testing.T) {
 	s := open(t, t.TempDir())
 	for e := range uint64(5) {
 		if err := s.Save(doc(e)); err != nil {

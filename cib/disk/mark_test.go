@@ -39,7 +39,7 @@ func TestLoadRestoresReplicationMetadata(t *testing.T) {
 	}
 }
 
-func TestDiscardLimitsFileCountAndPermissions(t *testing.T) {
+func TestDiscardedDocumentsArePrivateAndLimitedInNumber(t *testing.T) {
 	dir := t.TempDir()
 	s, err := Open(dir, 0)
 	if err != nil {

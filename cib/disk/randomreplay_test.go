@@ -37,7 +37,7 @@ func randomChildren(rng *rand.Rand, depth int) []string {
 
 // This test checks that replaying the change log reproduces each stored document exactly, even if sibling elements
 // have duplicate IDs or no IDs.
-func TestChangeLogReproducesAmbiguousElements(t *testing.T) {
+func TestChangeLogHandlesDuplicateAndMissingIDs(t *testing.T) {
 	for seed := range uint64(40) {
 		rng, dir := rand.New(rand.NewPCG(seed, 1)), t.TempDir()
 		s, err := Open(dir, 1)

@@ -29,7 +29,7 @@ func startListedNode(t *testing.T) *Engine {
 // This test checks that an attribute update for "node1" does not rename the node_state of the node "Node1". The
 // name must keep its letter case, because the scheduler finds the node's history by the exact name. Agents such as
 // pgsql send such updates, because they convert node names to lower case.
-func TestAttributeUpdateKeepsSpellingOfNodeName(t *testing.T) {
+func TestSettingAttributePreservesCaseOfNodeName(t *testing.T) {
 	for _, dampen := range []time.Duration{0, time.Second} {
 		synctest.Test(t, func(t *testing.T) {
 			e := startListedNode(t)

@@ -16,7 +16,7 @@ import (
 // This test checks that a node refuses to update a permanent attribute while the node's CIB might be outdated. The
 // messaging layer has quorum, but cibd runs only on node1. The other nodes might already have an nvpair for the
 // attribute. If node1 accepted the update, it could create a second nvpair with a different ID.
-func TestOutdatedNodeRefusesPermanentAttributeUpdate(t *testing.T) {
+func TestOutdatedNodeRefusesToSetPermanentAttribute(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		net := cibtest.NewNet()
 		dirs := []string{t.TempDir(), t.TempDir(), t.TempDir()}

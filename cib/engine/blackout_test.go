@@ -64,7 +64,7 @@ func (c *blackoutCluster) losePower() {
 // This test checks that an acknowledged change survives a power failure even if the granted tickets have very long
 // names. The tickets are listed in the replication metadata, which the change log stores in a single XML
 // attribute. Long names can make that attribute exceed the XML parser's length limit.
-func TestChangeSurvivesPowerFailureDespiteLongTicketNames(t *testing.T) {
+func TestLongTicketNamesDoNotCauseDataLoss(t *testing.T) {
 	for name, length := range map[string]int{"control": 90_000, "longer names": 100_000} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

@@ -58,7 +58,7 @@ func start(t testing.TB, bus messaging.Bus, dir string, log *logBuffer) *Engine 
 	return e
 }
 
-func TestEnginePassesStoreTestSuite(t *testing.T) {
+func TestEngineConformsToStoreInterface(t *testing.T) {
 	cibtest.RunStore(t, func(t *testing.T) cib.Store {
 		return start(t, cibtest.NewNet().Bus(1, "node1"), t.TempDir(), nil)
 	})
@@ -169,7 +169,7 @@ func TestWriteSurvivesRestart(t *testing.T) {
 	}
 }
 
-func TestMessagingOutageBlocksOnlyWrites(t *testing.T) {
+func TestOnlyWritesAreBlockedWhileMessagingIsDown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		net := cibtest.NewNet()
 		bus := net.Bus(1, "node1")
@@ -219,7 +219,7 @@ func TestSlowWatcherIsDisconnected(t *testing.T) {
 	}
 }
 
-func TestCloseEndsWatchesAndWrites(t *testing.T) {
+func TestClosingEngineCancelsWatchesAndWrites(t *testing.T) {
 	e := start(t, cibtest.NewNet().Bus(1, "node1"), "", nil)
 	w, err := e.Watch(t.Context())
 	if err != nil {

@@ -43,7 +43,7 @@ func TestChangeHistoryIsBounded(t *testing.T) {
 
 // The change history must start over when the version goes backward or the whole document is replaced, because an
 // earlier version number can then be reused for a different document.
-func TestReusedVersionNumberResetsChangeHistory(t *testing.T) {
+func TestHistoryIsClearedWhenVersionIsReused(t *testing.T) {
 	var p changeHistory
 	p.startLine(queuedChange{Change: cib.Change{Version: version(5)}})
 	had := cib.Change{Version: version(6), Patchset: []byte("a")}

@@ -41,7 +41,7 @@ func (g *muteGroup) Multicast(ctx context.Context, body []byte) error {
 }
 
 // Every error from a write must say whether the write took effect.
-func TestEngineErrorsReportWriteOutcome(t *testing.T) {
+func TestErrorFromEngineSaysWhetherWriteTookEffect(t *testing.T) {
 	const soon = time.Second
 	cases := map[string]struct {
 		before func(*Engine, *cibtest.Net, *muteBus)

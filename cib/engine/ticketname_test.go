@@ -17,7 +17,7 @@ import (
 // This test checks that the stored replication metadata remains readable if a ticket's name contains "--". The
 // metadata lists the granted tickets and is stored in an XML comment, where "--" is not allowed. If the metadata
 // were lost, the node's CIB would be less likely to be chosen when partitions merge.
-func TestStoredMetadataAllowsDoubleDashInTicketName(t *testing.T) {
+func TestTicketNameMayContainDoubleDash(t *testing.T) {
 	for _, ticket := range []string{"site-a", "site--a", "site---a"} {
 		t.Run(ticket, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) { restartWithTicket(t, ticket) })

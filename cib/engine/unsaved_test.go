@@ -67,7 +67,7 @@ func stopWithUnsavedChange(t *testing.T) (dir, killed string) {
 // This test checks that a change that could not be written to disk survives when the daemon is killed and
 // restarted. The restarted daemon cannot count on getting the change from the other replicas, because they might
 // have stopped in the meantime.
-func TestUnsavedChangeSurvivesDaemonKill(t *testing.T) {
+func TestUnsavedChangeSurvivesWhenDaemonIsKilled(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir, run := stopWithUnsavedChange(t)
 		e := openLoneNode(t, dir, run)

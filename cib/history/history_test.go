@@ -165,7 +165,7 @@ func TestParseVersionAcceptsShortForms(t *testing.T) {
 	}
 }
 
-func TestUndoFailsIfFencingLevelTargetChanged(t *testing.T) {
+func TestUndoFailsIfTargetOfFencingLevelHasChanged(t *testing.T) {
 	withLevel := func(target, devices string) *etree.Element {
 		root := parse(t, "")
 		topology := document.Add(document.Child(root, "configuration"), "fencing-topology")
@@ -177,7 +177,7 @@ func TestUndoFailsIfFencingLevelTargetChanged(t *testing.T) {
 	}
 }
 
-func TestUndoFailsIfResourceSetsChangedLater(t *testing.T) {
+func TestUndoFailsAfterLaterEditOfResourceSets(t *testing.T) {
 	withSets := func(sets ...string) *etree.Element {
 		root := parse(t, "")
 		order := document.Add(document.Add(document.Child(root, "configuration"), "constraints"), "rsc_order", "id", "o")
@@ -194,7 +194,7 @@ func TestUndoFailsIfResourceSetsChangedLater(t *testing.T) {
 	}
 }
 
-func TestUndoFailsIfGroupMemberPositionIsAmbiguous(t *testing.T) {
+func TestUndoFailsIfPositionInGroupIsAmbiguous(t *testing.T) {
 	withGroup := func(members string) *etree.Element {
 		root := parse(t, "")
 		group := document.Add(document.Child(root, "configuration"), "group", "id", "g")

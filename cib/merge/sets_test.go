@@ -26,7 +26,7 @@ func withOrder(text string) *etree.Element {
 	return root
 }
 
-func TestMergeReplacesEntireConstraintWithSeveralSets(t *testing.T) {
+func TestConstraintWithSeveralSetsIsReplacedEntirely(t *testing.T) {
 	for _, ours := range []string{"ax bc", "cx ba", "d e f"} {
 		for theirs, wantConflicts := range map[string]int{"abc": 0, ours: 0, "abcd": 1, "d abc": 1} {
 			change, err := Parse(Diff(withOrder("abc"), withOrder(ours)).Bytes())
@@ -41,7 +41,7 @@ func TestMergeReplacesEntireConstraintWithSeveralSets(t *testing.T) {
 	}
 }
 
-func TestMergeKeepsPositionOfRenamedSetMember(t *testing.T) {
+func TestRenamedResourceKeepsPositionInSetAfterMerge(t *testing.T) {
 	for _, c := range []struct{ one, other, want string }{
 		{"abD", "abcd", "abcD"},
 		{"abD", "abde", "abDe"},

@@ -50,7 +50,7 @@ func TestDigestsCoverOnlySelectedParameters(t *testing.T) {
 	}
 }
 
-func TestForeignDigestsMatchOldAndNewPacemaker(t *testing.T) {
+func TestDigestsFollowEscapingOfEachPacemakerRelease(t *testing.T) {
 	if got := opdigest.Foreign(map[string]string{"a": "plain <&>"}); got != nil {
 		t.Errorf("%q for parameters that all releases write alike", got)
 	}

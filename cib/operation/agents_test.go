@@ -10,7 +10,7 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-func TestCheckAgentsRefusesNewInvalidNames(t *testing.T) {
+func TestAddingInvalidAgentNameIsRefused(t *testing.T) {
 	root := document.Empty("")
 	document.Add(document.Section(root, "resources"), "primitive", "id", "old", "class", "lsb", "type", "a b")
 	for data, refused := range map[string]bool{

@@ -12,7 +12,7 @@ import (
 
 // This test checks that a write adds the validate-with attribute to a CIB that lacks it. The attribute can be
 // missing from a saved or handwritten CIB.
-func TestWriteAddsValidateWithIfMissing(t *testing.T) {
+func TestWriteAddsMissingSchemaName(t *testing.T) {
 	for node, want := range map[string]string{"member": "pacemaker-3.9", "normal": "pacemaker-2.10"} {
 		root := document.Empty("")
 		document.Unset(root, "validate-with")
@@ -69,7 +69,7 @@ func TestLegacyModeBehavesLikeEarliestReleases(t *testing.T) {
 
 // This test checks that a change to a port for remote access is marked to be stored on disk, but does not
 // increment the epoch.
-func TestRemotePortChangeIsStoredWithoutNewEpoch(t *testing.T) {
+func TestChangingRemotePortKeepsEpoch(t *testing.T) {
 	for name, stored := range map[string]bool{"remote-tls-port": true, "remote-clear-port": true, "dc-uuid": false} {
 		data := document.Compact(document.New("cib", name, "1234"))
 		out, err := Apply(document.Empty(""), cib.Request{Op: cib.OpModify, Data: data}, meta())

@@ -120,7 +120,7 @@ func TestConditionalWriteFailsIfCIBMightBeOutdated(t *testing.T) {
 	}
 }
 
-func TestConditionalWriteFailsIfSenderDiskHasFailed(t *testing.T) {
+func TestConditionalWriteFailsIfLocalDiskHasFailed(t *testing.T) {
 	w := newRunningCluster(t, 3, nil)
 	n := w.nodes[0]
 	n.diskFails = true

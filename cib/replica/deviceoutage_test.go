@@ -10,7 +10,7 @@ import "testing"
 // and the device returns. Nodes 1 and 2 are a majority and still have their stored CIBs, so they must tell their
 // controllers that the CIB is current. Otherwise the controllers would not trust any watchdog or SBD fencing. In
 // the control case, the device becomes unreachable just after node 3 fails.
-func TestMajorityReportsCIBCurrentAfterQuorumDeviceOutage(t *testing.T) {
+func TestCIBIsTrustedAfterOutageOfQuorumDevice(t *testing.T) {
 	withControl(t, "the device fails first", func(t *testing.T, deviceFirst bool) {
 		w := newDeviceCluster(t, 3)
 		const nobody = 9

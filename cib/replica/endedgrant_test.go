@@ -16,7 +16,7 @@ import (
 // maximum length. Node 3 is cut off. Nodes 1 and 2 acknowledge a revocation, and lose power before the ring
 // notices the split. Node 1 then restarts and merges with node 3. The older entries in node 3's list must not push
 // the new revocation out of the merged list.
-func TestFullRevocationListKeepsNewestRevocation(t *testing.T) {
+func TestNewestRevocationIsKeptWhenListIsFull(t *testing.T) {
 	for _, earlier := range []int{1, maxRevoked} {
 		t.Run(fmt.Sprint(earlier, " earlier revocations"), func(t *testing.T) {
 			w := newRunningCluster(t, 3, nil)

@@ -14,7 +14,7 @@ import (
 // only as a precaution. Nodes 1 to 3 hold the ticket throughout, and no client revokes it. Node 4 is isolated, and
 // node 5 later reboots and joins node 4. Nodes 4 and 5 drop the ticket because their status section is outdated.
 // The partitions then merge.
-func TestMajorityKeepsTicketDroppedByMinority(t *testing.T) {
+func TestMajorityKeepsTicketThatMinorityDropped(t *testing.T) {
 	withControl(t, "node 5 reboots", func(t *testing.T, reboots bool) {
 		w := newRunningCluster(t, 5, nil)
 		w.quiet = true

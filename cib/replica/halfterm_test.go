@@ -36,7 +36,7 @@ func rejoinPair(w *simCluster, lost bool) {
 // if the paused node has the later major term. Node 2 of a two_node cluster rejoins, and both nodes propose a
 // major term. Only node 2 establishes that term, and node 2 is then paused. Node 1 continues alone and is granted
 // a ticket. Node 1 must still hold the ticket after node 2 has resumed.
-func TestSurvivorStatusWinsMergeWithPausedPeer(t *testing.T) {
+func TestMergeWithPausedPeerKeepsTicket(t *testing.T) {
 	withControl(t, "the last promise is lost", func(t *testing.T, lost bool) {
 		w := newRunningCluster(t, 2, nil)
 		w.quiet, w.tieBreaker = true, func(int) bool { return true }
@@ -67,7 +67,7 @@ func TestSurvivorStatusWinsMergeWithPausedPeer(t *testing.T) {
 // has established the latest major term. The cluster has two nodes and a quorum device. Node 2 rejoins and loses
 // power at once. Node 1 continues alone and writes to its status section. The quorum device then fails, and node 2
 // boots and merges with node 1.
-func TestSurvivorStatusWinsMergeWithRebootedPeer(t *testing.T) {
+func TestMergeWithRebootedPeerKeepsStatusSection(t *testing.T) {
 	withControl(t, "the last promise is lost", func(t *testing.T, lost bool) {
 		w := newRunningCluster(t, 2, nil)
 		hasDevice := true
@@ -94,7 +94,7 @@ func TestSurvivorStatusWinsMergeWithRebootedPeer(t *testing.T) {
 // one node. Node 2 is added to a one-node cluster, dies before it has stored anything, and is removed from the
 // node list again. Nodes 3 and 4 are added instead, and a client changes the configuration. After a power failure,
 // only nodes 1 and 3 start. As two of three nodes, they must treat their CIB as up to date.
-func TestClusterToleratesNodeLossAfterFailedNodeAddition(t *testing.T) {
+func TestFailureToAddNodeDoesNotReduceFaultTolerance(t *testing.T) {
 	withControl(t, "node 2 joins and dies", func(t *testing.T, joins bool) {
 		w := newSimCluster(t, 1, 4)
 		w.quiet = true

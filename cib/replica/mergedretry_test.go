@@ -16,7 +16,7 @@ import (
 // applies a write just as it is cut off, so the write is not acknowledged. Nodes 1 and 2 change the configuration
 // and lose power. After they have returned and merged with node 3, the client sends the request again with the
 // same ID. The retry must succeed and set the value.
-func TestRetryAfterMergeSetsRootAttribute(t *testing.T) {
+func TestDiscardedChangeToRootElementCanBeRetried(t *testing.T) {
 	withControl(t, "attribute of the root", func(t *testing.T, onRoot bool) {
 		req := cib.Request{Op: cib.OpModify, ID: "once", Data: []byte(`<cib remote-tls-port="1234"/>`)}
 		if !onRoot {

@@ -35,7 +35,7 @@ func TestMergeRaisesEpochAboveDiscardedConfiguration(t *testing.T) {
 // revoked. Node 3's replica joins and hangs, which stalls the synchronization. A request on node 2 to grant the
 // ticket is queued, and its client gives up. A client on node 1 then revokes the ticket. When the synchronization
 // restarts, node 2 must not send the abandoned request again.
-func TestTimedOutTicketGrantIsNotAppliedAfterRevocation(t *testing.T) {
+func TestAbandonedGrantDoesNotUndoTicketRevocation(t *testing.T) {
 	w := newRunningCluster(t, 3, nil)
 	w.quiet = true
 	revoker, granter, hanging := w.nodes[0], w.nodes[1], w.nodes[2]
@@ -68,7 +68,7 @@ func TestTimedOutTicketGrantIsNotAppliedAfterRevocation(t *testing.T) {
 // This test checks that replicas compare the epochs in a patchset only if all members support that check. A
 // release without election terms applies a patchset without comparing the epochs, so the other members of its
 // group must do the same.
-func TestPatchsetEpochCheckIsSkippedWithOlderRelease(t *testing.T) {
+func TestOldProtocolIgnoresEpochsInPatchsets(t *testing.T) {
 	for _, releases := range [][]protocol.Range{nil, withoutTerms} {
 		w := newRunningCluster(t, 2, releases)
 		n := w.nodes[0]

@@ -115,7 +115,7 @@ func TestPausedReplicaDoesNotClaimToBeUpToDate(t *testing.T) {
 // node 2 boots, the ring's sequence number increases by more than the normal step. To node 1, this gap suggests
 // that other nodes formed a ring without node 1. Node 3 then fails, and another ring forms without a gap. In this
 // last ring, node 1 must treat its document as up to date.
-func TestEarlierJumpInRingNumberIsIgnored(t *testing.T) {
+func TestReplicaIgnoresOldGapInRingNumbers(t *testing.T) {
 	w := newRunningCluster(t, 3, nil)
 	w.quiet = true
 	w.crash(w.nodes[1])

@@ -9,7 +9,7 @@ import "testing"
 // status section already has data for that node. Node 2 is down, and node 1's cibd dies. Node 2 then boots with an
 // empty status section and writes to node 1's node_state element, as a DC does to record an outage. Finally, node
 // 1's cibd restarts from its snapshot.
-func TestOwnAttributesSurviveWritesToNewStatusSection(t *testing.T) {
+func TestSnapshotRestoresAttributesIntoNewStatusSection(t *testing.T) {
 	w := newPairWithTicket(t)
 	n, other := w.nodes[0], w.nodes[1]
 	w.setAttrOf(n, n, "master-db", "100")

@@ -24,7 +24,7 @@ func startOutdatedReplica(t *testing.T) (w *simCluster, outdated *node) {
 	return w, outdated
 }
 
-func TestWriteAcknowledgedByOutdatedReplicaIsNotLost(t *testing.T) {
+func TestOutdatedReplicaLosesNoAcknowledgedWrite(t *testing.T) {
 	w, outdated := startOutdatedReplica(t)
 	w.createResource(outdated)
 	id := outdated.asked[outdated.next]

@@ -12,7 +12,7 @@ import (
 
 // A controller's cib_sync request must succeed only if the replica has all acknowledged writes. The
 // request must not wait for any disk.
-func TestControllerSyncRequestFailsOnOutdatedReplica(t *testing.T) {
+func TestOutdatedReplicaRefusesSyncRequestFromController(t *testing.T) {
 	for name, tc := range map[string]struct {
 		fault   func(w *simCluster)
 		current bool

@@ -85,7 +85,7 @@ func (w *simCluster) wantNoTrustWithout(n *node, id string) {
 // and 4 acknowledge a write and lose power. The administrator replaces node 4 or removes it from the node list.
 // Nodes 1 and 2 then have quorum, but must wait for node 3, which is still configured and has the write. All four
 // nodes were members before the split.
-func TestOutdatedCIBIsNotTrustedAfterLosingTieBreak(t *testing.T) {
+func TestLosersOfTieBreakDoNotTrustOutdatedCIB(t *testing.T) {
 	remove := func(w *simCluster, n *node) { n.absent = true; w.reloadNodeList() }
 	empty := func(w *simCluster, n *node) { n.disk, n.mark, w.part[n.id] = nil, Mark{}, 1; w.start(n) }
 	for name, tc := range map[string]struct {

@@ -17,7 +17,7 @@ func (r *testGroup) setHaveQuorum(n messaging.NodeID, id uint64, value string) {
 	r.step(n, &Write{ID: id, Req: cib.Request{Op: cib.OpModify, Data: fmt.Appendf(nil, `<cib have-quorum=%q/>`, value)}})
 }
 
-func TestMergeRanksQuorumAboveVersion(t *testing.T) {
+func TestMergePrefersQuorumToHigherVersion(t *testing.T) {
 	r := newGroupOfThree(t)
 	all, majority, alone := []messaging.NodeID{1, 2, 3}, []messaging.NodeID{2, 3}, []messaging.NodeID{1}
 	r.setHaveQuorum(1, 1, "1")

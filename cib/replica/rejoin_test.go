@@ -49,7 +49,7 @@ func (w *simCluster) splitAndRejoin(alone *node) {
 	w.drain()
 }
 
-func TestOwnAttributeSurvivesBriefSplit(t *testing.T) {
+func TestAttributeDeletionSurvivesBriefSplit(t *testing.T) {
 	w := newRunningCluster(t, 3, nil)
 	w.quiet = true
 	n := w.nodes[2]

@@ -16,7 +16,7 @@ import (
 // Node 3 stores a new value for an option, and loses power before any other node receives the write. The remaining
 // four nodes merge and establish a major term. A client then sets the option to the old value, which these nodes
 // still have. The old value must remain when node 3 returns.
-func TestNoOpWriteOverridesUnacknowledgedWriteFromMinorTerm(t *testing.T) {
+func TestNoOpWriteOverridesUnacknowledgedWrite(t *testing.T) {
 	for name, isNew := range map[string]bool{"node 5 is new": true, "control: node 5 has joined before": false} {
 		t.Run(name, func(t *testing.T) {
 			w := formWithout(t, 5)

@@ -13,7 +13,7 @@ import (
 // the same deletion. This happens with "crm_node -R", which first asks the controllers to remove a node, and then
 // deletes the node's entry itself. After both deletions, all nodes lose power before node 3 has stored the result.
 // Node 3 starts first and accepts writes without quorum. The node's entry must not reappear in the merge.
-func TestDuplicateDeletionByControllerAndClientSurvivesMerge(t *testing.T) {
+func TestRepeatedDeletionSurvivesMerge(t *testing.T) {
 	withControl(t, "the DC deletes the entry first", func(t *testing.T, first bool) {
 		w := newRunningCluster(t, 3, nil)
 		w.quiet = true

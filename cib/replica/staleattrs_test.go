@@ -67,7 +67,7 @@ func TestMergeKeepsAttributesFromLatestBoot(t *testing.T) {
 // is isolated. The cibd processes of nodes 1 and 2 restart and lose their status section, and node 1 then changes
 // one of its attributes. The partitions merge while those cibd processes are restarting again, so the merge
 // chooses node 3's status section. The newer value from node 1's snapshot must replace the value in that section.
-func TestSnapshotAttributesOverrideOutdatedStatusSection(t *testing.T) {
+func TestAttributesInSnapshotOverrideOutdatedValues(t *testing.T) {
 	w := newRunningCluster(t, 3, nil)
 	w.quiet = true
 	n, other, cutOff := w.nodes[0], w.nodes[1], w.nodes[2]
@@ -152,7 +152,7 @@ func TestMergePrefersStatusSectionFromLaterTerm(t *testing.T) {
 // section the request names. Otherwise such a write on an outdated node with quorum would make that node's
 // configuration look like the newest. The outdated node could then win the merge, and the writes that its peer has
 // acknowledged would be lost.
-func TestOutdatedCIBLosesMergeDespiteNoOpTicketWrite(t *testing.T) {
+func TestNoOpWriteToTicketDoesNotAffectMerge(t *testing.T) {
 	for _, section := range []string{"status", "tickets", ""} {
 		t.Run(section, func(t *testing.T) {
 			w := newPairWithTicket(t)

@@ -15,7 +15,7 @@ import (
 // because those nodes might be running resources by now. Node 1 is isolated. Node 2 reboots and joins node 1, so
 // the merge has to choose node 1's status section. That section is outdated if nodes 2 and 3 have formed a
 // majority in the meantime.
-func TestMergeDropsDownNodesFromOutdatedStatusSection(t *testing.T) {
+func TestMergeRemovesOutdatedEntriesOfOfflineNodes(t *testing.T) {
 	const states = `<status>
 		<node_state id="1" expected="down"/>
 		<node_state id="2" expected="member"/>

@@ -15,7 +15,7 @@ import (
 // rebooted nodes. All nodes except node 1 lose power at the same time. Some of them boot and form a ring without
 // quorum, and then merge with node 1. If their new status section won, node 1's ticket would be dropped, and the
 // cluster would no longer know which resources the absent nodes were running.
-func TestMergePrefersStatusOfSurvivorOverRebootedNodes(t *testing.T) {
+func TestStatusSectionOfRebootedNodesLosesMerge(t *testing.T) {
 	for name, tc := range map[string]struct{ nodes, rebooted, updates int }{
 		"control":                             {nodes: 3, rebooted: 1},
 		"the new section has more updates":    {nodes: 3, rebooted: 1, updates: 5},

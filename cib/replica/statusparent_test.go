@@ -13,7 +13,7 @@ import (
 // win a merge. In a two_node cluster, one node acknowledges a write while its peer is down. The outdated peer then
 // runs alone, and a client asks it to delete all failed operations, of which there are none. The write must
 // survive the merge. The test runs once with each node as the writer.
-func TestOutdatedCIBLosesMergeDespiteNoOpStatusDeletion(t *testing.T) {
+func TestNoOpDeletionDoesNotAffectMerge(t *testing.T) {
 	for name, path := range map[string]string{
 		"control":     "//lrm_resource[lrm_rsc_op[@rc-code='1']]",
 		"parent step": "//lrm_rsc_op[@rc-code='1']/..",

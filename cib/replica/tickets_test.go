@@ -19,7 +19,7 @@ func (w *simCluster) setTicket(n *node, granted bool) {
 // This test checks that the return of a fenced node does not revoke the ticket of the surviving node. A two_node
 // cluster splits. Node 1 fences node 2 and keeps quorum. Node 2 then boots, and joins the ring before its cibd
 // starts. Node 1 must still hold the ticket after the two CIBs have merged.
-func TestFencedNodeDoesNotRevokeTicketOfSurvivor(t *testing.T) {
+func TestSurvivorKeepsTicketWhenFencedNodeReturns(t *testing.T) {
 	for name, fault := range map[string]func(w *simCluster, survivor, fenced *node){
 		"control": func(w *simCluster, _, _ *node) { w.drain() },
 		"the survivor's disk is full during the split": func(w *simCluster, survivor, _ *node) {
@@ -124,7 +124,7 @@ func TestTicketRevocationSurvivesPowerLoss(t *testing.T) {
 // revoked the ticket on the rebooted node. The cluster has two_node enabled and wait_for_all disabled, and node 1
 // holds the ticket. Node 2 is cut off from node 1, reboots twice, and has quorum after each boot. Node 2 therefore
 // has a later minor term than node 1, but does not know of the grant.
-func TestMergeWithRebootedNodeKeepsTicketUnlessRevoked(t *testing.T) {
+func TestTicketAfterMergeWithRebootedNode(t *testing.T) {
 	for _, tc := range []struct{ revoked, losesPower bool }{{false, false}, {true, false}, {true, true}} {
 		t.Run(fmt.Sprintf("%+v", tc), func(t *testing.T) {
 			w := newRunningCluster(t, 2, nil)

@@ -13,7 +13,7 @@ import (
 // failing. Node 3 is switched off, and node 2's disk fails. Nodes 4 and 5 are added, and node 5 receives a write.
 // The cluster is shut down, node 2's disk is repaired, and node 5's disk is wiped. Nodes 2, 3 and 5, none of which
 // has the write, then start several times without receiving any writes. Finally, all nodes merge.
-func TestAddingNodesDuringDiskFailureWithoutNodeList(t *testing.T) {
+func TestGrowingClusterWithoutNodeListLosesNoWrites(t *testing.T) {
 	withControl(t, "no node list", func(t *testing.T, noList bool) {
 		w := newSimCluster(t, 1, 5)
 		w.quiet, w.noNodeList = true, noList
@@ -84,7 +84,7 @@ func TestWriteSurvivesCrashBeforeFirstTermIsStored(t *testing.T) {
 // Node 1, which lacks that write, then starts and gains quorum. In one case it starts together with node 3, whose
 // disk has been wiped. In the other case it is the only node in the node list. Node 1 receives no writes. The
 // acknowledged write must survive when all nodes merge.
-func TestOutdatedNodeLosesMergeDespiteLaterTermProposal(t *testing.T) {
+func TestProposingNewerTermDoesNotWinMerge(t *testing.T) {
 	all := []int{1, 2, 3}
 	for name, startOutdated := range map[string]func(w *simCluster){
 		"with a replaced node": func(w *simCluster) {
@@ -185,7 +185,7 @@ func replacedWhileADiskIsFull(t *testing.T, isFull bool) *simCluster {
 	return w
 }
 
-func TestWriteSucceedsWithOneFullDiskAfterNodeReplacement(t *testing.T) {
+func TestOneFullDiskIsToleratedAfterReplacingNode(t *testing.T) {
 	withControl(t, "one disk is full", func(t *testing.T, isFull bool) {
 		w := replacedWhileADiskIsFull(t, isFull)
 		first := w.nodes[0]
@@ -222,7 +222,7 @@ func TestClusterToleratesNodeLossAfterTwoReplacements(t *testing.T) {
 // for repair. The administrator then stops the cluster and removes nodes 4 and 5 from the node list. No client
 // writes anything during these steps. Nodes 2 and 3 start first and receive a write. If they acknowledge the
 // write, the write must survive when node 1 joins them.
-func TestWriteSurvivesRevertedNodeAddition(t *testing.T) {
+func TestWriteIsKeptAfterNewNodesAreRemoved(t *testing.T) {
 	withControl(t, "the disk is full", func(t *testing.T, isFull bool) {
 		w := newSimCluster(t, 1, 5)
 		w.quiet = true

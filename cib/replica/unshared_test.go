@@ -55,7 +55,7 @@ func TestNodeThatNeverHadQuorumLosesMerge(t *testing.T) {
 	}
 }
 
-func TestNodeThatNeverHadQuorumWinsMergeInSpecialCases(t *testing.T) {
+func TestSpecialCasesLetInquorateNodeWinMerge(t *testing.T) {
 	// Each function sets up a cluster in which node 1 must win the merge, even though its latest write is made
 	// without quorum.
 	for name, prepare := range map[string]func(*testing.T) *simCluster{

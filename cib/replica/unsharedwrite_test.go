@@ -47,7 +47,7 @@ func (w *simCluster) addSpareNode() {
 // exists, and sends a request to delete it. A majority stores and acknowledges the deletion. All nodes then lose
 // power before node 1 has stored the deletion. The resource must not reappear, regardless of the order in which
 // the nodes start.
-func TestNoOpDeletionSurvivesMergeDespiteSlowDisk(t *testing.T) {
+func TestDeletingMissingResourceWithSlowDisk(t *testing.T) {
 	for name, order := range map[string][]int{
 		"the crashed node starts second": {1, 3, 2, 4, 5},
 		"the crashed node starts last":   {1, 2, 4, 5, 3},
@@ -87,7 +87,7 @@ func TestNoOpDeletionSurvivesMergeDespiteSlowDisk(t *testing.T) {
 // receives it. Node 4 is added. The administrator stops cibd on node 4, but the node stays in the ring. Nodes 1
 // and 2 then acknowledge a second write, which is weak because node 4 runs no replica. Nodes 1 and 2 keep running,
 // so the second write must survive when node 3 returns.
-func TestWriteWithStoppedReplicaOverridesUnacknowledgedWrite(t *testing.T) {
+func TestMergePrefersAcknowledgedWriteAfterAddingNode(t *testing.T) {
 	withControl(t, "the node is added after the crash", func(t *testing.T, late bool) {
 		w := newRestartedCluster(t, 1, 2, 3)
 		if !late {

@@ -66,7 +66,7 @@ func TestRuleExpressionsAreEvaluatedCorrectly(t *testing.T) {
 	}
 }
 
-func TestDateRuleReportsNextChangeTime(t *testing.T) {
+func TestDateRuleReportsTimeOfNextChange(t *testing.T) {
 	root, err := document.Parse([]byte(`<rule id="r"><date_expression id="e" operation="gt" start="2026-07-02"/></rule>`))
 	if err != nil {
 		t.Fatal(err)

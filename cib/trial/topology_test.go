@@ -13,7 +13,7 @@ import (
 // This test checks that a rollback keeps the fencing levels that were added after the unconfirmed commit. The
 // commit adds the cluster's first fencing level, and with it the fencing-topology element. A later change adds a
 // level for another node. That level does not depend on the first one.
-func TestRollbackKeepsLaterFencingLevels(t *testing.T) {
+func TestRollbackKeepsFencingLevelsAddedAfterCommit(t *testing.T) {
 	before := document.Empty("pacemaker-3.9")
 	after := document.Clone(before)
 	topology := document.Add(document.Child(after, "configuration"), "fencing-topology")

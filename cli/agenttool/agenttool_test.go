@@ -19,7 +19,7 @@ func call(t *testing.T, env map[string]string, args ...string) (code int, stdout
 	return code, out.String(), errs.String()
 }
 
-func TestOCFReturnsAgentExitCodes(t *testing.T) {
+func TestOCFCommandReturnsExitCodeOfAgent(t *testing.T) {
 	env := map[string]string{"HA_RSCTMP": t.TempDir(), "OCF_RESOURCE_INSTANCE": "d"}
 	for _, step := range []struct {
 		args string

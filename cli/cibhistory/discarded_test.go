@@ -27,7 +27,7 @@ func withResource(id string, epoch uint64) *etree.Element {
 }
 
 // Discarded configurations can be listed, restored and dismissed.
-func TestDiscardedConfigurationCommands(t *testing.T) {
+func TestCommandsForDiscardedConfigurations(t *testing.T) {
 	paths := daemon.Paths{Root: t.TempDir()}
 	store, err := disk.Open(paths.CIBDir(), 0)
 	if err != nil {

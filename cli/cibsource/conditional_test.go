@@ -42,7 +42,7 @@ func optionsWith(pairs string) string {
 // write, which the cluster accepts only if the local copy of the CIB is current. If the cluster refuses that
 // write, the tool must bring the local copy up to date and send the update again. If the write returns an error
 // but might have been applied, the tool must report the error and must not retry.
-func TestAttributeUpdateRetriesOnlyIfWriteWasRefused(t *testing.T) {
+func TestAttributeUpdateIsRetriedOnlyAfterRefusal(t *testing.T) {
 	direct := []cib.Op{cib.OpQuery, cib.OpModifyIfCurrent}
 	repeated := slices.Concat(direct, []cib.Op{cib.OpSync, cib.OpQuery, cib.OpModify})
 	for name, tc := range map[string]struct {

@@ -50,7 +50,7 @@ func wantClusterStateKept(t *testing.T, result string) {
 	wantText(t, result, `dc-uuid="1"`, `dc-uuid="2"`)
 }
 
-func TestEditedDumpDoesNotRestoreClusterState(t *testing.T) {
+func TestImportingCIBDumpKeepsCurrentClusterState(t *testing.T) {
 	for _, options := range []string{"--modify --scope configuration", "--modify", "--create", "--modify --xpath /cib", "--replace --force"} {
 		t.Run(options, func(t *testing.T) {
 			store, dump := storeWithOutdatedDump(t)
@@ -64,7 +64,7 @@ func TestEditedDumpDoesNotRestoreClusterState(t *testing.T) {
 	}
 }
 
-func TestModifyWithStatusScopeWritesStatusSection(t *testing.T) {
+func TestExplicitScopeAllowsModifyingStatusSection(t *testing.T) {
 	store, dump := storeWithOutdatedDump(t)
 	result := runOvertaken(t, store, "cibadmin -p --modify --scope status", string(document.Compact(dump)))
 	wantText(t, result, `granted="true"`, `granted="false"`)

@@ -15,7 +15,7 @@ import (
 // This test checks that a patchset raises the epoch if it changes the configuration. The target version in the
 // test's patchset still has the old epoch. That happens if a patchset is computed from an edited dump of the CIB.
 // The epoch must rise anyway, because other clients use the epoch to detect changes.
-func TestConfigurationPatchRaisesEpoch(t *testing.T) {
+func TestPatchingConfigurationIncrementsEpoch(t *testing.T) {
 	store := storeWith(t, `<status><node_state id="1"/></status>`)
 	live, err := cibsource.Read(t.Context(), store)
 	if err != nil {

@@ -14,7 +14,7 @@ import (
 // This test checks that commands do not add a new setting to an attribute set that is shared through an id-ref. If
 // they did, stopping one resource would stop every resource that uses the set. Likewise, putting one node into
 // standby would affect every node that uses the set.
-func TestCommandsDoNotAddToSharedAttributeSet(t *testing.T) {
+func TestCommandsDoNotExtendSharedAttributeSet(t *testing.T) {
 	const config = `<configuration><nodes><node id="1" uname="node1"><instance_attributes id="nodes-1">` +
 		`<nvpair id="r" name="rack" value="7"/></instance_attributes></node>` +
 		`<node id="2" uname="node2"><instance_attributes id-ref="nodes-1"/></node></nodes>` +

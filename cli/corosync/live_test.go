@@ -42,7 +42,7 @@ func run(t *testing.T, root, line string) (out, errs string, code int) {
 	return o.String(), e.String(), code
 }
 
-func TestReloadReportsErrorsAndRequiredRestarts(t *testing.T) {
+func TestReloadReportsErrorsAndSettingsThatNeedRestart(t *testing.T) {
 	var broken atomic.Bool
 	broken.Store(true)
 	_, root := serveTuned(t, "knet", func(c *engine.Config) {

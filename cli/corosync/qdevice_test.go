@@ -159,7 +159,7 @@ func awaitDeviceVotes(t *testing.T, l *conformance.Lab) {
 	}
 }
 
-func TestCertificateToolsSupportCorosyncSetupProcedure(t *testing.T) {
+func TestCertificateSetupWorksAsInCorosync(t *testing.T) {
 	server, one, two := t.TempDir(), t.TempDir(), t.TempDir()
 	carry := func(from, path, to string) string {
 		b, err := os.ReadFile(filepath.Join(from, path))

@@ -11,7 +11,7 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-func TestQuorumtoolWarnsIfVoteChangeRisksSplitBrain(t *testing.T) {
+func TestQuorumtoolWarnsAboutUnsafeChangesToVotes(t *testing.T) {
 	view := func(members int) messaging.QuorumView {
 		v := messaging.QuorumView{Quorate: members > 1, ExpectedVotes: 3, TotalVotes: uint32(members)}
 		for i := range 3 {

@@ -66,7 +66,7 @@ func TestMaskedSecretIsRestoredOnlyFromMatchingSetting(t *testing.T) {
 	}
 }
 
-func TestLoadReordersOptionSetsToMatchInput(t *testing.T) {
+func TestLoadUsesInputOrderForSetsOfOptions(t *testing.T) {
 	const x, y, z = "rsc_defaults x: priority=1\n", "rsc_defaults y: priority=2\n", "rsc_defaults z: priority=3\n"
 	for _, c := range []struct{ method, file, want, says string }{
 		{"update", z + y + x, z + y + x, "changed: z x"},

@@ -37,7 +37,7 @@ func TestRemoteNodeAndConnectionAreEditedSeparately(t *testing.T) {
 	}
 }
 
-func TestCommitAllowsUninstalledAgentInBundle(t *testing.T) {
+func TestAgentInBundleNeedNotBeInstalledLocally(t *testing.T) {
 	sh, out, _ := newTestShell(t)
 	for _, line := range []string{"configure", "primitive p ocf:shop:server", "bundle b podman image=i network control-port=3122 primitive p", "commit"} {
 		sh.runLine(t.Context(), line)

@@ -43,7 +43,7 @@ func (d *fixture) stored() string {
 	return conf.Text(conf.Objects(), grammar.Style{OneLine: true})
 }
 
-func TestEditAppliesOnlyUserChanges(t *testing.T) {
+func TestEditAppliesOnlyChangesMadeByUser(t *testing.T) {
 	const (
 		objects = `rsc_defaults resource-stickiness=100
 node alpha attributes standby=off

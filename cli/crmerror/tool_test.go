@@ -25,7 +25,7 @@ func runTool(t *testing.T, args string) (stdout, stderr string, code exit.Code) 
 	return out.String(), complaints.String(), exit.Code(got)
 }
 
-func TestToolPrintsTheMeaningOfEachCode(t *testing.T) {
+func TestToolPrintsMeaningOfEachCode(t *testing.T) {
 	for args, want := range map[string]string{
 		"-X 102":           "Not connected\n",
 		"-n --exit 78 114": "CRM_EX_CONFIG - Invalid configuration\nCRM_EX_NO_DC - DC is not yet elected\n",
@@ -57,7 +57,7 @@ func TestNonNumericCodeIsRejected(t *testing.T) {
 // This test checks the output of --list for each family of codes. The list must be sorted, and must contain every
 // named code exactly once. The text of each entry must match the output of running the tool with only that code as
 // its argument.
-func TestCodeListsContainEveryNamedCode(t *testing.T) {
+func TestListOptionPrintsEveryNamedCode(t *testing.T) {
 	for _, c := range []struct {
 		option  string
 		first   int

@@ -73,7 +73,7 @@ func TestScreenReactsToStatusAndKeys(t *testing.T) {
 	}
 }
 
-func TestScreenScrollsOneLineAtATime(t *testing.T) {
+func TestScreenScrollsLineByLine(t *testing.T) {
 	m := model{show: statusview.Options{Sections: statusview.SecNodes}}
 	m, _ = send(m, update{view: testView(t)}, tea.WindowSizeMsg{Height: 2})
 	_, top := send(m)

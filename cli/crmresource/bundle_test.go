@@ -41,7 +41,7 @@ func (b fixture) invocationFor(rsc, node string) *invocation {
 	return k
 }
 
-func TestMetaAttributeIsSetOnTheBundlePrimitive(t *testing.T) {
+func TestMetaAttributeIsSetOnPrimitiveInsideBundle(t *testing.T) {
 	b := withBundle(t)
 	b.must("-r inner --meta -p target-role -v Stopped")
 	if v, _ := b.value("inner", "target-role"); v != "Stopped" {

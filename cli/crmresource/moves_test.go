@@ -49,7 +49,7 @@ func (b fixture) locations() string {
 	return strings.Join(list, ", ")
 }
 
-func TestMoveCreatesTheExpectedConstraints(t *testing.T) {
+func TestMoveCreatesExpectedConstraints(t *testing.T) {
 	for _, row := range []struct {
 		calls string // only the last call's exit code is checked
 		code  exit.Code

@@ -20,7 +20,7 @@ func TestSettingMetaAttributeOverridesInheritedValue(t *testing.T) {
 	checkTargetRoleTakesEffect(t, resources, map[string]string{"refers": "refers", "inherits": "inherits", "g": "member"})
 }
 
-func TestSettingCloneMetaAttributeAffectsDescendants(t *testing.T) {
+func TestMetaAttributeOfCloneAppliesToDescendants(t *testing.T) {
 	const resources = `<resources><template id="t" class="ocf" provider="pacemaker" type="Dummy">
 <meta_attributes id="t-meta"><nvpair id="t-role" name="target-role" value="Started"/></meta_attributes></template>
 <clone id="cloned-child"><primitive id="child" template="t"/></clone>

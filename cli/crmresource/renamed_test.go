@@ -11,7 +11,7 @@ import (
 // This test checks that adding a parameter does not overwrite an unrelated nvpair. The test creates an nvpair that
 // already has the ID that the tool would generate for the new parameter. Such a collision can occur after someone
 // changes the name of an nvpair but keeps its ID.
-func TestNewParameterAvoidsNvpairIDCollision(t *testing.T) {
+func TestNewParameterDoesNotReuseExistingID(t *testing.T) {
 	b := newFixture(t)
 	b.must("-r db -p fake -v first -i db-instance_attributes-state")
 	b.must("-r db -p state -v second")

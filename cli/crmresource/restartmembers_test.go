@@ -16,7 +16,7 @@ import (
 // This test checks that restarting a group also stops a member that has its own target-role=Started. A member's
 // target-role overrides the group's target-role, so the restart must change the member's value too, and restore
 // that value afterward.
-func TestGroupRestartOverridesMemberTargetRole(t *testing.T) {
+func TestRestartOfGroupOverridesTargetRoleOfMember(t *testing.T) {
 	member := func(id, role string) string {
 		return `<primitive id="` + id + `" class="lsb" type="x"><meta_attributes id="` + id + `-m">` +
 			`<nvpair id="` + id + `-r" name="target-role" value="` + role + `"/></meta_attributes></primitive>`

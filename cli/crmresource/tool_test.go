@@ -88,7 +88,7 @@ func (b fixture) value(rsc, name string) (value, set string) {
 	return value, set
 }
 
-func TestSettingCloneAttributeUpdatesExistingChildValue(t *testing.T) {
+func TestSettingAttributeOnCloneUpdatesValueInChild(t *testing.T) {
 	b := newFixture(t)
 	b.must("-r web --meta -p is-managed -v false --force")
 	b.must("-r web-clone --meta -p is-managed -v true")
@@ -105,7 +105,7 @@ func TestRecursiveOptionAlsoChangesDependentResources(t *testing.T) {
 	}
 }
 
-func TestNewValueIsNotAddedToRuleBasedAttributeSet(t *testing.T) {
+func TestAttributeSetWithRuleDoesNotReceiveNewValues(t *testing.T) {
 	b := newFixture(t)
 	b.must("-r night --meta -p priority -v 5")
 	if v, set := b.value("night", "priority"); v != "5" || set == "at-night" {
@@ -113,7 +113,7 @@ func TestNewValueIsNotAddedToRuleBasedAttributeSet(t *testing.T) {
 	}
 }
 
-func TestElementOptionDeletesAnXMLAttribute(t *testing.T) {
+func TestElementOptionDeletesXMLAttribute(t *testing.T) {
 	b := newFixture(t)
 	b.must("-r db -d description --element")
 	if v, has := document.Lookup(document.ByID(b.root(), "primitive", "db"), "description"); has {
@@ -181,7 +181,7 @@ func TestInstanceNumberIsOptionalForUniqueClone(t *testing.T) {
 // This test checks the constraint that --ban creates when it is combined with --promoted and --lifetime. The
 // constraint contains a rule, and that rule must have role=Promoted. If the rule had no role, the ban would stop
 // the promoted instance instead of demoting it.
-func TestPromotedBanWithLifetimeSetsRoleOnRule(t *testing.T) {
+func TestTemporaryBanOfPromotedRoleStoresRoleInRule(t *testing.T) {
 	b := newRunningFixture(t)
 	b.must("-r stores -B -N beta --promoted --lifetime=PT1H")
 	loc := document.ByID(b.root(), "rsc_location", "cli-ban-stores-on-beta")

@@ -50,7 +50,7 @@ func TestTimesUseTheRequestedFormat(t *testing.T) {
 	}
 }
 
-func TestNowOptionShowsTheCurrentTime(t *testing.T) {
+func TestCurrentTimeIsPrintedOnRequest(t *testing.T) {
 	for _, args := range []string{"--now", "-d now"} {
 		if out, _, code := runTool(t, args); code != exit.OK || !strings.HasPrefix(out, "Current date/time: 2") {
 			t.Errorf("%s: exit code %d, %q", args, code, out)

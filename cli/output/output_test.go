@@ -14,7 +14,7 @@ import (
 	"github.com/quorate/quorate/cli/exit"
 )
 
-func TestFailedToolStillWritesAnXMLResult(t *testing.T) {
+func TestXMLResultIsWrittenOnFailure(t *testing.T) {
 	var buf bytes.Buffer
 	err := Result{
 		Request: []string{"crm_mon", "--output-as=xml"}, Code: exit.Disconnect,
@@ -36,7 +36,7 @@ func TestFailedToolStillWritesAnXMLResult(t *testing.T) {
 	}
 }
 
-func TestXMLResultPutsTheBodyBeforeTheStatus(t *testing.T) {
+func TestBodyPrecedesStatusInXMLResult(t *testing.T) {
 	var buf bytes.Buffer
 	if err := (Result{Request: []string{"x"}, Body: []*etree.Element{document.New("dc", "node_name", "n1")}}).Write(&buf); err != nil {
 		t.Fatal(err)

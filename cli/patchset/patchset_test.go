@@ -45,7 +45,7 @@ const pacemakerPatchset = `<diff format="2"><version><source admin_epoch="0" epo
 <change operation="create" path="/cib/group[@id='g']" position="2"><primitive id="d"/></change>
 <change operation="move" path="/cib/group[@id='g']/primitive[@id='b']" position="3"/></diff>`
 
-func TestPatchsetPositionsReferToTheFinalDocument(t *testing.T) {
+func TestPositionsInPatchsetReferToFinalDocument(t *testing.T) {
 	got, err := Apply(mustParse(t, group("bac")), mustParse(t, pacemakerPatchset))
 	if err != nil {
 		t.Fatal(err)
@@ -95,7 +95,7 @@ func TestDigestFromAnotherReleaseIsAccepted(t *testing.T) {
 	}
 }
 
-func TestDigestIgnoresLastWriterAttributes(t *testing.T) {
+func TestDigestIgnoresAuthorAndTimeOfLastWrite(t *testing.T) {
 	a, b := mustParse(t, `<cib epoch="1"/>`), mustParse(t, `<cib epoch="1" update-user="root" cib-last-written="today"/>`)
 	if Digest(a) != Digest(b) {
 		t.Error("the digests differ")
@@ -122,7 +122,7 @@ func TestGeneratedPatchsetReproducesTheTargetDocument(t *testing.T) {
 	})
 }
 
-func TestMovingCommentDoesNotReorderGroupMembers(t *testing.T) {
+func TestMovedXMLCommentDoesNotReorderGroupMembers(t *testing.T) {
 	for from, to := range map[string]string{"*ab*c": "*da*bc", "*abc*de": "*fb*dace", "abc": "dabc"} {
 		a, b := mustParse(t, group(from)), mustParse(t, group(to))
 		got, err := Apply(a, Make(a, b, true))

@@ -10,7 +10,7 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-func TestPatchsetDistinguishesSiblingsWithIDRefs(t *testing.T) {
+func TestPatchsetDistinguishesReferencesWithSamePath(t *testing.T) {
 	const (
 		own   = `<nvpair id="own" name="port" value="1"/>`
 		a     = `<nvpair id-ref="a"/>`
@@ -37,7 +37,7 @@ func TestPatchsetDistinguishesSiblingsWithIDRefs(t *testing.T) {
 	}
 }
 
-func TestDeletingIDRefElementKeepsSiblings(t *testing.T) {
+func TestDeletionOfReferencePreservesSiblings(t *testing.T) {
 	const own, a, b = `<nvpair id="own"/>`, `<nvpair id-ref="a"/>`, `<nvpair id-ref="b"/>`
 	for _, tc := range []struct{ have, attrs, want string }{
 		{have: own + a, want: own},

@@ -35,7 +35,7 @@ func diskWithSlot(t *testing.T) sbd.Settings {
 // to the node's slot. On each simulated boot, the node calls awaitFencing and then clears the slot, as the sbd
 // daemon does at startup. The sender must complete the fencing before the slot is cleared, or it would write the
 // pill again.
-func TestQuicklyRebootingNodeIsResetOnlyOnce(t *testing.T) {
+func TestNodeIsResetOnlyOnceAfterFastReboot(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, sent := diskWithSlot(t), make(chan error, 1)
 		go func() { sent <- disks.Send(t.Context(), clock.Runtime(), s, "one", sbd.Reset) }()

@@ -161,7 +161,7 @@ func TestFailedMigrationLeavesNoProcesses(t *testing.T) {
 	})
 }
 
-func TestDemoteFailsIfFailedPromoteLeftProcessRunning(t *testing.T) {
+func TestDemoteFailsIfProcessRemainsAfterFailedPromote(t *testing.T) {
 	n, call := detach(t, "promote", "exit 1", time.Minute)
 	n.result(call)
 	n.expect("demote", 1, "demote alive")

@@ -79,7 +79,7 @@ func (o *interruptedOp) checkResult(want lrmd.ExitCode) {
 	}
 }
 
-func TestRetryAfterExecutorRestartGetsOriginalResult(t *testing.T) {
+func TestRetryReturnsResultOfInterruptedOperation(t *testing.T) {
 	for _, action := range []string{"stop", "promote", "demote"} {
 		for _, sig := range []syscall.Signal{syscall.SIGKILL, syscall.SIGTERM} {
 			t.Run(action+"/"+sig.String(), func(t *testing.T) {
@@ -101,7 +101,7 @@ func TestResultOfInterruptedOperationIsSavedForRetry(t *testing.T) {
 	o.checkResult(4)
 }
 
-func TestDifferentOperationDiscardsSavedResult(t *testing.T) {
+func TestSavedResultIsDiscardedWhenAnotherActionRuns(t *testing.T) {
 	for _, action := range []string{"start", "monitor", "demote"} {
 		t.Run(action, func(t *testing.T) {
 			o := interruptOp(t, "stop", syscall.SIGKILL)
@@ -114,7 +114,7 @@ func TestDifferentOperationDiscardsSavedResult(t *testing.T) {
 	}
 }
 
-func TestDemoteKillsPromoteAgentAfterExecutorCrash(t *testing.T) {
+func TestDemoteKillsUnfinishedPromotionAfterExecutorCrash(t *testing.T) {
 	o := interruptOp(t, "promote", syscall.SIGKILL)
 	o.request("demote")
 	o.checkResult(0)

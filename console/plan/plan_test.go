@@ -110,8 +110,8 @@ func planText(p *Plan) string {
 	return strings.Join(lines, "\n")
 }
 
-// TestConsoleHandlesEveryCorpusCIB checks that third-party CIBs do not cause panics.
-func TestConsoleHandlesEveryCorpusCIB(t *testing.T) {
+// TestThirdPartyCIBsCauseNoPanic checks that third-party CIBs do not cause panics.
+func TestThirdPartyCIBsCauseNoPanic(t *testing.T) {
 	inputs, _ := filepath.Glob(cmp.Or(os.Getenv("CONSOLE_CORPUS"), "../../pengine/explain/testdata/*.xml"))
 	shown := 0
 	for _, file := range inputs {

@@ -51,7 +51,7 @@ func TestEachRouteRejectsRequestsWithoutCredentials(t *testing.T) {
 	})
 }
 
-func TestPagesAreReadOnlyAndHideSecrets(t *testing.T) {
+func TestViewingPagesChangesNothingAndRevealsNoSecrets(t *testing.T) {
 	for _, name := range []string{"hacluster", "writer", "reader", "blind", "unlisted"} {
 		withExampleCluster(t, func(c client) {
 			c.configure("primitive import ocf:x:y params password=" + consoletest.Secret + "2 meta target-role=Stopped")
@@ -182,7 +182,7 @@ func TestLoginRedirectsOnlyWithinThisConsole(t *testing.T) {
 	})
 }
 
-func TestPeerQueryRequiresPinnedKeyAndToken(t *testing.T) {
+func TestQueryingAnotherConsoleRequiresTokenAndPinnedKey(t *testing.T) {
 	c := serve(t, document.Empty(document.DefaultSchema))
 	far := httptest.NewUnstartedServer(c.server)
 	far.Config.ErrorLog = slog.NewLogLogger(slog.DiscardHandler, 0)

@@ -15,7 +15,7 @@ import (
 
 // This test checks that the controller frees all state for an API call when the caller stops waiting. The state
 // must be freed even if the other node never answers.
-func TestAbandonedCallsAreNotLeaked(t *testing.T) {
+func TestAbandonedCallsDoNotLeakMemory(t *testing.T) {
 	ids := 0
 	v := view.New(view.DefaultConfig(1, "node1", func() string { ids++; return string(rune('a' + ids)) }))
 	root, err := document.Parse([]byte("<cib><configuration/></cib>"))

@@ -33,7 +33,7 @@ func (c *cluster) bootWithoutController(i int) {
 // starts nothing until every node in the ring has joined the DC and has been probed. In the test, a node crashes
 // and then rejoins the ring without starting its controller. The test then adds a resource, which must start
 // within 30 seconds.
-func TestMissingControllerDoesNotBlockResourceStarts(t *testing.T) {
+func TestResourcesStartDespiteNodeWithoutController(t *testing.T) {
 	for _, config := range []string{unfencedConfig(), fencedConfig()} {
 		c := formedCluster(t, 2400, config)
 		n := c.nodes[(c.dc().i+1)%3]
@@ -52,7 +52,7 @@ func TestMissingControllerDoesNotBlockResourceStarts(t *testing.T) {
 // running if the fence device only blocks the machine's access to shared devices, or if the device falsely reports
 // success. This test uses a false report. The fenced node must stop its resources and leave the cluster. The other
 // nodes then start those resources.
-func TestNodeStopsResourcesAfterSurvivingFencing(t *testing.T) {
+func TestFencedNodeStopsResourcesIfStillRunning(t *testing.T) {
 	for seed := range uint64(6) {
 		c := formedCluster(t, 2300+seed, fencedConfig())
 		c.devicesLie = true

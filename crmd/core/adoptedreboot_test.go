@@ -17,7 +17,7 @@ import (
 // supply is switched on again. The test kills the old DC's controller while the second supply is being switched
 // on. The rebooted node has seen only this last step of the fencing. It therefore cannot tell whether the fencing
 // is aimed at its current boot or at an earlier boot.
-func TestFencingTargetBecomesDCAfterReboot(t *testing.T) {
+func TestFencedNodeBecomesDCAfterReboot(t *testing.T) {
 	config := strings.NewReplacer(
 		"</resources>", `<primitive id="second" class="stonith" type="`+harmlessAgent+`"/></resources>`,
 		"<constraints/>", `<constraints/>

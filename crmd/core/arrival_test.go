@@ -70,7 +70,7 @@ func TestAbandonedMigrationStopsResourceOnTargetNode(t *testing.T) {
 	}
 }
 
-func TestMigratingResourceRecoversAfterSourceNodeCrash(t *testing.T) {
+func TestResourceRecoversIfSourceCrashesDuringMigration(t *testing.T) {
 	for _, target := range []string{"node2", "far", "inner"} {
 		t.Run(target, func(t *testing.T) {
 			c := clusterMidMigration(t, target)

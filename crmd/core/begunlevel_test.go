@@ -46,7 +46,7 @@ func (c *cluster) wantNoFencings() {
 // This test checks that a fencing is canceled if the isolated target rejoins during the fence device's delay. The
 // fencing level starts with a heuristic device (fence_heuristics_ping), which only checks a condition. The fencing
 // must be canceled even though the heuristic device has already succeeded.
-func TestRejoinCancelsDelayedFencingAfterHeuristic(t *testing.T) {
+func TestDelayedFencingIsCanceledWhenTargetRejoins(t *testing.T) {
 	withControl(t, "heuristic", func(t *testing.T, hasHeuristic bool) {
 		c := heuristicCluster(t, hasHeuristic)
 		c.split(map[int]int{(c.dc().i + 1) % 3: 1})
@@ -65,7 +65,7 @@ func TestRejoinCancelsDelayedFencingAfterHeuristic(t *testing.T) {
 // the failure during the fence device's delay. The fencing level starts with a heuristic device
 // (fence_heuristics_ping), which only checks a condition. The fencing must be canceled even though the heuristic
 // device has already succeeded.
-func TestCleanupCancelsDelayedFencingAfterHeuristic(t *testing.T) {
+func TestDelayedFencingIsCanceledByCleanup(t *testing.T) {
 	withControl(t, "heuristic", func(t *testing.T, hasHeuristic bool) {
 		c := heuristicCluster(t, hasHeuristic)
 		c.failStopOn(c.nodes[(c.dc().i+1)%3])
@@ -80,7 +80,7 @@ func TestCleanupCancelsDelayedFencingAfterHeuristic(t *testing.T) {
 // target, and the DC starts to fence the target with a device that has a 30-second delay. During the delay, the
 // partition changes: the DC is isolated, and the target forms a majority with the third node. The target must not
 // be fenced, even if a heuristic device (fence_heuristics_ping) in the same fencing level has already succeeded.
-func TestQuorumLossCancelsDelayedFencingAfterHeuristic(t *testing.T) {
+func TestDelayedFencingIsCanceledWhenQuorumIsLost(t *testing.T) {
 	withControl(t, "heuristic", func(t *testing.T, hasHeuristic bool) {
 		c := heuristicCluster(t, hasHeuristic)
 		runner := c.dc()
@@ -100,7 +100,7 @@ func TestQuorumLossCancelsDelayedFencingAfterHeuristic(t *testing.T) {
 // The partition heals long before the attempt times out. After the timeout, the cluster must not retry from
 // another node, even if a heuristic device (fence_heuristics_ping) in the same fencing level has already
 // succeeded.
-func TestFencingTimeoutCausesNoRetryAfterTargetRejoins(t *testing.T) {
+func TestFailedFencingIsNotRetriedAfterTargetRejoins(t *testing.T) {
 	withControl(t, "heuristic", func(t *testing.T, hasFirst bool) {
 		c := levelCluster(t, "fence_heuristics_ping", hasFirst)
 		target := (c.dc().i + 1) % 3

@@ -11,7 +11,7 @@ import (
 // This test checks that a delayed fencing is canceled if the node that runs the fence device loses its messaging
 // daemon during the delay. Without its messaging daemon, that node could not notice that the target has rejoined
 // or that quorum has been lost.
-func TestMessagingDaemonCrashCancelsDelayedFencing(t *testing.T) {
+func TestDelayedFencingIsCanceledWhenMessagingDaemonDies(t *testing.T) {
 	c := newCluster(t, 1, 5, fencedConfig()).bootAndSettle()
 	c.configure("resources", deviceParameter("pcmk_delay_base", "20s"))
 	dc := c.dc()

@@ -15,7 +15,7 @@ import (
 // When the journal is lost, the executor's call IDs start at 1 again. An administrator then injects a resource
 // failure, which must get one of the new, low call IDs. If the failure got a high call ID from the old sequence,
 // it would look newer than the operations that recover the resource.
-func TestInjectedFailureAfterExecutorJournalLoss(t *testing.T) {
+func TestInjectedFailureAfterExecutorLosesJournal(t *testing.T) {
 	c := newCluster(t, 2, 3, onlyR0OnNode3(fencedConfig())).bootAndSettle()
 	n := c.nodes[2]
 	n.lrm.begin(queue.Saved{LastCall: 100_000}) // The node has been up for a long time.

@@ -20,7 +20,7 @@ func (c *twoMonitors) editMonitor(id, attributes string) {
 // r0 is unmanaged, monitor A starts to fail and keeps failing. Monitor B fails once and then succeeds again. An
 // administrator disables monitor B for 30 seconds, and later makes r0 managed again. The cluster must then recover
 // r0, because monitor A is still failing.
-func TestDisablingMonitorKeepsFailureOfSecondMonitor(t *testing.T) {
+func TestDisablingOneMonitorDoesNotClearOtherFailures(t *testing.T) {
 	for _, name := range []string{"control without the pause", "control without the failure of B", "scenario"} {
 		withTwoMonitors(t, name, "restart", "restart", func(t *testing.T, c *twoMonitors) {
 			c.setMeta("r0", "is-managed", "false")
@@ -48,7 +48,7 @@ func TestDisablingMonitorKeepsFailureOfSecondMonitor(t *testing.T) {
 // failure. While r0 is unmanaged, monitor A fails once and then succeeds again. When r0 becomes managed again, it
 // therefore needs no recovery. Later, monitor A reports "degraded", and an administrator turns maintenance mode on
 // and off. The cluster must not restart r0.
-func TestDegradedResultAfterOldFailureCausesNoRestart(t *testing.T) {
+func TestDegradedResultDoesNotTriggerRecoveryFromOldFailure(t *testing.T) {
 	for name, rc := range map[string]int{"control": 0, "degraded": 190} {
 		withTwoMonitors(t, name, "restart", "restart", func(t *testing.T, c *twoMonitors) {
 			c.setMeta("r0", "is-managed", "false")
@@ -113,7 +113,7 @@ func TestRestartingFailedMonitorDoesNotPreventFencing(t *testing.T) {
 // This test checks that the failure of a second monitor does not cancel the fencing of a remote node. The resource
 // r0 runs on the remote node "far". Monitor A, which has on-fail=fence, fails once and then succeeds again. While
 // the fence device waits for its delay to pass, monitor B fails too. The remote node must still be fenced.
-func TestSecondMonitorFailureDoesNotCancelRemoteNodeFencing(t *testing.T) {
+func TestRemoteNodeIsStillFencedWhenSecondMonitorFails(t *testing.T) {
 	const ops = `<op id="r0a" name="monitor" interval="4s" on-fail="fence"/><op id="r0b" name="monitor" interval="5s"/>`
 	for name, rc := range map[string]int{"control": 0, "scenario": 1} {
 		t.Run(name, func(t *testing.T) {

@@ -54,7 +54,7 @@ func (c *cluster) acceptsCertificate(op lrmd.Op, node string) bool {
 	return true
 }
 
-func TestStartCertificateContainsSafetyEvidence(t *testing.T) {
+func TestCertificateStatesWhyStartIsSafe(t *testing.T) {
 	for _, row := range []struct {
 		config string
 		fault  func(*cluster, int)
@@ -77,7 +77,7 @@ func TestStartCertificateContainsSafetyEvidence(t *testing.T) {
 // This test checks that a faulty transition graph cannot make a resource active on two nodes. The test corrupts
 // the graph by removing the dependencies of all start actions, so the starts wait neither for stops nor for
 // fencing. The nodes must refuse those starts, and a refused start must not count as a resource failure.
-func TestPlanWithoutOrderingCannotStartResourceTwice(t *testing.T) {
+func TestFaultyTransitionCannotStartResourceOnTwoNodes(t *testing.T) {
 	for _, fault := range []func(*cluster, int){(*cluster).requestShutdown, func(c *cluster, i int) { c.split(map[int]int{i: 1}) }} {
 		c := formedCluster(t, 10, fencedConfig())
 		c.faultyPlans, c.slow["r0 stop"] = true, 5*time.Second

@@ -16,7 +16,7 @@ import (
 // This test checks that a client's fencing request fails if the fence device reports success but the target stays
 // in the ring. Clients such as a lock manager take a successful fencing to mean that the machine is off. A machine
 // that is in the ring is not off, even if the cluster runs no resources there.
-func TestClientFencingFailsIfTargetStaysInRing(t *testing.T) {
+func TestFencingRequestFailsIfTargetStaysInRing(t *testing.T) {
 	for title, prepare := range map[string]func(*cluster, *simNode){
 		"member":              func(*cluster, *simNode) {},
 		"controller has died": func(c *cluster, n *simNode) { c.killCRM(n.i, time.Hour) },
@@ -46,7 +46,7 @@ func TestClientFencingFailsIfTargetStaysInRing(t *testing.T) {
 
 // This test checks that a client's fencing request succeeds if the target reboots so quickly that the other nodes
 // never see a ring without the target. The target runs no controller before or after the reboot.
-func TestClientFencingSucceedsAfterQuickReboot(t *testing.T) {
+func TestFencingRequestSucceedsIfTargetRebootsQuickly(t *testing.T) {
 	c := formedCluster(t, 641, fencedConfig())
 	c.devicesLie = true
 	client, target := c.nodes[(c.dc().i+1)%3], c.nodes[(c.dc().i+2)%3]

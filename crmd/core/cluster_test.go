@@ -55,7 +55,7 @@ func TestResourcesStartAtOnceWhenAllNodesArePresent(t *testing.T) {
 	formedCluster(t, 1, unfencedConfig())
 }
 
-func TestResourcesOfALostNodeStartElsewhere(t *testing.T) {
+func TestResourcesFailOverWhenNodeIsLost(t *testing.T) {
 	for i := range 3 {
 		c := formedCluster(t, uint64(10+i), unfencedConfig())
 		c.crash(i)
@@ -221,7 +221,7 @@ func TestSimultaneousShutdownOfAllNodesSucceeds(t *testing.T) {
 	}
 }
 
-func TestNodeWithoutDCStopsOwnResources(t *testing.T) {
+func TestShutdownWithoutDCStopsLocalResources(t *testing.T) {
 	c := formedCluster(t, 72, unfencedConfig())
 	on := c.runningOn("r0")
 	n := c.nodes[on[4]-'1']
@@ -236,7 +236,7 @@ func TestNodeWithoutDCStopsOwnResources(t *testing.T) {
 
 // This test checks that the majority partition gives an isolated node time to stop its resources when fencing is
 // disabled. The DC of the majority must wait for that time before it starts the resources elsewhere.
-func TestMajorityWaitsForAnIsolatedNodeToStopResources(t *testing.T) {
+func TestMajorityWaitsUntilIsolatedNodeStopsResources(t *testing.T) {
 	for seed := range uint64(30) {
 		c := formedCluster(t, 100+seed, unfencedConfig())
 		cut := int(seed % 3)
@@ -259,7 +259,7 @@ func TestMajorityWaitsForAnIsolatedNodeToStopResources(t *testing.T) {
 // Call the three nodes A, B and C, where A is the DC. First A is isolated, and B and C form the majority. Later B
 // is isolated, and A and C form a new majority. The new majority must wait for B to stop its resources. Although A
 // lost contact with B long ago, B has only just lost quorum.
-func TestNewMajorityWaitsForTheOldMajority(t *testing.T) {
+func TestNewMajorityWaitsUntilOldMajorityStopsResources(t *testing.T) {
 	for seed := range uint64(10) {
 		c := formedCluster(t, 130+seed, unfencedConfig())
 		alone, next := c.dc().i, (c.dc().i+1)%3
@@ -301,7 +301,7 @@ func TestControllerCrashDuringResourceStart(t *testing.T) {
 // This test checks that an operation result is not lost if it arrives while the node is joining a new DC. A
 // joining node sends its operation history to the DC, and the history is written to the CIB a little later. The
 // test varies the timing so that a resource start completes after the history is sent but before it is written.
-func TestResultThatArrivesDuringJoinIsNotLost(t *testing.T) {
+func TestOperationResultIsNotLostDuringJoin(t *testing.T) {
 	here := ""
 	for _, r := range all {
 		here += fmt.Sprintf(`<rsc_location id="l%s" rsc="%s" node="node3" score="1000"/>`, r, r)

@@ -19,7 +19,7 @@ import (
 // before the DC has read the confirmation. During the pause, the target boots, starts r0 and is then isolated by a
 // partition. The DC resumes and announces the outdated confirmation. The cluster must nevertheless fence the
 // target.
-func TestDelayedManualConfirmationDoesNotApplyAfterReboot(t *testing.T) {
+func TestLateFencingConfirmationIsIgnoredAfterReboot(t *testing.T) {
 	c, dc, witness, host := idleDCCluster(t)
 	c.deadDevice = "fence"
 	c.crash(host.i)
@@ -57,7 +57,7 @@ func TestDelayedManualConfirmationDoesNotApplyAfterReboot(t *testing.T) {
 	c.wantFencings(host.name, before+1)
 }
 
-func TestManualConfirmationGetsReplyDespiteDCCrash(t *testing.T) {
+func TestManualConfirmationIsAnsweredWhenDCCrashes(t *testing.T) {
 	c := formedCluster(t, 31, fencedConfig())
 	dc := c.dc()
 	client, lost := c.nodes[(dc.i+1)%3], c.nodes[(dc.i+2)%3]

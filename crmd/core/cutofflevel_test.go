@@ -50,7 +50,7 @@ func TestStorageFencingIsRecordedRegardlessOfDeviceOrder(t *testing.T) {
 }
 
 // This test checks that a node remains fenced from storage after a client has switched the node's power on.
-func TestPowerOnDoesNotEndStorageFencing(t *testing.T) {
+func TestStorageFencingPersistsAfterSwitchingPowerOn(t *testing.T) {
 	// The power switch is configured as the second fencing level. The storage device in the first level cannot run
 	// the "on" action for an absent node, but the power switch can.
 	config := strings.NewReplacer(
@@ -66,7 +66,7 @@ func TestPowerOnDoesNotEndStorageFencing(t *testing.T) {
 	c.returnWithRunningServices(n)
 }
 
-func TestPartlyFencedNodeIsUnfencedAfterADCChange(t *testing.T) {
+func TestNewDCUnfencesPartlyFencedNode(t *testing.T) {
 	c := newCluster(t, 2603, 3, fabricConfig("fence,port")).bootAndSettle()
 	former := c.dc()
 	n, client := c.nodes[(former.i+1)%3], c.nodes[(former.i+2)%3]

@@ -14,7 +14,7 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-func TestTransitionEngineOutageMovesOnlyTheDCRole(t *testing.T) {
+func TestOutageOfTransitionEngineMovesOnlyDCRole(t *testing.T) {
 	for _, daemon := range []step.Daemon{step.SchedulerDaemon, step.TransitionDaemon} {
 		c := formedCluster(t, 1, fencedConfig())
 		old, starts := c.dc(), c.check.starts
@@ -31,7 +31,7 @@ func TestTransitionEngineOutageMovesOnlyTheDCRole(t *testing.T) {
 	}
 }
 
-func TestOnlyFailedSchedulerRunsMoveTheDCRole(t *testing.T) {
+func TestDCRoleMovesOnlyIfSchedulerFails(t *testing.T) {
 	for err, wantMove := range map[error]bool{errors.New("connection refused"): true, context.Canceled: false} {
 		c := formedCluster(t, 2, fencedConfig())
 		old := c.dc()
@@ -45,7 +45,7 @@ func TestOnlyFailedSchedulerRunsMoveTheDCRole(t *testing.T) {
 	}
 }
 
-func TestExecutorOrCIBOutageCausesPromptFencing(t *testing.T) {
+func TestNodeWithoutExecutorOrCIBIsFencedPromptly(t *testing.T) {
 	for _, lost := range []step.Event{step.LRMLost{}, step.CIBLost{}, step.DaemonLost{Daemon: step.ExecutorDaemon}} {
 		c := formedCluster(t, 3, fencedConfig())
 		n := c.nodes[c.runningOn("r0")[4]-'1']
@@ -54,7 +54,7 @@ func TestExecutorOrCIBOutageCausesPromptFencing(t *testing.T) {
 	}
 }
 
-func TestNodeIsFencedIfItsExecutorKeepsCrashing(t *testing.T) {
+func TestNodeIsFencedIfExecutorKeepsCrashing(t *testing.T) {
 	c := formedCluster(t, 4, fencedConfig())
 	n := c.nodes[c.runningOn("r0")[4]-'1']
 	for range 14 {
@@ -85,7 +85,7 @@ func TestNodeInMaintenanceToleratesExecutorOutage(t *testing.T) {
 	}
 }
 
-func TestEmptyQuorumViewIsNotQuorumLoss(t *testing.T) {
+func TestEmptyQuorumViewDoesNotMeanLossOfQuorum(t *testing.T) {
 	for back, wantStop := range map[time.Duration]bool{300 * time.Millisecond: false, 3 * time.Second: true} {
 		c := formedCluster(t, 7, unfencedConfig())
 		n := c.nodes[c.runningOn("r0")[4]-'1']

@@ -23,7 +23,7 @@ func (c *cluster) restartStacks(nodes ...*simNode) {
 }
 
 // The simulation's checker fails this test if r1 starts elsewhere while it still runs in the guest.
-func TestNoDuplicateStartAfterGuestDeletionInMaintenance(t *testing.T) {
+func TestDeletingGuestInMaintenanceCausesNoDuplicateStart(t *testing.T) {
 	for name, upkeep := range map[string]func(c *cluster, guest *simNode){
 		"nothing else happens": func(*cluster, *simNode) {},
 		"all stacks restart":   func(c *cluster, _ *simNode) { c.restartStacks(c.nodes...) },

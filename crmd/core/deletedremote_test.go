@@ -33,7 +33,7 @@ func (c *cluster) powerCycleClusterNodes() {
 	c.runFor(time.Minute)
 }
 
-func TestNoDuplicateStartAfterRemoteNodeDeletionInMaintenance(t *testing.T) {
+func TestDeletingRemoteNodeInMaintenanceCausesNoDuplicateStart(t *testing.T) {
 	for name, steps := range map[string]func(c *cluster){
 		"cold start": func(c *cluster) {
 			c.deleteAndSettle(farConnection)
@@ -77,7 +77,7 @@ func TestNoDuplicateStartAfterRemoteNodeDeletionInMaintenance(t *testing.T) {
 	}
 }
 
-func TestDeletedIdleRemoteNodeIsNotFencedAfterColdStart(t *testing.T) {
+func TestColdStartDoesNotFenceDeletedIdleRemoteNode(t *testing.T) {
 	c := withEditedRemotes(t)
 	c.deleteAndSettle(farConnection)
 	c.powerCycleClusterNodes()

@@ -9,7 +9,7 @@ import (
 )
 
 // The simulation's checker fails this test if r1 starts elsewhere while it still runs in the guest.
-func TestRecoveryWaitsForStopOfGuestDeletedBeforeProbe(t *testing.T) {
+func TestRecoveryWaitsUntilDeletedUnprobedGuestStops(t *testing.T) {
 	erasures := map[string]func(c *cluster, inner *simNode){
 		"refresh of a failed container": func(c *cluster, _ *simNode) {
 			c.failingMonitors["vm"] = true

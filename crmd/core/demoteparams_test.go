@@ -41,7 +41,7 @@ func TestDemotionUsesOldParametersAfterParameterChange(t *testing.T) {
 	}
 }
 
-func TestDemoteAndNotifyUseParametersOfRunningInstance(t *testing.T) {
+func TestDemotionAndNotificationsUseOldParameters(t *testing.T) {
 	for _, action := range []string{"notify", "demote"} {
 		t.Run(action, func(t *testing.T) {
 			own := `<op id="own" name="` + action + `" interval="0"><instance_attributes id="own-params">

@@ -15,7 +15,7 @@ import (
 // resource might be running on node2 is in the source node's operation history. The test then erases the status
 // section, which contains that history. The cluster must still assume that node2 might run the resource, and must
 // fence node2 when maintenance mode ends.
-func TestDepartedMigrationTargetIsFencedAfterStatusLoss(t *testing.T) {
+func TestMigrationTargetIsFencedAfterLossOfStatusSection(t *testing.T) {
 	for name, restart := range map[string]bool{"same controllers": false, "restarted controllers": true} {
 		t.Run(name, func(t *testing.T) {
 			c := clusterMidMigration(t, "node2")

@@ -13,7 +13,7 @@ import (
 // This test checks that a healthy VM on node1 is not disturbed when node3 reboots after being fenced from storage.
 // The VM's agent returns an error on any node that cannot read the VM's disks. A probe of the VM on node3 would
 // therefore fail until node3 has been unfenced.
-func TestRebootOfStorageFencedNodeDoesNotRestartVM(t *testing.T) {
+func TestVMKeepsRunningWhenFencedPeerReboots(t *testing.T) {
 	for name, tc := range map[string]struct {
 		migrates string
 		actions  []string // the actions that fail without disks

@@ -29,7 +29,7 @@ func (c *cluster) allLeft() bool {
 
 // This test checks that all nodes complete their shutdown if the nodes are shut down in quick succession. With
 // such timing, a node's shutdown request can reach a DC that is already leaving the cluster.
-func TestStaggeredShutdownsAllComplete(t *testing.T) {
+func TestNodesCanShutDownInQuickSuccession(t *testing.T) {
 	for seed := range uint64(60) {
 		c := formedCluster(t, 700+seed, unfencedConfig())
 		gap := time.Duration(seed) * 3 * time.Millisecond
@@ -47,7 +47,7 @@ func TestStaggeredShutdownsAllComplete(t *testing.T) {
 
 // This test checks that a node's shutdown request stays in force when the DC changes, even if the node that is
 // shutting down becomes the new DC.
-func TestShutdownRequestSurvivesAChangeOfDC(t *testing.T) {
+func TestShutdownRequestSurvivesChangeOfDC(t *testing.T) {
 	for i := range 2 {
 		c := formedCluster(t, 760+uint64(i), unfencedConfig())
 		for _, r := range all {
@@ -104,7 +104,7 @@ func (c *cluster) countLogged(text string) int {
 	return count
 }
 
-func TestBlockedShutdownReportsReasonAndGivesUp(t *testing.T) {
+func TestBlockedShutdownLogsCauseAndTimesOut(t *testing.T) {
 	c := newCluster(t, 790, 3, unfencedConfig())
 	c.failures["r0 stop node1"], c.failures["r0 stop node2"], c.failures["r0 stop node3"] = 1, 1, 1
 	for i := range c.nodes {
@@ -133,7 +133,7 @@ func TestBlockedShutdownReportsReasonAndGivesUp(t *testing.T) {
 
 // This test checks that a node does not leave cleanly if it has to stop its resources without a DC and one stop
 // fails. After a clean exit, the other nodes would assume that the resource had stopped.
-func TestFailedStopPreventsCleanExitOfAnIsolatedNode(t *testing.T) {
+func TestIsolatedNodeDoesNotExitCleanlyIfStopFails(t *testing.T) {
 	c := formedCluster(t, 791, unfencedConfig())
 	on := c.runningOn("r0")
 	c.failures["r0 stop "+on] = 1
@@ -154,7 +154,7 @@ const unmanagedR0 = `<primitive id="r0"><meta_attributes id="r0a"><nvpair id="r0
 
 // This test checks that the other nodes recover the resources of a node that loses its messaging daemon in the
 // middle of its shutdown.
-func TestMessagingDaemonLossDuringShutdown(t *testing.T) {
+func TestLossOfMessagingDaemonDuringShutdown(t *testing.T) {
 	for _, config := range []string{unfencedConfig(), fencedConfig()} {
 		for i := range 3 {
 			for _, gap := range []time.Duration{0, 2 * time.Millisecond, 10 * time.Millisecond} {
@@ -188,7 +188,7 @@ func TestIsolatedNodeStopsNothingInMaintenanceMode(t *testing.T) {
 
 // This test checks the shutdown of a node that becomes isolated after it has requested the shutdown. The node's
 // unmanaged resource must keep running, and must not block the shutdown.
-func TestIsolatedNodeLeavesUnmanagedResourcesRunningAtShutdown(t *testing.T) {
+func TestShutdownOfIsolatedNodeDoesNotStopUnmanagedResources(t *testing.T) {
 	for seed := range uint64(6) {
 		c := formedCluster(t, 1120+seed, unfencedConfig())
 		c.configure("resources", unmanagedR0)

@@ -14,7 +14,7 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-func TestClusterWideCIBOutageRemovesNoNode(t *testing.T) {
+func TestNoNodeWithdrawsIfAllCIBDaemonsFail(t *testing.T) {
 	for _, config := range []string{unfencedConfig(), fencedConfig()} {
 		c := formedCluster(t, 42, config)
 		for _, n := range c.nodes {
@@ -30,7 +30,7 @@ func TestClusterWideCIBOutageRemovesNoNode(t *testing.T) {
 	}
 }
 
-func TestExemptResourceDoesNotBlockFailoverAfterCIBOutage(t *testing.T) {
+func TestUnmanagedResourceDoesNotBlockFailoverAfterCIBOutage(t *testing.T) {
 	for _, meta := range []string{`name="requires" value="nothing"`, `name="is-managed" value="false"`} {
 		location := `<constraints><rsc_location id="l0" rsc="r0" node="node2" score="100"/>` +
 			`<rsc_location id="l1" rsc="r1" node="node2" score="100"/></constraints>`
@@ -43,7 +43,7 @@ func TestExemptResourceDoesNotBlockFailoverAfterCIBOutage(t *testing.T) {
 	}
 }
 
-func TestCrashingDaemonCausesFencingDespiteControllerRestart(t *testing.T) {
+func TestRepeatedDaemonCrashesCauseFencingEvenIfControllerRestarts(t *testing.T) {
 	c := formedCluster(t, 44, fencedConfig())
 	n := c.nodeRunning("r0")
 	for i := range 150 {
@@ -61,7 +61,7 @@ func TestCrashingDaemonCausesFencingDespiteControllerRestart(t *testing.T) {
 	}
 }
 
-func TestRecoveredNodeCanBecomeDCAfterAnOutage(t *testing.T) {
+func TestRecoveredNodeCanBecomeDCAfterOutage(t *testing.T) {
 	c := formedCluster(t, 45, fencedConfig())
 	for _, n := range c.nodes {
 		n.handleEvent(step.DaemonLost{Daemon: step.SchedulerDaemon})
@@ -76,7 +76,7 @@ func TestRecoveredNodeCanBecomeDCAfterAnOutage(t *testing.T) {
 	c.waitFor("a working DC", 30*time.Second, func() bool { return c.dc() != nil && c.dc() != broken })
 }
 
-func TestSlowSchedulerFailuresMoveTheDCRole(t *testing.T) {
+func TestDCRoleMovesIfSchedulerIsSlowToFail(t *testing.T) {
 	c := formedCluster(t, 46, fencedConfig())
 	old := c.dc()
 	for range 4 {
@@ -88,7 +88,7 @@ func TestSlowSchedulerFailuresMoveTheDCRole(t *testing.T) {
 	}
 }
 
-func TestNodeAbandonsShutdownWithoutAnExecutor(t *testing.T) {
+func TestNodeAbandonsShutdownIfExecutorIsDown(t *testing.T) {
 	for _, config := range []string{unfencedConfig(), fencedConfig()} {
 		c := formedCluster(t, 8, config)
 		n := c.nodes[c.runningOn("r0")[4]-'1']

@@ -173,7 +173,7 @@ func TestMonitorResumesAfterRecoveryByDemotion(t *testing.T) {
 	c.waitFor("recovery of the promoted instance", 10*time.Minute, c.runsOnce(promotedOf(cloned)))
 }
 
-func TestRefreshDuringMetadataCallKeepsMonitor(t *testing.T) {
+func TestMonitorSurvivesRefreshDuringMetadataCall(t *testing.T) {
 	c := newCluster(t, 2, 3, preferNode(fencedConfig(), "node3", "r0")).bootAndSettle()
 	n := c.nodes[2]
 	c.killCRM(2, 100*time.Millisecond)
@@ -187,7 +187,7 @@ func TestRefreshDuringMetadataCallKeepsMonitor(t *testing.T) {
 	c.waitFor("recovery", time.Hour, c.runsOnce("r0"))
 }
 
-func TestQueuedNotificationDoesNotFailBehindSlowMonitor(t *testing.T) {
+func TestSlowMonitorDoesNotMakeQueuedNotificationFail(t *testing.T) {
 	config := withPromotable(fencedConfig(), `<nvpair id="dbs-notify" name="notify" value="true"/>`)
 	config = strings.ReplaceAll(config, `interval="11s"`, `interval="11s" timeout="5min"`)
 	c := newCluster(t, 8, 3, config).bootAndSettle()

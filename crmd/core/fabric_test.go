@@ -82,7 +82,7 @@ func TestAutomaticUnfencingCoversEveryNode(t *testing.T) {
 	}
 }
 
-func TestRebootRequestDoesNotUnfenceNodeBeforeRejoin(t *testing.T) {
+func TestRebootActionUnfencesNodeOnlyAfterRejoin(t *testing.T) {
 	c := newCluster(t, 2601, 3, fabricConfig("fence,port")).bootAndSettle()
 	n := c.nodes[(c.dc().i+1)%3]
 	c.fenceRuns = nil
@@ -97,7 +97,7 @@ func TestRebootRequestDoesNotUnfenceNodeBeforeRejoin(t *testing.T) {
 	c.wantRuns(n, "fence off, port off, fence on by itself, port on")
 }
 
-func TestNodesAreUnfencedAgainAfterAParameterChange(t *testing.T) {
+func TestNodesAreUnfencedAgainAfterParameterChange(t *testing.T) {
 	c := newCluster(t, 2602, 3, fabricConfig("fence")).bootAndSettle()
 	c.fenceRuns = nil
 	c.nodes[(c.dc().i+1)%3].last["cib"] = c.now + 3*time.Second // This node receives the change late.
@@ -122,7 +122,7 @@ func TestPartlyFencedNodeIsUnfencedAgain(t *testing.T) {
 // This test checks that a new DC unfences a node after the previous DC has had that node fenced from storage. With
 // the chosen random seeds, the previous DC requests the fencing and then loses the DC role before the fence device
 // acts.
-func TestNewDCUnfencesANodeAfterLateStorageFencing(t *testing.T) {
+func TestNewDCUnfencesNodeAfterLateStorageFencing(t *testing.T) {
 	for _, seed := range []uint64{1047, 1054} {
 		c := newCluster(t, seed, 3+int(seed%3), fabricConfig("fence,port"))
 		c.runRandomFaults(c.injectFault)
@@ -158,7 +158,7 @@ func (c *cluster) runRandomFabricFaults() {
 
 // This test checks that a fencing delay decides which node survives when a two-node cluster splits and each node
 // tries to fence the other. The delay comes from pcmk_delay_base or from priority-fencing-delay.
-func TestFencingDelayDecidesTwoNodeFencingRace(t *testing.T) {
+func TestDelayDecidesFencingRaceBetweenTwoNodes(t *testing.T) {
 	for seed := range uint64(8) {
 		c := newCluster(t, 2610+seed, 2, withOption(fencedConfig(), "no-quorum-policy", "ignore")).bootAndSettle()
 		winner := c.nodes[seed%2].name
@@ -176,7 +176,7 @@ func TestFencingDelayDecidesTwoNodeFencingRace(t *testing.T) {
 	}
 }
 
-func TestFencingDelaysAddUp(t *testing.T) {
+func TestRequestedDelayIsAddedToDelayOfFenceDevice(t *testing.T) {
 	c := formedCluster(t, 2620, fencedConfig())
 	c.fenceOK = func(string) bool { return false }
 	c.configure("resources", deviceParameter("pcmk_delay_base", "2s"))

@@ -25,7 +25,7 @@ func (c *cluster) failStopOn(n *simNode) {
 // This test checks that a storage fencing is canceled if the target reboots and rejoins during the fence device's
 // delay. The cause of the fencing is a failed stop. The reboot has stopped the resource, and the fence agent has
 // not started yet, so the fencing is unnecessary and can be canceled.
-func TestDelayedStorageFencingIsCanceledAfterAReboot(t *testing.T) {
+func TestDelayedStorageFencingIsCanceledIfTargetReboots(t *testing.T) {
 	c := newCluster(t, 1, 3, withStorageFencing(fencedConfig())).bootAndSettle()
 	c.configure("resources", deviceParameter("pcmk_delay_base", "60s"))
 	n := c.nodes[(c.dc().i+1)%3]

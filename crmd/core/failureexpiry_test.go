@@ -61,7 +61,7 @@ func TestExpiryOfFailureDoesNotDelayRelatedResources(t *testing.T) {
 // normally clears a resource's failures if the configured parameters differ from the parameters that were used to
 // start the resource. An unmanaged resource is never restarted, so its parameters would always differ, and the
 // scheduler would clear the failure in an endless loop.
-func TestParameterChangeKeepsFailureOfUnmanagedResource(t *testing.T) {
+func TestUnmanagedResourceStaysFailedAfterParameterChange(t *testing.T) {
 	c := newCluster(t, 2, 3, r0OnNode1()).bootAndSettle()
 	c.setMeta("r0", "is-managed", "false")
 	c.modify("resources", `<primitive id="r0"><operations><op id="r0n" name="monitor" interval="11s"/></operations>

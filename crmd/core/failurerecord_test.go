@@ -12,7 +12,7 @@ import (
 // This test checks that a cleared failure stays cleared when the controller or the executor restarts. A start
 // fails, and an administrator corrects a parameter, which clears the failure. The executor still stores the result
 // of the failed start, and reports that result again after the restart.
-func TestClearedFailureStaysClearedAfterARestart(t *testing.T) {
+func TestClearedFailureStaysClearedAfterDaemonRestart(t *testing.T) {
 	restarts := map[string]func(c *cluster){
 		"controller": func(c *cluster) { c.killCRM(0, 100*time.Millisecond) },
 		"executor":   func(c *cluster) { c.nodes[0].lrm.restart() },

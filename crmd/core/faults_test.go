@@ -167,7 +167,7 @@ func (c *cluster) restartStack(i int) {
 }
 
 // An administrator starts a resource by hand while the node's stack is down.
-func TestClusterFindsAManuallyStartedService(t *testing.T) {
+func TestClusterFindsManuallyStartedService(t *testing.T) {
 	for seed := range uint64(10) {
 		c := formedCluster(t, 970+seed, unfencedConfig())
 		n := c.nodes[seed%3]
@@ -211,7 +211,7 @@ func (c *cluster) checkCIBMatchesReality() {
 	}
 }
 
-func TestUnprobedResourcesCauseResetOfFencedNode(t *testing.T) {
+func TestFencedNodeIsResetIfProbesAreUnfinished(t *testing.T) {
 	c := formedCluster(t, 980, fencedConfig())
 	n := c.nodes[c.runningOn("r0")[4]-'1']
 	c.devicesLie, c.fenceAnswerDelay = true, 5*time.Second
@@ -224,7 +224,7 @@ func TestUnprobedResourcesCauseResetOfFencedNode(t *testing.T) {
 	}
 }
 
-func TestFencedNodeStopsResourceWithStartInProgress(t *testing.T) {
+func TestFencedNodeStopsResourceThatIsStillStarting(t *testing.T) {
 	c := formedCluster(t, 981, fencedConfig())
 	n := c.nodes[c.runningOn("r1")[4]-'1']
 	c.devicesLie, c.slow["r1 start"] = true, 5*time.Second
@@ -250,7 +250,7 @@ func TestInterruptedStartIsNotRepeatedWithoutQuorum(t *testing.T) {
 	c.waitFor("its stop", time.Second, func() bool { return c.runningOn("r1") == "" })
 }
 
-func TestUnfencingWaitsForJoinOfStorageFencedNode(t *testing.T) {
+func TestNodeIsUnfencedOnlyAfterJoining(t *testing.T) {
 	c := newCluster(t, 983, 3, withStorageFencing(fencedConfig())).bootAndSettle()
 	c.killMessaging(2, 4*time.Second)
 	c.killCRM(2, 8*time.Second)
@@ -259,7 +259,7 @@ func TestUnfencingWaitsForJoinOfStorageFencedNode(t *testing.T) {
 	}
 }
 
-func TestWatchdogWaitEndsWhenTheControllerReturns(t *testing.T) {
+func TestWatchdogFencingEndsWhenControllerReturns(t *testing.T) {
 	c := formedCluster(t, 984, watchdogConfig())
 	c.runFor(2 * time.Second)
 	c.killCRM(2, 4*time.Second)
@@ -277,7 +277,7 @@ func TestRemoteStartIsRecordedBeforeExecution(t *testing.T) {
 	}
 }
 
-func TestStackRestartDoesNotUnfenceRunningServices(t *testing.T) {
+func TestRestartedNodeWithRunningServicesIsNotUnfenced(t *testing.T) {
 	for _, parts := range []map[int]int{{}, {2: 1}} {
 		c := newCluster(t, 986, 3, withStorageFencing(fencedConfig())).bootAndSettle()
 		c.killCRM(2, time.Hour)
@@ -291,7 +291,7 @@ func TestStackRestartDoesNotUnfenceRunningServices(t *testing.T) {
 	}
 }
 
-func TestFencingDoesNotStayPendingAfterADCChange(t *testing.T) {
+func TestFencingDoesNotStayPendingAfterChangeOfDC(t *testing.T) {
 	c := formedCluster(t, 987, fencedConfig())
 	c.send(c.nodes[(c.dc().i+1)%3], &wire.Message{FenceEvent: &wire.FenceEvent{ID: "late", Target: "node3", Action: "reboot", State: fencing.StatePending}})
 	if c.runFor(time.Minute); c.isFencing() {

@@ -30,7 +30,7 @@ func TestSlowQuorumDeviceCausesNoSecondFencing(t *testing.T) {
 // This test checks that a node is fenced a second time if it stays in the ring for too long after the first
 // fencing. Here the node stays longer than the ring should need to detect its loss, so the node might have
 // survived the first fencing.
-func TestFencingIsRepeatedIfTargetLeavesRingLate(t *testing.T) {
+func TestFencingIsRepeatedIfTargetStaysInRing(t *testing.T) {
 	for _, hold := range []time.Duration{0, 18 * time.Second} {
 		t.Run(hold.String(), func(t *testing.T) {
 			c := formedOnNode3(t, 10)

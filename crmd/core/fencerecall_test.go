@@ -50,7 +50,7 @@ func TestDelayedFencingIsCanceledWhenCauseEnds(t *testing.T) {
 	}
 }
 
-func TestClientFencingProceedsAfterTerminateAttributeIsCleared(t *testing.T) {
+func TestClearingTerminateAttributeDoesNotCancelManualFencing(t *testing.T) {
 	c, n := withDelayedFencing(t)
 	c.terminate(n)
 	c.dc().handleEvent(step.Fence{Token: 1 << 41, Node: n.name, Action: "reboot"})
@@ -72,7 +72,7 @@ func TestSettingTerminateAttributeAgainFencesMember(t *testing.T) {
 
 // This test checks that a fencing delay does not start over when the scheduler runs again and plans the same
 // fencing.
-func TestUnrelatedChangesDoNotPostponeADelayedFencing(t *testing.T) {
+func TestUnrelatedChangesDoNotRestartFencingDelay(t *testing.T) {
 	c, n := withDelayedFencing(t)
 	c.crash(n.i)
 	c.waitFor("fencing", time.Minute, c.isFencing)
@@ -85,7 +85,7 @@ func TestUnrelatedChangesDoNotPostponeADelayedFencing(t *testing.T) {
 
 // This test checks that scheduler runs neither cancel nor delay a client's fencing request in a partition without
 // quorum. The scheduler never plans a fencing in such a partition, but a client is allowed to request one.
-func TestSchedulerRunsDoNotDelayClientFencingInMinority(t *testing.T) {
+func TestSchedulerDoesNotDelayManualFencingWithoutQuorum(t *testing.T) {
 	withControl(t, "new plans", func(t *testing.T, replans bool) {
 		c, n := withDelayedFencing(t)
 		survivor := c.dc()

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-func TestTerminateAttributeFencesANodeOnce(t *testing.T) {
+func TestSettingTerminateAttributeFencesNodeOnce(t *testing.T) {
 	for i := range 3 {
 		c := formedCluster(t, 2630, withOption(fencedConfig(), "stonith-action", "off"))
 		c.reboots = true
@@ -19,7 +19,7 @@ func TestTerminateAttributeFencesANodeOnce(t *testing.T) {
 	}
 }
 
-func TestFailedMonitorCausesFencingWithOnFailFence(t *testing.T) {
+func TestFailedMonitorCausesFencingIfConfigured(t *testing.T) {
 	c := formedCluster(t, 2631, strings.Replace(fencedConfig(), `id="r0m"`, `id="r0m" on-fail="fence"`, 1))
 	n := c.nodes[c.runningOn("r0")[4]-'1']
 	c.crashResource("r0")

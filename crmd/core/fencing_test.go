@@ -65,7 +65,7 @@ func TestDCIsFencedOnlyOnce(t *testing.T) {
 
 // This test checks that a DC is fenced only once after a stop has failed on the DC's own node. The fencing kills
 // the DC before the result arrives, and the next DC must not repeat the fencing.
-func TestDCIsFencedOnceAfterAFailedStop(t *testing.T) {
+func TestDCIsFencedOnceAfterFailedStop(t *testing.T) {
 	for seed := range uint64(20) {
 		c := formedCluster(t, 530+seed, fencedConfig())
 		dc := c.dc()
@@ -118,7 +118,7 @@ func TestDCCrashLeavesNoFencingPending(t *testing.T) {
 // fence-reaction option, the node must either stop its controller or reset itself. A fenced node can still be
 // running if the fence device only cuts off the node's storage or network, or if the device falsely reports
 // success.
-func TestFencedNodeStaysOutOfTheCluster(t *testing.T) {
+func TestFencedNodeStaysOutOfCluster(t *testing.T) {
 	for reaction, resets := range map[string]int{"stop": 0, "panic": 1} {
 		config := strings.Replace(fencedConfig(), `<nvpair id="o1"`, `<nvpair id="o9" name="fence-reaction" value="`+reaction+`"/><nvpair id="o1"`, 1)
 		c := formedCluster(t, 600, config)
@@ -137,7 +137,7 @@ func TestFencedNodeStaysOutOfTheCluster(t *testing.T) {
 
 // This test checks that the second fencing level is tried as soon as the first level has timed out once. The
 // cluster must not retry the hung first level from every node before it moves on.
-func TestHungFirstFencingLevelIsTriedOnlyOnce(t *testing.T) {
+func TestHungFencingLevelIsTriedOnlyOnce(t *testing.T) {
 	config := strings.Replace(fencedConfig(), "<constraints/>", `<constraints/><fencing-topology>
 <fencing-level id="l1" target-pattern="node.*" index="1" devices="fence"/><fencing-level id="l2" target-pattern="node.*" index="2" devices="spare"/></fencing-topology>`, 1)
 	config = strings.Replace(config, "</resources>", `<primitive id="spare" class="stonith" type="fence_sim"/></resources>`, 1)
@@ -261,7 +261,7 @@ func TestFencingIsNotRepeatedAfterDCShutdown(t *testing.T) {
 
 // This test checks that each mistake in the configuration of a fence device is logged exactly once, and before the
 // device is needed.
-func TestFenceDeviceConfigurationErrorsAreLoggedOnce(t *testing.T) {
+func TestMisconfiguredFenceDeviceIsLoggedOnce(t *testing.T) {
 	c := formedCluster(t, 602, strings.Replace(fencedConfig(), "node4", "node7.example.com", 1))
 	const complaint = "fence: pcmk_host_list names node7.example.com, which is not a node"
 	if got := c.countLogged(complaint); got != 1 {

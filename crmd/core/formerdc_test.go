@@ -105,7 +105,7 @@ func TestMinorityDCDoesNotUndoCleanShutdown(t *testing.T) {
 	}
 }
 
-func TestMemberIsNotFencedWhenCIBRefusesNodeStateWrite(t *testing.T) {
+func TestFailedWriteOfNodeStateCausesNoFencing(t *testing.T) {
 	for seed := range uint64(3) {
 		c := formedUnderNode1(t, seed)
 		refused := false

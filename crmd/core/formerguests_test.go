@@ -49,7 +49,7 @@ func TestReplacingContainerRestartsGuestNodeOnce(t *testing.T) {
 	})
 }
 
-func TestChangingBundleRuntimeStopsOldReplicaFirst(t *testing.T) {
+func TestOldReplicaStopsFirstWhenContainerRuntimeChanges(t *testing.T) {
 	const bundle = `<bundle id="box"><meta_attributes id="bm"><nvpair id="bm1" name="target-role" value="Started"/></meta_attributes>
 <podman image="i"/><network control-port="3122"/><primitive id="served" class="ocf" provider="pacemaker" type="Dummy"/></bundle>`
 	c := newCluster(t, 1, 3, strings.Replace(fencedConfig(), "</resources>", bundle+"</resources>", 1))

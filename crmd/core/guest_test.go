@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-func TestGuestCrashDuringConnectDoesNotBanHost(t *testing.T) {
+func TestHostIsNotBannedIfGuestCrashesWhileConnecting(t *testing.T) {
 	for seed := range uint64(5) {
 		c, _ := formedWithRemotes(t, seed, "")
 		inner := c.remote("inner")

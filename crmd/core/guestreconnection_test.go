@@ -127,7 +127,7 @@ func TestMigratedGuestSurvivesCrashOfFormerHost(t *testing.T) {
 // This test checks that r2 does not start while its prerequisite r1 is down. The resource r1 normally runs on a
 // guest node. The guest crashes while its container resource is in maintenance, and an administrator cleans up the
 // failures before the maintenance ends.
-func TestCleanupOfCrashedGuestDoesNotStartDependentEarly(t *testing.T) {
+func TestStartOrderHoldsAfterCleanupOfCrashedGuest(t *testing.T) {
 	withControl(t, "cleanup", func(t *testing.T, cleans bool) {
 		s := newOrderedRemote(t, "inner")
 		s.setOwnMeta("vm", "maintenance", true)

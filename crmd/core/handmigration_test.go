@@ -39,7 +39,7 @@ func TestGuestSurvivesManualMigrationInMaintenanceMode(t *testing.T) {
 
 // This test checks that a guest counts as running until the probe of its container has finished. Maintenance mode
 // ends while that probe is pending.
-func TestGuestKeepsRunningDuringPendingContainerProbe(t *testing.T) {
+func TestGuestKeepsRunningWhileContainerIsProbed(t *testing.T) {
 	for name, interrupt := range map[string]func(c *cluster, host *simNode){
 		"second refresh":     func(c *cluster, _ *simNode) { c.cleanUp(crmd.CleanupRequest{}) },
 		"controller restart": func(c *cluster, host *simNode) { c.killCRM(host.i, 100*time.Millisecond) },

@@ -28,7 +28,7 @@ func (c *cluster) awaitRecovery(limit time.Duration) time.Duration {
 	return c.waitFor("recovery", limit, func() bool { return c.isIdle() && c.allRunning() })
 }
 
-func TestFenceDeviceStillRunsAfterHistoryWasCleared(t *testing.T) {
+func TestFencingStillWorksAfterClearingFencingHistory(t *testing.T) {
 	c := formedCluster(t, 2700, fencedConfig())
 	n := c.nodes[(c.dc().i+1)%3]
 	for round := 1; round <= 3; round++ {
@@ -75,7 +75,7 @@ func (c *cluster) stopStack(n *simNode) {
 	c.runFor(time.Minute)
 }
 
-func TestEarlierFencingDoesNotCountAfterTheNodeReboots(t *testing.T) {
+func TestEarlierFencingDoesNotCountAfterNodeReboots(t *testing.T) {
 	c := formedOnNode3(t, 2)
 	c.crash(2)
 	c.runFor(10 * time.Second)
@@ -88,7 +88,7 @@ func TestEarlierFencingDoesNotCountAfterTheNodeReboots(t *testing.T) {
 	c.wantFencings("node3", 2)
 }
 
-func TestStatusLossFencesOnlyNodesWithActiveResources(t *testing.T) {
+func TestOnlyNodesWithResourcesAreFencedAfterLossOfStatus(t *testing.T) {
 	for want, maintenance := range []string{"false", "true"} {
 		c := formedOnNode3(t, 2)
 		c.setClusterOption("maintenance-mode", maintenance)
@@ -101,7 +101,7 @@ func TestStatusLossFencesOnlyNodesWithActiveResources(t *testing.T) {
 	}
 }
 
-func TestLongTokenTimeoutDoesNotRepeatAFencing(t *testing.T) {
+func TestLongTokenTimeoutCausesNoSecondFencing(t *testing.T) {
 	c := formedOnNode3(t, 10)
 	for _, n := range c.nodes {
 		n.handleEvent(step.RingTimeouts{Token: 11 * time.Second, Consensus: 13 * time.Second})
@@ -116,7 +116,7 @@ func TestLongTokenTimeoutDoesNotRepeatAFencing(t *testing.T) {
 	c.wantFencings("node3", 1)
 }
 
-func TestFencingSucceedsAfterAVeryFastReboot(t *testing.T) {
+func TestFencingSucceedsIfTargetRebootsVeryQuickly(t *testing.T) {
 	c := formedOnNode3(t, 2)
 	c.nodes[0].handleEvent(step.Fence{Token: 7777, Node: "node3", Action: "reboot"})
 	c.waitFor("the device", time.Minute, func() bool { return c.fenced["node3"] > 0 })
@@ -133,7 +133,7 @@ func TestFencingSucceedsAfterAVeryFastReboot(t *testing.T) {
 	}
 }
 
-func TestRebootRequestFailsWithoutFenceDeviceConfirmation(t *testing.T) {
+func TestRebootRequestFailsUnlessFenceDeviceConfirms(t *testing.T) {
 	for _, seed := range []uint64{2, 3} { // with and without boot IDs
 		c := formedOnNode3(t, seed)
 		c.deadDevice = "fence"
@@ -150,7 +150,7 @@ func TestRebootRequestFailsWithoutFenceDeviceConfirmation(t *testing.T) {
 	}
 }
 
-func TestLateFencingResultDoesNotApplyToTheNextBoot(t *testing.T) {
+func TestLateFencingResultDoesNotApplyToNextBoot(t *testing.T) {
 	c := formedOnNode3(t, 2)
 	c.fenceAnswerDelay = 20 * time.Second
 	c.crash(2)
@@ -162,7 +162,7 @@ func TestLateFencingResultDoesNotApplyToTheNextBoot(t *testing.T) {
 	c.wantFencings("node3", 2)
 }
 
-func TestDelayedFencingIsCanceledWhenTheNodeReturns(t *testing.T) {
+func TestDelayedFencingIsCanceledWhenNodeReturns(t *testing.T) {
 	c := formedOnNode3(t, 2)
 	c.configure("resources", deviceParameter("pcmk_delay_base", "20s"))
 	c.split(map[int]int{2: 1})
@@ -174,7 +174,7 @@ func TestDelayedFencingIsCanceledWhenTheNodeReturns(t *testing.T) {
 	c.checkNoPendingFencing()
 }
 
-func TestFencingIsRecordedForAnUnconnectedRemoteNode(t *testing.T) {
+func TestFencingIsRecordedForUnconnectedRemoteNode(t *testing.T) {
 	c := newCluster(t, 1, 3, fencedConfig()).withRemotes(reconnects)
 	c.crashRemote(c.remote("far"))
 	for i := range c.nodes {

@@ -46,7 +46,7 @@ func TestNewDCHonorsOriginalTimeoutOfRunningOperation(t *testing.T) {
 // This test checks that a new DC does not time out stops that are queued behind slow notify operations. The notify
 // operations began under the previous DC. The new DC cannot see them, because the CIB does not record notify
 // operations as pending.
-func TestNewDCWaitsForStopsQueuedBehindNotifications(t *testing.T) {
+func TestNewDCWaitsWhileNotificationsDelayStopActions(t *testing.T) {
 	config := withPromotable(fencedConfig(), `<nvpair id="dbs-notify" name="notify" value="true"/>`)
 	config = strings.Replace(config, `<op id="db-promoted"`, `<op id="n" name="notify" interval="0" timeout="600s"/><op id="db-promoted"`, 1)
 	c := newCluster(t, 8, 3, config).bootAndSettle()
@@ -65,7 +65,7 @@ func TestNewDCWaitsForStopsQueuedBehindNotifications(t *testing.T) {
 // This test checks that a probe result of "running" does not count as a failure if the probe's transition key has
 // been lost. The executor restarts during a probe, so the controller repeats the probe. The controller then
 // restarts too, and loses the key. The resource must keep running.
-func TestRepeatedProbeOfActiveResourceIsNotFailure(t *testing.T) {
+func TestRepeatedProbeOfActiveResourceDoesNotCountAsFailed(t *testing.T) {
 	c := newCluster(t, 2, 3, preferNode(fencedConfig(), "node3", "r0")).bootAndSettle()
 	c.setMeta("r0", "migration-threshold", "1")
 	n := c.nodes[2]

@@ -13,7 +13,7 @@ import (
 
 var simResources = flag.Int("sim.resources", 48, "resources of the large cluster")
 
-func TestLargeClusterRecoversFourNodesInOneTransition(t *testing.T) {
+func TestLargeClusterRecoversFromLossOfFourNodes(t *testing.T) {
 	var more strings.Builder
 	for i := len(all); i < *simResources; i++ {
 		fmt.Fprintf(&more, `<primitive id="r%d" class="ocf" provider="pacemaker" type="Dummy">

@@ -31,7 +31,7 @@ func rebootDuringFencing(t *testing.T, seed uint64, strays ...string) *cluster {
 	return c
 }
 
-func TestPendingFencingBlocksStartsOnARebootedNode(t *testing.T) {
+func TestRebootedNodeStartsNothingWhileFencingIsPending(t *testing.T) {
 	c := rebootDuringFencing(t, 2)
 	if c.runningOn("r0") == "node3" {
 		c.fatalf("r0 started on node3 while the device was running")
@@ -45,7 +45,7 @@ func TestPendingFencingBlocksStartsOnARebootedNode(t *testing.T) {
 	c.wantFencings("node3", 2)
 }
 
-func TestLateFencingResultAppliesToALostIdleNode(t *testing.T) {
+func TestLateFencingResultAppliesToLostIdleNode(t *testing.T) {
 	c := rebootDuringFencing(t, 2)
 	c.runFor(4 * time.Second)
 	c.crash(2)
@@ -63,7 +63,7 @@ func TestLateFencingResultIsIgnoredForNodeWithResources(t *testing.T) {
 	c.wantFencings("node3", 2)
 }
 
-func TestLateFencingResultIsIgnoredForAnUnprobedNode(t *testing.T) {
+func TestLateFencingResultIsIgnoredForUnprobedNode(t *testing.T) {
 	c := formedOnNode3(t, 2)
 	c.fenceAnswerDelay = 15 * time.Second
 	c.crash(2)
@@ -78,7 +78,7 @@ func TestLateFencingResultIsIgnoredForAnUnprobedNode(t *testing.T) {
 	c.wantFencings("node3", 2)
 }
 
-func TestManualConfirmationIsRefusedForAConnectedRemoteNode(t *testing.T) {
+func TestManualConfirmationIsRefusedForConnectedRemoteNode(t *testing.T) {
 	c, _ := formedWithRemotes(t, 1, reconnects)
 	starts := c.check.starts
 	c.dc().handleEvent(step.ConfirmFenced{Token: 7777, Node: "far"})
@@ -88,7 +88,7 @@ func TestManualConfirmationIsRefusedForAConnectedRemoteNode(t *testing.T) {
 	}
 }
 
-func TestManualConfirmationRecoversALostRemoteNode(t *testing.T) {
+func TestManualConfirmationRecoversLostRemoteNode(t *testing.T) {
 	c, far := formedWithRemotes(t, 1, reconnects)
 	c.fenceOK = func(string) bool { return false }
 	c.crashRemote(far)
@@ -97,7 +97,7 @@ func TestManualConfirmationRecoversALostRemoteNode(t *testing.T) {
 	c.waitFor("recovery", time.Minute, func() bool { return c.runningOn("r0") != "" })
 }
 
-func TestSchedulerTimeoutMovesTheDCRole(t *testing.T) {
+func TestDCRoleMovesIfSchedulerTimesOut(t *testing.T) {
 	c := formedCluster(t, 2, fencedConfig())
 	old := c.dc()
 	c.schedulerDelay = time.Hour

@@ -82,7 +82,7 @@ func TestInstanceIsDemotedAfterLossOfPrerequisite(t *testing.T) {
 
 // This test checks that a prerequisite does not count as lost merely because its operation history was erased. The
 // resources that depend on the prerequisite must keep running while the prerequisite is probed.
-func TestErasingPrerequisiteHistoryDoesNotRestartDependents(t *testing.T) {
+func TestErasingHistoryOfPrerequisiteDoesNotRestartDependents(t *testing.T) {
 	const promotedOn = `<rsc_location id="home" rsc="dbs" role="Promoted" node="NODE" score="1000"/>
 <rsc_order id="upper" first="dbs" first-action="promote" then="g" then-action="start"/>`
 	const onNode3 = `<rsc_location id="home" rsc="dbs" node="node3" score="1000"/>`

@@ -63,7 +63,7 @@ func TestAllNodesJoinAfterPartitionsMerge(t *testing.T) {
 }
 
 // This test checks that a join is retried if any one of its four messages is lost.
-func TestJoinIsRetriedAfterALostMessage(t *testing.T) {
+func TestJoinIsRetriedIfMessageIsLost(t *testing.T) {
 	lost := map[string]func(*wire.Message) bool{
 		"offer":   func(m *wire.Message) bool { return m.Offer != nil && len(m.Offer.To) > 0 },
 		"request": func(m *wire.Message) bool { return m.JoinRequest != nil },
@@ -117,7 +117,7 @@ func TestUnjoinedMemberRequestsNewJoinOffer(t *testing.T) {
 
 // This test checks that an election finishes even if one controller never votes and the other votes arrive very
 // late.
-func TestSilentMemberDoesNotBlockAnElection(t *testing.T) {
+func TestSilentMemberDoesNotBlockElection(t *testing.T) {
 	c := formedCluster(t, 602, unfencedConfig())
 	silent := (c.dc().i + 1) % 3
 	c.killCRM(silent, 100*time.Millisecond)

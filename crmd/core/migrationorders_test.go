@@ -26,7 +26,7 @@ func putInStandby(c *cluster, n *simNode) {
 // This test checks that a migration honors an order constraint between two interleaved clones. Each instance of
 // the dependent clone needs the instance of the prerequisite clone on the same node. A prerequisite instance must
 // therefore not migrate away until the dependent instance on its node has stopped or has been demoted.
-func TestPrerequisiteMigrationWaitsForInterleavedDependent(t *testing.T) {
+func TestMigrationOfCloneInstanceWaitsForDependentInstance(t *testing.T) {
 	for _, test := range []struct{ ending, role, xml string }{
 		{"stop", "", cloneXML("apps", plainXML("clapp"), "interleave=true", "clone-max=2")},
 		{"demote", "+", cloneXML("apps", statefulXML("clapp"), "interleave=true", "promotable=true")},

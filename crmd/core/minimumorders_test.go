@@ -82,7 +82,7 @@ func TestOrderStaysInterleavedWithCloneMin(t *testing.T) {
 
 // This test checks that stopping a prerequisite leaves the dependent resource running if the order is
 // asymmetrical. Such an order only delays the start of the dependent resource.
-func TestAsymmetricalOrderWithCloneMinKeepsDependentRunning(t *testing.T) {
+func TestAsymmetricalOrderWithCloneMin(t *testing.T) {
 	forEachOrderForm(t, "app", `symmetrical="false"`, func(t *testing.T, order string, meta []string) {
 		l := layout{basicLayout: basicLayout{
 			resources:   cloneXML("stores", plainXML("clstore"), meta...) + plainXML("app"),
@@ -125,7 +125,7 @@ func TestCloneMinDoesNotBlockStartAfterPromotion(t *testing.T) {
 
 // This test checks that an instance of an interleaved application clone restarts when the storage instance on the
 // same node fails.
-func TestInterleavedDependentRestartsDespiteCloneMin(t *testing.T) {
+func TestDependentInstanceRestartsDespiteCloneMin(t *testing.T) {
 	forEachOrderForm(t, "apps", "", func(t *testing.T, order string, meta []string) {
 		l := layout{basicLayout: basicLayout{
 			resources:   cloneXML("stores", plainXML("clstore"), meta...) + cloneXML("apps", plainXML("clapp"), "interleave=true"),

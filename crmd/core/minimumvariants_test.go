@@ -13,7 +13,7 @@ import (
 // subtest "reversed", the prerequisite clone is colocated with the dependent clone, which is the opposite of the
 // usual direction. In the subtest "set", the colocation is a resource set that lists a third clone between the two
 // clones.
-func TestMandatoryColocationPreservesInterleavingWithCloneMin(t *testing.T) {
+func TestColocatedClonesStayInterleavedDespiteCloneMin(t *testing.T) {
 	for name, colocation := range map[string]string{
 		"reversed": `<rsc_colocation id="beside" rsc="stores" with-rsc="apps" score="INFINITY"/>`,
 		"set": `<rsc_colocation id="beside" score="INFINITY"><resource_set id="all">
@@ -65,7 +65,7 @@ func TestAsymmetricalOrderWithRequireAllFalse(t *testing.T) {
 // This test checks a plain order constraint (without resource sets) that starts a resource after the promotion of
 // a clone with clone-min=2. Three instances of the clone run, and one is promoted. Either the resource must start,
 // or the scheduler must issue a warning.
-func TestPlainPromotionOrderWithCloneMin(t *testing.T) {
+func TestOrderAfterPromotionWithCloneMin(t *testing.T) {
 	for kind, minimum := range map[string]string{"control": "clone-min=0", "clone-min": "clone-min=2"} {
 		t.Run(kind, func(t *testing.T) {
 			l := layout{basicLayout: basicLayout{

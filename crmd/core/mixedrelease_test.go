@@ -16,7 +16,7 @@ import (
 // fenced from storage. It becomes stale if a DC that runs an older release unfences the node, because such a DC
 // does not know of the attribute. Here the node with the stale attribute restarts its cluster stack in maintenance
 // mode, and must not reset itself.
-func TestStaleStorageFencingAttributeCausesNoReset(t *testing.T) {
+func TestStaleRecordOfStorageFencingCausesNoReset(t *testing.T) {
 	for name, cutOff := range map[string]string{"control with a cleared attribute": "false", "stale attribute": "true"} {
 		t.Run(name, func(t *testing.T) {
 			c := newCluster(t, 1, 3, withStorageFencing(fencedConfig())).bootAndSettle()

@@ -22,7 +22,7 @@ func withAndWithoutNodelist(t *testing.T, size int, config string, test func(c *
 	})
 }
 
-func TestNodeLossDuringPeerRestartCausesFencing(t *testing.T) {
+func TestLostNodeIsFencedWhilePeerRestarts(t *testing.T) {
 	withAndWithoutNodelist(t, 2, fencedConfig(), func(c *cluster) {
 		c.twoNode = true
 		c.bootAndSettle().prefer(c.nodes[1])
@@ -49,7 +49,7 @@ func TestJoinOfUnseenNodeCancelsDelayedFencing(t *testing.T) {
 	})
 }
 
-func TestRestartDuringSplitCausesNoSelfUnfencing(t *testing.T) {
+func TestFencedNodeStaysFencedAfterRestartDuringSplit(t *testing.T) {
 	config := withOption(strings.Replace(withStorageFencing(fencedConfig()), "fence_sim", "fence_disk", 1), "no-quorum-policy", "ignore")
 	withAndWithoutNodelist(t, 2, config, func(c *cluster) {
 		loser := c.bootAndSettle().nodes[1]

@@ -38,7 +38,7 @@ func TestUnrunnableResourceDoesNotDisturbShutdown(t *testing.T) {
 
 // This test checks that a node can shut down cleanly after a failed probe on that node has been cleared. An
 // administrator clears the failure by setting resource-discovery=never for the node and refreshing the resource.
-func TestClearedProbeFailureDoesNotDisturbTheShutdown(t *testing.T) {
+func TestNodeShutsDownCleanlyAfterCleanupOfFailedProbe(t *testing.T) {
 	for _, restart := range []string{"none", "controller"} {
 		for _, dc := range []string{"with a DC", "without a DC"} {
 			t.Run(restart+"/"+dc, func(t *testing.T) {
@@ -72,7 +72,7 @@ func TestClearedProbeFailureDoesNotDisturbTheShutdown(t *testing.T) {
 	}
 }
 
-func TestClearedProbeFailureCausesNoRemoteNodeFencing(t *testing.T) {
+func TestRemoteNodeIsNotFencedAfterCleanupOfFailedProbe(t *testing.T) {
 	for name, event := range map[string]func(c *cluster, far *simNode){
 		"restart of the daemon": func(_ *cluster, far *simNode) { announceShutdown(far) },
 		"disabled connection": func(c *cluster, _ *simNode) {

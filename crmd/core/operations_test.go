@@ -30,7 +30,7 @@ func (c *cluster) runWithoutFencing(d time.Duration) {
 	}
 }
 
-func TestNewDCWaitsForALongRunningStart(t *testing.T) {
+func TestNewDCWaitsForSlowStart(t *testing.T) {
 	c := formedCluster(t, 5, withFastMonitors(fencedConfig()))
 	c.slow["r1 start"] = 5 * time.Minute
 	c.crashResource("r1")
@@ -49,7 +49,7 @@ func TestOperationTimeoutExcludesQueueTime(t *testing.T) {
 	}
 }
 
-func TestCanceledStopDoesNotSatisfyAnOrderConstraint(t *testing.T) {
+func TestCanceledStopDoesNotSatisfyOrderConstraint(t *testing.T) {
 	c := newCluster(t, 1000, 3, "")
 	c.withServices()
 	c.config = preferNode(c.config, "node3", "dbs")
@@ -61,7 +61,7 @@ func TestCanceledStopDoesNotSatisfyAnOrderConstraint(t *testing.T) {
 	c.runWithoutFencing(time.Minute)
 }
 
-func TestFencedNodeStopsResourcesInOrderAfterRefresh(t *testing.T) {
+func TestFencedNodeHonorsStopOrderAfterRefresh(t *testing.T) {
 	c := newCluster(t, 3, 3, "")
 	c.withServices()
 	c.config = withStorageFencing(c.config)
@@ -78,7 +78,7 @@ func TestFencedNodeStopsResourcesInOrderAfterRefresh(t *testing.T) {
 	}
 }
 
-func TestActionForAnUnreachableGuestIsRetriedWithBackoff(t *testing.T) {
+func TestActionForUnreachableGuestIsRetriedWithBackoff(t *testing.T) {
 	c, _ := formedWithRemotes(t, 1, "")
 	c.fenceOK = func(string) bool { return false }
 	c.killCRM(c.remote("inner").far.host.i, time.Hour)

@@ -14,7 +14,7 @@ import (
 // This test checks that a migration waits for a resource set with require-all=false. A virtual machine needs at
 // least one of two storage paths on its own node, so it must not migrate to a node before one of the paths has
 // started there.
-func TestMigrationWaitsForSetWithRequireAllFalse(t *testing.T) {
+func TestMigrationWaitsForOneMemberOfResourceSet(t *testing.T) {
 	withControl(t, "allow-migrate", func(t *testing.T, migrates bool) {
 		l := layout{basicLayout: basicLayout{
 			resources: cloneXML("ones", plainXML("clone1")) + cloneXML("twos", plainXML("clone2")) +

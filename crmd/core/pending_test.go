@@ -71,7 +71,7 @@ func TestNewDCDoesNotPromoteDuringDemotion(t *testing.T) {
 	}
 }
 
-func TestInfinitePriorityDoesNotAllowPromotionBeforeFencing(t *testing.T) {
+func TestPromotionWaitsForFencingDespiteInfinitePriority(t *testing.T) {
 	c := newCluster(t, 8, 3, withPromotable(fencedConfig(), `<nvpair id="dbs-priority" name="priority" value="INFINITY"/>`))
 	c.bootAndSettle().runFor(30 * time.Second)
 	old := c.nodeRunning(promotedOf(cloned))
@@ -84,7 +84,7 @@ func TestInfinitePriorityDoesNotAllowPromotionBeforeFencing(t *testing.T) {
 	})
 }
 
-func TestParameterChangeIsAppliedDespiteAbortAfterDemotion(t *testing.T) {
+func TestParameterChangeIsAppliedDespiteAbortedTransition(t *testing.T) {
 	c := newCluster(t, 8, 3, withPromotable(fencedConfig(), "")).bootAndSettle()
 	c.runFor(30 * time.Second)
 	n := c.nodeRunning(promotedOf(cloned))
@@ -101,7 +101,7 @@ func TestParameterChangeIsAppliedDespiteAbortAfterDemotion(t *testing.T) {
 // This test checks that the record of a pending start survives an executor restart. The executor restarts while
 // the controller is still holding the start in its queue. The CIB must keep showing the start as pending, because
 // a new DC has no other way to learn of the start.
-func TestPendingStartStaysRecordedWhenTheExecutorRestarts(t *testing.T) {
+func TestRecordOfPendingStartSurvivesExecutorRestart(t *testing.T) {
 	c := formedCluster(t, 5, withFastMonitors(fencedConfig()))
 	n := c.nodes[(c.dc().i+1)%3]
 	if n == c.nodeRunning("r1") {
@@ -133,7 +133,7 @@ func TestPendingStartStaysRecordedWhenTheExecutorRestarts(t *testing.T) {
 	}
 }
 
-func TestBusyOrAbsentExecutorIsNotResourceFailure(t *testing.T) {
+func TestUnavailableExecutorCausesNoResourceFailure(t *testing.T) {
 	for name, tc := range map[string]struct {
 		err  error
 		back func(c *cluster, n *simNode)
@@ -211,7 +211,7 @@ func TestFencingReleasesShutdownLockWithoutDelay(t *testing.T) {
 // This test checks that a monitor failure causes a recovery after the node's controller has restarted. A restarted
 // controller rebuilds its operation history from the executor, and the executor keeps fewer records than the CIB
 // does.
-func TestMonitorFailureIsCountedAfterAControllerRestart(t *testing.T) {
+func TestMonitorFailureIsCountedAfterControllerRestart(t *testing.T) {
 	c := formedCluster(t, 9, preferNode(fencedConfig(), "node3", "r0"))
 	c.runFor(time.Minute)
 	n := c.nodes[2]

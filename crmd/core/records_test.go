@@ -17,7 +17,7 @@ func withOption(config, name, value string) string {
 	return strings.Replace(config, "</cluster_property_set>", `<nvpair id="`+name+`" name="`+name+`" value="`+value+`"/></cluster_property_set>`, 1)
 }
 
-func TestShutdownLockPinsResourcesToANode(t *testing.T) {
+func TestShutdownLockPinsResourcesToNode(t *testing.T) {
 	for _, end := range []string{"return", "limit", "refresh"} {
 		c := formedCluster(t, 5, withOption(withOption(fencedConfig(), "shutdown-lock", "true"), "shutdown-lock-limit", "2min"))
 		n := c.nodes[c.runningOn("r0")[4]-'1']
@@ -54,7 +54,7 @@ func TestExpiredFailureLeavesNoRecord(t *testing.T) {
 	c.checkHistoriesMatchCIB()
 }
 
-func TestUnfencingRepeatsOnlyAfterAParameterChange(t *testing.T) {
+func TestUnfencingIsRepeatedOnlyAfterParameterChange(t *testing.T) {
 	c := newCluster(t, 7, 3, withStorageFencing(fencedConfig()))
 	for i := range c.nodes {
 		c.boot(i)

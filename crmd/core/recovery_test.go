@@ -73,7 +73,7 @@ func (c *cluster) churnConfiguration(every time.Duration) {
 // This test checks that the controller and the scheduler accept the same spellings of "false" for stonith-enabled.
 // Whenever the scheduler considers fencing disabled, the controller must wait for an isolated node to stop its
 // resources.
-func TestEverySpellingOfFalseDisablesFencingSafely(t *testing.T) {
+func TestFencingCanBeDisabledWithAnySpellingOfFalse(t *testing.T) {
 	for i, word := range []string{"False", "NO", "Off", "n", "0", "FALSE", "no", "oFF", "N", "false"} {
 		for seed := range uint64(3) {
 			c := formedCluster(t, 100+10*uint64(i)+seed, fmt.Sprintf(head, word, ""))
@@ -159,7 +159,7 @@ func TestOneFailureCausesOneSchedulerRun(t *testing.T) {
 
 // This test checks that a change to a node attribute triggers a scheduler run only if the configuration uses that
 // attribute. Monitoring agents write other attributes constantly.
-func TestUnusedAttributeDoesNotTriggerTheScheduler(t *testing.T) {
+func TestUnusedAttributeDoesNotTriggerScheduler(t *testing.T) {
 	c := formedCluster(t, 865, withFastMonitors(unfencedConfig()))
 	graphs := c.graphs
 	c.setAttr("node1", "temperature", "31")
@@ -260,7 +260,7 @@ func TestHungSchedulerRunTimesOut(t *testing.T) {
 
 // This test checks that a continuous stream of configuration changes does not delay a recovery. Such a stream
 // occurs when a script loads a configuration in many small steps, or writes permanent attributes.
-func TestRecoveryProceedsWhileTheConfigurationChanges(t *testing.T) {
+func TestRecoveryProceedsWhileConfigurationChanges(t *testing.T) {
 	c := formedCluster(t, 45, withFastMonitors(unfencedConfig()))
 	c.schedulerDelay = 200 * time.Millisecond
 	c.churnConfiguration(100 * time.Millisecond)

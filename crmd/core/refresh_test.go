@@ -14,7 +14,7 @@ import (
 
 // This test checks that a transition stops waiting for the result of a monitor if the monitor's resource is
 // refreshed. The executor cancels the monitor during a refresh.
-func TestRefreshDoesNotWaitForAPendingMonitor(t *testing.T) {
+func TestRefreshDoesNotWaitForPendingMonitor(t *testing.T) {
 	c := newCluster(t, 800, 3, unfencedConfig())
 	c.slow["r0 monitor"] = 2 * time.Second
 	for i := range c.nodes {
@@ -39,7 +39,7 @@ func TestRefreshDoesNotWaitForAPendingMonitor(t *testing.T) {
 // same resource. An administrator removes r0. The DC deletes the history of r0, and ignores the CIB change that
 // this deletion causes. Soon afterward, the administrator adds r0 again and refreshes it, which deletes the
 // history a second time. The DC must not ignore the second deletion.
-func TestRefreshSoonAfterADeletionTriggersAProbe(t *testing.T) {
+func TestRefreshOfRecreatedResourceTriggersProbe(t *testing.T) {
 	c := formedCluster(t, 810, unfencedConfig())
 	d := c.dc()
 	d.write(0, func(o *simNode) (cib.Version, error) {

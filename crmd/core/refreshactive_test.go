@@ -11,7 +11,7 @@ import (
 
 // The simulation's checker fails these tests if a resource is started on a second node.
 
-func TestRunningResourceIsProbedDespiteDisabledProbes(t *testing.T) {
+func TestRunningResourceIsFoundEvenIfProbesAreDisabled(t *testing.T) {
 	settings := map[string]func(c *cluster){
 		"resource-discovery": func(c *cluster) {
 			c.modify("constraints", `<rsc_location id="prefer-r0" resource-discovery="never"/>`)

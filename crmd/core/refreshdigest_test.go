@@ -45,7 +45,7 @@ func TestParameterChangeIsAppliedAfterHistoryLoss(t *testing.T) {
 // the parameters of the running service. An unmanaged resource must not be restarted, because an administrator
 // might have restarted its service by hand. The cluster then assumes that the service already uses the new
 // parameters.
-func TestRefreshAdoptsNewParametersOnlyIfUnmanaged(t *testing.T) {
+func TestRefreshCancelsRestartOnlyForUnmanagedResource(t *testing.T) {
 	state := func(value string) string {
 		return `<instance_attributes id="p"><nvpair id="p1" name="state" value="` + value + `"/></instance_attributes>`
 	}

@@ -11,7 +11,7 @@ import (
 // This test checks that a promoted instance still counts as promoted if it is refreshed during a notify or reload
 // operation. The result of such an operation does not show the instance's role. If that result were the only
 // record in the history after the refresh, the instance would not be probed, and would count as unpromoted.
-func TestRefreshDuringNotifyOrReloadKeepsThePromotedRole(t *testing.T) {
+func TestInstanceStaysPromotedIfRefreshedDuringNotifyOrReload(t *testing.T) {
 	setParameter := func(c *cluster, value string) {
 		c.modify("resources", `<clone id="dbs"><primitive id="db"><instance_attributes id="db-params">
 <nvpair id="db-fake" name="fake" value="`+value+`"/></instance_attributes></primitive></clone>`)

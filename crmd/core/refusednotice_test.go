@@ -17,7 +17,7 @@ import (
 // This test checks that the cluster status explains why a member without quorum refuses to start resources. A
 // member can lack quorum while the DC has quorum, for example if only the DC has the vote of a quorum device. The
 // DC then keeps planning to start resources on that member.
-func TestStatusShowsStartsRefusedByInquorateMember(t *testing.T) {
+func TestStatusExplainsWhyInquorateMemberStartsNothing(t *testing.T) {
 	c := formedCluster(t, 17, watchdogConfig())
 	c.runFor(5 * time.Second)
 	n := c.nodes[(c.dc().i+1)%3]

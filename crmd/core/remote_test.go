@@ -119,7 +119,7 @@ func TestRemoteNodeIsDrainedBeforeShutdown(t *testing.T) {
 	}
 }
 
-func TestGuestNodeIsRecoveredByRestartingItsContainer(t *testing.T) {
+func TestGuestNodeIsRecoveredByRestartingContainer(t *testing.T) {
 	c, _ := formedWithRemotes(t, 4, "")
 	inner := c.remote("inner")
 	c.cutRemote(inner, time.Hour)

@@ -23,7 +23,7 @@ func (c *cluster) needsAttr() {
 	c.waitFor("rest", time.Minute, c.isPlacedOnRemotes)
 }
 
-func TestRemoteNodeKeepsAttributesWhileRunningResources(t *testing.T) {
+func TestRemoteNodeWithActiveResourcesKeepsAttributes(t *testing.T) {
 	for name, event := range map[string]func(c *cluster){
 		"the guest migrates live": func(c *cluster) { c.migrateGuest("vm", "migrate_to") },
 		"the daemons restart in maintenance": func(c *cluster) {
@@ -77,7 +77,7 @@ func TestRemoteNodeLosesAttributesAfterReboot(t *testing.T) {
 // This test checks that r0 is not started twice when the cluster loses the connection to the remote node that runs
 // r0. The connection resource is unmanaged, and the cluster node that hosts the connection crashes. The
 // simulation's checker fails the test if r0 then starts on a second node.
-func TestConnectionHostFailureCausesNoDuplicateStart(t *testing.T) {
+func TestCrashOfConnectionHostCausesNoDuplicateStart(t *testing.T) {
 	c := withEditedRemotes(t)
 	c.setMeta("far", "is-managed", "false")
 	c.runFor(5 * time.Second)

@@ -66,7 +66,7 @@ func withDependentOf(t *testing.T, rsc string) *cluster {
 
 // This test checks that r2 keeps running when the node of its prerequisite is disconnected. The prerequisite runs
 // on a remote or guest node that is unmanaged at the time.
-func TestDependentSurvivesDisconnectionOfRemoteNode(t *testing.T) {
+func TestDependentResourceSurvivesDisconnectionOfRemoteNode(t *testing.T) {
 	for _, u := range upkeeps {
 		t.Run(u.String(), func(t *testing.T) {
 			c := withDependentOf(t, map[string]string{"far": "r0", "inner": "r1"}[u.node])
@@ -81,7 +81,7 @@ func TestDependentSurvivesDisconnectionOfRemoteNode(t *testing.T) {
 // This test checks that r2 does not start while the node of its prerequisite is disconnected. The prerequisite
 // runs on a remote node whose connection resource is unmanaged. Once the remote node is connected again, r2 must
 // start.
-func TestDependentStartWaitsForRemoteConnection(t *testing.T) {
+func TestDependentResourceStartsOnlyAfterRemoteNodeReconnects(t *testing.T) {
 	c := withDependentOf(t, "r0")
 	upkeep{"far", "maintenance", "daemon stops"}.run(c)
 	c.nodes[2].lrm.end("r2")
@@ -92,7 +92,7 @@ func TestDependentStartWaitsForRemoteConnection(t *testing.T) {
 	c.waitFor("recovery of r2", time.Minute, c.allRunning)
 }
 
-func TestDependentStopsWhenHostOfUnmanagedGuestDies(t *testing.T) {
+func TestDependentResourceStopsWhenHostOfUnmanagedGuestDies(t *testing.T) {
 	c := withDependentOf(t, "r1")
 	stops := c.countLogged("stopped r2")
 	if (upkeep{"inner", "is-managed", "holder dies"}).run(c); c.countLogged("stopped r2") == stops {

@@ -138,7 +138,7 @@ func TestFailedStartOnDisconnectedNodeBlocksDependents(t *testing.T) {
 // This test checks that a restart of the remote daemon in maintenance mode causes no failures. Maintenance mode
 // begins while an operation is running on a remote or guest node, and that node's daemon then restarts. Afterward,
 // no resource on the node may count as failed.
-func TestRemoteDaemonRestartInMaintenanceCausesNoFailures(t *testing.T) {
+func TestRestartingRemoteDaemonInMaintenanceCausesNoFailures(t *testing.T) {
 	for action, begin := range map[string]func(c *cluster, rsc string){
 		"stop":    func(c *cluster, rsc string) { c.setMeta(rsc, "target-role", "Stopped") },
 		"demote":  func(c *cluster, _ string) { c.movePromotedRoleAway() },
@@ -162,7 +162,7 @@ func TestRemoteDaemonRestartInMaintenanceCausesNoFailures(t *testing.T) {
 	}
 }
 
-func TestRemoteNodeSurvivesOutageDuringProbeInMaintenance(t *testing.T) {
+func TestRemoteNodeInMaintenanceSurvivesOutageDuringProbe(t *testing.T) {
 	for node, rsc := range map[string]string{"far": "r0", "inner": "r1"} {
 		t.Run(node, func(t *testing.T) {
 			c := withEditedRemotes(t)

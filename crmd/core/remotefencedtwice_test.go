@@ -13,7 +13,7 @@ import (
 // This test checks that moving a remote connection does not cause a second fencing of the remote node. While the
 // fencing of the remote node is pending, an administrator puts the cluster node that hosts the connection in
 // standby.
-func TestConnectionHostStandbyDoesNotRepeatRemoteFencing(t *testing.T) {
+func TestRemoteNodeIsFencedOnceIfConnectionMoves(t *testing.T) {
 	for title, cause := range map[string]func(*cluster){
 		"operator": func(c *cluster) { c.dc().handleEvent(step.Fence{Token: 1 << 41, Node: "far", Action: "reboot"}) },
 		"failed stop": func(c *cluster) {

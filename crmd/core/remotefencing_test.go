@@ -39,7 +39,7 @@ func (c *cluster) setMeta(rsc, name, value string) {
 
 // The simulation's checker fails this test if r1 starts elsewhere while it is still active in
 // the guest.
-func TestContainerCleanupDoesNotCountAsGuestFencing(t *testing.T) {
+func TestCleanupOfContainerDoesNotMarkGuestAsFenced(t *testing.T) {
 	// Give r1 a weak preference for node3, and give the container "vm" a weak preference for node1. Stickiness
 	// outweighs both preferences, so r1 stays in the guest and "vm" stays on node2. The resource r2 is ordered
 	// after "vm", and takes 15 s to stop.
@@ -128,7 +128,7 @@ func TestRemoteNodeWithActiveResourcesIsNotUnfenced(t *testing.T) {
 	}
 }
 
-func TestUnreachableGuestIsStoppedAfterStatusLoss(t *testing.T) {
+func TestUnreachableGuestIsStoppedAfterLossOfStatusSection(t *testing.T) {
 	for name, prepare := range map[string]func(c *cluster){
 		"the guest is unreachable": func(c *cluster) { c.cutRemote(c.remote("inner"), time.Hour) },
 		"its container is to stop": func(c *cluster) {
@@ -181,7 +181,7 @@ func (c *cluster) running(rsc string) (count int) {
 	return count
 }
 
-func TestGuestSurvivesADaemonRestartDuringMaintenance(t *testing.T) {
+func TestGuestSurvivesDaemonRestartDuringMaintenance(t *testing.T) {
 	for _, name := range []string{"far", "inner"} {
 		t.Run(name, func(t *testing.T) {
 			c := withEditedRemotes(t)

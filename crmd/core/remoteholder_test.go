@@ -24,7 +24,7 @@ func (c *cluster) checkRemoteWasLeftAlone() {
 	}
 }
 
-func TestRemoteNodeSurvivesClusterNodeLossDuringConnectionMove(t *testing.T) {
+func TestRemoteNodeSurvivesHostCrashWhileConnectionMigrates(t *testing.T) {
 	for _, action := range []string{"migrate_to", "migrate_from"} {
 		for _, lost := range []string{"source", "target"} {
 			t.Run(lost+" during "+action, func(t *testing.T) {
@@ -44,7 +44,7 @@ func TestRemoteNodeSurvivesClusterNodeLossDuringConnectionMove(t *testing.T) {
 
 // A remote node must not be fenced if its daemon stops cleanly, even while the cluster node that hosts its connection
 // is in maintenance.
-func TestOrderlyRemoteDaemonStopCausesNoFencing(t *testing.T) {
+func TestStoppingRemoteDaemonCleanlyCausesNoFencing(t *testing.T) {
 	withControl(t, "the holder is in maintenance", func(t *testing.T, maintained bool) {
 		c := withEditedRemotes(t)
 		far := c.remote("far")
@@ -96,7 +96,7 @@ func (c *cluster) replaceRemote() {
 }
 
 // The simulation's checker fails this test if r0 starts while it still runs on the former machine.
-func TestResourcesAreStoppedBeforeRemoteAddressChange(t *testing.T) {
+func TestResourcesStopBeforeAddressOfRemoteNodeChanges(t *testing.T) {
 	for _, name := range []string{"same machine", "another machine", "another machine and holder"} {
 		t.Run(name, func(t *testing.T) {
 			c := withAddressedRemote(t)
@@ -189,7 +189,7 @@ func TestRemoteConnectionMovesOffFencedNode(t *testing.T) {
 
 // This test checks that a remote node stays usable if its connection is migrating and the target of that migration
 // crashes. The remote node must not be fenced, and it must still be possible to move r0 off the remote node.
-func TestRemoteNodeSurvivesFailedConnectionMigration(t *testing.T) {
+func TestRemoteNodeSurvivesFailedMigrationOfConnection(t *testing.T) {
 	for _, action := range []string{"migrate_to", "migrate_from"} {
 		t.Run(action, func(t *testing.T) {
 			c := withEditedRemotes(t)

@@ -18,7 +18,7 @@ func (c *cluster) deleteAndSettle(xpath string) {
 }
 
 // The simulation's checker fails this test if r1 starts elsewhere while it still runs in the guest.
-func TestGuestRemovalAfterRefreshCausesNoDuplicateStart(t *testing.T) {
+func TestRemovingGuestAfterRefreshCausesNoDuplicateStart(t *testing.T) {
 	withControl(t, "the removal precedes the probes", func(t *testing.T, early bool) {
 		c := withEditedRemotes(t)
 		inner := c.remote("inner")
@@ -34,7 +34,7 @@ func TestGuestRemovalAfterRefreshCausesNoDuplicateStart(t *testing.T) {
 	})
 }
 
-func TestResourcesAreNotLockedToARemovedNode(t *testing.T) {
+func TestResourcesAreNotLockedToRemovedNode(t *testing.T) {
 	for _, rsc := range []string{"far", "vm"} {
 		withControl(t, "shutdown-lock and removal of "+rsc, func(t *testing.T, locks bool) {
 			c := withEditedRemotes(t)
@@ -51,7 +51,7 @@ func TestResourcesAreNotLockedToARemovedNode(t *testing.T) {
 }
 
 // The simulation's checker fails this test if r0 starts elsewhere while it still runs on the remote node.
-func TestLostRemoteNodeIsNotRemovedUntilDown(t *testing.T) {
+func TestLostRemoteNodeCanBeRemovedOnlyAfterFencing(t *testing.T) {
 	c := withEditedRemotes(t)
 	far := c.remote("far")
 	c.fenceOK = func(string) bool { return false }

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-func TestTerminateAttributeFencesRemoteAndGuestNodesOnce(t *testing.T) {
+func TestSettingTerminateAttributeFencesRemoteOrGuestNodeOnce(t *testing.T) {
 	for _, name := range []string{"far", "inner"} {
 		t.Run(name, func(t *testing.T) {
 			c := withEditedRemotes(t)

@@ -12,7 +12,7 @@ import (
 // during a stop, so the controller repeats the stop. The second attempt succeeds while the network is down, and
 // the remote executor then restarts again. The controller must learn of the success from the new executor's
 // snapshot, and the remote node must not be fenced.
-func TestRepeatedStopResultSurvivesSecondExecutorRestart(t *testing.T) {
+func TestResultOfRepeatedStopSurvivesExecutorRestart(t *testing.T) {
 	c, far := formedWithRemotes(t, 1, "")
 	c.slow["r0 stop"] = 2 * time.Second
 	c.placeR0("node1")

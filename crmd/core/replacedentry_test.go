@@ -16,7 +16,7 @@ import (
 // This test checks that a node attribute is not lost while the DC changes the ID in a node's entry. The node
 // crashes and returns with a new node ID, as a replacement machine would. An administrator sets the attribute just
 // as the DC rewrites the entry.
-func TestNodeIDChangeKeepsConcurrentAttributeUpdate(t *testing.T) {
+func TestAttributeUpdateIsNotLostWhileNodeIDChanges(t *testing.T) {
 	c := formedCluster(t, 941, unfencedConfig())
 	n := c.nodes[(c.dc().i+1)%3]
 	update := cib.Request{Op: cib.OpModify, Section: "nodes", Data: fmt.Appendf(nil,

@@ -15,7 +15,7 @@ import (
 // then erased. The history of the dependent resource is not erased. The test tries each prerequisite of each
 // common layout. If the prerequisite runs on the same node as the dependent resource, the failure is injected on
 // that node.
-func TestOrderConstraintsHoldAfterPrerequisiteHistoryLoss(t *testing.T) {
+func TestOrderConstraintsHoldAfterErasingHistoryOfPrerequisite(t *testing.T) {
 	for i, common := range commonLayouts() {
 		l := layout{basicLayout: common}
 		for _, d := range l.needs {

@@ -10,7 +10,7 @@ import (
 
 // This test checks that an operation does not count as failed if the executor dies before the operation has a
 // result. The executor dies while r0 is moving to another node. In half of the runs, the controller dies too.
-func TestExecutorCrashDuringAnOperationCausesNoFencing(t *testing.T) {
+func TestExecutorCrashDuringOperationCausesNoFencing(t *testing.T) {
 	for seed := range uint64(40) {
 		c := formedCluster(t, 1300+seed, fencedConfig())
 		on := c.runningOn("r0")

@@ -15,7 +15,7 @@ import (
 // throughout, so it must remain able to survive a loss of the disks. This must hold even if the first quorum view
 // after node2's return lacks the vote of the quorum device. That vote usually arrives late, because a ring that
 // contains both nodes forms without waiting for the quorum device.
-func TestSBDDisksAreNotRequiredWhenAPeerEntersTheRing(t *testing.T) {
+func TestSBDDisksAreNotRequiredWhenPeerEntersRing(t *testing.T) {
 	for _, voteIsLate := range []bool{false, true} {
 		t.Run(fmt.Sprint("vote is late: ", voteIsLate), func(t *testing.T) {
 			c := newDevicePair(t, sbdPairConfig())

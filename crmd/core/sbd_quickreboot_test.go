@@ -17,7 +17,7 @@ import (
 // possibility normally invalidates a fencing result, and the fencing is repeated. Here, however, a repetition
 // could not succeed. A second poison pill would keep the target's controller from starting, but the target would
 // stay in the ring, so the second fencing would count as failed.
-func TestTwoNodeSBDFencingSucceedsIfTargetRebootsQuickly(t *testing.T) {
+func TestSBDFencingSucceedsIfOnlyPeerRebootsQuickly(t *testing.T) {
 	config := withOption(sbdPairConfig(), "stonith-timeout", "150s")
 	t.Run("quorum is ignored", func(t *testing.T) {
 		c := newCluster(t, 53, 2, withOption(config, "no-quorum-policy", "ignore"))

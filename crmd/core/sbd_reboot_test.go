@@ -35,7 +35,7 @@ func TestOnePoisonPillSufficesIfTargetRebootsWithinMsgwait(t *testing.T) {
 	}
 }
 
-func TestPoisonPillFailsIfTheTargetNeverLeavesTheRing(t *testing.T) {
+func TestPoisonPillFailsIfTargetNeverLeavesRing(t *testing.T) {
 	c := withSlowSBD(t)
 	c.killCRM(2, time.Hour)
 	if c.runFor(10 * time.Minute); len(c.fenceRuns) < 2 || c.runningOn("r0") != "node3" {

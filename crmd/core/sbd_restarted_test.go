@@ -37,7 +37,7 @@ func (c *cluster) restartBy(how string, i int) {
 // This test checks that the last running node of a two_node cluster is not reset when it shuts down in maintenance
 // mode. First, node1 shuts down cleanly or is fenced. The controller or the whole cluster stack of node2 then
 // restarts, and node2 finally shuts down. Despite the restart, node2 must still know that node1 is down.
-func TestLastSBDNodeIsNotResetAfterDaemonRestart(t *testing.T) {
+func TestSBDDoesNotResetLastNodeAfterDaemonRestart(t *testing.T) {
 	for _, peer := range []string{"stopped", "fenced"} {
 		for _, how := range []string{"nothing", "controller", "stack"} {
 			t.Run(peer+" "+how, func(t *testing.T) {
@@ -70,7 +70,7 @@ func TestLastSBDNodeIsNotResetAfterDaemonRestart(t *testing.T) {
 // This test checks that the watchdog does not reset the last node when the nodes shut down one at a time. The last
 // node, node3, loses quorum and stops its resources. Node3 must know that its peers are down even if its
 // controller or stack restarted between their shutdowns.
-func TestLastWatchdogNodeIsNotResetAfterDaemonRestart(t *testing.T) {
+func TestWatchdogDoesNotResetLastNodeAfterDaemonRestart(t *testing.T) {
 	for _, how := range []string{"nothing", "controller", "stack"} {
 		t.Run(how, func(t *testing.T) {
 			c := armedCluster(t, watchdogConfig())

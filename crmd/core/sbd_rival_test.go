@@ -45,7 +45,7 @@ func TestSBDWatcherIsKeptIfAnotherPartitionCanFence(t *testing.T) {
 
 // This test checks that both nodes of a two_node cluster let their SBD watchers stop when they shut down in
 // maintenance mode, either together or one after the other.
-func TestTwoNodeShutdownStopsSBDWatchers(t *testing.T) {
+func TestShutdownOfBothNodesStopsSBDWatchers(t *testing.T) {
 	for name, pause := range map[string]time.Duration{"together": 0, "in turn": 20 * time.Second} {
 		t.Run(name, func(t *testing.T) {
 			c := newCluster(t, 53, 2, strings.Replace(fencedConfig(), "fence_sim", "fence_sbd", 1))

@@ -53,7 +53,7 @@ func (c *cluster) wantSafeFromFencing(want ...bool) {
 	}
 }
 
-func TestPoisonPillRequiresADiskWatcherOnTheTarget(t *testing.T) {
+func TestPoisonPillRequiresSBDWatcherOnTarget(t *testing.T) {
 	for watcher, readiness := range map[string]string{"sbd": "last proven", "": "does not watch the SBD disks"} {
 		c := withSBD(t, fencedConfig(), watcher)
 		c.wantReadiness(readiness)
@@ -65,7 +65,7 @@ func TestPoisonPillRequiresADiskWatcherOnTheTarget(t *testing.T) {
 	}
 }
 
-func TestNodeNeedsSBDDisksDuringAPartition(t *testing.T) {
+func TestSBDDisksAreRequiredDuringPartition(t *testing.T) {
 	for policy, majority := range map[string]bool{"freeze": true, "ignore": false} {
 		c := withSBD(t, withOption(fencedConfig(), "no-quorum-policy", policy), "lrmd")
 		c.wantSafeFromFencing(true, true, true)
@@ -76,7 +76,7 @@ func TestNodeNeedsSBDDisksDuringAPartition(t *testing.T) {
 	}
 }
 
-func TestSBDDisksAreRequiredAfterAPartitionHeals(t *testing.T) {
+func TestSBDDisksAreRequiredAfterPartitionHeals(t *testing.T) {
 	c := withSBD(t, fencedConfig(), "lrmd")
 	c.deadDevice = "fence"
 	c.split(map[int]int{2: 1})
@@ -88,7 +88,7 @@ func TestSBDDisksAreRequiredAfterAPartitionHeals(t *testing.T) {
 	c.wantSafeFromFencing(true, true, true)
 }
 
-func TestWatchdogFencingRespectsTheHostList(t *testing.T) {
+func TestWatchdogFencingRespectsHostList(t *testing.T) {
 	config := withOption(fmt.Sprintf(head, "true", `<primitive id="watchdog" class="stonith" type="fence_watchdog"><instance_attributes id="w">
 <nvpair id="w1" name="pcmk_host_list" value="node1 node2"/></instance_attributes></primitive>`), "stonith-watchdog-timeout", "10s")
 	for lost, listed := range []bool{true, true, false} {

@@ -49,7 +49,7 @@ func TestResourceWithInfinitePriorityWaitsForFencing(t *testing.T) {
 	c.waitFor("recovery", time.Hour, c.allRunning)
 }
 
-func TestMonitorFailureIsCountedAfterTheClockJumps(t *testing.T) {
+func TestMonitorFailureIsCountedAfterClockJump(t *testing.T) {
 	defer func(was time.Time) { epoch = was }(epoch)
 	c := formedCluster(t, 9, fencedConfig())
 	c.runFor(time.Minute)
@@ -58,7 +58,7 @@ func TestMonitorFailureIsCountedAfterTheClockJumps(t *testing.T) {
 	c.waitFor("recovery", 5*time.Minute, c.runsOnce("r0"))
 }
 
-func TestRecoveryProceedsAfterRemoteNodeAndConnectionHostCrash(t *testing.T) {
+func TestRecoveryAfterCrashOfRemoteNodeAndConnectionHost(t *testing.T) {
 	c, far := formedWithRemotes(t, 1, reconnects)
 	holder := c.nodes[c.holderOf(far)]
 	c.modify("constraints", `<rsc_location id="l0" node="`+holder.name+`"/>`)

@@ -15,7 +15,7 @@ import (
 // stack. Such a target has no armed watchdog and does not watch the SBD disks, so nothing would reset it.
 // Reporting success would be dangerous, because the client might rely on the reset. If the target has crashed
 // instead of stopping its stack, the request must succeed.
-func TestClientCannotFenceAStoppedNodeByWatchdogOrSBD(t *testing.T) {
+func TestWatchdogAndSBDCannotFenceStoppedNode(t *testing.T) {
 	for method, start := range map[string]func(*testing.T) *cluster{
 		"watchdog": func(t *testing.T) *cluster { return clusterWithResourcesOnNode1(t, watchdogConfig()) },
 		"SBD":      func(t *testing.T) *cluster { return sbdClusterWithIdleNode2(t, 3, "false") },

@@ -106,7 +106,7 @@ func TestColdStartSucceedsWithOneDeadNode(t *testing.T) {
 	})
 }
 
-func TestColdStartSucceedsWithDeadNodeOfOlderRelease(t *testing.T) {
+func TestColdStartSucceedsIfDeadNodeRanOlderRelease(t *testing.T) {
 	sbdConfig := strings.Replace(fencedConfig(), "fence_sim", "fence_sbd", 1)
 	for config, watcher := range map[string]string{watchdogConfig(): "", sbdConfig: "lrmd"} {
 		c := newCluster(t, 43, 3, config)
@@ -139,7 +139,7 @@ func TestColdStartSucceedsWhileCleanlyStoppedNodeIsAbsent(t *testing.T) {
 // This test checks that, after a cold start, node1 and node2 do not assume that the absent node3 has reset itself.
 // Before the cold start, node3 shuts down in maintenance mode. Node3 therefore leaves its resources running and
 // turns off its self-fencing.
-func TestDisarmedNodeIsNotAssumedFencedAfterColdStart(t *testing.T) {
+func TestDisarmedNodeDoesNotCountAsFencedAfterColdStart(t *testing.T) {
 	forEachMethod(t, func(c *cluster) {
 		c.pinToNode3()
 		c.nodes[0].changeOption("maintenance-mode", "true")
@@ -177,7 +177,7 @@ func TestSelfFencingStaysArmedUntilCIBWriteIsAcknowledged(t *testing.T) {
 	})
 }
 
-func TestAllNodesStopInMaintenanceModeWithoutAReset(t *testing.T) {
+func TestClusterShutdownInMaintenanceModeCausesNoReset(t *testing.T) {
 	forEachMethod(t, func(c *cluster) {
 		c.nodes[0].changeOption("maintenance-mode", "true")
 		c.runFor(5 * time.Second)
@@ -210,7 +210,7 @@ func TestLastNodeStopsSBDWatcherInMaintenanceMode(t *testing.T) {
 
 // This test checks that node3 starts no resources while the CIB wrongly says that node3 has a watchdog. Node3
 // reboots and comes back without its watchdog. It must correct the CIB before it starts any resource.
-func TestStaleWatchdogRecordDelaysResourceStarts(t *testing.T) {
+func TestNodeStartsNothingWhileWatchdogRecordIsStale(t *testing.T) {
 	c := armedCluster(t, watchdogConfig())
 	c.pinToNode3()
 	c.crash(2)

@@ -53,7 +53,7 @@ func TestPoisonPillFailsForDisarmedNodeWithUnknownName(t *testing.T) {
 	}
 }
 
-func TestColdStartSucceedsIfDeadNodeNameIsUnknown(t *testing.T) {
+func TestColdStartSucceedsIfNameOfDeadNodeIsUnknown(t *testing.T) {
 	forEachMethod(t, func(c *cluster) {
 		c.crash(2)
 		c.editView = omitAbsentNames

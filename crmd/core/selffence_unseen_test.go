@@ -12,7 +12,7 @@ import (
 // This test checks that a node with an outdated CIB does not report a poison pill as a successful fencing. The
 // target, node3, does not watch the SBD disks. The SBD fence device runs on a node whose CIB daemon hangs. That
 // node therefore does not see the CIB change that enables fencing.
-func TestPoisonPillSenderDoesNotTrustOutdatedCIB(t *testing.T) {
+func TestSenderOfPoisonPillDoesNotTrustOutdatedCIB(t *testing.T) {
 	c := withSBD(t, withOption(fencedConfig(), "no-quorum-policy", "freeze"), "lrmd")
 	c.killCRM(2, 100*time.Millisecond) // Another node becomes the DC.
 	c.runFor(5 * time.Second)
@@ -59,7 +59,7 @@ func TestFencingTargetNeedsSBDDisksDespiteOutdatedCIB(t *testing.T) {
 // fence itself, but the record does not reach the other nodes. The cluster stack of node3 is then started and
 // stopped again. The watchdog must stay armed, because the other nodes still rely on it. The simulation fails the
 // test if r0 runs on two nodes.
-func TestNewControllerDistrustsLocalSelfFencingRecord(t *testing.T) {
+func TestWatchdogStaysArmedIfDisarmingIsRecordedOnlyLocally(t *testing.T) {
 	c := armedCluster(t, withOption(fencedConfig(), "stonith-watchdog-timeout", "60s"))
 	c.fenceOK = func(string) bool { return false }
 	c.pinToNode3()

@@ -13,7 +13,7 @@ import (
 // DC. Node1 shuts down, and must not stop r0 until r1 has stopped on node2. The test kills the DC's controller at
 // such a time that the election is in progress exactly 5 s after node1's shutdown request. In the subtest
 // "control", the controller is killed slightly earlier, so the election is over by then.
-func TestShutdownDuringElectionHonorsCrossNodeOrder(t *testing.T) {
+func TestShutdownDuringElectionHonorsOrderAcrossNodes(t *testing.T) {
 	for name, after := range map[string]time.Duration{"control": 4900 * time.Millisecond, "election at 5s": 4996 * time.Millisecond} {
 		t.Run(name, func(t *testing.T) {
 			config := strings.Replace(r0OnNode1(), "</constraints>", `<rsc_order id="o9" first="r0" then="r1"/></constraints>`, 1)

@@ -55,7 +55,7 @@ func TestShutdownLeavesNoUnprobedResourceRunning(t *testing.T) {
 	}
 }
 
-func TestLosingTheTicketStateStopsResourcesWithoutFencing(t *testing.T) {
+func TestLossOfTicketStateStopsResourcesWithoutFencing(t *testing.T) {
 	for name, lost := range map[string]bool{"revoked": false, "lost": true} {
 		t.Run(name, func(t *testing.T) {
 			c := formedCluster(t, 1, preferNode(fencedConfig(), "node3", "r0"))

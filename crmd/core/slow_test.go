@@ -24,7 +24,7 @@ func unchanged(config string) string { return config }
 
 // This test checks that node3 still knows that it runs r1 after its controller has restarted. Before the restart,
 // an administrator refreshes r1 while r1 is starting.
-func TestStartDuringRefreshSurvivesControllerRestart(t *testing.T) {
+func TestRefreshDuringStartFollowedByControllerRestart(t *testing.T) {
 	c := formedCluster(t, 5, withFastMonitors(preferNode(fencedConfig(), "node3", "r1")))
 	n := c.nodes[2]
 	c.slow["r1 start"] = 5 * time.Second
@@ -54,7 +54,7 @@ func TestDemotionWaitsForProbesOfDependents(t *testing.T) {
 	}
 }
 
-func TestRefreshDoesNotRestartResourcesOrderedAfterPromotion(t *testing.T) {
+func TestRefreshDoesNotRestartDependentsOfPromotedInstance(t *testing.T) {
 	c := formedWithServices(t, 3, func(config string) string { return withOption(config, "batch-limit", "4") })
 	c.slow["db monitor"] = 3 * time.Second
 	starts := c.check.starts

@@ -68,7 +68,7 @@ func TestReturningDCDoesNotApplyOldFencingToMember(t *testing.T) {
 // client requests a fencing, and the client's node is isolated before the result arrives. The target reboots and
 // runs r0 again. When the client's node returns, it repeats the request, and the DC sends the old result once
 // more.
-func TestResentFencingResultDoesNotApplyToRebootedNode(t *testing.T) {
+func TestRetransmittedFencingResultDoesNotApplyToRebootedNode(t *testing.T) {
 	for name, clears := range map[string]bool{"history is kept": false, "history is cleared": true} {
 		t.Run(name, func(t *testing.T) {
 			c := diskCluster(t, 5, "stop")

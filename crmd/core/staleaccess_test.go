@@ -103,7 +103,7 @@ func TestLateFencingRecordDoesNotHideRunningService(t *testing.T) {
 
 // This test checks that a node that was fenced from storage can run resources again after the storage fence device
 // has been replaced by a power fence device. The node also must not reset itself when its daemons restart later.
-func TestRemovingStorageFenceDeviceReadmitsNode(t *testing.T) {
+func TestFencedNodeIsUsableAfterSwitchToPowerFencing(t *testing.T) {
 	c := diskCluster(t, 3, "stop")
 	n := c.nodes[(c.dc().i+1)%3]
 	c.prefer(n)

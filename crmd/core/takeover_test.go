@@ -50,7 +50,7 @@ func TestUpgradedNodeReplacesOlderDCOnlyWithFreezePolicy(t *testing.T) {
 	}
 }
 
-func TestUpgradedNodeReplacesAnOlderDCWhenFreezeIsSet(t *testing.T) {
+func TestUpgradedNodeBecomesDCWhenPolicyChangesToFreeze(t *testing.T) {
 	c, upgraded := newClusterWithOlderNodes(t, fencedConfig())
 	c.dc().changeOption("no-quorum-policy", "freeze")
 	if c.runFor(5 * time.Second); c.dc() != upgraded {

@@ -16,7 +16,7 @@ import (
 // This test checks the rollback of a temporary stop. A client stops r0 in order to restart it, but the client dies
 // before it starts r0 again. At the deadline, the controllers must start r0, unless an administrator has also
 // disabled r0 in the meantime.
-func TestAdministratorStopOverridesTemporaryStopRollback(t *testing.T) {
+func TestRollbackDoesNotStartResourceDisabledByAdministrator(t *testing.T) {
 	for _, stoppedLater := range []bool{false, true} {
 		c := formedCluster(t, 1503, unfencedConfig())
 		n := c.dc()

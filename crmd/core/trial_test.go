@@ -84,7 +84,7 @@ func TestIsolatedNodeDoesNotRollBackAConfirmedCommit(t *testing.T) {
 	c.staysStopped(time.Minute)
 }
 
-func TestRestoreOfBackupKeepsUnconfirmedCommit(t *testing.T) {
+func TestRestoringBackupDoesNotRollBackConfirmedCommit(t *testing.T) {
 	c := formedCluster(t, 1502, unfencedConfig())
 	n := c.dc()
 	n.stopWithUnconfirmedCommit(0)

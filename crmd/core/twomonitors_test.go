@@ -93,7 +93,7 @@ func TestSecondMonitorFailureDoesNotCancelFencing(t *testing.T) {
 // This test checks that a success of monitor B does not cancel the recovery from a failure of monitor A. Monitor A
 // keeps failing, and the recovery of r0 waits for the slow stop of a dependent resource. Meanwhile, B fails once
 // and then succeeds. A canceled recovery would never resume, because A does not report its failure a second time.
-func TestMonitorSuccessDoesNotClearOtherMonitorFailure(t *testing.T) {
+func TestSuccessOfSecondMonitorDoesNotCancelRecovery(t *testing.T) {
 	for name, bothFail := range map[string]bool{"control": false, "scenario": true} {
 		withTwoMonitors(t, name, "restart", "restart", func(t *testing.T, c *twoMonitors) {
 			c.modify("constraints", `<rsc_order id="order" first="r0" then="r1"/>`)
@@ -141,7 +141,7 @@ func TestResourceCountsAsRunningAfterPastMonitorFailures(t *testing.T) {
 // earlier failure. Monitor A fails once while r0 is unmanaged and then succeeds, so the scheduler plans no
 // recovery. Later, when r0 is managed again, monitor B fails. Monitor B has on-fail=ignore, so r0 must not
 // restart.
-func TestIgnoredFailureAfterPastFailureCausesNoRestart(t *testing.T) {
+func TestIgnoredFailureCausesNoRestartDespiteEarlierFailure(t *testing.T) {
 	for name, failsA := range map[string]bool{"control": false, "scenario": true} {
 		withTwoMonitors(t, name, "restart", "ignore", func(t *testing.T, c *twoMonitors) {
 			c.setMeta("r0", "is-managed", "false")
@@ -186,7 +186,7 @@ func TestNewFailureRestartsPreviouslyBlockedResource(t *testing.T) {
 // This test checks that a monitor's failure is handled according to the monitor's current on-fail policy. An
 // administrator changes the policy of monitor A from ignore to fence. Monitor A then fails once and succeeds
 // again, and monitor B fails during the fencing delay. Node1 must be fenced.
-func TestMonitorFailureUsesChangedOnFailPolicy(t *testing.T) {
+func TestFailedMonitorIsHandledByCurrentPolicy(t *testing.T) {
 	for name, policy := range map[string]string{"control": "restart", "scenario": "ignore"} {
 		withTwoMonitors(t, name, policy, "restart", func(t *testing.T, c *twoMonitors) {
 			c.modify("resources", `<primitive id="fence"><instance_attributes id="fi">

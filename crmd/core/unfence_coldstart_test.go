@@ -66,7 +66,7 @@ func TestActiveNodeIsUnfencedAfterAllNodesJoin(t *testing.T) {
 
 // This test checks that node3, which runs an unmanaged resource, is unfenced after a cold start once the absent
 // node2 has been fenced.
-func TestUnfencingWithUnmanagedResourceAfterStartupFencing(t *testing.T) {
+func TestUnfencingProceedsAfterAbsentNodeIsFenced(t *testing.T) {
 	c := diskCluster(t, 3, "stop")
 	n := c.nodes[2]
 	c.prefer(n)

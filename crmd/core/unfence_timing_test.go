@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-func TestResourceMoveWaitsForUnfencingOfReturningNode(t *testing.T) {
+func TestResourceMovesOnlyAfterDestinationIsUnfenced(t *testing.T) {
 	c, n := diskClusterWithoutNode3(t)
 	c.prefer(n)
 	host := c.runningOn("r0")

@@ -80,7 +80,7 @@ func TestFailoverWaitsForProbeOfDependentResource(t *testing.T) {
 // This test checks that resources restart in the configured order even if a controller restarts during the
 // recovery. Node1, which runs the prerequisite "nfs", loses power. The controller of node2, which runs the
 // dependent group, then restarts.
-func TestFailoverKeepsResourceOrderDuringControllerRestart(t *testing.T) {
+func TestFailoverKeepsOrderingWhenControllerRestarts(t *testing.T) {
 	for _, at := range []time.Duration{500, 1100, 1600, 2500, 4000, 9000} {
 		for _, away := range []time.Duration{200 * time.Millisecond, 1 * time.Second, 2800 * time.Millisecond} {
 			t.Run((at*time.Millisecond).String()+" "+away.String(), func(t *testing.T) {
@@ -101,7 +101,7 @@ func TestFailoverKeepsResourceOrderDuringControllerRestart(t *testing.T) {
 // This test checks that a prerequisite does not start while a dependent resource might still be running. Node1,
 // which runs the prerequisite "nfs", is fenced. Node2 is isolated while it is stopping the dependent group, and
 // the fencing of node2 fails.
-func TestFailoverWaitsUntilNodeWithDependentIsFenced(t *testing.T) {
+func TestPrerequisiteDoesNotStartWhileDependentMightRun(t *testing.T) {
 	withControl(t, "the first node is already fenced", func(t *testing.T, late bool) {
 		l := separateNodes()
 		l.constraints += homeXML("fence", "node5")

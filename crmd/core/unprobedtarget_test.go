@@ -10,7 +10,7 @@ import (
 
 // This test checks that the target of an interrupted migration is probed even if probes are disabled. The
 // simulation fails the test if r0 starts on node1 while r0 is running on the migration target.
-func TestInterruptedMigrationForcesProbeDespiteDisabledProbes(t *testing.T) {
+func TestMigrationTargetIsProbedEvenIfProbesAreDisabled(t *testing.T) {
 	interruptions := map[string]func(c *cluster){
 		"the migration is abandoned": func(*cluster) {},
 		"the source loses its history": func(c *cluster) {
@@ -33,7 +33,7 @@ func TestInterruptedMigrationForcesProbeDespiteDisabledProbes(t *testing.T) {
 	}
 }
 
-func TestUnprobedTargetIsCheckedAfterFailedMigration(t *testing.T) {
+func TestFailedMigrationStopsResourceOnUnprobedTarget(t *testing.T) {
 	c := newCluster(t, 2, 3, r0OnNode1()).bootAndSettle()
 	c.setClusterOption("enable-startup-probes", "false")
 	c.modify("resources", `<primitive id="r0"><meta_attributes id="m">`+

@@ -26,7 +26,7 @@ func (c *cluster) wantR0ToWaitForFencing() {
 	c.waitFor("recovery", 3*time.Minute, func() bool { return c.fenced["node3"] == 1 && c.allRunning() })
 }
 
-func TestRecoveryWaitsForFencingIfTerminateIsSetOnLostNode(t *testing.T) {
+func TestTerminateAttributeDoesNotCountAsFencing(t *testing.T) {
 	withControl(t, "terminate is set", func(t *testing.T, requested bool) {
 		c := formedOnNode3(t, 2)
 		c.fenceOK = func(string) bool { return false }

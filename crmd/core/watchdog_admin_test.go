@@ -127,7 +127,7 @@ func (c *cluster) breakRingAroundNode3() {
 
 // This test checks that r0 is recovered safely if its stop or monitor fails on an isolated node, whatever the exit
 // code is.
-func TestWatchdogFailoverAfterOperationFailsOnIsolatedNode(t *testing.T) {
+func TestWatchdogFencingOfIsolatedNodeWithFailedOperation(t *testing.T) {
 	for _, action := range []string{"stop", "monitor"} {
 		for _, code := range []int{1, 2, 3, 4, 5, 6} {
 			t.Run(fmt.Sprint(action, " ", code), func(t *testing.T) {

@@ -12,7 +12,7 @@ import (
 // This test checks that the watchdog does not reset a node before the node first has quorum. A probe finds an
 // active resource, which the node cannot stop in time. If the node were reset, it would find the same resource
 // after each boot, and might never stay up long enough to form a quorum.
-func TestActiveResourceCausesNoWatchdogResetBeforeFirstQuorum(t *testing.T) {
+func TestWatchdogDoesNotResetNodeThatNeverHadQuorum(t *testing.T) {
 	const meta = `<meta_attributes id="m"><nvpair id="m1" name="is-managed" value="false"/></meta_attributes>`
 	unmanaged := strings.Replace(watchdogConfig(), `<operations><op id="r0m"`, meta+`<operations><op id="r0m"`, 1)
 	for name, tt := range map[string]struct {

@@ -86,7 +86,7 @@ func TestManualMoveToLastNodeIsSafeWithWatchdog(t *testing.T) {
 // shutdown. A watchdog record is a CIB entry that shows a node's watchdog as armed. Node2 shuts down in
 // maintenance mode, and should retract the record of node3, which stays online. The retraction fails if CIB
 // updates are so slow that node2's controller stops waiting for them.
-func TestShutdownLogsFailureToRetractWatchdogRecord(t *testing.T) {
+func TestErrorIsLoggedIfWatchdogRecordCannotBeRetracted(t *testing.T) {
 	for lag, want := range map[time.Duration]int{time.Second: 0, 7 * time.Second: 1} {
 		c := clusterWithResourcesOnNode1(t, watchdogConfig())
 		c.enterMaintenance()

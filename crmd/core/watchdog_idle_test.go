@@ -40,7 +40,7 @@ func changeOptionWithoutNode2(t *testing.T, name, value string, interrupted bool
 // This test checks that node1 keeps its old watchdog timeout as long as the isolated node2 has not seen the new
 // timeout. If node2 gets the quorum device's vote, node2 waits only for the old timeout before it takes over the
 // resources. The simulation fails the test if a resource runs on both nodes.
-func TestOldWatchdogTimeoutSurvivesQuorumDeviceVoteLoss(t *testing.T) {
+func TestWatchdogKeepsOldTimeoutIfPeerMissedChange(t *testing.T) {
 	for _, timeout := range []string{"120s", "0"} {
 		for _, interrupted := range []bool{false, true} {
 			t.Run(fmt.Sprintf("timeout %s interrupted %t", timeout, interrupted), func(t *testing.T) {

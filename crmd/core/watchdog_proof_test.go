@@ -68,7 +68,7 @@ func TestDelayedStartDoesNotRunAfterWatchdogFencing(t *testing.T) {
 	}
 }
 
-func TestWatchdogFencingWaitsForLongerLeaseOfTarget(t *testing.T) {
+func TestWatchdogFencingWaitsUntilLongLeaseExpires(t *testing.T) {
 	c := armedCluster(t, watchdogConfig())
 	n := c.nodeRunning("r0")
 	n.handleEvent(step.RingTimeouts{Token: 30 * time.Second, Consensus: 36 * time.Second})
@@ -77,7 +77,7 @@ func TestWatchdogFencingWaitsForLongerLeaseOfTarget(t *testing.T) {
 	c.waitFor("recovery", 3*time.Minute, func() bool { return c.resets == 1 && c.allRunning() })
 }
 
-func TestOptionChangeWithoutQuorumKeepsWatchdogArmed(t *testing.T) {
+func TestIsolatedNodeCannotDisarmWatchdogByChangingOptions(t *testing.T) {
 	for _, option := range [][2]string{{"stonith-watchdog-timeout", "0"}, {"no-quorum-policy", "ignore"}} {
 		c := armedCluster(t, withOption(watchdogConfig(), "no-quorum-policy", "freeze"))
 		n := c.nodeRunning("r0")
@@ -88,7 +88,7 @@ func TestOptionChangeWithoutQuorumKeepsWatchdogArmed(t *testing.T) {
 	}
 }
 
-func TestZeroTimeoutDisarmsWatchdogWithQuorum(t *testing.T) {
+func TestSettingTimeoutToZeroDisarmsWatchdog(t *testing.T) {
 	c := armedCluster(t, watchdogConfig())
 	c.dc().changeOption("stonith-watchdog-timeout", "0")
 	c.runFor(time.Minute)

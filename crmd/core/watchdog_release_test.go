@@ -71,7 +71,7 @@ func TestPartitionDuringMaintenanceShutdownIsSafe(t *testing.T) {
 // is isolated while node3 shuts down in maintenance mode, so node1's status section still shows node3's watchdog
 // as armed. However, node3 has recorded in the configuration that it has stopped fencing itself. After node1
 // merges with node2, the cluster must rely on the configuration.
-func TestSelfFencingRecordOverridesOlderNodeState(t *testing.T) {
+func TestDisarmedWatchdogIsRememberedDespiteOutdatedStatus(t *testing.T) {
 	c := armedCluster(t, watchdogConfig())
 	c.pinToNode3()
 	c.setAttr("node1", "standby", "on")

@@ -18,7 +18,7 @@ import (
 // DC waits for the target's watchdog to expire, a third node leaves the DC's partition. The third node briefly
 // forms a quorum with the target, so the target feeds its watchdog again. The third node returns before the DC's
 // ring has timed out, so the DC never sees a loss of quorum.
-func TestWatchdogWaitRestartsIfTargetBrieflyRegainsQuorum(t *testing.T) {
+func TestWatchdogFencingStartsOverIfTargetRegainsQuorum(t *testing.T) {
 	for name, visits := range map[string]bool{"control": false, "visit": true} {
 		t.Run(name, func(t *testing.T) {
 			config := withOption(fmt.Sprintf(head, "true", ""), "stonith-watchdog-timeout", "60s")
@@ -76,7 +76,7 @@ func (c *cluster) mergeCIBs(a, b *simNode) {
 // is the time for which a node may keep feeding its watchdog without contact with the cluster, and it grows with
 // the token timeout. If the node used the longer lease too early, the other nodes would not wait long enough for
 // the node's reset.
-func TestLongerWatchdogLeaseWaitsForCIBUpdate(t *testing.T) {
+func TestWatchdogLeaseGrowsOnlyAfterCIBIsUpdated(t *testing.T) {
 	for name, writeTakes := range map[string]time.Duration{"control": 0, "slow write": 3 * time.Second} {
 		t.Run(name, func(t *testing.T) {
 			c := armedCluster(t, watchdogConfig())

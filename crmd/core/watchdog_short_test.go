@@ -10,7 +10,7 @@ import (
 
 // This test checks that a restarted controller feeds the watchdog in time, even if the watchdog timeout is short.
 // The controller restarts just as the ring pauses, so it cannot receive a join offer.
-func TestRestartedControllerMeetsShortWatchdogTimeout(t *testing.T) {
+func TestRestartedControllerFeedsWatchdogWithinShortTimeout(t *testing.T) {
 	const token = 10 * time.Second
 	for _, wait := range []string{"4s", "6s", "8s"} {
 		t.Run(wait, func(t *testing.T) {

@@ -25,7 +25,7 @@ func TestWatchdogFencingByNodeWithoutWatchdog(t *testing.T) {
 
 // This test checks that the controller disarms the watchdog if watchdog fencing is enabled and then immediately
 // disabled. The second change arrives before the executor has confirmed that the watchdog is armed.
-func TestWatchdogIsDisarmedIfDisabledDuringFirstFeed(t *testing.T) {
+func TestDisablingWatchdogImmediatelyAfterEnabling(t *testing.T) {
 	c := formedCluster(t, 51, fencedConfig())
 	n := c.nodes[2]
 	n.last["feed"] = c.now + 900*time.Millisecond

@@ -66,7 +66,7 @@ func TestWatchdogFencingFailsIfMaintenanceEndsWithoutQuorum(t *testing.T) {
 	}
 }
 
-func TestManualFenceConfirmationUnblocksStartsAfterMaintenance(t *testing.T) {
+func TestResourcesStartAfterAbsentNodeIsConfirmedDown(t *testing.T) {
 	c := loseAllNodesInMaintenance(t)
 	c.boot(0)
 	c.boot(1)

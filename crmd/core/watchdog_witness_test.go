@@ -42,7 +42,7 @@ func witnessedPair(t *testing.T) (c *cluster, giveVote func(messaging.NodeID)) {
 // The vote moves from node1 to node2, and node2 takes over the resources. Node1 is idle during that time, so its
 // watchdog does not reset it, and it keeps its outdated CIB. The vote then returns to node1. The simulation fails
 // the test if a resource runs on both nodes.
-func TestPeerIsFencedAfterQuorumDeviceVoteReturns(t *testing.T) {
+func TestNodeFencesPeerAfterRegainingVoteOfQuorumDevice(t *testing.T) {
 	for name, leave := range map[string]func(*cluster){
 		"peer was fenced": func(c *cluster) {
 			c.split(map[int]int{1: 1})

@@ -37,7 +37,7 @@ func TestLostNodeIsRecoveredDespiteAnyRefusedCIBWrite(t *testing.T) {
 // This test checks that the DC does not wait forever for one of its writes to appear in the CIB. Each write
 // returns a CIB version, and the DC waits until its copy of the CIB has that version. If the CIB is replaced after
 // the write, for example in a merge, the copy might never reach that version.
-func TestWaitForCIBVersionTimesOut(t *testing.T) {
+func TestDCDoesNotWaitForeverForCIBVersion(t *testing.T) {
 	c := formedCluster(t, 1210, withFastMonitors(unfencedConfig()))
 	c.dc().handleEvent(step.WriteDone{Token: 1 << 40, Version: cib.Version{Epoch: 1 << 30}})
 	c.crashResource("r0")

@@ -32,7 +32,7 @@ func cibOfDC(t *testing.T, uuid, stamp string) *etree.Element {
 	return root
 }
 
-func TestLateRoleClaimDoesNotReplaceActiveDC(t *testing.T) {
+func TestDelayedWriteDoesNotReplaceActiveDC(t *testing.T) {
 	for stamp, want := range map[string]string{"before": "1", "after": "2"} {
 		d := controllerWith(t, "")
 		d.Root = cibOfDC(t, "2", "before")
@@ -43,7 +43,7 @@ func TestLateRoleClaimDoesNotReplaceActiveDC(t *testing.T) {
 	}
 }
 
-func TestStampChangesWithElectionAndRing(t *testing.T) {
+func TestElectionOrNewRingChangesDCStamp(t *testing.T) {
 	first := controllerWith(t, "")
 	second := newController(first.Cluster)
 	elected := second.states.stamp()
@@ -71,7 +71,7 @@ func TestOnlyCurrentDCRemovesNode(t *testing.T) {
 	}
 }
 
-func TestLatestRefusedAttributeUpdateIsRepeated(t *testing.T) {
+func TestOnlyLatestAttributeUpdateIsRetried(t *testing.T) {
 	d := controllerWith(t, "")
 	d.writer.setAttr(cib.AttrUpdate{Node: "node2", Name: "shutdown", Delete: true}, nil)
 	d.writer.setAttr(cib.AttrUpdate{Node: "node2", Name: "shutdown", Value: "1"}, nil)

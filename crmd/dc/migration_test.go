@@ -101,7 +101,7 @@ func TestNextDCFindsMigrationWhoseRecordWasErased(t *testing.T) {
 	}
 }
 
-func TestOnlyMatchingMigrateFromCompletesMigration(t *testing.T) {
+func TestMigrationCompletesOnlyIfOperationRecordsMatch(t *testing.T) {
 	const (
 		dc, otherDC = "11111111-2222-3333-4444-555555555555", "66666666-2222-3333-4444-555555555555"
 

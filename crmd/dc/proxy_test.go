@@ -10,7 +10,7 @@ import (
 	"github.com/quorate/quorate/crmd/wire"
 )
 
-func TestHistoryWriteByDCKeepsShutdownLocks(t *testing.T) {
+func TestDCKeepsShutdownLocksWhenWritingHistory(t *testing.T) {
 	d := controllerWith(t, `<node_state id="2" uname="node2"><lrm id="2"><lrm_resources>`+
 		`<lrm_resource id="db" class="ocf" type="Dummy" shutdown-lock="1700000000"/>`+
 		`<lrm_resource id="web" class="ocf" type="Dummy" shutdown-lock="1600000000"/>`+

@@ -16,7 +16,7 @@ import (
 // This test checks that a probe with an unexpected result counts as failed, even with on-fail=ignore. While a
 // probe runs, the scheduler plans as if the resource were stopped. If the probe found the resource running and
 // still counted as successful, the next graph would start a second copy of the resource.
-func TestUnexpectedProbeResultFailsDespiteOnFailIgnore(t *testing.T) {
+func TestUnexpectedProbeResultIsNeverIgnored(t *testing.T) {
 	for op, want := range map[string]replan.State{"monitor": replan.Failed, "start": replan.Done} {
 		d := controllerWith(t, "")
 		d.transitions.startTransition(graphOf(graph.Action{

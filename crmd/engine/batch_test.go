@@ -69,7 +69,7 @@ func TestBatchingLosesNoResults(t *testing.T) {
 	})
 }
 
-func TestOnlyPendingOperationRecordsAreDelayedForBatching(t *testing.T) {
+func TestBatchDelayAppliesOnlyToPendingOperations(t *testing.T) {
 	const ms = time.Millisecond
 	for _, c := range []struct {
 		pending         bool

@@ -174,7 +174,7 @@ func TestResourceFailsOverAfterNodeLoss(t *testing.T) {
 	})
 }
 
-func TestShutdownStopsResourcesAndEndsTheEngine(t *testing.T) {
+func TestCleanShutdownStopsResourcesAndEngine(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newTestCluster(t)
 		defer l.close()
@@ -235,7 +235,7 @@ func TestNodeStatusQueriesAnotherNode(t *testing.T) {
 // This test checks that the engine cancels an old transition when a new transition begins. Late steps of the old
 // transition must be ignored, because the new transition reuses the same action IDs. The situation arises when a
 // controller loses the DC role during a transition and then wins the role again.
-func TestStepsOfAnEarlierTransitionAreIgnored(t *testing.T) {
+func TestNewTransitionCancelsOldTransition(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithCancelCause(t.Context())
 		e := New(Config{Core: view.DefaultConfig(1, "node1", func() string { return "id" }), Clock: clock.Runtime(), Log: slog.New(slog.DiscardHandler)})

@@ -43,7 +43,7 @@ func (idleExecutor) Forget(context.Context, string) error { return nil }
 // This test checks that a controller waits for its queued CIB writes before it leaves the cluster. One of those
 // writes might hold the result of the node's last stop operation. If that result were lost, the other nodes would
 // fence the node.
-func TestControllerExitWaitsForQueuedWrites(t *testing.T) {
+func TestControllerFlushesWritesBeforeLeaving(t *testing.T) {
 	for name, tc := range map[string]struct {
 		takes     time.Duration
 		wantDone  int32

@@ -40,7 +40,7 @@ func (b *absentBus) WatchQuorum(context.Context) (messaging.QuorumWatch, error) 
 
 // The controller must reconnect as soon as the messaging daemon is back, without a long backoff. If fencing is
 // disabled, a node stops its resources after about a second without that connection.
-func TestControllerReconnectsPromptlyAfterMessagingRestarts(t *testing.T) {
+func TestFastReconnectionToMessagingDaemon(t *testing.T) {
 	for name, connect := range map[string]func(*Engine, context.Context){
 		"group":  (*Engine).joinGroup,
 		"quorum": (*Engine).watchQuorum,
@@ -77,7 +77,7 @@ func (x absentExecutor) Watch(context.Context) (lrmd.Watch, error) { return nil,
 // This test checks that the controller reconnects promptly once the executor is back. The executor counts as
 // unavailable until the controller has reconnected, so a late reconnection could get the node fenced even though
 // the executor had restarted in time.
-func TestControllerReconnectsPromptlyAfterExecutorRestarts(t *testing.T) {
+func TestFastReconnectionToExecutor(t *testing.T) {
 	for length := 10 * time.Millisecond; length < 30*time.Second; length += 730 * time.Millisecond {
 		synctest.Test(t, func(t *testing.T) {
 			absence := &absentBus{back: time.Now().Add(length), called: make(chan time.Time, 1)}

@@ -24,7 +24,7 @@ func (b settingsBus) Cmap(context.Context, string) ([]messaging.CmapEntry, error
 
 // This test checks that the engine reports the ring's timeouts to the state machine, which derives its fencing
 // deadlines from them. If the deadlines were too short for the ring, the state machine would fence a node twice.
-func TestRingTimeoutsAreReportedToTheCore(t *testing.T) {
+func TestEngineReportsRingTimeoutsToStateMachine(t *testing.T) {
 	bus := settingsBus{entries: []messaging.CmapEntry{
 		{Key: "runtime.config.quorum.hold", Value: "18000"},
 		{Key: "runtime.config.totem.consensus", Value: "13200"},

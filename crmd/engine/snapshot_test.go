@@ -37,7 +37,7 @@ func (emptyWatch) Close() error                              { return nil }
 // This test checks the order of events when an executor takes a snapshot and then accepts an operation. The state
 // machine must get the snapshot first. If the snapshot came second, the state machine would notice that the
 // accepted operation is missing from the snapshot, and would consider the operation lost.
-func TestExecutorAnswerIsDeliveredAfterOlderSnapshot(t *testing.T) {
+func TestAnswerFromExecutorDoesNotOvertakeSnapshot(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		x := slowSnapshotExecutor{arrives: make(chan struct{})}
 		e := New(Config{
@@ -61,7 +61,7 @@ func (slowSnapshotExecutor) Forget(context.Context, string) error { return nil }
 // The state machine must get the snapshot first. If the snapshot came second, the state machine would rebuild its
 // history from outdated data. Monitors that the refresh had canceled would then appear to be running, and would
 // never be restarted.
-func TestRefreshResultIsDeliveredAfterOlderSnapshot(t *testing.T) {
+func TestResultOfRefreshDoesNotOvertakeSnapshot(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		x := slowSnapshotExecutor{arrives: make(chan struct{})}
 		e := New(Config{

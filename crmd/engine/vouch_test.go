@@ -20,7 +20,7 @@ import (
 // moment when the controller decided on the report, even if the report is sent later. A report tells the watcher
 // whether the node may keep running without its SBD disks. A report that arrived too late could prevent a
 // necessary reset of the node.
-func TestSBDReportDeadlineCountsFromDecisionTime(t *testing.T) {
+func TestDeadlineOfReportToSBDWatcher(t *testing.T) {
 	for age, want := range map[time.Duration]time.Duration{0: feedLimit, feedLimit / 4: feedLimit * 3 / 4, 2 * feedLimit: 0} {
 		synctest.Test(t, func(t *testing.T) {
 			var left time.Duration

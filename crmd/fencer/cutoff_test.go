@@ -14,7 +14,7 @@ import (
 
 // This test checks that a device that provides unfencing runs "off" when it is asked for a "reboot". A reboot ends
 // with "on", which would restore the disk access of a node that is still running.
-func TestUnfencingDeviceTurnsRebootIntoOff(t *testing.T) {
+func TestStorageFencingUsesOffInsteadOfReboot(t *testing.T) {
 	for name, c := range map[string]struct {
 		provides, automatic bool
 		want                string

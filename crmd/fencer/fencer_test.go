@@ -206,7 +206,7 @@ func scsiFencer(t *testing.T, node string) (f *Fencer, log func() string) {
 
 // This test checks that an unfencing with fence_scsi runs only on the target node. The agent registers the key of
 // the machine on which it runs, so it cannot unfence any other machine.
-func TestSCSIUnfencingRunsOnlyOnTheTarget(t *testing.T) {
+func TestSCSIUnfencingRunsOnlyOnTargetNode(t *testing.T) {
 	params := map[string]string{"pcmk_host_list": "node1 node2", "devices": "/dev/sdz", "passwd": "lrm://"}
 	opts, _ := fence.ParseOptions(params)
 	d := fencing.Device{ID: "disk", Agent: "fence_scsi", Params: params, Options: opts}

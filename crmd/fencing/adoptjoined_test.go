@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-func TestFencingSuccessDuringElectionCompletesAllRequests(t *testing.T) {
+func TestNewDCAppliesResultToAllMergedRequests(t *testing.T) {
 	for _, first := range []string{Controller + ".1", "stonith_admin"} {
 		t.Run(first, func(t *testing.T) {
 			log, runners := NewLog(), []Runner{{Name: "node1"}, {Name: "node2"}}

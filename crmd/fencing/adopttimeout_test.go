@@ -16,7 +16,7 @@ func newCountingCoordinator(l *Log) *Coordinator {
 
 // This test checks that a new DC applies the timeout that the client requested. The client allows five minutes per
 // device, and the DC changes while the first device is running. The second device must still get five minutes.
-func TestNewDCKeepsTimeoutOfClient(t *testing.T) {
+func TestNewDCHonorsRequestedTimeout(t *testing.T) {
 	for title, changesDC := range map[string]bool{"control": false, "new DC": true} {
 		t.Run(title, func(t *testing.T) {
 			l := NewLog()

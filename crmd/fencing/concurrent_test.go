@@ -34,7 +34,7 @@ func TestRebootDoesNotUndoLaterPowerOff(t *testing.T) {
 	}
 }
 
-func TestUnfencingStillRunsAfterClientPowerOn(t *testing.T) {
+func TestManualPowerOnDoesNotReplaceUnfencing(t *testing.T) {
 	levels, runners := [][]Device{{{ID: "ipmi"}}, {{ID: "disk", Unfences: true}}}, []Runner{{Name: "n2"}}
 	for client, want := range map[string][]string{"stonith_admin": {"ipmi:on", "disk:on"}, Controller + ".1": {"disk:on"}} {
 		c := NewLog().Coordinator(ids("run"))

@@ -11,7 +11,7 @@ import (
 // This test checks how a new DC continues a fencing that it has taken over, once the running device has answered.
 // If the former DC's scheduler requested the fencing, the new DC must wait for its own first transition. The new
 // DC must continue at once if the request has another origin, or if the fencing level is half done.
-func TestAdoptedFencingWaitsForFirstPlan(t *testing.T) {
+func TestNewDCRunsSchedulerBeforeResumingFencing(t *testing.T) {
 	const plan = Controller + ".1"
 	noPlan := Target{NoPlanYet: true}
 	for _, tc := range []struct {

@@ -46,7 +46,7 @@ func TestIneffectiveHostListCausesWarning(t *testing.T) {
 	}
 }
 
-func TestFencingLevelMatchesNodeAttributeFromIDRef(t *testing.T) {
+func TestFencingTopologyResolvesIDRefInNodeAttributes(t *testing.T) {
 	root, err := document.Parse([]byte(`<cib><configuration><nodes><node id="1" uname="node1">
 		<instance_attributes id="rack"><nvpair id="pair" name="rack" value="1"/></instance_attributes></node>
 		<node id="2" uname="node2"><instance_attributes id-ref="rack"/></node></nodes><fencing-topology>

@@ -41,7 +41,7 @@ func warningsForLevels(t *testing.T, nodes int, levels ...string) string {
 	return strings.Join(Problems(root, wall), "\n")
 }
 
-func TestDangerousFenceDeviceOrderCausesWarning(t *testing.T) {
+func TestDangerousOrderOfFenceDevicesCausesWarning(t *testing.T) {
 	for _, c := range []struct {
 		name   string
 		nodes  int

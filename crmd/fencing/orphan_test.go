@@ -10,7 +10,7 @@ import (
 
 // This test checks that a partition retries an interrupted fencing only if the partition has quorum or contains
 // the node that requested the fencing.
-func TestMinorityPartitionRetriesOnlyLocalFencingRequests(t *testing.T) {
+func TestPartitionWithoutQuorumRetriesOnlyLocalRequests(t *testing.T) {
 	for _, tc := range []struct {
 		name, origin string
 		standing     Standing

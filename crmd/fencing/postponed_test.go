@@ -106,7 +106,7 @@ func TestRebootDuringPostponedPowerOff(t *testing.T) {
 // after another. Meanwhile, a reboot switches outlet A on again. The coordinator notices the new boot only during
 // the final attempt with ipmi. In the control case, the coordinator notices the new boot before that attempt
 // begins.
-func TestRebootDetectedDuringFallbackFencingLevel(t *testing.T) {
+func TestTargetRebootsWhileFallbackDeviceIsRunning(t *testing.T) {
 	for name, failuresBefore := range map[string]int{"control": 1, "noticed during the last attempt": 2} {
 		t.Run(name, func(t *testing.T) {
 			s, target := newTwoSupplies(t), Target{BootID: "first"}
@@ -135,7 +135,7 @@ func TestRebootDetectedDuringFallbackFencingLevel(t *testing.T) {
 // device for outlet B times out, so the level is postponed. A reboot then switches outlet A on again. The fallback
 // device ipmi fails on all nodes, so the coordinator retries outlet B. The coordinator notices the new boot during
 // that retry. In the control case, the coordinator notices the new boot before the retry begins.
-func TestRebootDetectedDuringLastPowerOffStep(t *testing.T) {
+func TestTargetRebootsDuringLastStepOfPowerOff(t *testing.T) {
 	for name, failuresBefore := range map[string]int{"control": 1, "noticed during the last step": 3} {
 		t.Run(name, func(t *testing.T) {
 			s, target := newTwoSupplies(t), Target{BootID: "first"}
@@ -163,7 +163,7 @@ func TestRebootDetectedDuringLastPowerOffStep(t *testing.T) {
 // level resets the target instead of switching it off, as with pcmk_off_action=reboot. All other devices always
 // fail, and the target has booted again by the time that each failure is reported. The coordinator must not
 // restart the level forever. In the control case, the target stays down after the reset.
-func TestPowerOffTerminatesIfTargetKeepsRebooting(t *testing.T) {
+func TestRebootingTargetDoesNotCauseEndlessFencing(t *testing.T) {
 	const maxRuns = 200
 	for name, boots := range map[string]bool{"control": false, "target boots": true} {
 		t.Run(name, func(t *testing.T) {

@@ -25,7 +25,7 @@ func device(t *testing.T, params, topology string) *etree.Element {
 	return root
 }
 
-func TestProblemsReportsConfigurationMistakes(t *testing.T) {
+func TestConfigurationMistakesCauseWarnings(t *testing.T) {
 	for _, c := range []struct{ name, params, topology, want string }{
 		{name: "all is well", params: `<nvpair id="a" name="pcmk_host_map" value="node1=1;NODE2:2 rem1:3"/>`},
 		{
@@ -64,7 +64,7 @@ func TestHintListsKnownNodes(t *testing.T) {
 	}
 }
 
-func TestHintNamesMissingDevice(t *testing.T) {
+func TestHintForMissingDevice(t *testing.T) {
 	const level = `<fencing-level id="l%d" index="%d" target="node1" devices="%s"/>`
 	broken := fmt.Sprintf(level, 1, 1, "pdu,pdu2") + fmt.Sprintf(level, 2, 2, "ipmi")
 	for topology, want := range map[string]string{

@@ -85,7 +85,7 @@ func TestDeviceChangeRestartsFencingLevel(t *testing.T) {
 	}
 }
 
-func TestFencingIsRepeatedAfterPlugParameterChanges(t *testing.T) {
+func TestFencingIsRepeatedIfPlugIsReconfigured(t *testing.T) {
 	withPlug := func(plug string) [][]Device { return [][]Device{{{ID: "a", Params: map[string]string{"plug": plug}}}} }
 	var got []string
 	c := new(Log).Coordinator(func() string { return strconv.Itoa(len(got)) })

@@ -11,7 +11,7 @@ import (
 // This test checks that a reboot restores the power of its target even after the fence device has timed out in
 // another operation. Node2 and node3 share a power strip. The power strip switches node2 off, and then times out
 // while switching node3 off. The reboot must still use the power strip to switch node2 on again.
-func TestRebootRestoresPowerDespiteSharedDeviceTimeout(t *testing.T) {
+func TestRebootRestoresPowerAfterSharedDeviceTimesOut(t *testing.T) {
 	runners := []Runner{{Name: "node1"}}
 	c := NewLog().Coordinator(ids("run"))
 	answer := func(r Run, cause Cause) []Run {
@@ -29,7 +29,7 @@ func TestRebootRestoresPowerDespiteSharedDeviceTimeout(t *testing.T) {
 // This test checks that a client's fencing request is not merged into a reboot that has reached its "on" step. The
 // machine might boot as soon as its power returns. The client's request would then apply to the new boot, which
 // the reboot in progress does not fence.
-func TestClientRequestDuringPowerOnStepIsNotMerged(t *testing.T) {
+func TestClientCannotJoinRebootThatIsRestoringPower(t *testing.T) {
 	runners := []Runner{{Name: "node1"}}
 	c := NewLog().Coordinator(ids("run"))
 	client := Request{ID: "2", Target: "node2", Action: "reboot", Client: "stonith_admin"}

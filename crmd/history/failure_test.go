@@ -37,7 +37,7 @@ func resultOfDB(action string, interval time.Duration, call int, exit lrmd.ExitC
 	return lrmd.Result{Op: lrmd.Op{Resource: "db", Action: action, Interval: interval, UserData: key.String()}, CallID: call, ExitCode: exit}
 }
 
-func TestOngoingMonitorFailureSurvivesSecondMonitorFailure(t *testing.T) {
+func TestFailuresOfTwoMonitorsAreBothKept(t *testing.T) {
 	for recovers, want := range map[bool][]string{false: {"db_monitor_1000"}, true: nil} {
 		n := NewNode("1", "node1")
 		n.Add(resultOfDB("monitor", time.Second, 1, 0), OriginUpdate, nil)

@@ -11,7 +11,7 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-func TestMigrateFromRecordStoresMigrateToKey(t *testing.T) {
+func TestMigrationStepsAreLinkedByTransitionKey(t *testing.T) {
 	const (
 		dc    = "11111111-2222-3333-4444-555555555555"
 		toKey = "1:5:0:" + dc

@@ -19,7 +19,7 @@ const reloadingAgent = `<resource-agent name="Dummy"><version>1.1</version><para
 
 // This test checks that a restarted controller recomputes the restart digest when it rebuilds its history. Without
 // that digest, a change of a reloadable parameter would restart the resource.
-func TestRestartedControllerRestoresRestartDigest(t *testing.T) {
+func TestNewControllerRecomputesRestartDigest(t *testing.T) {
 	start := startOfFS
 	start.Params = map[string]string{"state": "/a", "level": "1", "CRM_meta_timeout": "20000"}
 	promote := start

@@ -85,7 +85,7 @@ func TestEndedMonitorDoesNotCountAsRunning(t *testing.T) {
 	}
 }
 
-func TestLastMonitorResultAppliesAfterMonitorEnds(t *testing.T) {
+func TestSchedulerUsesLastResultOfEndedMonitor(t *testing.T) {
 	const ok, bad = outcome.OK, outcome.GenericError
 	for name, end := range monitorEndings {
 		for _, results := range [][]lrmd.ExitCode{{bad, ok}, {outcome.NotRunning, ok}, {bad}, {ok, bad}, {bad, ok, bad}} {
@@ -98,7 +98,7 @@ func TestLastMonitorResultAppliesAfterMonitorEnds(t *testing.T) {
 	}
 }
 
-func TestCancelMarksFailureRecordAsCanceled(t *testing.T) {
+func TestCancelingMonitorUpdatesFailureRecord(t *testing.T) {
 	l := nodeWithMonitorResults(t, "ignore", outcome.GenericError)
 	monitorEndings["canceled"](l)
 	request := l.Take()[0].(step.Write).Req

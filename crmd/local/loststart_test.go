@@ -36,7 +36,7 @@ func failedActionOfApp(l *Node) string {
 	return document.Get(l.history.Resource("app").Records["app_last_failure_0"], "operation")
 }
 
-func TestInterruptedStartIsRolledBackUntilRetryLimit(t *testing.T) {
+func TestRetryLimitForInterruptedStart(t *testing.T) {
 	l := nodeRunning(t, orderedConfig)
 	for i := range maxRepeats {
 		_, next := interruptStart(l, 2*i+1)
@@ -54,7 +54,7 @@ func TestInterruptedStartIsRolledBackUntilRetryLimit(t *testing.T) {
 	}
 }
 
-func TestStartRollbackSkipsUnmanagedResource(t *testing.T) {
+func TestStartOfUnmanagedResourceIsNotRolledBack(t *testing.T) {
 	for name, edit := range map[string]*strings.Replacer{
 		"maintenance": strings.NewReplacer(`"stonith-enabled" value="false"`, `"maintenance-mode" value="true"`),
 		"unmanaged": strings.NewReplacer("<operations>",
@@ -67,7 +67,7 @@ func TestStartRollbackSkipsUnmanagedResource(t *testing.T) {
 	}
 }
 
-func TestFailedStartRollbackCountsAsFailedStop(t *testing.T) {
+func TestFailedRollbackCountsAsFailedStop(t *testing.T) {
 	l := nodeRunning(t, orderedConfig)
 	_, next := interruptStart(l, 1)
 	l.LRMResult(lrmd.Result{Op: next[0].Op, CallID: 2, ExitCode: 1})
@@ -76,7 +76,7 @@ func TestFailedStartRollbackCountsAsFailedStop(t *testing.T) {
 	}
 }
 
-func TestStartRollbackIsRetriedAfterExecutorRefusal(t *testing.T) {
+func TestRollbackRefusedByExecutorIsRetried(t *testing.T) {
 	l := nodeRunning(t, orderedConfig)
 	_, next := interruptStart(l, 1)
 	l.Answered(next[0].Token, 0, lrmd.ErrBusy)
@@ -86,7 +86,7 @@ func TestStartRollbackIsRetriedAfterExecutorRefusal(t *testing.T) {
 	}
 }
 
-func TestRestartedControllerTracksPendingStartRollback(t *testing.T) {
+func TestRestartedControllerTracksUnfinishedRollback(t *testing.T) {
 	lost, next := interruptStart(nodeRunning(t, orderedConfig), 1)
 	l := nodeRunning(t, orderedConfig)
 	l.LRMSnapshot(lrmd.Snapshot{Boot: "2", Results: []lrmd.Result{lost}, InFlight: []lrmd.Op{next[0].Op}})

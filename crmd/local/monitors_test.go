@@ -34,7 +34,7 @@ func TestStopCancelsMonitorSubmittedDuringExecutorRestart(t *testing.T) {
 	checkStopCancelsMonitor(t, l)
 }
 
-func TestStopCancelsMonitorThatWasSubmittedDuringRefresh(t *testing.T) {
+func TestStopCancelsMonitorSubmittedDuringRefresh(t *testing.T) {
 	l := nodeRunning(t, orderedConfig, "fs")
 	l.eraseHistory("fs", func(cib.Version, error) {})
 	forget := l.Take()[0].(step.ForgetRsc)

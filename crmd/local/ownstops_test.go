@@ -44,7 +44,7 @@ func TestQuorumLossRespectsMandatoryOrdering(t *testing.T) {
 // This test checks that a node that has lost quorum does not stop an unmanaged resource that it has only just
 // discovered. The node submits a probe of the unmanaged resource "app", loses quorum, and begins to stop its
 // resources. The probe then reports that "app" is running. The node must stop only the managed resource "log".
-func TestQuorumLossDoesNotStopNewlyDiscoveredUnmanagedResource(t *testing.T) {
+func TestProbeFindsUnmanagedResourceAfterQuorumLoss(t *testing.T) {
 	l := nodeRunning(t, withMeta(orderedConfig, "is-managed", "false"), "log")
 	l.Now.Wall = time.Unix(1600000000, 0)
 	l.GotMetadata(stopOfFS.Agent, "<resource-agent/>", nil)

@@ -36,7 +36,7 @@ func TestResultErasedByRefreshIsNotReplayed(t *testing.T) {
 	}
 }
 
-func TestRecoveryIsRecordedAsNewerThanInjectedFailure(t *testing.T) {
+func TestRecoverySupersedesInjectedFailure(t *testing.T) {
 	l := nodeRunning(t, orderedConfig, "fs", "ip", "web")
 	for _, rsc := range []string{"web", "ip", "fs"} {
 		l.OnFail(&wire.Fail{To: l.Cfg.Self, Resource: rsc})

@@ -56,7 +56,7 @@ func writeLastRecord(t *testing.T, l *Node, record *etree.Element, check func())
 // executor restarts during the start. The DC can run the scheduler after any write, and might know of the start
 // only from its pending record. If a write removed that record, the DC would start the resource on another node
 // too.
-func TestUnfinishedStartStaysRecordedAfterExecutorRestart(t *testing.T) {
+func TestStartRemainsPendingWhenExecutorRestarts(t *testing.T) {
 	probe := lrmd.Result{Op: opOfFS("monitor", 1, 7), CallID: 1, ExitCode: 7}
 	l := nodeRunning(t, orderedConfig)
 	l.joined = 1

@@ -52,7 +52,7 @@ func runOperations(l *Node, failing string) (ops []lrmd.Op, names []string) {
 // This test checks which resources a node without quorum still stops after the stop of "app" has failed. The node
 // must stop "log", which has only an optional ordering with "app". It must leave "fs" running because of the
 // mandatory ordering, unless the stop of "app" has on-fail=ignore.
-func TestStopOrderingAfterFailedStopWithoutQuorum(t *testing.T) {
+func TestNodeWithoutQuorumObeysOrderingAfterFailedStop(t *testing.T) {
 	ignored := strings.Replace(orderedConfig, `timeout="9s"`, `on-fail="ignore"`, 1)
 	for name, tc := range map[string]struct {
 		config string

@@ -39,7 +39,7 @@ func TestShutdownWithoutDCWhenResourceIsBlocked(t *testing.T) {
 // "fs" is started with device=/dev/vda, but the configuration has since changed to /dev/vdb. The node then shuts
 // down without a DC. The stop must use /dev/vda, both if the start is still running and if the start has finished
 // (the control case).
-func TestStopWithoutDCUsesParametersOfUnfinishedStart(t *testing.T) {
+func TestNodeWithoutDCStopsResourceWithOriginalParameters(t *testing.T) {
 	for name, finished := range map[string]bool{"control": true, "start still running": false} {
 		t.Run(name, func(t *testing.T) {
 			l := nodeRunning(t, strings.Replace(orderedConfig, `value="false"`, `value="true"`, 1))

@@ -10,7 +10,7 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-func TestClusterOptionChangesWhenReferencedDateRuleExpires(t *testing.T) {
+func TestClusterOptionChangesWhenDateRuleExpires(t *testing.T) {
 	root, err := document.Parse([]byte(`<cib><configuration><crm_config><cluster_property_set id="set">
 		<rule id-ref="window"/><nvpair id="pair" name="maintenance-mode" value="true"/></cluster_property_set></crm_config>
 		<constraints><rsc_location id="place" rsc="db"><rule id="window" score="1">

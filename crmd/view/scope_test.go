@@ -11,7 +11,7 @@ import (
 	"github.com/quorate/quorate/cib/patch"
 )
 
-func TestUpdatingAgentOwnedPropertyIsNotConfigurationChange(t *testing.T) {
+func TestPropertyUpdateByAgentIsNotConfigurationChange(t *testing.T) {
 	const base = `<cib admin_epoch="0" epoch="1" num_updates="0"><configuration><crm_config><cluster_property_set id="s">` +
 		`<nvpair id="a" name="hana_prd_site" value="1"/><nvpair id="b" name="stonith-enabled" value="true"/></cluster_property_set></crm_config></configuration></cib>`
 	for _, c := range []struct {

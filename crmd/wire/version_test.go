@@ -80,7 +80,7 @@ func TestVoteWithoutVersionRangeMeansVersionOne(t *testing.T) {
 
 // This test checks how a message is prepared for members with an older protocol version. A field that a later
 // version added must be removed, and a message type that a later version added must be rejected.
-func TestOlderMembersReceiveNoNewFields(t *testing.T) {
+func TestNewFieldsAreOmittedForOlderProtocolVersions(t *testing.T) {
 	type grown struct {
 		Old int
 		New int `since:"2"`

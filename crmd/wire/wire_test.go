@@ -30,7 +30,7 @@ func samples() []*Message {
 	}
 }
 
-func TestMessagesSurviveEncoding(t *testing.T) {
+func TestMessagesAreUnchangedAfterEncodingAndDecoding(t *testing.T) {
 	for _, m := range samples() {
 		b, err := Encode(m)
 		if err != nil {

@@ -14,7 +14,7 @@ import (
 // configured, and not otherwise. Without SBD disks, the cluster might manage the storage services as resources. In
 // that case, the ordering would deadlock a shutdown. The executor would wait for the services to stop, but systemd
 // would not stop the services until the executor had exited.
-func TestExecutorUnitWaitsForStorageOnlyWithSBD(t *testing.T) {
+func TestExecutorStartsAfterStorageOnlyIfSBDIsConfigured(t *testing.T) {
 	for settings, want := range map[string]bool{
 		"#SBD_DEVICE=/dev/a":           false,
 		"SBD_DEVICE=\"\"":              false,

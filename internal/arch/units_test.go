@@ -39,7 +39,7 @@ func parseUnits(t *testing.T) map[string]map[string][]string {
 	return all
 }
 
-func TestClusterUnitsHonorNoclusterBootOption(t *testing.T) {
+func TestKernelOptionNoclusterDisablesClusterServices(t *testing.T) {
 	for name, u := range parseUnits(t) {
 		if server := name == "corosync-qnetd.service"; server == slices.Contains(u["ConditionKernelCommandLine"], "!nocluster") {
 			t.Errorf("%s: ConditionKernelCommandLine=%v", name, u["ConditionKernelCommandLine"])
@@ -49,7 +49,7 @@ func TestClusterUnitsHonorNoclusterBootOption(t *testing.T) {
 
 // A unit with After=network-online.target must also list that target in Wants. According to systemd.special(7), the
 // ordering has no effect unless some unit pulls the target in.
-func TestUnitDependenciesOnNetworkOnlineTarget(t *testing.T) {
+func TestWaitingForNetworkRequiresWantsDependency(t *testing.T) {
 	waiting := 0
 	for name, u := range parseUnits(t) {
 		if !slices.Contains(u["After"], "network-online.target") {

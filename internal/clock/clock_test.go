@@ -89,7 +89,7 @@ func TestManualClockFiresTimersInOrder(t *testing.T) {
 	}
 }
 
-func TestManualTimerDiscardsUnreceivedValue(t *testing.T) {
+func TestResettingTimerOfManualClockEmptiesChannel(t *testing.T) {
 	m := NewManual(time.Unix(0, 0))
 	tm := m.NewTimer(time.Second)
 	m.Advance(time.Second)

@@ -194,7 +194,7 @@ func TestMetricsRequireConfiguredPassword(t *testing.T) {
 	}
 }
 
-func TestJournalLinesCarryPriority(t *testing.T) {
+func TestLinesSentToJournalHavePriorityPrefix(t *testing.T) {
 	var buf bytes.Buffer
 	log, lowest, err := newLogger(&buf, "testd", "info", true)
 	if err != nil {

@@ -131,7 +131,7 @@ func TestDirectStreamKeepsOrderAndContents(t *testing.T) {
 	}
 }
 
-func TestDirectStreamErrorsMatchGRPC(t *testing.T) {
+func TestDirectStreamReturnsSameErrorsAsGRPC(t *testing.T) {
 	path, _ := serveEcho(t, MethodTable{echoMethod: AccessWrite})
 	s := open(t, path)
 	if err := s.SendMsg(say("missing")); err != nil {

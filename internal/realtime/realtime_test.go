@@ -16,7 +16,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-func TestBudgetLimitsRealTimeShare(t *testing.T) {
+func TestCPUTimeAtRealTimePriorityIsLimited(t *testing.T) {
 	const checks = 1000
 	for _, percent := range []time.Duration{0, 25, 50, 100, 400} {
 		var b budget
@@ -93,7 +93,7 @@ func TestMemoryIsLockedWhileFileExists(t *testing.T) {
 	})
 }
 
-func TestLongComputationLosesPriority(t *testing.T) {
+func TestRealTimePriorityIsDroppedDuringLongComputation(t *testing.T) {
 	requirePrivileges(t)
 	p, stop := Start(slog.New(slog.DiscardHandler), filepath.Join(t.TempDir(), "absent"))
 	defer stop()
@@ -110,7 +110,7 @@ func TestLongComputationLosesPriority(t *testing.T) {
 // This test checks that a Protector does not raise the priority of its process if messagingd has normal priority.
 // messagingd has normal priority if corosync.conf contains "system.sched_rr: no". The test process plays the part
 // of messagingd by listening on the socket.
-func TestPriorityNeverExceedsFakeMessagingDaemon(t *testing.T) {
+func TestPriorityIsNotRaisedAboveMessagingDaemon(t *testing.T) {
 	requirePrivileges(t)
 	t.Chdir(t.TempDir())
 	lis, err := net.ListenUnix("unix", &net.UnixAddr{Name: "socket"})

@@ -123,7 +123,7 @@ func TestPausedHostQueuesLimitedNumberOfEvents(t *testing.T) {
 	}
 }
 
-func TestNetworkPartitionsBlockPackets(t *testing.T) {
+func TestPacketsDoNotCrossNetworkPartition(t *testing.T) {
 	w := New(1)
 	hosts := []*Host{NewHost(w), NewHost(w), NewHost(w)}
 	for _, h := range hosts {
@@ -208,7 +208,7 @@ func TestHostClockHasOriginAndDrift(t *testing.T) {
 	}
 }
 
-func TestNetworkSimulatesCorruptionAndLimits(t *testing.T) {
+func TestNetworkCanCorruptPacketsAndLimitTraffic(t *testing.T) {
 	w := New(1)
 	hosts := []*Host{NewHost(w), NewHost(w)}
 	hosts[1].Start()

@@ -29,7 +29,7 @@ func program(t *testing.T, path, text string) {
 	}
 }
 
-func TestAgentsAreFoundUnderNodeRootDirectory(t *testing.T) {
+func TestAgentsAreFoundUnderCustomRoot(t *testing.T) {
 	root := t.TempDir()
 	program(t, filepath.Join(root, "usr/lib/ocf/resource.d/mine/A"), "#!/bin/sh\necho '<resource-agent name=\"A\"/>'\n")
 	program(t, filepath.Join(root, "usr/lib/quorate/ocf/other/B"), "#!/bin/sh\n")
@@ -62,7 +62,7 @@ func TestAgentsAreFoundUnderNodeRootDirectory(t *testing.T) {
 	}
 }
 
-func TestAgentStateDirectoryIsUnderNodeRoot(t *testing.T) {
+func TestAgentsKeepStateUnderCustomRoot(t *testing.T) {
 	_, cfg := table(t, "/n1")
 	for _, want := range []string{"HA_RSCTMP=/n1/run/resource-agents", "QUORATE_ROOT=/n1"} {
 		if env := Env(cfg); !slices.Contains(env, want) {

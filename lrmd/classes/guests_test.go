@@ -46,7 +46,7 @@ func TestConnectionAttemptFailsWhenGuestStops(t *testing.T) {
 	}
 }
 
-func TestAuthkeyAndProgramsAreMountedIntoBundleContainer(t *testing.T) {
+func TestBundleMountsAuthkeyAndPrograms(t *testing.T) {
 	const options = " -e PCMK_remote_port=3121 -v /etc/pacemaker/authkey:/etc/pacemaker/authkey -v /own:/b"
 	class, key := newGuestHost(t, "docker", `[ "$OCF_RESKEY_run_opts" = "`+options+` -v /lent:/a:ro" ]`)
 	class.bundleMounts = func() [][2]string { return [][2]string{{"/lent", "/a"}, {"/lent", "/b"}} }

@@ -13,7 +13,7 @@ import (
 	"github.com/quorate/quorate/agents"
 )
 
-func TestOperationTimesOutIfAgentFileHangs(t *testing.T) {
+func TestOperationTimesOutIfReadingAgentHangs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		files, repaired := newAgentFiles(nil, "/volume"), make(chan struct{})
 		var reads atomic.Int32

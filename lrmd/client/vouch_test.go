@@ -45,7 +45,7 @@ func relaySlowly(from net.Listener, to string, delay *atomic.Int64) {
 // a stall, the executor can read a report whose deadline has passed before gRPC signals that the call was
 // canceled. If the executor trusted the late report, a node that has lost its SBD disks would keep feeding its
 // watchdog. That node could then still be running when the sender of a poison pill considers the node fenced.
-func TestLateHealthReportCountsAsUnhealthy(t *testing.T) {
+func TestLateHealthReportIsNotTrusted(t *testing.T) {
 	dir, reports := t.TempDir(), make(chan lrmd.Standing, 1)
 	direct, slow := filepath.Join(dir, "direct"), filepath.Join(dir, "slow")
 	lis, err := ipc.Listen(direct)

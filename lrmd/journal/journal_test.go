@@ -134,7 +134,7 @@ func TestVersion1JournalIsReadCompletely(t *testing.T) {
 	}
 }
 
-func TestJournalStoresEveryResultField(t *testing.T) {
+func TestJournalStoresAllFieldsOfResult(t *testing.T) {
 	dir := t.TempDir()
 	j, _ := open(t, dir)
 	var r lrmd.Result

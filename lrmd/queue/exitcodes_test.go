@@ -11,7 +11,7 @@ import (
 
 // This test checks that the executor's snapshot keeps the parameters of any start that might have left the service
 // running. A restarted controller needs those parameters to stop the service.
-func TestSnapshotKeepsStartParameters(t *testing.T) {
+func TestSnapshotKeepsParametersOfStartAction(t *testing.T) {
 	for exit, want := range map[lrmd.ExitCode]string{0: "old", 1: "old", 7: "old", 8: "old", 9: "old", 190: "old", 191: "old", 5: "", 6: ""} {
 		c := New(DefaultConfig(1))
 		_, out, err := c.Submit(0, lrmd.Op{

@@ -83,7 +83,7 @@ func TestProbeFailsIfAgentCannotCheckActiveResource(t *testing.T) {
 	}
 }
 
-func TestNegativeProbeIsRepeatedWithOldParameters(t *testing.T) {
+func TestProbeRetriesWithOldParametersIfResourceSeemsStopped(t *testing.T) {
 	for name, tc := range map[string]struct {
 		stopFailed   bool
 		second, want lrmd.ExitCode
@@ -162,7 +162,7 @@ func TestRoleIsRecheckedWithOldParameters(t *testing.T) {
 // parameters and finds the instance unpromoted. The second run uses the old parameters to confirm the role, and
 // fails. If earlier operations show that the instance is unpromoted, the failure must be ignored. If the instance
 // might be in the promoted role, the probe must report a generic error.
-func TestFailedRoleCheckIsIgnoredForUnpromotedInstance(t *testing.T) {
+func TestProbeResultWhenCheckOfRoleFails(t *testing.T) {
 	promotable := func(action, device string) lrmd.Op {
 		op := operation(action, device)
 		op.Params["CRM_meta_promoted_max"] = "1"
@@ -185,7 +185,7 @@ func TestFailedRoleCheckIsIgnoredForUnpromotedInstance(t *testing.T) {
 	}
 }
 
-func TestKeepingParamsPreservesStartParameters(t *testing.T) {
+func TestProbeCanKeepRecordedParameters(t *testing.T) {
 	c := New(DefaultConfig(1))
 	runToEnd(t, c, operation("start", "old"), 0)
 	c.Forget(0, "")

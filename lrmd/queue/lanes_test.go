@@ -15,7 +15,7 @@ import (
 // may run at a time, and the monitor of resource nfs hangs, so the monitor of resource db stays queued. A notify
 // action for db must start anyway. Otherwise it would delay the stop or promotion that depends on the
 // notification. This situation can arise because the controller does not cancel monitors before a notify action.
-func TestHungMonitorDoesNotDelayNotifyOfOtherResource(t *testing.T) {
+func TestNotificationDoesNotWaitForQueuedMonitor(t *testing.T) {
 	c := New(Config{MaxOnce: 1, MaxRecurring: 1, MaxOps: 10})
 	agent := lrmd.Agent{Class: "ocf"}
 	for _, resource := range []string{"db", "nfs"} {

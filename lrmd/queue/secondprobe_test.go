@@ -87,7 +87,7 @@ func TestStopRunsWithBothOldAndNewParameters(t *testing.T) {
 // parameters for a second run of the next stop. A probe that is marked by PreferringRecordedParams must overwrite
 // the field with its own parameters. An ordinary probe must clear the field, because the executor then assumes
 // that the service is using the parameters of that probe.
-func TestLaterProbeReplacesSavedProbeParameters(t *testing.T) {
+func TestProbeReplacesParametersSavedByEarlierProbe(t *testing.T) {
 	c := New(DefaultConfig(1))
 	runToEnd(t, c, operation("start", "old"), 0)
 	otherDevice := func() string { return c.instances["fs"].OtherParams(operation("stop", "old"))["device"] }

@@ -16,7 +16,7 @@ import (
 // restart. The watchdog itself would miss that deadline. When an executor exits, it closes the armed device, and
 // closing restarts the countdown. If the driver lacks the "magic close" feature, closing even stops the countdown.
 // The software watchdog also stops when the executor exits.
-func TestFakeWatchdogFiresOnTimeAfterExecutorExits(t *testing.T) {
+func TestRestartedExecutorResetsMachineOnTime(t *testing.T) {
 	for _, countdown := range []time.Duration{3 * time.Second, time.Hour} {
 		onMachine(t, func(m *machine) {
 			m.advance(5*time.Second, nil, m.feed)
@@ -78,7 +78,7 @@ func TestRestartedExecutorInheritsWatchdogDeadline(t *testing.T) {
 	}
 }
 
-func TestExitingExecutorSetsWatchdogTimeoutToRemainingTime(t *testing.T) {
+func TestExecutorShortensWatchdogTimeoutOnExit(t *testing.T) {
 	onMachine(t, func(m *machine) {
 		m.restartWithoutDisks(0)
 		var left time.Duration

@@ -67,7 +67,7 @@ func fakeStore(t *testing.T) func() *os.File {
 	}
 }
 
-func TestFakeWatchdogStaysOpenAfterCrash(t *testing.T) {
+func TestWatchdogDeviceStaysOpenAfterExecutorCrash(t *testing.T) {
 	for name, tc := range map[string]struct {
 		end  func(*Watchdog) error
 		want []string

@@ -14,7 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-func TestUnreliableFakeWatchdogDriverIsRefused(t *testing.T) {
+func TestUnreliableWatchdogDriverIsRefused(t *testing.T) {
 	for name, tc := range map[string]struct {
 		options            uint32
 		identity           string

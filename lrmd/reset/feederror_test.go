@@ -13,7 +13,7 @@ import (
 // feed the watchdog fails with that error. The controller then stops feeding the watchdog, as it does when its
 // node is cut off from the cluster. The other nodes assume that such a node resets. The SBD watcher therefore must
 // not keep feeding the watchdog, even though the controller's last attempt failed.
-func TestWatchdogStillFiresAfterControllerFeedFails(t *testing.T) {
+func TestWatchdogStillFiresAfterDriverError(t *testing.T) {
 	onMachine(t, func(m *machine) {
 		m.advance(5*time.Second, nil, m.feed, m.vouch)
 		fails, feed := true, m.Watchdog

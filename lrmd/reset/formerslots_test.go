@@ -54,7 +54,7 @@ func TestSBDFencingWorksAfterDiskPathChanges(t *testing.T) {
 // This test checks that a node frees an old SBD slot only if the controller had confirmed the slot's name. Node
 // "three" is misconfigured and monitors the slot of node "one". Node "three" then restarts with its correct name.
 // The slot of node "one" must remain allocated.
-func TestMisconfiguredNodeDoesNotFreePeerSBDSlot(t *testing.T) {
+func TestMisconfiguredNodeDoesNotFreeSlotOfPeer(t *testing.T) {
 	onMachine(t, func(m *machine) {
 		_, err := m.Vouch(lrmd.Standing{Slot: "three"})
 		m.must(err)

@@ -94,7 +94,7 @@ func TestHungWatchdogDriverDoesNotPostponeReset(t *testing.T) {
 // This test checks that the machine is not reset after the executor has exited cleanly, even if the watchdog
 // device failed earlier. No peer expects a reset after a clean exit, so a later power-off must not be turned into
 // a reset.
-func TestFailedFakeWatchdogCausesNoResetAfterCleanExit(t *testing.T) {
+func TestNoResetAfterCleanExitWithBrokenWatchdog(t *testing.T) {
 	for _, fails := range []bool{false, true} {
 		t.Run(fmt.Sprint("fails=", fails), func(t *testing.T) {
 			onMachine(t, func(m *machine) {

@@ -15,7 +15,7 @@ import (
 // The test stops the executor a minute after the device disappears. By then, the executor must have either reset
 // the node or answered a health report by saying that the node has no SBD watcher. The test ignores any answer
 // that comes with an error, as the controller does.
-func TestSBDIsNotReliedOnAfterWatchdogDisappears(t *testing.T) {
+func TestSBDFencingAfterWatchdogDisappears(t *testing.T) {
 	for name, disappears := range map[string]bool{"watchdog works": false, "watchdog disappears": true} {
 		t.Run(name, func(t *testing.T) {
 			onMachine(t, func(m *machine) {

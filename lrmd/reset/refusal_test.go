@@ -13,7 +13,7 @@ import (
 // SBD watcher's timeout. When the controller begins to use the device too, a shorter timeout is needed, and the
 // device rejects that value. The device must stay armed because the other nodes still rely on SBD to fence this
 // node.
-func TestWatchdogStaysArmedForSBDAfterRejectingTimeout(t *testing.T) {
+func TestWatchdogStaysArmedIfDriverRejectsTimeout(t *testing.T) {
 	for name, disksWork := range map[string]bool{"with disks": true, "without disks": false} {
 		t.Run(name, func(t *testing.T) {
 			onMachine(t, func(m *machine) {

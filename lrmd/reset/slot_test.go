@@ -15,7 +15,7 @@ import (
 // This test checks that the executor reports a mismatch between the SBD slot that it monitors and the slot that
 // fence devices write to. After a change of host name, the executor monitors a new slot, while fence devices still
 // write to the old slot. A poison pill in the old slot would count as delivered but would never be read.
-func TestExecutorReportsSBDSlotMismatch(t *testing.T) {
+func TestExecutorReportsMismatchedSBDSlot(t *testing.T) {
 	onMachine(t, func(m *machine) {
 		m.must(disks.Allocate(m.t.Context(), clock.Runtime(), m.disk(), "former"))
 		m.must(disks.Send(m.t.Context(), clock.Runtime(), sbd.Settings{Devices: []string{m.disk()}}, "former", sbd.Reset))

@@ -64,7 +64,7 @@ func TestIsolatedNodeSurvivesIfWatchdogFailedMuchEarlier(t *testing.T) {
 // This test checks that the executor's timer resets the machine even if the last attempt to feed the watchdog
 // failed. The watchdog device stops counting down, and the controller's next feed returns an error. The controller
 // then stops feeding the watchdog, as it would after a network partition.
-func TestWatchdogFeedErrorDoesNotCancelResetTimer(t *testing.T) {
+func TestExecutorResetsMachineAfterFailingToFeedWatchdog(t *testing.T) {
 	for title, fault := range map[string]error{"error": syscall.ENODEV, "control": nil} {
 		t.Run(title, func(t *testing.T) {
 			onMachine(t, func(m *machine) {

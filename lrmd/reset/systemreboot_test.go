@@ -85,7 +85,7 @@ const systemdGuest = qemu + `-m 900 -no-reboot -serial file:console -kernel kern
 // This test checks that a node is down when its fencing succeeds, even if the node cannot stop its resources
 // during a reboot. In that situation the cluster stack exits and leaves the watchdog armed. The reset must happen
 // on time although systemd uses the same watchdog to supervise the reboot.
-func TestWatchdogResetsRebootingNodeIfResourceStopFails(t *testing.T) {
+func TestWatchdogResetsNodeIfStopFailsDuringReboot(t *testing.T) {
 	if os.Getenv("QUORATE_QEMU") == "" {
 		t.Skip("set QUORATE_QEMU and QUORATE_SAFETY")
 	}

@@ -16,7 +16,7 @@ import (
 // the watchdog, so the other nodes expect this node to reset. The executor then restarts, and creates a new SBD
 // watcher instead of resuming an earlier one. In one test case, SBD has only just been configured. In the other,
 // the earlier watcher was told that the node had left the cluster.
-func TestNewSBDWatcherDoesNotPreventPendingWatchdogReset(t *testing.T) {
+func TestNewSBDWatcherDoesNotCancelPendingReset(t *testing.T) {
 	for name, hadDisks := range map[string]bool{"watcher was released": true, "SBD is new": false} {
 		t.Run(name, func(t *testing.T) {
 			for fed, ended := range map[bool]any{true: nil, false: "watchdog"} {

@@ -30,7 +30,7 @@ esac
 // This test checks that a demotion fails if an earlier promotion or reload has failed and left a daemon running.
 // That daemon could still promote the resource. The executor must therefore report a failure even if the agent
 // exits with code 0 or 7, because the scheduler interprets both codes as "not promoted".
-func TestDemotionFailsIfPromotionLeftProcessRunning(t *testing.T) {
+func TestLeftoverProcessFromPromotionMakesDemotionFail(t *testing.T) {
 	for name, c := range map[string]struct{ failing, restarts string }{
 		"the agent returns 0": {"promote", "no"},
 		"the agent returns 7": {"promote", "yes"},

@@ -30,7 +30,7 @@ while :; do sleep 0.05; done
 // die of SIGPIPE, but their children keep running. The children of a start action could then bring the service up
 // after the cluster has stopped it. The test simulates the crash by starting the new executor on a copy of the
 // journal.
-func TestOrphanedChildrenOfAgentAreKilledAfterExecutorCrash(t *testing.T) {
+func TestChildrenOfAgentAreKilledAfterExecutorCrashes(t *testing.T) {
 	unchanged := func(line string) string { return line }
 	for name, c := range map[string]orphanCase{
 		"unfinished start":   {action: "start", edit: unchanged, killed: true},

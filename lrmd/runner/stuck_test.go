@@ -15,7 +15,7 @@ import (
 
 // This test checks that a stop fails if an earlier start has timed out and its agent cannot be killed. The test
 // fakes the unkillable agent, so it needs neither root privileges nor FUSE.
-func TestStopFailsWhileTimedOutStartIsStillRunning(t *testing.T) {
+func TestStopFailsWhileStartActionCannotBeKilled(t *testing.T) {
 	for _, stuck := range []bool{false, true} {
 		dir := t.TempDir()
 		synctest.Test(t, func(t *testing.T) {
@@ -35,7 +35,7 @@ func TestStopFailsWhileTimedOutStartIsStillRunning(t *testing.T) {
 	}
 }
 
-func TestCleanupIsRefusedIfMigrationAgentIsUnkillable(t *testing.T) {
+func TestCleanupIsRefusedDuringUnkillableMigration(t *testing.T) {
 	for _, c := range []struct {
 		action      string
 		stuck, kept bool

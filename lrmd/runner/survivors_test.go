@@ -53,7 +53,7 @@ func (c interruptedClass) Run(ctx context.Context, req agents.Request) agents.Re
 	return c.Class.Run(ctx, req)
 }
 
-func TestUnkillableAgentChildBlocksResource(t *testing.T) {
+func TestUnkillableChildOfAgentBlocksResource(t *testing.T) {
 	if !inMountNamespace(t) {
 		return
 	}
@@ -109,7 +109,7 @@ while :; do sleep 0.05; done
 // This test checks that after a crash, the next executor kills the commands that an agent has started, even if
 // they run in other process groups. The test simulates the crash by starting the next executor on a copy of the
 // journal.
-func TestAgentCommandsAreKilledAfterExecutorCrash(t *testing.T) {
+func TestCommandsStartedByAgentAreKilledAfterExecutorCrashes(t *testing.T) {
 	dir := t.TempDir()
 	installAgent(t, dir, "Group", groupingAgent)
 	cfg := config(t, ocf.New(ocf.Config{Dirs: []string{dir}, Env: os.Environ()}))

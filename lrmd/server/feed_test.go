@@ -53,7 +53,7 @@ func TestExpiredRequestDoesNotFeedWatchdog(t *testing.T) {
 	}
 }
 
-func TestExpiredFenceRequestTimesOut(t *testing.T) {
+func TestFencingTimesOutIfRequestArrivesAfterDeadline(t *testing.T) {
 	s := service{power: newPower(Power{Devices: fence.New(fence.Config{})})}
 	for left, want := range map[time.Duration]agents.Status{time.Hour: agents.StatusNotInstalled, -time.Second: agents.StatusTimeout} {
 		resp, err := s.Fence(t.Context(), &lrmdv1.FenceRequest{

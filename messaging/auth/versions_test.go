@@ -52,7 +52,7 @@ func runHandshakeWithExtra(t testing.TB, a, b *Guard, more string) (hellos int, 
 	}
 }
 
-func TestHelloAllowsTrailingFields(t *testing.T) {
+func TestHandshakeIgnoresUnknownTrailingFields(t *testing.T) {
 	a, b := newGuard(t, 1, 7, "c"), newGuard(t, 2, 7, "c")
 	if n, last := runHandshakeWithExtra(t, a, b, "fields of a later release"); n != 4 || last != [2]error{} {
 		t.Errorf("%d hellos, the last: %v", n, last)

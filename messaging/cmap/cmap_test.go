@@ -12,7 +12,7 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-func TestPrefixQueryReturnsEntriesSortedByKey(t *testing.T) {
+func TestGetAndDeleteKeysByPrefix(t *testing.T) {
 	m := New()
 	err := m.SetAll([]messaging.CmapEntry{
 		Str("nodelist.node.1.name", "b"), Str("nodelist.node.0.name", "a"), Uint("totem.token", 32, 1000),

@@ -33,7 +33,7 @@ func set(t testing.TB, m *Map, kv ...string) {
 	}
 }
 
-func TestWatchReturnsExistingKeysThenChanges(t *testing.T) {
+func TestWatchReportsExistingKeysBeforeLaterChanges(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := New()
 		set(t, m, "a.one", "1", "b.one", "1")

@@ -95,7 +95,7 @@ func TestBindAddrPrefersExactMatch(t *testing.T) {
 	}
 }
 
-func TestOverlongLineErrorIncludesLineNumber(t *testing.T) {
+func TestErrorForOverlongLineIncludesLineNumber(t *testing.T) {
 	_, err := Read("f", []byte("totem {\n"+strings.Repeat("x", 512)+"\n}\n"))
 	if err == nil || err.Error() != "parser error: f:2: Line too long" {
 		t.Errorf("got %v", err)

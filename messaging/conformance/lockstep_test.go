@@ -28,7 +28,7 @@ func (h stallingHandler) Receive(batch []transport.Packet) {
 	h.Handler.Receive(batch)
 }
 
-func TestRingInLockstepSurvivesStalledNode(t *testing.T) {
+func TestLockstepClockWaitsForStalledNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var stall atomic.Bool
 		l := NewLab(t, 2)

@@ -396,7 +396,7 @@ func TestAllNodesRejectInvalidSyncMessage(t *testing.T) {
 	}
 }
 
-func TestBadNamesAndSizesAreRefused(t *testing.T) {
+func TestInvalidGroupNamesAndOversizedMessagesAreRejected(t *testing.T) {
 	c := New(1)
 	for _, name := range []string{"", strings.Repeat("x", MaxName+1)} {
 		if _, err := c.Join(1, 1, name); err == nil {
@@ -411,7 +411,7 @@ func TestBadNamesAndSizesAreRefused(t *testing.T) {
 // This test checks that a client that leaves is removed completely, even if its node has sent an inconsistent sync
 // message. The sync message of node 2 lists one client as a member of two groups. The client then leaves, and must
 // not remain in either group.
-func TestLeaveRemovesClientFromBothGroups(t *testing.T) {
+func TestLeaveOfClientListedInTwoGroups(t *testing.T) {
 	ring := messaging.RingID{Rep: 1, Seq: 4}
 	c := New(1)
 	c.Regular(ring, []messaging.NodeID{1, 2}, nil)

@@ -12,7 +12,7 @@ import (
 	"github.com/quorate/quorate/messaging/conformance"
 )
 
-func TestKillNodeStopsOnlyTheTarget(t *testing.T) {
+func TestKillNodeStopsOnlyTargetNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := conformance.NewLab(t, 3)
 		l.StartAll()

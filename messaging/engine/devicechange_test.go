@@ -209,7 +209,7 @@ func TestNoSplitBrainAfterRestartWithNewQuorumDevice(t *testing.T) {
 // the reload. The network splits just before that node transmits its approval, so only that node's side commits
 // the reload. At most one side may have quorum. In the control case, the network splits one second after the
 // reload.
-func TestNoSplitBrainAfterInterruptedQuorumDeviceReload(t *testing.T) {
+func TestNoSplitBrainAfterInterruptedReloadOfQuorumDevice(t *testing.T) {
 	if testing.Short() {
 		t.Skip("this test simulates several minutes")
 	}
@@ -279,7 +279,7 @@ func TestNoSplitBrainWhenOneSideChangesQuorumDevice(t *testing.T) {
 // This test checks that one node can keep quorum alone once both nodes of a cluster have switched to a new
 // arbitration server. The nodes switch through either a reload or a restart. Node 1 then stops. Node 2 must be
 // quorate, and must be quorate again after node 2 itself has restarted.
-func TestLoneNodeKeepsQuorumAfterCompletedDeviceChange(t *testing.T) {
+func TestLoneNodeKeepsQuorumWithNewQuorumDevice(t *testing.T) {
 	withControl(t, func(t *testing.T, byRestart bool) {
 		l := newDeviceLab(t, 2, serverSection("203.0.113.1"))
 		l.edit(serverSection("203.0.113.2"))
@@ -308,7 +308,7 @@ func TestLoneNodeKeepsQuorumAfterCompletedDeviceChange(t *testing.T) {
 // absent. Both nodes stop, the server in corosync.conf is changed, and only node 2 starts. Node 2 must not have
 // quorum, because node 1 might still use the old server. The administrator then sets the key to assert that node 1
 // is down, and node 2 must become quorate.
-func TestCancelWaitForAllAfterQuorumDeviceChange(t *testing.T) {
+func TestCancelingWaitForAllEnablesNewQuorumDevice(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newDeviceLab(t, 2, serverSection("203.0.113.1"))
 		l.StopAll()

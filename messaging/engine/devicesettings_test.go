@@ -35,7 +35,7 @@ func (l *deviceLab) useDiskInterval(c *engine.Config, interval time.Duration) {
 // This test checks that there is no split brain if two nodes write to the quorum disk at different intervals. The
 // test lowers disk.interval in corosync.conf from 500 ms to 50 ms, and restarts only node 2. The network then
 // splits, and at most one node may keep quorum. The control case does not change the interval.
-func TestNoSplitBrainWithDifferentQuorumDiskIntervals(t *testing.T) {
+func TestNoSplitBrainWhenDiskWriteIntervalsDiffer(t *testing.T) {
 	requireLongSuite(t)
 	withControl(t, func(t *testing.T, edits bool) {
 		l := newDeviceLab(t, 2, diskSection("/a"))
@@ -86,7 +86,7 @@ func TestNoSplitBrainWhenDeviceReplacesLastManStanding(t *testing.T) {
 // nodes use different arbitration servers. Node 2 restarts with a new server, and the network splits. The
 // administrator then sets the expected votes on node 2. At most one side may have quorum. The control case does
 // not set the expected votes.
-func TestSetExpectedVotesDuringSplitWithDifferentDevices(t *testing.T) {
+func TestSettingExpectedVotesWhilePartitionsUseDifferentDevices(t *testing.T) {
 	requireLongSuite(t)
 	withControl(t, func(t *testing.T, setsVotes bool) {
 		l := newDeviceLab(t, 2, serverSection(arbiterHost))

@@ -172,7 +172,7 @@ func TestQuorumSurvivesChangeOfDiskLeader(t *testing.T) {
 // This test checks that a node is quorate as soon as it rejoins the leader of the quorum disk. After a split, node
 // 1 has the disk's vote and node 2 does not. The network then heals. If node 2 were inquorate in the merged ring
 // even briefly, node 2 could become the DC and stop node 1's resources for lack of quorum.
-func TestNodeIsQuorateImmediatelyAfterRejoiningDiskLeader(t *testing.T) {
+func TestNodeRegainsQuorumImmediatelyWhenPartitionHeals(t *testing.T) {
 	atEachPhase(t, disk.DefaultInterval, func(t *testing.T, delay time.Duration) {
 		l := diskLab(t, 400*time.Millisecond)
 		l.Stop(3)

@@ -22,7 +22,7 @@ import (
 // check fail, so node 2 must get the vote. If node 1 relied on the result from before the split, it would keep the
 // vote and fence node 2, which is healthy. Node 1 would then give up the vote after its next periodic health
 // check.
-func TestQuorumDiskLeaderRerunsHeuristicsAfterSplit(t *testing.T) {
+func TestLeaderOfQuorumDiskRerunsHeuristicsAfterSplit(t *testing.T) {
 	withControl(t, func(t *testing.T, fails bool) {
 		broken := filepath.Join(t.TempDir(), "broken")
 		shared := &memoryDisk{data: make([]byte, disk.Used(2)*disk.BlockSize)}

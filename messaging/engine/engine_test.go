@@ -84,7 +84,7 @@ func TestThreeNodeRingSurvivesNodeFailure(t *testing.T) {
 	})
 }
 
-func TestCleanLeaveIsDetectedImmediately(t *testing.T) {
+func TestCleanShutdownOfPeerIsDetectedImmediately(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := conformance.NewLab(t, 3)
 		l.StartAll()
@@ -319,7 +319,7 @@ func TestNodesExchangeNamesWithoutNodelist(t *testing.T) {
 	})
 }
 
-func TestMetricsReportTheNodeState(t *testing.T) {
+func TestMetricsDescribeNodeState(t *testing.T) {
 	l := conformance.NewLab(t, 2)
 	l.StartAll()
 	t.Cleanup(l.StopAll)

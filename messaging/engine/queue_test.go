@@ -41,7 +41,7 @@ func TestQueuedMessagesDoNotPinPacketBuffers(t *testing.T) {
 
 // This test checks that adding events to a queue does not wake the queue's reader. The engine wakes the reader at
 // the end of a processing step, and the reader must then get all events in one batch.
-func TestReaderIsWokenOncePerStep(t *testing.T) {
+func TestQueueWakesReaderOncePerBatch(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		q := newEventQueue()
 		got := make(chan int, 10)

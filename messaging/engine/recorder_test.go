@@ -123,7 +123,7 @@ func TestOnlyNewestRecordingsAreKept(t *testing.T) {
 	})
 }
 
-func TestDumpFailsIfTheRecorderIsDisabled(t *testing.T) {
+func TestDumpFailsIfRecorderIsDisabled(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := conformance.NewLab(t, 1)
 		l.Tune = func(c *engine.Config) { c.Recorder = -1; c.DumpDir = t.TempDir() }

@@ -255,7 +255,7 @@ func TestReloadShrinksClusterToTwoNodes(t *testing.T) {
 	})
 }
 
-func TestReloadRefusesToDisableTwoNodeOnLoneNode(t *testing.T) {
+func TestLoneNodeRejectsReloadThatDisablesTwoNodeOption(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := threeNodeConfig()
 		f.nodes, f.pair = f.nodes[:2], true
@@ -430,7 +430,7 @@ func TestReloadTimesOutOnSlowNode(t *testing.T) {
 	})
 }
 
-func TestReloadChangesTheKeyWithoutMessageLoss(t *testing.T) {
+func TestReloadChangesKeyWithoutMessageLoss(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var mu sync.Mutex
 		var text bytes.Buffer
@@ -517,7 +517,7 @@ func TestReloadChangesAddressesWithoutMessageLoss(t *testing.T) {
 // This test checks that a reload that changes all addresses survives the loss of its final message, which is node
 // 2's approval. Node 3 misses that message and stays on its old address, while nodes 1 and 2 switch to their new
 // addresses. Nodes 1 and 2 must still be able to retransmit the message to node 3.
-func TestAddressChangeSurvivesLossOfFinalReloadMessage(t *testing.T) {
+func TestReloadChangesAddressesEvenIfLastApprovalIsLost(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newFileLab(t, threeNodeConfig(), 1, 2, 3)
 		defer l.StopAll()

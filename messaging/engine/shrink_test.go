@@ -41,7 +41,7 @@ func useLastManStanding(t *testing.T, c *engine.Config, votes ...uint32) {
 // option is safe only together with wait_for_all, which keeps restarted nodes from forming a second quorate
 // partition. The configuration parser normally enables wait_for_all together with last_man_standing, but only if
 // every node has exactly one vote. With other votes, last_man_standing would therefore be unsafe.
-func TestLastManStandingIsDisabledByUnevenVotes(t *testing.T) {
+func TestLastManStandingRequiresOneVotePerNode(t *testing.T) {
 	skipIfShort(t)
 	for name, tc := range map[string]struct {
 		first, reloaded []uint32
@@ -99,7 +99,7 @@ func (s *logSearch) Write(line []byte) (int, error) {
 
 // This test checks that the log warns about a second quorate partition if a reload replaces the quorum device
 // while a node is absent. The absent node still uses the old device, and could get the old device's vote.
-func TestReplacingDeviceWithAbsentNodeLogsWarning(t *testing.T) {
+func TestWarningWhenDeviceIsReplacedWhileNodeIsAbsent(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		log := &logSearch{text: "second quorate partition"}
 		l := votingLab(t, 2, lmsDevice, func(c *engine.Config) {

@@ -70,7 +70,7 @@ func slowPathLab(t *testing.T) (*conformance.Lab, *slowPath) {
 // disk's vote. The writes of node 1 become too slow for node 1 to act as the disk's leader, and then node 3 stops.
 // Node 2 has a healthy path, so node 2 must take over as leader and have quorum. In the control case, the writes
 // of node 1 fail instead of being slow.
-func TestHealthyNodeReplacesSlowQuorumDiskLeader(t *testing.T) {
+func TestHealthyNodeReplacesSlowLeaderOfQuorumDisk(t *testing.T) {
 	if testing.Short() {
 		t.Skip("this test simulates several minutes")
 	}

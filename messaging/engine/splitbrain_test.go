@@ -123,7 +123,7 @@ func TestTwoNodeOptionHasNoEffectWithThreeNodes(t *testing.T) {
 // which node is the tie breaker. The test first isolates node 1, which is the tie breaker. Nodes 2, 3 and 4 then
 // form a ring, and begin to make node 2 the tie breaker. Before all three nodes know of that change, the test
 // splits the network again. One half consists of node 1 and a node that has missed the change (node 3 or node 4).
-func TestInterruptedSyncDoesNotLeaveTwoTieBreakers(t *testing.T) {
+func TestNoSplitBrainWhenNodesDisagreeOnTieBreaker(t *testing.T) {
 	withControl(t, func(t *testing.T, interrupted bool) {
 		var armed atomic.Pointer[conformance.Lab]
 		halves := make(chan []side, 1)
@@ -162,7 +162,7 @@ func TestInterruptedSyncDoesNotLeaveTwoTieBreakers(t *testing.T) {
 // This test checks that at most one partition is quorate even if a node does not learn that last_man_standing has
 // lowered the expected votes. The cluster first splits into {1, 2, 3} and {4, 5}. Just before the larger side
 // lowers the expected votes, node 3 moves to the side of nodes 4 and 5.
-func TestNoSplitBrainWhenNodeMissesLastManStandingUpdate(t *testing.T) {
+func TestNoSplitBrainWhenNodeMissesDecreaseOfExpectedVotes(t *testing.T) {
 	skipIfShort(t)
 	t.Run("wait_for_all", func(t *testing.T) { testMissedLowering(t, "wait_for_all: 1") })
 	t.Run("no wait_for_all", func(t *testing.T) { testMissedLowering(t, "wait_for_all: 0") })

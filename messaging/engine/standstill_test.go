@@ -56,7 +56,7 @@ func attachSharedDisk(t *testing.T) func(*engine.Config) {
 // device's vote. The test makes node 1's local disk hang, and restarts either node 1 or node 3. After the restart,
 // node 1 has to save a new ring number, so node 1 blocks and cannot form a ring. Node 2 must keep quorum. Once the
 // disk recovers, node 1 must get the device's vote again.
-func TestNodeWithHungDiskDoesNotBlockDeviceVote(t *testing.T) {
+func TestNodeWithHungDiskReleasesVoteOfQuorumDevice(t *testing.T) {
 	skipIfShort(t)
 	const diskDevice = "device {\nmodel: disk\ndisk {\npath: /disk\n}\n}"
 	for name, tc := range map[string]struct {

@@ -68,7 +68,7 @@ func TestRunningNodesKeepQuorumWhileAnotherNodeStarts(t *testing.T) {
 // This test checks that a node that joins a quorate partition does not wait for absent nodes, even if wait_for_all
 // is set. Node 3 is down, and node 1 has quorum thanks to the quorum device. Node 2 joins node 1, and is briefly
 // inquorate because the device's vote arrives late. Node 2 must become quorate when the vote arrives.
-func TestJoiningQuoratePartitionBypassesWaitForAll(t *testing.T) {
+func TestNodeSkipsWaitForAllWhenJoiningQuoratePartition(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		devices := map[messaging.NodeID]*scriptedArbiter{1: {}, 2: {}, 3: {}}
 		options := "wait_for_all: 1\n" + lmsDevice

@@ -115,7 +115,7 @@ func TestOutdatedNodeIsRejectedWithExplanation(t *testing.T) {
 // This test checks that two nodes without a common protocol version never join the same ring, even if a third node
 // is compatible with both. The third node must form a stable ring with one of the incompatible nodes. The same
 // would happen if the link between the incompatible nodes were broken.
-func TestIncompatibleNodesNeverJoinTheSameRing(t *testing.T) {
+func TestIncompatibleNodesNeverShareRing(t *testing.T) {
 	skipIfShort(t)
 	for _, middle := range []messaging.NodeID{1, 2, 3} {
 		synctest.Test(t, func(t *testing.T) {

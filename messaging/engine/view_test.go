@@ -29,7 +29,7 @@ func (noRings) Save(uint64) error     { return nil }
 // That must hold even if a ring breaks before its votes are counted. Suppose that two isolated nodes merge, and
 // that each node published the new ring ID together with its old member list. Both nodes would then claim to be
 // the only member of the same ring.
-func TestQuorumViewRingIDMatchesItsMembers(t *testing.T) {
+func TestRingIDMatchesMembersInQuorumView(t *testing.T) {
 	key, err := auth.NewKey(make([]byte, 128), "view")
 	if err != nil {
 		t.Fatal(err)

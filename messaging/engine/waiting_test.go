@@ -14,7 +14,7 @@ import (
 
 // This test checks that a node without quorum lists the missing nodes, each with the likely reason for its
 // absence.
-func TestNodeWithoutQuorumListsTheMissingNodes(t *testing.T) {
+func TestNodeWithoutQuorumListsMissingNodes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := conformance.NewLab(t, 3)
 		defer l.StopAll()

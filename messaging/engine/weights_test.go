@@ -92,7 +92,7 @@ func TestMajorityIsQuorateAfterReloadRedistributesVotes(t *testing.T) {
 // votes. With all nodes present, a reload moves two votes from node 3 to node 1, so the expected votes stay the
 // same. Node 1 is the last to approve the reload. Just before node 1 approves, node 3 is partitioned from the
 // other nodes, so node 3 keeps the old votes. At most one partition may be quorate.
-func TestInterruptedReloadOfVotesCausesNoSplitBrain(t *testing.T) {
+func TestNoSplitBrainAfterInterruptedReloadOfNodeVotes(t *testing.T) {
 	withControl(t, func(t *testing.T, interrupted bool) {
 		l := reweighedLab(t, []uint32{1, 1, 3}, []uint32{3, 1, 1})
 		gate := l.gate(1)

@@ -16,7 +16,7 @@ import (
 // withdrawal names the node's previous ring. Nodes 1 and 2 depend on the device's vote, and node 2 leaves. The
 // device has not yet learned that node 2 has left, and withdraws its vote from the two-node ring. A real device
 // does this before it gives the vote to another partition.
-func TestDeviceVoteWithdrawalForPreviousRingEndsQuorum(t *testing.T) {
+func TestQuorumIsLostWhenDeviceWithdrawsVoteForOldRing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		devices := map[messaging.NodeID]*scriptedArbiter{1: {}, 2: {}, 3: {}}
 		l := votingLab(t, 3, "lease: 20000\n"+lmsDevice, func(c *engine.Config) { c.Device.Arbiter = devices[c.Self] })
@@ -42,7 +42,7 @@ func TestDeviceVoteWithdrawalForPreviousRingEndsQuorum(t *testing.T) {
 // 2 form a ring that has quorum even without the device. Node 2 leaves, and the device then withdraws the vote
 // that it gave to the old two-node ring. Node 1 must stay quorate for now, because the device might still vote for
 // node 1's new ring.
-func TestQuorumSurvivesWithdrawalOfUnneededDeviceVote(t *testing.T) {
+func TestQuorumIsKeptWhenDeviceWithdrawsUnneededVote(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l, device := scriptedLab(t, "")
 		previous := device.view.Load().Ring
@@ -95,7 +95,7 @@ func TestNodeWithHungDiskLosesQuorum(t *testing.T) {
 // This test checks that a node does not compete for the vote of an unregistered quorum device. The administrator
 // unregisters the device on node 1 (corosync-quorumtool -f), and the network then splits. The device's vote must
 // go to node 2, because node 1 would not count that vote.
-func TestUnregisteredDeviceDoesNotCompeteForVote(t *testing.T) {
+func TestUnregisteringQuorumDeviceReleasesVoteToPeer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := votingLab(t, 2, lmsDevice, newWitness().attach)
 		if err := l.Nodes[1].Bus.UnregisterDevice(t.Context()); err != nil {

@@ -157,7 +157,7 @@ func containsAll(got map[int]bool, want []int) bool {
 
 // This test checks that both nodes stop sending on a link that has failed in one direction. They must do so before
 // the link is declared down, and therefore well before the token timeout.
-func TestTrafficLeavesFailedLinkBeforeLinkTimeout(t *testing.T) {
+func TestNodesStopUsingFailedLinkBeforeTimeout(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		cfg := DefaultConfig(time.Second)
 		p := newPair(t, cfg, 2, rapid.Uint64().Draw(t, "seed"))

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-func TestRemovingLastWorkingLinkMarksPeerDown(t *testing.T) {
+func TestPeerIsDownAfterLastWorkingLinkIsRemoved(t *testing.T) {
 	c, err := New(DefaultConfig(time.Second))
 	if err != nil {
 		t.Fatal(err)

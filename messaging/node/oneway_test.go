@@ -39,7 +39,7 @@ func forEachToken(t *testing.T, test func(t *testing.T, ring totem.Config, devic
 	}
 }
 
-func TestWatchdogLeaseCoversOneWayLinkFailure(t *testing.T) {
+func TestWatchdogLeaseIsLongEnoughWhenNodeCannotReceive(t *testing.T) {
 	forEachToken(t, func(t *testing.T, ring totem.Config, _ engine.DeviceConfig) {
 		pause, lease := ring.Token+ring.Patience+ring.Consensus, ring.Token+2*ring.Consensus+time.Second
 		if pause > lease {
@@ -52,7 +52,7 @@ func TestWatchdogLeaseCoversOneWayLinkFailure(t *testing.T) {
 // node 1 of a two-node cluster can send packets but cannot receive any. Node 1 then forms its new ring sooner than
 // node 2 does. The arbitration server votes only after both nodes have formed their rings, so the timeout must
 // allow node 1 to wait for node 2.
-func TestDeviceSyncTimeoutCoversOneWayLinkFailure(t *testing.T) {
+func TestSyncTimeoutIsLongEnoughWhenNodeCannotReceive(t *testing.T) {
 	forEachToken(t, func(t *testing.T, ring totem.Config, device engine.DeviceConfig) {
 		if lag := ring.Patience + ring.Consensus; lag >= device.SyncTimeout {
 			t.Errorf("the peer needs %v longer, but the node waits for %v", lag, device.SyncTimeout)

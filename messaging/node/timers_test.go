@@ -33,7 +33,7 @@ func buildTestConfig(t *testing.T, totem string) (cfg engine.Config, log string)
 	return cfg, b.String()
 }
 
-func TestKnetPingSettingsConfigureHeartbeats(t *testing.T) {
+func TestHeartbeatsUsePingSettingsOfKnet(t *testing.T) {
 	iface := func(lines string) string { return " interface {\n linknumber: 0\n" + lines + " }\n" }
 	for _, tc := range []struct {
 		name, lines string
@@ -73,7 +73,7 @@ func TestKnetPingSettingsConfigureHeartbeats(t *testing.T) {
 	}
 }
 
-func TestHeartbeatFailuresOptionShortensTokenTimeout(t *testing.T) {
+func TestAllowedHeartbeatFailuresDetermineTokenTimeout(t *testing.T) {
 	cfg, _ := buildTestConfig(t, " heartbeat_failures_allowed: 2\n")
 	usual, _ := buildTestConfig(t, "")
 	usual.Totem.Derive()

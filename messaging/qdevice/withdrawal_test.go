@@ -14,7 +14,7 @@ import (
 // This test checks that a node drops a withdrawn vote before it replies to the server, even if the withdrawal
 // names a ring that the node has just left. The order matters because the server takes the reply as proof that the
 // node has stopped using the vote.
-func TestClientDropsWithdrawnVoteBeforeReplying(t *testing.T) {
+func TestClientGivesUpVoteBeforeAcknowledgingWithdrawal(t *testing.T) {
 	for name, mode := range map[string]Mode{"heuristics are running": Sync, "report is in transit": Off} {
 		t.Run(name, func(t *testing.T) {
 			cfg := nodeOf(&datadriven.TestData{})

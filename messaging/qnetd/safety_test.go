@@ -156,7 +156,7 @@ func (w *simulation) check() {
 
 // At most one partition may have the vote. This must hold even if messages are delayed,
 // connections close or silently break, clients reconnect, and the server restarts.
-func TestServerVotesForAtMostOnePartition(t *testing.T) {
+func TestServerNeverGrantsVoteToTwoPartitions(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		w := &simulation{t: t, alg: rapid.SampledFrom([]qnet.Algorithm{qnet.FFSplit, qnet.LMS}).Draw(t, "algorithm"), now: time.Minute}
 		w.core = New(Config{TLS: qnet.TLSSupported}, 0)

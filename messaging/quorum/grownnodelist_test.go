@@ -101,7 +101,7 @@ func (g growth) quorateSides(t *testing.T) []nodeIDs {
 // This test checks that at most one partition has quorum if a network split interrupts a reload that adds nodes.
 // The cluster has nodes 1 to 5. The reload adds one or two nodes, and in some cases also removes node 5. Only the
 // members on one side of the split apply the reload, and the added nodes start on that same side.
-func TestNoSplitBrainAfterInterruptedNodeAddition(t *testing.T) {
+func TestNoSplitBrainWhenAddingNodesIsInterrupted(t *testing.T) {
 	members := nodeIDs{1, 2, 3, 4, 5}
 	for _, listed := range []nodeIDs{{1, 2, 3, 4, 5, 6}, {1, 2, 3, 4, 5, 6, 7}, {1, 2, 3, 4, 6}, {1, 2, 3, 4, 6, 7}} {
 		config := func(self messaging.NodeID) Config {

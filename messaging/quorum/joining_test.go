@@ -9,7 +9,7 @@ import "testing"
 // three-node cluster has auto_tie_breaker in its configuration, but the option is inactive because the total is
 // odd. A reload then adds node 4, which starts with the option active. Nodes 1 to 3 must activate the option too,
 // so that all four nodes count votes in the same way.
-func TestReloadToEvenNodeCountEnablesTieBreaker(t *testing.T) {
+func TestAddingFourthNodeEnablesTieBreaker(t *testing.T) {
 	b, first := newTestCluster(), nodeIDs{1, 2, 3}
 	odd, _ := Config{Votes: 1, ExpectedVotes: 3, AutoTieBreaker: true}.Normalize()
 	even := Config{Votes: 1, ExpectedVotes: 4, AutoTieBreaker: true}
@@ -27,7 +27,7 @@ func TestReloadToEvenNodeCountEnablesTieBreaker(t *testing.T) {
 	}
 }
 
-func TestEvenSplitRequiresTieBreakerToKeepQuorum(t *testing.T) {
+func TestOnlyHalfWithTieBreakerKeepsQuorum(t *testing.T) {
 	b, all := newTestCluster(), nodeIDs{1, 2, 3, 4}
 	b.start(t, Config{Votes: 1, ExpectedVotes: 4, AutoTieBreaker: true}, all...)
 	b.installView(all)

@@ -24,7 +24,7 @@ func (n *leaseNode) world(at time.Duration) time.Duration { return time.Duration
 // token circulates at a random speed, and then the network splits. The lost nodes might pass the token among
 // themselves a few more times. Each survivor computes how long it must wait. When the longest of those waits ends,
 // no lost node may have a valid lease.
-func TestLostNodeLeaseExpiresBeforeSurvivorsUseQuorum(t *testing.T) {
+func TestSurvivorsWaitUntilLeasesOfLostNodesExpire(t *testing.T) {
 	const length = 900 * time.Millisecond
 	rapid.Check(t, func(t *rapid.T) {
 		n := rapid.IntRange(2, 6).Draw(t, "nodes")
@@ -127,7 +127,7 @@ func TestNewRingDoesNotRenewOldLease(t *testing.T) {
 
 // This test checks that a node that has lost a ring member waits until the lost member's lease has expired.
 // Further ring changes during the wait must not shorten the wait.
-func TestLeaseWaitContinuesAcrossRingChanges(t *testing.T) {
+func TestRingChangeDoesNotShortenWaitForLeaseExpiry(t *testing.T) {
 	for _, viewed := range []bool{false, true} {
 		l := NewLease(time.Second, -time.Hour)
 		l.Install(0, false, false)
@@ -158,7 +158,7 @@ func TestLeaseWaitContinuesAcrossRingChanges(t *testing.T) {
 // This test checks the lease of a ring whose vote count finishes late. Ring A ends, and the token of the next
 // ring, B, begins to circulate. Only then does ring A finish counting its votes. The lease on ring A's quorum must
 // be measured from ring A's tokens, and ring B's tokens must not renew the lease.
-func TestLeaseExpiryAfterLateVoteCount(t *testing.T) {
+func TestLeaseExpiryWhenVotesAreCountedAfterRingEnds(t *testing.T) {
 	l := NewLease(time.Second, -time.Hour)
 	l.Install(0, false, false)
 	l.View()
@@ -187,7 +187,7 @@ func TestLeaseExpiryAfterLateVoteCount(t *testing.T) {
 // count. The node and a peer form a ring, but the ring breaks before the node has counted the votes. The peer is
 // missing from the next ring. The node must wait for the peer's lease, because the peer might have finished
 // counting and might consider itself quorate.
-func TestLeaseWaitAfterUnfinishedVoteCount(t *testing.T) {
+func TestNodeWaitsForLeaseEvenIfVotesWereNotCounted(t *testing.T) {
 	l := NewLease(time.Second, -time.Hour)
 	l.Install(0, false, false)
 	l.View()

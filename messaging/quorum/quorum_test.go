@@ -425,7 +425,7 @@ func checkPartitions(t *rapid.T, b *testCluster, cfg Config, parts [][]messaging
 // This test checks that the quorum device's vote for a new ring is not counted for the old ring. Node 2 is alone,
 // and then joins a larger ring. The device votes for the larger ring before the other members have announced their
 // votes. The device's vote must not make node 2 quorate until those announcements arrive.
-func TestOldRingIgnoresDeviceVoteForNewRing(t *testing.T) {
+func TestVoteForNewRingDoesNotMakeOldRingQuorate(t *testing.T) {
 	core, err := New(Config{Self: 2, Votes: 1, ExpectedVotes: 7, Device: Device{Name: "Qdevice", Votes: 3}})
 	if err != nil {
 		t.Fatal(err)
@@ -457,7 +457,7 @@ func TestOldRingIgnoresDeviceVoteForNewRing(t *testing.T) {
 // ring change, the device first grants its vote and then withdraws it. Only afterwards does the node announce its
 // state to the new ring. Such a late announcement can occur in practice, for example when the node waits for
 // another node's lease to expire.
-func TestRingChangeUsesLatestDeviceVote(t *testing.T) {
+func TestNodeDoesNotAnnounceWithdrawnVoteOfQuorumDevice(t *testing.T) {
 	core, err := New(Config{Self: 1, Votes: 1, ExpectedVotes: 3, Device: Device{Name: "Qdevice", Votes: 1}})
 	if err != nil {
 		t.Fatal(err)

@@ -127,7 +127,7 @@ func (r *interruptedRun) hasTwoQuorums() (a, b nodeIDs, found bool) {
 	return nil, nil, false
 }
 
-func TestNoSplitBrainAfterInterruptedQuorumRuleChange(t *testing.T) {
+func TestNoSplitBrainWhenChangeOfQuorumRuleIsInterrupted(t *testing.T) {
 	for name, cfg := range map[string]Config{
 		"lowest":            {AutoTieBreaker: true},
 		"list":              {AutoTieBreaker: true, TieBreakers: nodeIDs{3, 1, 4}},
@@ -168,7 +168,7 @@ func runInterrupted(t *testing.T, cfg Config, seed uint64) {
 // This test checks that only one partition is quorate if a node misses a change of the expected votes. While nodes
 // 4 and 5 are absent, an administrator lowers the expected votes from five to three. Nodes 1 and 2 apply the
 // request, but node 3 misses it. The cluster then splits into {1, 2} and {3, 4, 5}.
-func TestNoSplitBrainAfterMissedExpectedVotesChange(t *testing.T) {
+func TestNoSplitBrainWhenNodeMissesChangeOfExpectedVotes(t *testing.T) {
 	b := newTestCluster()
 	b.start(t, Config{Votes: 1, ExpectedVotes: 5}, 1, 2, 3, 4, 5)
 	b.quorateSides(nodeIDs{1, 2, 3, 4, 5}, nodeIDs{1, 2, 3})
@@ -242,7 +242,7 @@ func TestUpgradedNodeAcceptsExpectedVotesLoweredByOlderRelease(t *testing.T) {
 // Older releases (such as 70c3bf3) count a node's votes if the node's [Info.Epoch] is at least [Info.Base]. Node 4
 // must therefore announce a Base that is higher than node 3's Epoch. Otherwise an older release on node 3 would
 // count node 3's vote in a ring with node 4.
-func TestVoterReplacementIsVisibleToOlderReleases(t *testing.T) {
+func TestOlderReleasesNoticeWhenVotingNodeIsReplaced(t *testing.T) {
 	b := newTestCluster()
 	all, first, second := nodeIDs{1, 2, 3, 4}, nodeIDs{1, 2, 3}, nodeIDs{1, 2, 4}
 	b.start(t, Config{Votes: 1, ExpectedVotes: 4, LastManStanding: true, WaitForAll: true}, all...)

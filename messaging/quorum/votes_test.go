@@ -12,7 +12,7 @@ import (
 // This test checks what happens if a member's announcement of its votes is missing after a ring change. That
 // member must count as having no votes. The test also omits the announcement of the local node. The local node
 // must not forget its own votes in that case, because it has to announce them to the next ring.
-func TestMemberWithoutVoteAnnouncementHasNoVotes(t *testing.T) {
+func TestUnannouncedVotesAreNotCounted(t *testing.T) {
 	ids := []messaging.NodeID{1, 2}
 	c, err := New(Config{Self: 1, Votes: 1, ExpectedVotes: 3})
 	if err != nil {
@@ -35,7 +35,7 @@ func TestMemberWithoutVoteAnnouncementHasNoVotes(t *testing.T) {
 
 // This test checks that the expected votes can rise above MaxVotes. Two nodes have MaxVotes each, so neither node
 // may be quorate after a split. If the expected votes were capped at MaxVotes, both nodes would be quorate.
-func TestLargeVoteCountsCannotCauseSplitBrain(t *testing.T) {
+func TestNoSplitBrainWhenNodesHaveMaximumVotes(t *testing.T) {
 	b := newTestCluster()
 	for id := messaging.NodeID(1); id <= 2; id++ {
 		c, err := New(Config{Self: id, Votes: MaxVotes, ExpectedVotes: MaxVotes})

@@ -175,7 +175,7 @@ func BenchmarkEvent(b *testing.B) {
 	}
 }
 
-func TestSegmentGrowthIsBoundedWithLargeState(t *testing.T) {
+func TestSegmentSizeIsLimitedEvenIfSnapshotIsLarge(t *testing.T) {
 	r := New(MinSegment)
 	r.Begin(0, func(b []byte) []byte { return append(b, make([]byte, 100*MinSegment)...) })
 	events := 0

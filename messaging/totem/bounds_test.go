@@ -25,7 +25,7 @@ func consecutiveIDs(first messaging.NodeID, n int) (out nodeSet) {
 // This test checks that a node's JOIN packets stay small enough for other nodes to decode, even after a faulty
 // member has sent JOIN packets that list thousands of arbitrary nodes. If the node copied all of those nodes into
 // its own JOIN packets, it could never join a ring again.
-func TestFaultyMemberCannotMakeJoinPacketsTooLarge(t *testing.T) {
+func TestJoinPacketsStaySmallDespiteFaultyMember(t *testing.T) {
 	s := formedScript(t, 3, nil)
 	c := s.cores[1]
 	seq := c.ring.Seq

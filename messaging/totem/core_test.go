@@ -263,7 +263,7 @@ func TestMessagesFromNonMembersAreSkipped(t *testing.T) {
 
 // A delivered message body must stay intact after later calls of Step, even though Step reuses the memory of the
 // actions that it returns.
-func TestLaterStepsDoNotOverwriteReturnedData(t *testing.T) {
+func TestDeliveredMessagesAreNeverOverwritten(t *testing.T) {
 	s := formedScript(t, 1, nil)
 	c := s.cores[0]
 	var bodies []string

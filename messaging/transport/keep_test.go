@@ -46,7 +46,7 @@ func listenAsSystemd(t *testing.T) func() (string, *os.File) {
 	}
 }
 
-func TestRestartedDaemonReusesSocketAndDiscardsOldPackets(t *testing.T) {
+func TestSocketIsReusedAfterDaemonRestarts(t *testing.T) {
 	next := listenAsSystemd(t)
 	link := LinkConfig{Bind: netip.MustParseAddrPort("127.0.0.1:0")}
 	log := slog.New(slog.DiscardHandler)

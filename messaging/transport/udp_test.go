@@ -104,7 +104,7 @@ func TestSocketSurvivesPortUnreachableError(t *testing.T) {
 	}
 }
 
-func TestMulticastReachesTheGroup(t *testing.T) {
+func TestMulticastPacketIsReceived(t *testing.T) {
 	group := netip.MustParseAddrPort("239.192.77.7:15405")
 	a, b := newSink(), newSink()
 	ua := openAt(t, a, LinkConfig{Bind: netip.MustParseAddrPort("127.0.0.46:15405"), Group: group, TTL: 0})
@@ -115,7 +115,7 @@ func TestMulticastReachesTheGroup(t *testing.T) {
 	}
 }
 
-func TestBroadcastReachesTheNetwork(t *testing.T) {
+func TestBroadcastPacketIsReceived(t *testing.T) {
 	all := netip.MustParseAddrPort("255.255.255.255:15415")
 	a, b := newSink(), newSink()
 	ua := openAt(t, a, LinkConfig{Bind: netip.MustParseAddrPort("127.0.0.46:15415"), Group: all})
@@ -139,7 +139,7 @@ func TestSocketOpensBeforeAddressExists(t *testing.T) {
 
 // This test checks how many packets are combined into one message for segmentation offload. The packets must have
 // the same length, except that the last packet may be shorter. The kernel's limits on size and count also apply.
-func TestSegmentationAllowsOnlyLastPacketToBeShorter(t *testing.T) {
+func TestSegmentCount(t *testing.T) {
 	packets := func(sizes ...int) (out [][]byte) {
 		for _, n := range sizes {
 			out = append(out, make([]byte, n))

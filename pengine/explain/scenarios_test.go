@@ -212,7 +212,7 @@ func TestExplanationMentionsPendingFencing(t *testing.T) {
 // Restoring quorum would be a bad suggestion. The scheduler would then plan to restart "last", but the start would
 // have to wait until "base" has recovered. That recovery has to wait until the whole group has stopped, and the
 // unmanaged member "first" never stops.
-func TestChangeWithBlockedTransitionIsNotSuggested(t *testing.T) {
+func TestSuggestionsNeverLeadToBlockedTransitions(t *testing.T) {
 	s := scenario{
 		rsc:       dummy("base", "") + `<group id="g">` + dummy("first", "is-managed=false") + dummy("last", "") + `</group>`,
 		cons:      `<rsc_order id="c" first="base" then="g"/>`,

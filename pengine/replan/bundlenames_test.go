@@ -19,7 +19,7 @@ import (
 // The resource "app" is ordered after "web-addr" (or after a different resource, depending on the test case). The
 // test disables "web-addr", and enables it again while its stop is in progress. The new plan must not start "app"
 // while that stop is still running.
-func TestResourceIDBeginningWithBundleID(t *testing.T) {
+func TestSimilarlyNamedResourceIsNotPartOfBundle(t *testing.T) {
 	for name, c := range map[string]struct{ config, id, active string }{
 		"control":   {"primitive addr", "addr", "addr"},
 		"primitive": {"primitive web-addr", "web-addr", "web-addr"},

@@ -83,7 +83,7 @@ func anyHas(names []string, part string) bool {
 	return slices.ContainsFunc(names, func(name string) bool { return strings.Contains(name, part) })
 }
 
-func TestNewPlanMakesDependentWaitForPendingStart(t *testing.T) {
+func TestDependentWaitsForPrerequisiteAfterReplanning(t *testing.T) {
 	const (
 		nodes = "option fencing-enabled=false\nnode n1\nnode n2\nprimitive app\n"
 		clone = "\n  primitive db\n"
@@ -123,7 +123,7 @@ ran n2 app monitor rc=7`))
 // The remote node "far" is in maintenance mode and runs the promoted instance of the resource "db". A refresh has
 // just erased the history of "db" on "far", so the scheduler does not know about that instance. If the scheduler
 // promoted "db" on node n2 before probing "far", two instances could be promoted at once.
-func TestPromotionWaitsForRemoteProbeWhileConnectionMoves(t *testing.T) {
+func TestPromotionWaitsForProbeOnRemoteNode(t *testing.T) {
 	for _, tc := range []struct{ name, holder string }{
 		{"control with a connection that stays", "attr.standby=false"},
 		{"connection moves", "attr.standby=true"},
@@ -156,7 +156,7 @@ ran n2 db start`)
 // resource: the stop has finished, and the start is in progress. The entry for the pending start has replaced the
 // entry for the stop in the operation history. The scheduler therefore sees the failure but not the stop. The new
 // plan must nevertheless begin with the start.
-func TestReplanDuringRecoveryDoesNotStopResourceAgain(t *testing.T) {
+func TestReplanningDoesNotStopFailedResourceTwice(t *testing.T) {
 	for _, failure := range []string{"monitor interval=10s rc=1", "start rc=1 last-rc-change=1700000000"} {
 		root := ownCIB(t, `option fencing-enabled=false start-failure-is-fatal=false
 node n1

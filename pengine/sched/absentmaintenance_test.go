@@ -17,7 +17,7 @@ func withAbsentNode(t *testing.T, text string, check func(*testing.T, waitingGra
 // This test checks that the recovery of a resource does not wait for a node that the resource does not need. Node
 // n1 is in maintenance mode and offline, and the resource "app" has failed on n2. Everything that "app" needs is
 // running on n2, so "app" must restart there.
-func TestRecoveryProceedsWhileMaintenanceNodeIsOffline(t *testing.T) {
+func TestRecoveryDoesNotWaitForOfflineNodeInMaintenance(t *testing.T) {
 	const failed = "primitive app\nran n2 app start\nran n2 app monitor interval=10s rc=7\n"
 	for title, config := range map[string]string{
 		"another replica of the bundle runs": `bundle b podman.image=i podman.replicas=2

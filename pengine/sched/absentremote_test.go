@@ -5,7 +5,7 @@ package sched_test
 
 import "testing"
 
-func TestRemoteConnectionAttemptDoesNotCountAsNodeLoad(t *testing.T) {
+func TestAttemptToConnectDoesNotCountAsLoad(t *testing.T) {
 	const config = `primitive far ocf:pacemaker:remote
 primitive p
 location fence f n2 100

@@ -17,7 +17,7 @@ func dbBundle(bundle, primitive string) string {
 		"\n  primitive db op.monitor=10s meta.container-attribute-target=host " + primitive + "\nlocation prefer box n1 10\n"
 }
 
-func TestDependentStopsWhileSoleBundleInstanceRestarts(t *testing.T) {
+func TestDependentRestartsWithSingleInstanceOfBundle(t *testing.T) {
 	for kind, b := range kindsOf("b", "") {
 		t.Run(kind, func(t *testing.T) {
 			root := settledStack(t, dbBundle("", "")+b+"order o box "+topOf("b", kind))

@@ -113,7 +113,7 @@ func TestPossiblyActiveResourceWithObsoleteIDIsStopped(t *testing.T) {
 	}
 }
 
-func TestUnprobedDependentOnLostNodeDelaysPrerequisiteStop(t *testing.T) {
+func TestPrerequisiteStopsAfterFencingOfUnprobedDependent(t *testing.T) {
 	const listed, after = "p/ocf/pacemaker/Dummy", stoppingBase + "order o base top\n"
 	for name, tc := range map[string]struct{ list, text string }{
 		"no history":     {listed, "group top\n  primitive p\n"},

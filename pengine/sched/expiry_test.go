@@ -18,7 +18,7 @@ func failedAt(operation string, age int64) string {
 	return fmt.Sprintf("ran n1 p %s rc=1 last-rc-change=%d", operation, testTime.Unix()-age)
 }
 
-func TestExpiredProbeFailureDoesNotImplyStoppedResource(t *testing.T) {
+func TestResourceStateIsUnknownAfterFailedProbeExpires(t *testing.T) {
 	for _, setting := range []string{
 		"", "option enable-startup-probes=false", "location never p n1 0 resource-discovery=never",
 	} {

@@ -78,7 +78,7 @@ ran n2 vm monitor rc=7
 // This test checks that the lost node n1 is not fenced in maintenance mode, even though it might be running a
 // guest node. The guest's container has not been probed on n1. The test also checks the same cluster without
 // maintenance mode. In that case, n1 must be fenced before the resource p starts.
-func TestUnprobedContainerCausesNoFencingInMaintenanceMode(t *testing.T) {
+func TestMaintenanceModePreventsFencingForUnprobedContainer(t *testing.T) {
 	const config = "primitive p meta.requires=quorum\nlocation l p n2 100\nprimitive vm meta.remote-node=g\nran n2 vm monitor rc=7\n"
 	for _, state := range []string{"", `xml status <node_state id="g" uname="g" remote_node="true" in_ccm="false" absent="true" node_fenced="1"/>`} {
 		scheduleOnTwoNodes(t, "lost", config+state).checkOrder(t, "stonith-n1-reboot@n1", "p_start_0@n2")

@@ -37,7 +37,7 @@ func TestResourcesLeaveRemoteNodeThatBecomesGuestNode(t *testing.T) {
 	scheduleOnTwoNodes(t, "", remote+reassignedName).checkOrder(t, "p_stop_0@g", "p_start_0@n2")
 }
 
-func TestGuestNodeSwitchesContainerOnlyWhenOldGuestIsIdle(t *testing.T) {
+func TestGuestUsesNewContainerOnlyAfterOldContainerIsIdle(t *testing.T) {
 	text := strings.Replace(runningGuest, `in_ccm="true"`, `in_ccm="false"`, 1) + reassignedName +
 		"ran g p stop\nran n1 g stop\nlocation lv vm2 n2 100\n"
 	scheduleOnTwoNodes(t, "", text).checkAbsent(t, "g_start")
@@ -64,12 +64,12 @@ ran g p start
 	w.checkAbsent(t, "vm_stop")
 }
 
-func TestContainerOfPostponedGuestAvoidsRemoteNodes(t *testing.T) {
+func TestContainerAvoidsRemoteNodesBeforeGuestIsCreated(t *testing.T) {
 	const far = "primitive far ocf:pacemaker:remote\nlocation lv vm2 far 100\n" + runningRemote
 	scheduleOnTwoNodes(t, "", runningGuest+reassignedName+far).checkAbsent(t, "vm2_start_0@far")
 }
 
-func TestBundleStopsBeforeContainerRuntimeChanges(t *testing.T) {
+func TestBundleStopsBeforeSwitchingFromPodmanToDocker(t *testing.T) {
 	const text = `bundle b docker.image=i docker.replicas=2 docker.promoted-max=1 network.control-port=9999
   primitive p
 ` + runningReplicas + "ran b-1 p promote\n"

@@ -43,7 +43,7 @@ func TestDisconnectedGuestStopsAfterDependents(t *testing.T) {
 	}
 }
 
-func TestAllDependentTypesStopBeforeDisconnectedGuest(t *testing.T) {
+func TestDependentsOfEveryKindStopBeforeDisconnectedGuest(t *testing.T) {
 	const (
 		moves   = disconnectedGuest + "location ban vm n1 -INFINITY\n"
 		service = moves + "primitive p\nlocation inside p g 100\nran g p start\n"

@@ -21,7 +21,7 @@ ran g p start
 // This test checks that a guest node counts as fenced only once its container has stopped on n1, where the
 // container is actually running. A probe of the container has failed on n2, so the container appears to be active
 // on n2 too. Under every multiple-active policy, stopping the container on n2 must not count as fencing the guest.
-func TestGuestFencingRequiresContainerStopOnRealHost(t *testing.T) {
+func TestFencingOfGuestWithMultiplyActiveContainer(t *testing.T) {
 	plan := func(policy string) string {
 		return runningGuest + "primitive vm meta.remote-node=g meta.multiple-active=" + policy + "\n" +
 			serviceLeavingGuest + "ran n2 vm monitor rc=1\n"

@@ -30,7 +30,7 @@ defaults resource-stickiness=100
 // This test checks that a lost guest node is fenced only by stopping its container, even if the guest hosts a
 // bundle replica. The graph must not ask a fence device to fence the guest. No device can fence a guest node, so
 // that request would fail forever.
-func TestGuestIsFencedOnlyByContainerStop(t *testing.T) {
+func TestGuestIsFencedOnlyByStoppingContainer(t *testing.T) {
 	text := "primitive vm meta.remote-node=g\n" + webBundle + runningGuest + replicaOn("0", "g", "n1")
 	for name, c := range map[string]struct{ text, want, other string }{
 		"stonith-action=off": {"option stonith-action=off", "stonith-g-reboot@g", "stonith-g-off"},
@@ -129,7 +129,7 @@ func TestDependentKeepsRunningUntilPrerequisiteIsProbed(t *testing.T) {
 	}
 }
 
-func TestQuorumOrTicketLossDoesNotWaitForReplicaProbes(t *testing.T) {
+func TestDependentStopsImmediatelyAfterLossOfQuorumOrTicket(t *testing.T) {
 	const text = webBundle + `primitive app
 order o web app
 ran n1 web-podman-0 start provider=heartbeat type=podman

@@ -27,7 +27,7 @@ ran n2 p stop
 	})
 }
 
-func TestFailedRecurringStatusActionTriggersRecovery(t *testing.T) {
+func TestFailureOfStatusOperationTriggersRecovery(t *testing.T) {
 	w := scheduleOnTwoNodes(t, "", "primitive p op.status=10s\nran n2 p stop\nran n1 p start\nran n1 p status interval=10s rc=1")
 	if _, stops := w["p_stop_0@n1"]; !stops {
 		t.Errorf("the resource is not stopped in %v", w)

@@ -12,7 +12,7 @@ const promotableDB = "clone c meta.promotable=true\n  primitive db op.monitor=10
 
 // This test checks that a promoted instance is demoted before its prerequisite, a clone, drops below clone-min
 // running instances.
-func TestDemotionPrecedesDropBelowCloneMin(t *testing.T) {
+func TestInstanceIsDemotedBeforePrerequisiteFallsBelowCloneMin(t *testing.T) {
 	const config = promotableDB + "clone a meta.clone-min=2\n  primitive ap op.monitor=10s\norder o a c then-action=promote"
 	t.Run("restart", func(t *testing.T) {
 		g := afterResults(t, settledStack(t, config), "ap_monitor_10000@n2=1").Result.Graph

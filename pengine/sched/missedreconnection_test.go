@@ -60,7 +60,7 @@ xml status <node_state id="g" uname="g" remote_node="true" in_ccm="false" `+stat
 
 // This test checks that the resource p is probed on a guest node before it starts on n2. The guest's connection
 // failed, and the failure was cleaned up before the guest was fenced, so p might still be running on the guest.
-func TestUnfencedGuestIsProbedAfterConnectionFailure(t *testing.T) {
+func TestGuestIsProbedAfterCleanupOfFailedConnection(t *testing.T) {
 	for _, state := range []string{"", `absent="false" in_ccm="true"`, `absent="false" in_ccm="false" unprobed="p"`} {
 		w := scheduleOnTwoNodes(t, "", `primitive vm meta.remote-node=g
 primitive p
@@ -108,7 +108,7 @@ ran n1 b-podman-1 stop
 // This test checks that the start of the resource p waits until a guest's container has been probed on n1. The
 // guest node was fenced, but a refresh has erased the container's history on n1. An administrator might have
 // started the container there by hand.
-func TestStartWaitsForContainerProbeAfterGuestFencing(t *testing.T) {
+func TestStartWaitsUntilContainerOfFencedGuestIsProbed(t *testing.T) {
 	const rest = `
 primitive p
 location l p n2 100

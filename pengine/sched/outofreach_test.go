@@ -100,7 +100,7 @@ func TestPromotionWaitsForProbeOnPendingNode(t *testing.T) {
 // This test checks that failover of the Promoted role does not wait for a probe on the pending node n3. Node n1,
 // which ran the promoted instance, is lost. The instance on n2 can be promoted without that probe, because the
 // scheduler already knows where the promoted instance ran.
-func TestPendingNodeDoesNotDelayPromotionFailover(t *testing.T) {
+func TestPendingNodeDoesNotDelayFailoverOfPromotedRole(t *testing.T) {
 	root := settledStack(t, "node n3\nclone c meta.promotable=true\n  primitive db")
 	awaitFirstJoin(root, "n3")
 	document.Set(stateOfNode(root, "n1"), "in_ccm", "false")

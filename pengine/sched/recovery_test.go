@@ -112,7 +112,7 @@ func TestNoInstanceStartsOnNodeWithBlockedInstance(t *testing.T) {
 	}
 }
 
-func TestUnstoppableFailedInstanceBlocksStartsOnSameNode(t *testing.T) {
+func TestNoInstanceStartsWhereFailedInstanceCannotStop(t *testing.T) {
 	root := settledStack(t, "clone c meta.interleave=true\n  primitive dlm op.monitor=10s\n"+
 		"clone d meta.interleave=true\n  primitive fs op.monitor=10s,on-fail=block\norder o c d\ncolocation with d c INFINITY")
 	setValue(root, "n1-attrs-standby", "on")
@@ -125,7 +125,7 @@ func TestUnstoppableFailedInstanceBlocksStartsOnSameNode(t *testing.T) {
 	}
 }
 
-func TestFailedMigrationStopsOnTargetAfterSource(t *testing.T) {
+func TestResourceIsStoppedOnTargetOfFailedMigration(t *testing.T) {
 	const history = `node n1
 node n2
 node n3
@@ -154,7 +154,7 @@ ran n1 vm stop op-sequence=2 last-rc-change=1799999991
 
 // This test checks that the resource "a" keeps running while its dependent b might still be active. The dependent
 // has failed to stop on n2, which is lost and cannot be fenced.
-func TestDependentOnUnfencedNodeKeepsPrerequisiteRunning(t *testing.T) {
+func TestDependentOnLostNodeKeepsPrerequisiteRunning(t *testing.T) {
 	root, err := terse.CIB(`option dc-version=2.1.5-quorate
 quorum 0
 node n1
@@ -175,7 +175,7 @@ ran n2 b stop rc=5`)
 	}
 }
 
-func TestOrderingsApplyUnderStopUnexpectedPolicy(t *testing.T) {
+func TestOrderingsApplyToMultiplyActiveResources(t *testing.T) {
 	const unexpected = " meta.multiple-active=stop_unexpected op.monitor=10s"
 	for name, config := range map[string]string{
 		"group":         "group g\n  primitive a" + unexpected + "\n  primitive b" + unexpected + "\nlocation l g n1 10",

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-func TestInstanceIsDemotedWhileLocalPrerequisiteBundleRestarts(t *testing.T) {
+func TestDependentIsDemotedWhileLocalReplicaRestarts(t *testing.T) {
 	const replicas = " podman.image=i podman.replicas=2 network.control-port="
 	for kind, dependent := range map[string]struct{ config, node string }{
 		"clone":       {"clone top meta.promotable=true\n  primitive db\n", "n1"},

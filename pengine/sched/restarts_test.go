@@ -101,7 +101,7 @@ func TestAsymmetricalOrderingAppliesToRestartInsideBundle(t *testing.T) {
 	}
 }
 
-func TestDependentDoesNotMigrateWhileBundlePrimitiveRestarts(t *testing.T) {
+func TestDependentDoesNotMigrateDuringRestartInsideBundle(t *testing.T) {
 	for _, interrupted := range []bool{false, true} {
 		root := settledStack(t, "bundle b"+twoReplicas+"\n  primitive db params.x=1\n"+
 			"primitive vm meta.allow-migrate=true\nlocation l vm n1 10\norder o b vm")

@@ -72,7 +72,7 @@ var remoteWork = map[string]string{
 
 // This test checks how actions on a remote node are routed while its connection migrates. Each action must be
 // forwarded by a cluster node that stays connected for as long as the action runs.
-func TestRemoteActionsUseConnectedNodeWhileConnectionMigrates(t *testing.T) {
+func TestRoutingOfRemoteActionsWhileConnectionMigrates(t *testing.T) {
 	for stateName, state := range connectionStates {
 		for goalName, goal := range connectionGoals {
 			for workName, work := range remoteWork {
@@ -164,7 +164,7 @@ func indirectInputs(g *graph.Graph) map[int]map[int]bool {
 // This test checks how actions on a guest node are routed if the cluster shuts down while the connection to the
 // guest migrates. Each action must be forwarded by a cluster node that stays connected for as long as the action
 // runs.
-func TestStopsOnGuestUseConnectedNodeWhileConnectionMigrates(t *testing.T) {
+func TestRoutingOfActionsToGuestWhileConnectionMigrates(t *testing.T) {
 	const guest = `option dc-version=2.1.5-quorate stonith-enabled=true
 node n2 transient.shutdown=1
 node n1 transient.shutdown=1

@@ -16,7 +16,7 @@ func entryOfFarWith(attr string) string {
 
 // This test checks that an unprobed remote node is not fenced while it is in maintenance. Instead, the resources
 // that might be running on that node must not start elsewhere.
-func TestUnprobedRemoteNodeInMaintenanceBlocksStartsWithoutFencing(t *testing.T) {
+func TestStartsAreBlockedByUnprobedRemoteNodeInMaintenance(t *testing.T) {
 	const connection = "primitive far ocf:pacemaker:remote"
 	const services = `primitive plain
 primitive banned
@@ -82,7 +82,7 @@ location l4 far n1 100
 	}
 }
 
-func TestStartWaitsForRemoteNodeIfBanUsesLostAttribute(t *testing.T) {
+func TestStartWaitsForRemoteNodeIfBanDependsOnAttribute(t *testing.T) {
 	config := func(expression string) string {
 		return entryOfFar + `primitive far ocf:pacemaker:remote
 primitive p
@@ -94,7 +94,7 @@ xml constraints <rsc_location id="l" rsc="p" resource-discovery="never"><rule id
 	scheduleOnTwoNodes(t, "", config(`<expression id="e2" attribute="ready" operation="not_defined"/>`)).checkAbsent(t, "p_start")
 }
 
-func TestFailedConnectionIsRecoveredDespiteIgnorePolicy(t *testing.T) {
+func TestFailureOfRemoteConnectionCannotBeIgnored(t *testing.T) {
 	const config = `xml resources <primitive id="far" class="ocf" provider="pacemaker" type="remote">` +
 		`<operations><op id="m" name="monitor" interval="30s" on-fail="ignore"/></operations></primitive>
 location home far n1 100
@@ -109,7 +109,7 @@ func TestUnprobedResourceWaitsForGuestWithoutHistory(t *testing.T) {
 	scheduleOnTwoNodes(t, "", config+"ran n1 vm start").checkAbsent(t, "p_start")
 }
 
-func TestPromotionWaitsForRemoteNodeUnlessNeededToConnect(t *testing.T) {
+func TestPromotionWaitsForRemoteNodeUnlessConnectionNeedsPromotion(t *testing.T) {
 	const config = entryOfFar + `primitive far ocf:pacemaker:remote
 clone c meta.promotable=true
   primitive db

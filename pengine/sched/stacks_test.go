@@ -59,7 +59,7 @@ const dualPrimary = `clone drbd-clone meta.promotable=true meta.promoted-max=2 m
   primitive drbd op.monitor=10s op.monitor=11s,role=Promoted
 `
 
-func TestDependentStopsWhenLocalDualPrimaryInstanceRestarts(t *testing.T) {
+func TestDependentStopsWhenLocalPromotedInstanceRestarts(t *testing.T) {
 	for name, dependent := range map[string]string{
 		"primitive": "primitive top\nlocation l top n1 10\n",
 		"clone":     "clone top meta.interleave=true\n  primitive fs\n",
@@ -135,7 +135,7 @@ func interruptAfter(t *testing.T, root *etree.Element, key string) *etree.Elemen
 	return nil
 }
 
-func TestInterruptedMigrationResumesForGroupOnPromotedStorage(t *testing.T) {
+func TestInterruptedMigrationOfGroupMemberResumes(t *testing.T) {
 	root := settledStack(t, dualPrimary+`group g
   primitive vm meta.allow-migrate=true
   primitive mail

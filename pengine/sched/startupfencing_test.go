@@ -36,7 +36,7 @@ const (
 	fencingOfFar = "stonith-far-reboot@far"
 )
 
-func TestRemoteFencingIsPostponedWithoutAvailableClusterNode(t *testing.T) {
+func TestFencingOfRemoteNodeIsPostponedIfNoNodeCanConnect(t *testing.T) {
 	for name, c := range map[string]struct{ nodeState, history string }{
 		"standby":                      {"attr.standby=on", ""},
 		"shutdown":                     {shuttingDown, ""},
@@ -52,7 +52,7 @@ func TestRemoteFencingIsPostponedWithoutAvailableClusterNode(t *testing.T) {
 	}
 }
 
-func TestPrerequisiteStopWaitsForFencingOfUnprobedRemoteNode(t *testing.T) {
+func TestPrerequisiteStopsAfterUnprobedRemoteNodeIsFenced(t *testing.T) {
 	afterColdStart(t, shuttingDown, "ran n1 base start").checkOrder(t, fencingOfFar, "base_stop_0@n1")
 }
 
@@ -64,7 +64,7 @@ func TestUnreachableRemoteNodeIsFencedAfterColdStart(t *testing.T) {
 
 // If concurrent fencing is disabled, fencing actions run one after another, followed by the DC's shutdown. That order
 // must be kept when one fencing in the sequence is postponed.
-func TestPostponedFencingPreservesOrderOfRemainingFencing(t *testing.T) {
+func TestFencingActionsStayInOrderIfOneIsPostponed(t *testing.T) {
 	const serial, first = "option concurrent-fencing=false\nnode a lost\n", "stonith-a-reboot@a"
 	w := afterColdStart(t, shuttingDown, serial)
 	w.checkAbsent(t, "stonith-far")

@@ -15,7 +15,7 @@ import (
 // This test checks that a resource is stopped or demoted as soon as its ticket is revoked, even if a dependent of
 // the resource might be running on an unreachable node. The cluster must not wait for that node, because another
 // site is about to take over the resource.
-func TestUnreachableNodeDoesNotDelayTicketLoss(t *testing.T) {
+func TestTicketRevocationDoesNotWaitForUnreachableNode(t *testing.T) {
 	const dependent = "clone b\n  primitive bp\nlocation l c n3 -INFINITY\ngranted T true\n"
 	for kind, tc := range map[string]struct{ config, step string }{
 		"stop": {"primitive c\n" + dependent + "order o c b\nticket t c T", "stop c on n2"},
@@ -43,7 +43,7 @@ func TestUnreachableNodeDoesNotDelayTicketLoss(t *testing.T) {
 // This test checks that the resource "base" stops when its ticket is revoked. A dependent of "base" might be
 // running on a guest node that cannot be probed. The stop must not wait for that guest, because another site is
 // about to start "base".
-func TestUnreachableGuestDoesNotDelayTicketLoss(t *testing.T) {
+func TestTicketRevocationDoesNotWaitForUnreachableGuest(t *testing.T) {
 	w := scheduleOnTwoNodes(t, "", `primitive base
 ran n2 base start
 ticket t base T

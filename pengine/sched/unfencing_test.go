@@ -43,7 +43,7 @@ primitive app
 	return root
 }
 
-func TestOnlyUnfencingDeviceChangesRestartResources(t *testing.T) {
+func TestResourceRestartsOnlyIfUnfencingParametersChange(t *testing.T) {
 	for name, c := range map[string]struct {
 		change   func(root *etree.Element)
 		restarts bool
@@ -74,7 +74,7 @@ func TestOnlyUnfencingDeviceChangesRestartResources(t *testing.T) {
 
 // This test checks that a node is unfenced again when a storage fence device is enabled. The storage device was
 // disabled during the first unfencing, so only the power fence device took part.
-func TestEnablingUnfencingDeviceUnfencesNodeAgain(t *testing.T) {
+func TestNodeIsUnfencedAgainWhenDeviceIsEnabled(t *testing.T) {
 	root := unfencedNode(t, storageDevice+" meta.target-role=Stopped")
 	setValue(root, "disk-meta-target-role", "Started")
 	if steps := stackSteps(afterResults(t, root).Result.Graph); !slices.Contains(steps, "stop app on n1") {
@@ -124,7 +124,7 @@ ran n1 base start`)
 	}
 }
 
-func TestDeviceChangeUnfencesNodeEvenIfNoResourceNeedsUnfencing(t *testing.T) {
+func TestUnfencingRepeatsEvenIfNoResourceRequiresUnfencing(t *testing.T) {
 	root := unfencedNode(t, storageDevice+"\nlocation a disk n1 -INFINITY\nlocation b power n1 -INFINITY")
 	meta := document.Add(document.ByID(root, "primitive", "app"), "meta_attributes", "id", "m")
 	document.Add(meta, "nvpair", "id", "r", "name", "requires", "value", "fencing")

@@ -7,7 +7,7 @@ import "testing"
 
 // This test checks that the lost node n1 is not fenced in maintenance mode. That must hold even if the parameters
 // of the unfencing device have changed since the last time that n1 was unfenced.
-func TestChangedUnfencingDeviceCausesNoFencingInMaintenanceMode(t *testing.T) {
+func TestLostNodeIsNotFencedInMaintenanceMode(t *testing.T) {
 	const config = `option maintenance-mode=true
 primitive disks stonith:fence_scsi meta.provides=unfencing
 primitive p
@@ -22,7 +22,7 @@ primitive p
 // This test checks that the cluster connects to the guest node g even though the node_state of g has been deleted.
 // The guest's container "vm" is running, and the resource p prefers g. The resource "base" has to migrate, and
 // either "vm" or p is ordered after "base". The control case is the same scenario with the node_state intact.
-func TestGuestWithoutNodeStateConnectsWhilePrerequisiteMigrates(t *testing.T) {
+func TestClusterConnectsToGuestWithDeletedNodeState(t *testing.T) {
 	const config = `primitive vm meta.remote-node=g
 primitive base meta.allow-migrate=true
 primitive p

@@ -100,7 +100,7 @@ ran n1 b-1 start type=remote container=b-podman-1
 `
 )
 
-func TestPrerequisiteStopsAfterContainerOfPromotedReplica(t *testing.T) {
+func TestPrerequisiteStopsOnlyAfterPromotedReplicaIsFenced(t *testing.T) {
 	const config = stoppingBase + `bundle b podman.image=i podman.replicas=2 podman.promoted-max=1 network.control-port=9999
   primitive p
 order o base b then-action=promote
@@ -112,7 +112,7 @@ order o base b then-action=promote
 // This test checks that the resource "base" stops only after an unreachable remote or guest node has been fenced
 // or reconnected. The wait is needed because a dependent of "base" has not been probed on that node and might be
 // running there.
-func TestPrerequisiteStopWaitsForUnreachableNode(t *testing.T) {
+func TestStopOfPrerequisiteWaitsForUnreachableNode(t *testing.T) {
 	const (
 		primitive = stoppingBase + "primitive p\norder o base p\n"
 		clone     = stoppingBase + promotableClone + "order o base c then-action=promote\n"
@@ -129,7 +129,7 @@ func TestPrerequisiteStopWaitsForUnreachableNode(t *testing.T) {
 	}
 }
 
-func TestUnprobedResourceWaitsForRemovedGuest(t *testing.T) {
+func TestUnprobedResourceWaitsUntilRemovedGuestIsDown(t *testing.T) {
 	const failed = runningGuest + "ran n1 g monitor interval=30s rc=1\n"
 	t.Run("the container is removed", func(t *testing.T) {
 		scheduleOnTwoNodes(t, "", promotableClone+"ran n2 p start\n"+failed).checkOrder(t, "vm_stop_0@n1", "p_promote_0@n2")

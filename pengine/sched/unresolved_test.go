@@ -47,7 +47,7 @@ func TestUnprobedResourceWaitsWhenContainerCannotRestart(t *testing.T) {
 	scheduleOnTwoNodes(t, "", text+preferringN2).checkOrder(t, "vm_stop_0@n1", "p_start_0@n2")
 }
 
-func TestBlockedConnectionDoesNotBlockUnaffectedResources(t *testing.T) {
+func TestUnaffectedResourcesStartWhileConnectionIsBlocked(t *testing.T) {
 	for name, text := range map[string]string{
 		"the node was never connected":           preferringN2,
 		"the resource is known to be stopped":    preferringN2 + remoteWithHistory + "ran n1 far stop\nran far p stop",
@@ -73,7 +73,7 @@ func TestBundleWithoutPrimitiveWaitsForUnreachableGuest(t *testing.T) {
 	scheduleOnTwoNodes(t, "", text+"meta.is-managed=false\nran n1 g stop").checkAbsent(t, "b-podman-0_start")
 }
 
-func TestGuestCountsAsDownOnlyAfterHostFencing(t *testing.T) {
+func TestGuestCountsAsDownOnlyAfterHostIsFenced(t *testing.T) {
 	const text = stoppingBase + "primitive p\norder o base p\n" + runningGuest + "ran g p start\nprimitive vm meta.remote-node=g "
 	t.Run("the container requires only quorum", func(t *testing.T) {
 		scheduleOnTwoNodes(t, "lost", text+"meta.requires=quorum").checkOrder(t, "stonith-n1-reboot@n1", "base_stop_0@n2")

@@ -46,7 +46,7 @@ xml nodes <node id="far" uname="far" type="remote"><instance_attributes id="a">`
 	}
 }
 
-func TestRemoteStartupFencingWaitsForConnectionProbes(t *testing.T) {
+func TestRemoteNodeIsFencedOnlyAfterConnectionIsProbed(t *testing.T) {
 	// The resource p is banned from "far", but might still be running there. The ban might have been added while
 	// the connection was in maintenance.
 	const service = "\nprimitive p\nlocation home p n1 100\nlocation ban p far -INFINITY\n" + entryOfFar

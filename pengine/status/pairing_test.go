@@ -17,7 +17,7 @@ import (
 //
 // If the migrate_from lists the key of the migrate_to, the migration is known to be finished, and "b" must not be
 // fenced. Otherwise, "b" must be fenced.
-func TestMigrationIsPairedByKeyDespiteSlowClock(t *testing.T) {
+func TestMigrationEntriesAreMatchedByTransitionKey(t *testing.T) {
 	key := func(dc int) string { return fmt.Sprintf("1:1:0:%08d-0000-0000-0000-000000000000", dc) }
 	op := func(node, id, task string, call, dc, at int) string {
 		return fmt.Sprintf(`<lrm_rsc_op on_node=%q id="vm_%s_0" operation=%q call-id="%d" op-sequence="%d" `+

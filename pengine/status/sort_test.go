@@ -35,7 +35,7 @@ func TestSortingIsStable(t *testing.T) {
 // This test checks that history entries are sorted in the same order as in Pacemaker's scheduler, even if the
 // comparison by age is not transitive. The history includes a promotion, a monitor and a pending notification.
 // Each of these three entries counts as newer than one of the other two, so the comparisons form a cycle.
-func TestPendingHistoryEntrySortsAsInPacemaker(t *testing.T) {
+func TestSortOrderOfPendingOperationMatchesPacemaker(t *testing.T) {
 	var ops []*etree.Element
 	add := func(id string, call, transition int, controller string) {
 		magic := fmt.Sprintf("0:0;1:%d:0:%s", transition, controller)

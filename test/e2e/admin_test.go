@@ -13,7 +13,7 @@ import (
 )
 
 // This test follows the steps that the tutorial performs on a running cluster.
-func TestStandbyAndMoveCommandsWorkAsInTutorial(t *testing.T) {
+func TestTutorialCommandsForStandbyAndMoveWork(t *testing.T) {
 	t.Parallel()
 	c := startedCluster(t, 3)
 	first := c.startWeb(noFencing)

@@ -40,7 +40,7 @@ else
 	exec quorate ocf Stateful "$1"
 fi`
 
-func TestLostNodeTriggersAlertsAndCloneNotifications(t *testing.T) {
+func TestLossOfNodeTriggersAlertsAndNotifications(t *testing.T) {
 	t.Parallel()
 	c := startedCluster(t, 3)
 	one := c.Node(1)

@@ -249,7 +249,7 @@ func TestRootlessDaemonsAreRestarted(t *testing.T) {
 	}
 }
 
-func TestRootlessConcurrentWritesReachAllNodes(t *testing.T) {
+func TestRootlessClusterReplicatesConcurrentWrites(t *testing.T) {
 	b := startBare(t)
 	const each = 20
 	var wg sync.WaitGroup

@@ -45,7 +45,7 @@ func (c *cluster) checkDaemonsAreRestarted(t *testing.T, signal string, agents .
 // This test checks that the cluster restarts a dead daemon that runs as a part of an umbrella unit (see
 // umbrellaService). It covers the resource classes systemd, service and lsb. The init scripts pass every action on
 // to systemd.
-func TestUmbrellaDaemonIsRestartedInEveryResourceClass(t *testing.T) {
+func TestDeadDaemonOfUmbrellaUnitIsRestarted(t *testing.T) {
 	files := map[string]string{}
 	for _, name := range []string{"dbunit", "dbservice", "dblsb"} {
 		files["/etc/init.d/"+name] = debianScript("exit 1\n")

@@ -20,7 +20,7 @@ func (c *cluster) succeedsOn(n *lab.Node, command string) bool {
 // different unit. The resource refers to the unit by that alias. In maintenance mode, an administrator replaces
 // the unit with a new unit that has the same alias, and then refreshes the resource. If the probe missed the new
 // unit, the cluster would start a second copy. In the control case, the administrator only restarts the old unit.
-func TestProbeFindsUnitThatHasTakenOverTheAlias(t *testing.T) {
+func TestProbeFindsServiceAfterAliasMovesToNewUnit(t *testing.T) {
 	for _, tc := range []struct{ name, upgrade string }{
 		{"control", "systemctl restart db"},
 		{"new unit", "systemctl disable --now db1 && systemctl enable db2 && systemctl start db"},
@@ -53,7 +53,7 @@ func TestProbeFindsUnitThatHasTakenOverTheAlias(t *testing.T) {
 // This test checks that a systemd target does not move to another node while one of its file systems is still
 // mounted. The mount unit starts and stops together with the target, but the file system is busy when the cluster
 // stops the target. Each test case ties the mount unit to the target with a different setting.
-func TestTargetDoesNotMoveWhileItsBoundMountRemains(t *testing.T) {
+func TestBusyMountBlocksMoveOfSystemdTargetWithAnyDependency(t *testing.T) {
 	for _, tc := range []struct{ name, tie string }{
 		{"control", "PartOf=app.target"},
 		{"BindsTo", "BindsTo=app.target"},
@@ -81,7 +81,7 @@ func TestTargetDoesNotMoveWhileItsBoundMountRemains(t *testing.T) {
 // starts a service with Type=forking, whose start command launches a daemon in another cgroup. The daemon writes
 // its PID file, and the start command then fails on node1. The daemon on node1 must be gone before the service
 // starts on node2. In the control case, the resource is the service itself.
-func TestDaemonOfPartRunsOnceIfItsStartFails(t *testing.T) {
+func TestFailedStartOfSystemdTargetLeavesNoDaemon(t *testing.T) {
 	for _, tc := range []struct{ name, unit string }{{"control", "app"}, {"part of a target", "app.target"}} {
 		t.Run(tc.name, func(t *testing.T) {
 			c := clusterWithUnits(t, map[string]string{
@@ -134,7 +134,7 @@ func TestStalePIDFileDoesNotHarmAnotherProcess(t *testing.T) {
 // This test checks that the cluster recovers a service with Type=forking as soon as systemd reports that the start
 // has failed. The cluster must not wait for the start timeout, even if the failed start has left a daemon running
 // in another cgroup.
-func TestFailedStartIsReportedBeforeItsTimeout(t *testing.T) {
+func TestFailedStartIsReportedBeforeTimeout(t *testing.T) {
 	for _, tc := range []struct{ name, launcher string }{{"control", ""}, {"another scope", "systemd-run --scope --quiet"}} {
 		t.Run(tc.name, func(t *testing.T) {
 			c := clusterWithUnits(t, map[string]string{

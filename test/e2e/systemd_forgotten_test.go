@@ -38,7 +38,7 @@ func slowDaemon(launcher, exitSeconds string) map[string]string {
 
 // This test checks that a stop fails if the daemon needs a minute to exit and the stop timeout is 15 s. That must
 // hold whether the daemon runs inside or outside the unit's cgroup.
-func TestStopFailsIfMainProcessOutlastsTheTimeout(t *testing.T) {
+func TestStopFailsIfMainProcessExitsTooSlowly(t *testing.T) {
 	for _, tc := range []struct{ name, launcher string }{{"control", ""}, {"another scope", inAnotherScope}} {
 		t.Run(tc.name, func(t *testing.T) {
 			const systemdKnowsDaemon = `[ "$(systemctl show --value -p MainPID vip)" = "$(cat /run/vipd.pid)" ]`
@@ -70,7 +70,7 @@ func TestRepeatedStopWaitsForMainProcess(t *testing.T) {
 // This test checks that the cluster does not start a second copy of a service after the alias of its systemd unit
 // is removed. The resource refers to the unit by that alias, just as systemd:bind9 refers to named.service. The
 // test runs "systemctl disable", which removes the alias but leaves the service running.
-func TestUnitRunsOnceIfItsAliasIsRemoved(t *testing.T) {
+func TestRemovingUnitAliasDoesNotDuplicateService(t *testing.T) {
 	for _, tc := range []struct{ name, unit string }{{"control", "vip"}, {"alias", "address"}} {
 		t.Run(tc.name, func(t *testing.T) {
 			c := clusterWithUnits(t, map[string]string{
@@ -95,7 +95,7 @@ func TestUnitRunsOnceIfItsAliasIsRemoved(t *testing.T) {
 // This test checks that the failed start of a service with Type=forking leaves no daemon behind. The start command
 // launches the daemon, and the daemon writes its PID file. The start command then fails on node1. The daemon on
 // node1 must be gone before the service starts on node2.
-func TestForkingDaemonRunsOnceIfItsStartFails(t *testing.T) {
+func TestFailedStartOfForkingServiceLeavesNoDaemon(t *testing.T) {
 	for _, tc := range []struct{ name, launcher string }{{"control", ""}, {"another scope", inAnotherScope}} {
 		t.Run(tc.name, func(t *testing.T) {
 			files := forkingDaemon(tc.launcher, "0", "[ ! -e /run/vip.fail ]")
@@ -115,7 +115,7 @@ func TestForkingDaemonRunsOnceIfItsStartFails(t *testing.T) {
 // service. The daemon crashes on node1, and an administrator refreshes the resource before systemd has restarted
 // the daemon. The resource prefers node2. If the probe reported "stopped", the cluster would start the service on
 // node2 while systemd restarts it on node1.
-func TestProbeNoticesPendingRestartInEveryClass(t *testing.T) {
+func TestProbeDetectsPendingRestartBySystemd(t *testing.T) {
 	const restart = "[Service]\nRestart=on-failure\nRestartSec=5\n"
 	for _, tc := range []struct{ name, class, override string }{
 		{"control", "systemd", restart}, // The override keeps Restart= in effect despite the cluster's drop-in.
@@ -148,7 +148,7 @@ func TestProbeNoticesPendingRestartInEveryClass(t *testing.T) {
 // This test checks that a systemd target does not move to another node while one of its file systems is still
 // mounted. The mount unit is tied to the target with PartOf=, and the file system is busy when the cluster stops
 // the target.
-func TestTargetDoesNotMoveWhileItsMountRemains(t *testing.T) {
+func TestBusyMountBlocksMoveOfSystemdTarget(t *testing.T) {
 	for _, tc := range []struct{ name, unit string }{{"control", "srv-data.mount"}, {"target", "app.target"}} {
 		t.Run(tc.name, func(t *testing.T) {
 			c := clusterWithUnits(t, map[string]string{

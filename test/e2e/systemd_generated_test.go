@@ -57,7 +57,7 @@ esac
 // node1, and its start action then times out or fails. The daemon must be gone before the resource starts on
 // node2. In the "cleanup" cases, the failure is cleaned up in maintenance mode, so only a probe can tell the
 // cluster about the daemon.
-func TestFailedInitScriptStartLeavesNoDaemon(t *testing.T) {
+func TestFailedStartOfInitScriptLeavesNoDaemon(t *testing.T) {
 	script := debianScript(`case $1 in
 start) setsid sleep 4242 </dev/null >/dev/null 2>&1 & echo $! >/run/db.pid
 	while [ -e /run/db.slow ]; do sleep 0.2; done; [ ! -e /run/db.bad ] ;;

@@ -30,7 +30,7 @@ func (c *cluster) expectEvents(want string) {
 // background process. The start action adds the floating IP address and runs a helper process for two seconds, as
 // if to announce the address. If the executor mistook the helper for the service's daemon, it would wrongly
 // conclude that the service had stopped when the helper exited.
-func TestScriptWithBackgroundHelperRunsOnceIfItsStopFails(t *testing.T) {
+func TestBackgroundProcessDoesNotHideFailedStopOfScript(t *testing.T) {
 	for name, helper := range map[string]string{"foreground": "sleep 2", "background": "sleep 2 &"} {
 		t.Run(name, func(t *testing.T) {
 			script := "#!/bin/sh\n[ $1 = start ] || exit 1\n" + addAddressCommand + "\n" + helper + "\n"
@@ -177,7 +177,7 @@ func TestLateStartingUnitDoesNotChangeStopOrder(t *testing.T) {
 // This test checks that resources stop in the configured order at poweroff, even if a cluster daemon failed once
 // while the stack was starting. systemd restarts that daemon, and the node then joins the cluster and runs
 // resources as usual.
-func TestPoweroffKeepsStopOrderAfterDaemonStartFailure(t *testing.T) {
+func TestUnitsStopInOrderAfterClusterDaemonFailedOnce(t *testing.T) {
 	const failOnce = "mkdir -p /run/systemd/system/quorate-pengined.service.d; " +
 		"printf '[Service]\\nExecStartPre=+/bin/sh -c \"! mkdir /run/failed-once\"\\n' " +
 		">/run/systemd/system/quorate-pengined.service.d/fault.conf; systemctl daemon-reload"
@@ -197,7 +197,7 @@ func TestPoweroffKeepsStopOrderAfterDaemonStartFailure(t *testing.T) {
 // This test checks that a resource can finish starting while the cluster stack is being stopped. The test stops
 // the stack while the resource's unit is waiting 4 s for a prerequisite. If systemd delayed the unit's start until
 // the stack had stopped, the start would time out.
-func TestStackStopDoesNotBlockQueuedStart(t *testing.T) {
+func TestStoppingStackDoesNotBlockStartOfResource(t *testing.T) {
 	for name, pause := range map[string]string{"after the start": "6", "during the start": "0"} {
 		t.Run(name, func(t *testing.T) {
 			c := clusterWithUnits(t, map[string]string{
@@ -216,7 +216,7 @@ func TestStackStopDoesNotBlockQueuedStart(t *testing.T) {
 
 // This test checks that a healthy service does not fail when systemd re-executes itself, as systemd does after a
 // package upgrade.
-func TestSystemdReexecDoesNotFailServiceClassResource(t *testing.T) {
+func TestServiceStaysHealthyWhenSystemdReexecutes(t *testing.T) {
 	for _, class := range []string{"systemd", "service"} {
 		t.Run(class, func(t *testing.T) {
 			c := clusterWithUnits(t, map[string]string{"/etc/init.d/db": redirectingScript, "db.service": idleService})

@@ -49,7 +49,7 @@ func TestOrdinaryUnitsMoveWithoutFencing(t *testing.T) {
 }
 
 // If an init script fails to stop its daemon, the node must be fenced, because systemd does not kill that daemon.
-func TestNodeIsFencedIfDaemonSurvivesScriptStop(t *testing.T) {
+func TestNodeIsFencedIfScriptFailsToStopDaemon(t *testing.T) {
 	if !moveAddressUnit(t, map[string]string{"/etc/init.d/vip": daemonScript("exit 1")}, "true") {
 		t.Error("the service moved while its daemon was running")
 	}

@@ -14,7 +14,7 @@ import (
 // This test checks that the stop of a systemd resource waits for the units that are tied to it with PartOf=.
 // systemd stops those units only after it has reported the resource's stop job as done. The wait matters for
 // Debian's postgresql.service and ceph.target, whose actual servers run in such units.
-func TestSystemdStopWaitsForPartOfDependents(t *testing.T) {
+func TestStopWaitsForPartsOfUnit(t *testing.T) {
 	t.Parallel()
 	const server = "[Service]\nExecStart=/bin/sleep infinity\nExecStop=/bin/sleep 6\n"
 	c := newCluster(t, 1)

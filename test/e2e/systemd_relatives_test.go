@@ -77,7 +77,7 @@ var slowAddressDaemon = "#!/bin/sh\ntrap \"trap '' TERM; sleep 9; " + deleteAddr
 
 // This test checks that the stop of an umbrella unit does not succeed while its daemon is still running. The
 // daemon takes longer to exit than systemd's stop timeout, and SendSIGKILL=no keeps systemd from killing it.
-func TestStopWaitsForSlowDaemonWithStopWhenUnneeded(t *testing.T) {
+func TestStopWaitsForDaemonThatSystemdCannotKill(t *testing.T) {
 	for _, tc := range []struct{ name, tie string }{{"control", "BindsTo=vip.service"}, {"StopWhenUnneeded", "StopWhenUnneeded=yes"}} {
 		t.Run(tc.name, func(t *testing.T) {
 			moveAddressUnit(t, map[string]string{

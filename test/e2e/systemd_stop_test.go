@@ -81,7 +81,7 @@ func TestSystemdStopWaitsForBoundUnits(t *testing.T) {
 // This test checks that an executor restart does not make the cluster forget a failed stop and start the unit on
 // another node. After a clean restart of the executor, the cluster probes the unit. The probe must not report the
 // unit as stopped.
-func TestExecutorRestartDoesNotHideFailedUnitStop(t *testing.T) {
+func TestExecutorRestartDoesNotHideFailedStopOfUnit(t *testing.T) {
 	for name, command := range map[string]string{
 		"no restart":    "true",
 		"crash":         "systemctl kill --kill-whom=main -s KILL quorate-lrmd",

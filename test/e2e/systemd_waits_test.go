@@ -28,7 +28,7 @@ func (c *cluster) leaveWithoutFencing(command, resource string) {
 // This test checks that the stop of backend.service does not wait for proxy.service, which has
 // After=backend.service. The proxy is still running when the cluster stops the backend. The backend needs 9 s of
 // its 15 s stop timeout, so waiting for the proxy could make the stop time out. No node may be fenced.
-func TestRunningDependentUnitDoesNotCauseStopTimeout(t *testing.T) {
+func TestStopDoesNotWaitForUnitThatKeepsRunning(t *testing.T) {
 	files := map[string]string{
 		"/etc/init.d/proxy":   redirectingScript,
 		"/etc/init.d/backend": redirectingScript,
@@ -122,7 +122,7 @@ func TestSlowClientUnitCausesNoFencing(t *testing.T) {
 // This test checks that, at poweroff, the stop of an init script resource waits for a worker unit. The worker unit
 // is tied to the script's unit with PartOf=, and holds the floating IP address. In the slow cases, the worker
 // needs longer than the stop timeout to release the address. The address must never be active on two nodes.
-func TestInitScriptStopWaitsForDependentUnitAtPoweroff(t *testing.T) {
+func TestStopOfInitScriptWaitsForWorkerAtPoweroff(t *testing.T) {
 	for _, tc := range []struct {
 		name         string
 		part, others int // stop times in seconds

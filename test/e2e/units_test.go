@@ -15,7 +15,7 @@ import (
 
 // The Quorate daemons can be started and stopped under the usual service names, pacemaker and
 // corosync. systemctl must not return before the daemons have started or stopped.
-func TestPacemakerAndCorosyncUnitsControlTheDaemons(t *testing.T) {
+func TestPacemakerAndCorosyncUnitsControlDaemons(t *testing.T) {
 	t.Parallel()
 	c := startedCluster(t, 3)
 	active := c.startWeb(noFencing)

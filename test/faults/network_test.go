@@ -136,7 +136,7 @@ func (c *cluster) checkOneWayCuts(deaf map[[2]int]bool, quorate int) {
 }
 
 // The rings must become stable if one link works in only one direction. The longer test
-// TestRingsStabilizeWithAnyOneWayLinks covers more cases: every way to block one or two directions among three nodes,
+// TestRingsStabilizeWithEachCombinationOfOneWayLinks covers more cases: every way to block one or two directions among three nodes,
 // a node that cannot send, and a node that cannot receive. See fault N3 in docs/design/messaging-faults.md.
 func TestRingsStabilizeWithOneWayLink(t *testing.T) {
 	c := newCluster(t, options{nodes: 3})
@@ -145,7 +145,7 @@ func TestRingsStabilizeWithOneWayLink(t *testing.T) {
 
 // This test checks that the rings become stable if some nodes can communicate in only one direction. See fault N3
 // in docs/design/messaging-faults.md.
-func TestRingsStabilizeWithAnyOneWayLinks(t *testing.T) {
+func TestRingsStabilizeWithEachCombinationOfOneWayLinks(t *testing.T) {
 	skipUnlessRequested(t)
 	pairs := [][2]int{{1, 2}, {1, 3}, {2, 1}, {2, 3}, {3, 1}, {3, 2}}
 	for i, a := range pairs {

@@ -45,7 +45,7 @@ func isRingOf(nodes []*node) bool {
 // This test checks that the ring excludes only the faulty node when one node loses its links to two peers at once.
 // All other nodes can still reach each other, so they must stay together. They must form their new ring before the
 // shortest recommended quorum lease would expire.
-func TestOnlyNodeWithTwoBrokenLinksLeavesRing(t *testing.T) {
+func TestRingExcludesNodeWithTwoBrokenLinks(t *testing.T) {
 	for _, bothWays := range []bool{true, false} {
 		for seed := range uint64(40) {
 			c, nodes := formStaggeredRing(t, seed, 4+int(seed%2))
@@ -93,7 +93,7 @@ func TestDeadNodesAreRemovedWithoutWaitingForConsensus(t *testing.T) {
 // This test checks that a majority ring forms when one node can reach both sides of a split. Two sites with two
 // nodes each are cut off from each other, but a fifth node can still reach all four nodes. The fifth node must
 // form a three-node ring with one site, even though the fifth node keeps receiving packets from the other site.
-func TestNodeBetweenSplitSitesFormsMajorityRing(t *testing.T) {
+func TestMajorityRingFormsWhenOneNodeReachesBothSites(t *testing.T) {
 	for seed := range uint64(40) {
 		c, nodes := formStaggeredRing(t, seed, 5)
 		for _, a := range nodes[:2] {

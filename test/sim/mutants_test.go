@@ -78,7 +78,7 @@ const diskVoteTest = "^TestAtMostOnePartitionGetsDiskVote$"
 
 // interruptionTest is the -run pattern for the test that interrupts a cluster while it changes its
 // quorum rule.
-const interruptionTest = "^TestNoSplitBrainAfterInterruptedQuorumRuleChange$"
+const interruptionTest = "^TestNoSplitBrainWhenChangeOfQuorumRuleIsInterrupted$"
 
 var mutants = []mutant{
 	{"a retransmitted token is accepted", "token.go", "if t.TokenSeq <= c.tokenSeq {", "if t.TokenSeq+100 <= c.tokenSeq {", "", ""},
@@ -110,7 +110,7 @@ var mutants = []mutant{
 	{"every fragment has the data of the first", "pack/pack.go", "msg[q.offset:q.offset+n]...", "msg[:n]...", "no creation", ""},
 	{"a message is delivered when it is sent", "submit.go", "s.put(seq, packet, c.self, m.Recovery)", "if s.put(seq, packet, c.self, m.Recovery); c.state == Operational {\nc.deliver(s.ring, s.at(seq))\n}", "", ""},
 	// These mutants imitate bugs from current or past versions of corosync.
-	{"recovery messages are stored by their flag", "submit.go", "case c.state == Recovery && m.Ring == c.next.ring:", "case c.state == Recovery && m.Ring == c.next.ring && !m.Recovery:\ns = c.cur\ncase c.state == Recovery && m.Ring == c.next.ring:", "", "^TestNewRingMessageDuringRecovery$"},
+	{"recovery messages are stored by their flag", "submit.go", "case c.state == Recovery && m.Ring == c.next.ring:", "case c.state == Recovery && m.Ring == c.next.ring && !m.Recovery:\ns = c.cur\ncase c.state == Recovery && m.Ring == c.next.ring:", "", "^TestMessageFromNewRingArrivesDuringRecovery$"},
 	{"counters change before the duplicate check", "token.go", "	if t.TokenSeq <= c.tokenSeq {", "	c.acceptToken(t)\n	if t.TokenSeq <= c.tokenSeq {", "", "^TestDuplicateTokensDoNotDisturbIdleRing$"},
 	{"recovery accepts the commit token of any ring", "commit.go", "case c.state == Recovery && full && ct.Ring == c.ring && members[0] == c.self &&\n\t\tct.TokenSeq >= c.lastCommitSeq && !c.originated:", "case c.state == Recovery && full && !c.originated:", "", ""},
 	{"a count is not checked", "wire/order.go", "	if len(b) != tokenFixed+8*int(n) {", "	if false {", "", "^TestMalformedPacketsCauseNoPanicOrMemoryGrowth$"},
@@ -121,19 +121,19 @@ var mutants = []mutant{
 	{"synchronization waits for an invalid sync message", "cpg/cpg.go", "	return []Action{&Refused{Node: from, Why: why}}", "	return []Action{&Refused{Node: from, Why: why}}[:0]", "", ""},
 
 	{"a ring is agreed to before its number is durable", "core.go", "	if seq <= c.durable {", "	if true {", "ring number durable", ""},
-	{"a slot outside of the window is used", "msgset.go", "if seq <= s.released || seq > s.released+uint64(len(s.slots)) {", "if seq <= s.released {", "", "^TestMessageSetDistinguishesSequenceNumbersInSameSlot$"},
+	{"a slot outside of the window is used", "msgset.go", "if seq <= s.released || seq > s.released+uint64(len(s.slots)) {", "if seq <= s.released {", "", "^TestSlotCollisionInMessageSet$"},
 	{"a node ignores the window", "flow.go", "max(min(most, cfg.Window-int(t.Fcc)), 0)", "most", "window", ""},
 	{"the retransmit flag stays", "recovery.go", "t.Retransmit, c.setRetrans = false, false", "c.setRetrans = false", "one ring after the faults", ""},
 	{"a suspicion is never cleared", "gather.go", "c.suspects = c.suspects.minus(nodeSet{n})", "_ = n", "", ""},
 	{"penalties never expire", "penalty.go", "e.until = now + min(unit<<min(over-1, 10), penaltyMax)", "e.until = now + time.Hour", "one ring after the faults", ""},
 	{"a ring admits nodes that it cannot hear", "clique.go", "	if len(best) == len(all) {", "	if true {", "", "^TestOneWayLinksProduceStableRings$"},
 	{"a newcomer is not told that it is refused", "clique.go", "	return set\n}\n\n// requestReports requests", "	return nil\n}\n\n// requestReports requests", "", "^TestOneWayLinksProduceStableRings$"},
-	{"the first accuser always wins", "clique.go", "return len(accused) > 1", "return false", "", "^TestOnlyNodeWithTwoBrokenLinksLeavesRing$"},
+	{"the first accuser always wins", "clique.go", "return len(accused) > 1", "return false", "", "^TestRingExcludesNodeWithTwoBrokenLinks$"},
 	{"an accusation of dead nodes stays in doubt", "clique.go", "accused = accused.filter(c.consensus.has)", "_ = accused", "", "^TestDeadNodesAreRemovedWithoutWaitingForConsensus$"},
 	{"a local pause counts as silence of the peers", "link/link.go", "step = min(elapsed, 2*step)", "step = elapsed", "", "^TestResumedNodeDoesNotDeclarePeersDead$"},
 	{"a lost token is resent on the same link only", "link/route.go", "vital || token &&", "token &&", "", "^TestRetransmittedTokenIsSentOnAllLinks$"},
 	{"tokens use only one link despite link trouble", "link/route.go", "vital || token && ps != nil && !ps.sure", "vital && ps != nil", "links keep the ring", ""},
-	{"a silent link is used until it is down", "link/route.go", "return p.up && p.silence < 2*c.cfg.interval(p.link)+2*c.cfg.Tick()", "return p.up", "", "^TestTrafficLeavesFailedLinkBeforeLinkTimeout$"},
+	{"a silent link is used until it is down", "link/route.go", "return p.up && p.silence < 2*c.cfg.interval(p.link)+2*c.cfg.Tick()", "return p.up", "", "^TestNodesStopUsingFailedLinkBeforeTimeout$"},
 	{"a packet is accepted twice", "auth/guard.go", "	if !s.win.isFresh(h.counter) {", "	if false {", "", "^TestReplayedPacketsAreRejected$"},
 	{"packets from before the start are accepted", "auth/hello.go", "		s.win.rejectEarlier()\n", "", "", "^TestReplayedPacketsAreRejected$"},
 	{"partitioned members stay in their groups", "cpg/cpg.go", "	c.trans = setOf(members)\n	if !c.syncing {", "	c.trans = setOf(members)\n	if false {", "virtual synchrony of groups", ""},
@@ -169,8 +169,8 @@ var mutants = []mutant{
 	{"a request may cause a loss of quorum", "quorum/requests.go", "if c.quorate && total < max((v+2)/2, (total+2)/2) && !c.isTwoNodeActive() {", "if false {", "requests keep quorum", ""},
 	{"leases of lost nodes are not waited for", "quorum/lease.go", "	return l.act\n", "	return 0\n", "lease", ""},
 	{"a lease runs from the last token", "quorum/lease.go", "	return l.before + l.length, true", "	return l.last + l.length, true", "lease", ""},
-	{"an intermediate ring ends the lease wait", "quorum/lease.go", "	l.parted = false\n", "	l.parted, l.act = false, 0\n", "", "^TestLeaseWaitContinuesAcrossRingChanges$"},
-	{"tokens of the next ring renew a view", "quorum/lease.go", "	if l.gone {\n		l.started", "	if false {\n		l.started", "", "^TestLeaseExpiryAfterLateVoteCount$"},
+	{"an intermediate ring ends the lease wait", "quorum/lease.go", "	l.parted = false\n", "	l.parted, l.act = false, 0\n", "", "^TestRingChangeDoesNotShortenWaitForLeaseExpiry$"},
+	{"tokens of the next ring renew a view", "quorum/lease.go", "	if l.gone {\n		l.started", "	if false {\n		l.started", "", "^TestLeaseExpiryWhenVotesAreCountedAfterRingEnds$"},
 	{"each node has one vote", "quorum/count.go", "			votes += n.info.Votes\n			nodes++", "			votes++\n			nodes++", "one quorate side", ""},
 	{"half is a majority", "quorum/count.go", "c.quorum = max((high+2)/2, (total+2)/2)\n	if", "c.quorum = max((high+1)/2, (total+1)/2)\n	if", "one quorate side", ""},
 

@@ -37,7 +37,7 @@ func testFuncs(t *testing.T, dirs ...string) map[string]bool {
 
 // This test checks that docs/design/messaging-checks.md refers only to tests, scripts, rules, faults and mutants
 // that exist.
-func TestInvariantTableInDocsNamesExistingTests(t *testing.T) {
+func TestDocumentedInvariantsReferToExistingTests(t *testing.T) {
 	table, err := os.ReadFile("../../docs/design/messaging-checks.md")
 	if err != nil {
 		t.Fatal(err)

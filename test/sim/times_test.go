@@ -71,7 +71,7 @@ func survivorsHaveRing(c *cluster, but *node) func() bool {
 	}
 }
 
-func TestLinkFailureReportAvoidsConsensusTimeout(t *testing.T) {
+func TestRingFormsPromptlyAfterLinkFailureIsReported(t *testing.T) {
 	const silence = 800 * time.Millisecond // time until the link layer reports the failure
 	worst := time.Duration(0)
 	for seed := range uint64(50) {

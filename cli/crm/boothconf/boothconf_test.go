@@ -40,7 +40,7 @@ func TestInvalidBoothConfigurationsAreRejected(t *testing.T) {
 	}
 }
 
-func TestHandWrittenBoothConfIsParsed(t *testing.T) {
+func TestParsingOfHandwrittenBoothConfiguration(t *testing.T) {
 	got := Values("# site = 192.0.2.9\nsite=\"192.0.2.1\" # east\n\tsite = 192.0.2.2\nsite-user = nobody", "site")
 	if !slices.Equal(got, []string{"192.0.2.1", "192.0.2.2"}) {
 		t.Error(got)

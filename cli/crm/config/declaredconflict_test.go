@@ -14,7 +14,7 @@ import (
 // user defines a node with standby=off in a configure session. Before the user commits, the node joins the
 // cluster, and another client sets standby=on for it. The rebase must report a conflict, and the node must end up
 // with only one standby attribute.
-func TestRebaseReportsAttributeConflictOnNewlyJoinedNode(t *testing.T) {
+func TestRebaseDetectsConflictInAttributesOfNewNode(t *testing.T) {
 	c := begin(t)
 	if err := c.Define(strings.Fields("node newcomer attributes standby=off")); err != nil {
 		t.Fatal(err)

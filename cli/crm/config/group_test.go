@@ -5,7 +5,7 @@ package config
 
 import "testing"
 
-func TestNewGroupDeletesOnlyRedundantConstraints(t *testing.T) {
+func TestCreatingGroupDeletesOnlyRedundantConstraints(t *testing.T) {
 	for meta, want := range map[string]struct{ order, colocation bool }{
 		"ordered=true":             {},
 		"ordered=false":            {order: true},

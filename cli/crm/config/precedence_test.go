@@ -63,7 +63,7 @@ func checkRole(t *testing.T, c *Config, id, want string) {
 	}
 }
 
-func TestGroupMetaAttributeOverridesMemberTemplate(t *testing.T) {
+func TestMetaAttributeOfGroupOverridesTemplateOfMember(t *testing.T) {
 	c := configured(t, sharedRole+"primitive db @base\ngroup g db\n")
 	g, _ := c.Find("g")
 	for _, role := range []string{"Stopped", "Stopped", "Started"} {
@@ -75,7 +75,7 @@ func TestGroupMetaAttributeOverridesMemberTemplate(t *testing.T) {
 	}
 }
 
-func TestSetCommandChangesEffectiveValue(t *testing.T) {
+func TestSetUpdatesValueWithHighestPrecedence(t *testing.T) {
 	c := configured(t, "primitive db ocf:pacemaker:Dummy meta target-role=Started meta target-role=Started\n")
 	if err := c.Set("db.target-role", "Stopped"); err != nil {
 		t.Fatal(err)
@@ -120,7 +120,7 @@ func TestSetMetaOnGroupPreservesSharedAttributes(t *testing.T) {
 	}
 }
 
-func TestLoadUpdatesRuleAndScoreOfOptionSet(t *testing.T) {
+func TestLoadingPropertiesUpdatesRuleAndScore(t *testing.T) {
 	const (
 		plain       = "property hold: priority=1"
 		conditional = "property hold: rule date lt 2020-01-01 priority=1"

@@ -12,7 +12,7 @@ import (
 
 // This test checks that a new <node> element for a remote or guest node gets type="remote". Without that type, the
 // cluster would treat the node as a cluster node that has never joined, and would fence the node.
-func TestNewRemoteNodeEntryGetsTypeRemote(t *testing.T) {
+func TestNewEntryForRemoteNodeIsMarkedRemote(t *testing.T) {
 	for name, want := range map[string]string{"guest": "remote", "far": "remote", "web-0": "remote", "gamma": "", "vm": ""} {
 		c := configured(t, "primitive vm ocf:pacemaker:Dummy meta remote-node=guest\nprimitive far ocf:pacemaker:remote\n")
 		document.Add(document.Child(c.Root(), "status"), "node_state", "id", "web-0", "uname", "web-0", "remote_node", "true")
@@ -26,7 +26,7 @@ func TestNewRemoteNodeEntryGetsTypeRemote(t *testing.T) {
 	}
 }
 
-func TestGuestNodeGetsTypeRemoteIfDefinedFirst(t *testing.T) {
+func TestGuestNodeDefinedBeforeResourceIsMarkedRemote(t *testing.T) {
 	const node, vm = "node guest attributes rack=1", "primitive vm ocf:pacemaker:Dummy meta remote-node=guest"
 	typed := begin(t)
 	for _, line := range []string{node, vm} {

@@ -30,7 +30,7 @@ const templated = `rsc_template slow ocf:pacemaker:Dummy \
 primitive db @slow
 `
 
-func TestOperationChangeKeepsTemplateOperations(t *testing.T) {
+func TestEditingOperationPreservesOperationsFromTemplate(t *testing.T) {
 	for name, tc := range map[string]struct {
 		change func(c *Config, db grammar.Object) error
 		want   []string
@@ -92,7 +92,7 @@ func TestUntraceRestoresOperationsInheritedFromTemplate(t *testing.T) {
 	}
 }
 
-func TestOperationChangeKeepsReferencedOperations(t *testing.T) {
+func TestEditingOperationPreservesOperationsFromIDRef(t *testing.T) {
 	c := configured(t, "primitive web ocf:pacemaker:Dummy operations $id=usual op stop timeout=600s op monitor interval=10s\n"+
 		"primitive db ocf:pacemaker:Dummy operations $id-ref=usual\n")
 	web := c.Line("web", nil)

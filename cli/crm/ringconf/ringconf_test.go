@@ -60,7 +60,7 @@ func TestSetChangesOnlyOneLine(t *testing.T) {
 // This test checks that edits enable and disable two_node automatically. The option must be present only if the
 // cluster has exactly two nodes and no quorum device. Adding a third node or a quorum device must remove the
 // option.
-func TestTwoNodeOptionIsAdjustedAutomatically(t *testing.T) {
+func TestEditsEnableAndDisableTwoNodeMode(t *testing.T) {
 	f := Edit(pair)
 	f.AddNode(Node{"c", []string{"192.0.2.3"}})
 	if got := text(t, f); strings.Contains(got, "two_node") || !slices.Equal(f.Get("nodelist.node.nodeid"), []string{"1", "5", "6"}) {

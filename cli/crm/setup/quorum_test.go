@@ -30,7 +30,7 @@ func TestTieBreakerIsIdentifiedInTwoNodeCluster(t *testing.T) {
 	}
 }
 
-func TestQuorumDeviceRemovalWarnsAboutLosingWatchdogFencing(t *testing.T) {
+func TestRemovingQuorumDeviceWarnsAboutWatchdogFencing(t *testing.T) {
 	const (
 		pair       = "node {\nname: a\nnodeid: 1\n}\nnode {\nname: b\nnodeid: 2\n}\n"
 		third      = "node {\nname: c\nnodeid: 3\n}\n"

@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-func TestUsageCheckFindsFirstInvalidArgument(t *testing.T) {
+func TestCheckReportsFirstInvalidArgument(t *testing.T) {
 	for _, c := range [][3]string{
 		{"", "", "0 [] true"},
 		{"", "a", "0 [] false"},

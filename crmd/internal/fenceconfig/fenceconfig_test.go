@@ -90,7 +90,7 @@ func TestObsoleteAnnouncementIsDiscarded(t *testing.T) {
 	}
 }
 
-func TestCIBVersionDecreaseIsAnnounced(t *testing.T) {
+func TestRollbackOfCIBVersionIsAnnounced(t *testing.T) {
 	var tracker Tracker
 	tracker.Observe(parse(t, strings.Replace(config, "fence_apc", "fence_wti", 1)), cib.Version{Epoch: 8})
 	tracker.Observe(parse(t, config), cib.Version{Epoch: 9})

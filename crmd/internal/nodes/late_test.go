@@ -11,7 +11,7 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-func TestLateFencingResultRequiresLostNodeWithoutResources(t *testing.T) {
+func TestConditionsForAcceptingLateFencingResult(t *testing.T) {
 	const ordered, joined, answered = 10, 20, 30 // seconds
 	tests := []struct {
 		name                string

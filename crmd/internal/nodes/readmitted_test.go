@@ -13,7 +13,7 @@ import (
 // This test checks that a node stops counting as cut off from storage once a new controller of that node has
 // joined. The same applies if a new controller might have joined while the local controller was unable to observe
 // the join.
-func TestStorageFencedStateEndsWhenNewControllerJoins(t *testing.T) {
+func TestJoinOfNewControllerAfterStorageFencing(t *testing.T) {
 	first, later := messaging.MemberID{Node: 1, Client: 1}, messaging.MemberID{Node: 1, Client: 2}
 	for _, row := range []struct {
 		name   string

@@ -275,7 +275,7 @@ func TestSurvivingNodeKeepsQuorum(t *testing.T) {
 	l.Await(2, true, 2)
 }
 
-func TestServerVoteExpiresDuringLongProcessPause(t *testing.T) {
+func TestVoteExpiresWhileClientIsPaused(t *testing.T) {
 	t.Parallel()
 	s := newTestServer(t)
 	l := s.startCluster(2, qnet.FFSplit, 1, false)
@@ -300,7 +300,7 @@ func TestLastManStandingKeepsQuorum(t *testing.T) {
 	l.Await(3, true, 3)
 }
 
-func TestServerStatusListsClients(t *testing.T) {
+func TestServerReportsConnectedClients(t *testing.T) {
 	t.Parallel()
 	s := newTestServer(t)
 	l := s.startCluster(2, qnet.FFSplit, 1, false)

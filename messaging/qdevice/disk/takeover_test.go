@@ -43,7 +43,7 @@ func (w *simulation) runUntil(done func() bool) {
 //
 // Node 2 must give up the vote before node 3 gets it. The order matters because node 2 keeps the quorum of its
 // previous ring while it waits for the disk's vote.
-func TestNodeInNewRingLosesDiskVoteBeforeTakeover(t *testing.T) {
+func TestNodeLosesVoteBeforeOtherPartitionTakesOverDisk(t *testing.T) {
 	runSeeds(t, 20, func(w *simulation) {
 		w.killLeaderOfHalf()
 		waiting, next := w.nodes[1], w.nodes[2]
@@ -61,7 +61,7 @@ func TestNodeInNewRingLosesDiskVoteBeforeTakeover(t *testing.T) {
 // renewal. That write reaches the disk just as node 3 claims the leadership. Node 2 reads the renewal, but never
 // sees node 3's claim, because node 2's next disk access hangs. Node 2 must still lose the vote before node 3 gets
 // it.
-func TestFollowerWithHangingDiskLosesVoteBeforeTakeover(t *testing.T) {
+func TestFollowerLosesVoteInTimeWhenDiskHangs(t *testing.T) {
 	runSeeds(t, 20, func(w *simulation) {
 		late := w.killLeaderOfHalf()
 		reader, next := w.nodes[1], w.nodes[2]

@@ -78,7 +78,7 @@ func TestPackRoundTrip(t *testing.T) {
 	})
 }
 
-func TestWholeMessagesOvertakeFragmentedOnes(t *testing.T) {
+func TestSmallMessagesCanBePackedBetweenFragments(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		small := rapid.IntRange(MinCapacity, 300).Draw(t, "capacity")
 		capacity := small + rapid.IntRange(0, 300).Draw(t, "more capacity at first")
@@ -115,7 +115,7 @@ func TestWholeMessagesOvertakeFragmentedOnes(t *testing.T) {
 	})
 }
 
-func TestQueueRestartResendsWholeMessage(t *testing.T) {
+func TestRewoundQueueResendsWholeMessage(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		msg := bytes.Repeat([]byte("quorate "), rapid.IntRange(20, 200).Draw(t, "size"))
 		var q Queue

@@ -5,7 +5,7 @@ package show
 
 import "testing"
 
-func TestTakeItemsKeepsHeaderOfEmptyListBuffered(t *testing.T) {
+func TestTakeItemsLeavesTrailingHeaderInBuffer(t *testing.T) {
 	var text Text
 	text.Begin("First")
 	text.Item("one")

@@ -101,7 +101,7 @@ func TestServiceStopsBeforeNodeRegainsDiskAccess(t *testing.T) {
 // node3's reservation key, and then restarts node3's daemons twice. Each time, the status must say that the
 // service is still active on node3. After the maintenance, the service must stop before node3 regains access to
 // the disk.
-func TestNodeWithoutDiskAccessRejoinsAfterDaemonRestarts(t *testing.T) {
+func TestRestartOfNodeWithoutDiskAccess(t *testing.T) {
 	c := startWithSharedDisk(t, "", "")
 	c.loadConfig(2, "property maintenance-mode=true")
 	c.awaitIdle(2)

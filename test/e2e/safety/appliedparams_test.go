@@ -118,7 +118,7 @@ func (c *cluster) runSizedStep(line string) string {
 // and raises the promotion score of node2. The probe looks for the new address, so it reports that the instance on
 // node3 is unpromoted. That instance still holds the old address, so the cluster must continue to treat it as
 // promoted.
-func TestProbeWithNewParameterKeepsPromotedRole(t *testing.T) {
+func TestInstanceStaysPromotedAfterProbeWithNewParameter(t *testing.T) {
 	during := func(step string) string {
 		return "CLONE; MAINTENANCE true; SET address -v B;" + step + "; SWITCH; MAINTENANCE false"
 	}

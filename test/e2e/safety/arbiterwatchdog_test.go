@@ -64,7 +64,7 @@ func (c *cluster) runsOther() error {
 // This test checks that nodes can be upgraded or downgraded in maintenance mode in a two-node cluster that uses an
 // arbitration server and watchdog fencing. No node may be reset, and no resource may stop. Afterward, the test
 // isolates node2 to check that watchdog fencing still works.
-func TestReleaseChangeWithArbiterCausesNoWatchdogReset(t *testing.T) {
+func TestChangingReleaseDoesNotResetNodesWithArbiter(t *testing.T) {
 	present, old, server := fakeWatchdogPrograms(t), olderFakeWatchdogPrograms(t), releasePrograms(t)
 	for title, tc := range map[string]struct {
 		from, to string

@@ -14,7 +14,7 @@ import (
 // Before the outage, node3 or one of its peers sets the attribute standby=on for node3. All nodes are then
 // isolated from each other, and node3 sets standby=off. The test stops node3's CIB daemon for so long that the
 // snapshot that the daemon has saved expires. After the merge, the value must still be "off".
-func TestAttributeUpdateSurvivesMergeAfterSnapshotExpires(t *testing.T) {
+func TestAttributeUpdateSurvivesLongOutageOfCIBDaemon(t *testing.T) {
 	t.Parallel()
 	for title, setter := range map[string]int{"first set by the node": 3, "first set by a peer": 1} {
 		t.Run(title, func(t *testing.T) {
@@ -101,7 +101,7 @@ func TestLaggingReplicaDoesNotRestoreClearedFailCount(t *testing.T) {
 // section. If node3's controller concluded that the section had been lost, it would write back outdated attribute
 // values. During the delay, attribute queries on node3 must also return the current value, because agents make
 // such queries.
-func TestSlowCIBDaemonRestartDoesNotRevertAttribute(t *testing.T) {
+func TestSlowRestartOfCIBDaemonDoesNotRevertAttribute(t *testing.T) {
 	c := clusterWithAttributes(t, 0, "")
 	c.run(1, "attrd_updater -N node3 -n lag -U old")
 	c.awaitIdle(1)

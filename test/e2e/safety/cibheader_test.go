@@ -16,7 +16,7 @@ import (
 // from a cib.xml that was edited offline, and no administrator changes the CIB afterward. Node3 starts in
 // isolation with an empty disk, so it has never had quorum. An administrator erases the CIB on node3, and node3
 // then joins. In the control case, the administrator makes one write to the cluster before the erasure.
-func TestErasedCIBOfNewNodeLosesMerge(t *testing.T) {
+func TestErasingCIBOnNewNodeDoesNotEraseCluster(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := startedCluster(t, noFencing+"primitive kept ocf:test:service params mark=active")
 		defer c.logStatusAtEnd(1)
@@ -40,7 +40,7 @@ func TestErasedCIBOfNewNodeLosesMerge(t *testing.T) {
 
 // This test checks that an edit of the root element of the CIB cannot silently disable recovery. The service fails
 // after the edit. Either the service must be recovered, or the status must show "Recovery Blocked".
-func TestRootEditDoesNotSilentlyDisableRecovery(t *testing.T) {
+func TestEditingRootElementDoesNotSilentlyDisableRecovery(t *testing.T) {
 	t.Parallel()
 	for title, edit := range map[string]string{
 		"former DC":   `<cib dc-uuid="3"/>`,
@@ -74,7 +74,7 @@ func TestRootEditDoesNotSilentlyDisableRecovery(t *testing.T) {
 // This test checks that the erased CIB of a replaced node does not replace the CIB of the cluster. Node3 starts in
 // isolation, and its cib.xml is an old dump with a lower version than the cluster's CIB. An administrator erases
 // the CIB on node3, and node3 then joins. In the control case, node3 starts without a cib.xml.
-func TestErasedOldDumpLosesMerge(t *testing.T) {
+func TestErasingOutdatedCIBDoesNotEraseCluster(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := startedCluster(t, noFencing)
 		dump := c.run(1, "cibadmin -Q")
@@ -94,7 +94,7 @@ func TestErasedOldDumpLosesMerge(t *testing.T) {
 
 // This test checks that fencing-enabled and stonith-enabled act as one option. The test disables fencing with one
 // of these names, and enables it again with either name. A lost node must then be fenced.
-func TestFencingIsEnabledUnderEitherName(t *testing.T) {
+func TestBothNamesOfFencingOptionAreEquivalent(t *testing.T) {
 	t.Parallel()
 	for _, names := range [][2]string{{"fencing", "fencing"}, {"fencing", "stonith"}, {"stonith", "fencing"}} {
 		t.Run(names[0]+" then "+names[1], func(t *testing.T) {

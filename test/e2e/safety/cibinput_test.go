@@ -120,7 +120,7 @@ func TestOfflineEditAfterPowerLossKeepsRecentWrites(t *testing.T) {
 
 // This test checks that a request to replace the CIB's status element with a tickets element does not disable
 // recovery. The cluster is allowed to refuse the request. When the DC loses power afterward, it must be fenced.
-func TestMistypedStatusReplacementDoesNotDisableRecovery(t *testing.T) {
+func TestReplacingStatusWithWrongElement(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := clusterWithAttributes(t, 0, "")
 		defer c.logStatusAtEnd(2)

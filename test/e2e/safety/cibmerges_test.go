@@ -116,7 +116,7 @@ func TestRollbackOfNewGroupKeepsOrderConstraint(t *testing.T) {
 // This test checks that a conflict in one part of an unconfirmed commit does not prevent the rollback of another
 // part. The commit disables fencing and also changes an order constraint. A later commit changes that constraint
 // or deletes one of its resources. The rollback must still enable fencing again.
-func TestRollbackRestoresPropertyDespiteConstraintConflict(t *testing.T) {
+func TestRollbackRestoresPropertyDespiteUnrelatedConflict(t *testing.T) {
 	t.Parallel()
 	for title, s := range map[string]struct{ edit, later string }{
 		"control":  {"delete o", "delete x"},

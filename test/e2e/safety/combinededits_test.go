@@ -53,7 +53,7 @@ func TestSessionReplacesFencingLevelsDespiteOtherWrites(t *testing.T) {
 
 // This test checks that an undo keeps resource d after resource c. An administrator swaps the two members of a
 // group, inserts d after c, and then undoes the swap. The cluster is also allowed to refuse the undo.
-func TestUndoOfMemberSwapKeepsLaterInsertion(t *testing.T) {
+func TestUndoOfSwapKeepsPositionOfNewGroupMember(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := editableChain(t, "group o a c")
 		c.loadConfig(1, "group o c a")
@@ -110,7 +110,7 @@ func TestUndoDoesNotBanWrongNode(t *testing.T) {
 // session commits. The group initially has the members c and d, in that order. The session loads a new definition
 // of the group, which also has c before d. Before the session commits, another administrator swaps c and d. The
 // cluster must either refuse the commit or start c before d.
-func TestLoadedGroupOrderAppliesDespiteConcurrentSwap(t *testing.T) {
+func TestCommitOfGroupAfterConcurrentReordering(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := editableChain(t, "group o c d")
 		c.commitAfter("group o c d x", func() {

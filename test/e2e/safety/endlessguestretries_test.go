@@ -45,7 +45,7 @@ func TestHealthyReplicaIsPromotedInsteadOfUnreachableReplica(t *testing.T) {
 // This test checks that a service keeps running on a cluster node while the cluster retries the start of the
 // service's preferred guest node. Every start of the guest's container fails. The expiry of those failures must
 // not stop the service.
-func TestServiceKeepsRunningWhileContainerIsRetried(t *testing.T) {
+func TestServiceKeepsRunningWhileGuestFailsToStart(t *testing.T) {
 	const (
 		config = tracedGuest + tracedService + "location far svc 200: g\n"
 		steps  = `|sh sed -i 's/^start)$/& if [ $r = vm ]; then sleep 1; note fails; exit 1; fi/' ocf/test/traced; ` +

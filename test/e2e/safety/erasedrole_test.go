@@ -64,7 +64,7 @@ func TestInstanceCountsAsPromotedAfterCleanupDuringStop(t *testing.T) {
 // instance on node3 becomes unresponsive, so its monitor, demotion and stop all fail. An administrator cleans up
 // the failures, and the resulting probe fails too. The cluster has no evidence that the instance was demoted, so
 // it must not promote the instance on node1.
-func TestCleanupOfFailedStopKeepsPromotedRole(t *testing.T) {
+func TestInstanceCountsAsPromotedAfterCleanupOfFailedStop(t *testing.T) {
 	for _, tc := range []struct{ title, policy, status string }{{"block", "on-fail=block", "blocked"}, {"default", "", "UNCLEAN"}} {
 		for _, command := range []string{"control", "cleanup"} {
 			t.Run(tc.title+"-"+command, func(t *testing.T) {

@@ -87,7 +87,7 @@ func TestSlowStopSurvivesTwoInterruptions(t *testing.T) {
 	}
 }
 
-func TestVeryLongStopTimeoutDoesNotFence(t *testing.T) {
+func TestHugeStopTimeoutCausesNoFencing(t *testing.T) {
 	for _, timeout := range []string{"9999", "999999999"} {
 		t.Run(timeout, func(t *testing.T) {
 			c := newHookedCluster(t, hookedService+"op stop timeout="+timeout+preferNode3)
@@ -181,7 +181,7 @@ func TestCloneWithNotificationsStaysBlockedAfterExecutorRestart(t *testing.T) {
 // crashed. The refresh is requested while the executor is down. If the action was a start, the cluster must stop
 // the service without fencing. If the action was a stop, which fails in this test, the cluster must fence the
 // node.
-func TestCommandDuringExecutorOutageKeepsOrder(t *testing.T) {
+func TestRefreshWhileExecutorIsDownDuringAction(t *testing.T) {
 	for _, action := range []string{"start", "stop"} {
 		for _, command := range []string{"crm_mon -1", "crm_resource --refresh -r svc", "crm_resource --refresh"} {
 			t.Run(action+" "+command, func(t *testing.T) {
@@ -235,7 +235,7 @@ func TestPromotionWaitsForRoleChangeAfterExecutorRestart(t *testing.T) {
 // This test checks that a slow stop after a failed start does not get its node fenced, even if the start has left
 // a process behind. Every run of the stop takes 23 s, as a script with a fixed sleep would, and the timeout is 40
 // s.
-func TestSlowStopAfterFailedStartDoesNotFence(t *testing.T) {
+func TestSlowStopAfterFailedStartCausesNoFencing(t *testing.T) {
 	for title, helper := range map[string]string{"control": "", "leftover": "sleep 10 &\n"} {
 		t.Run(title, func(t *testing.T) {
 			c := newHookedCluster(t, hookedService+"op stop timeout=40s meta target-role=Stopped"+preferNode3)

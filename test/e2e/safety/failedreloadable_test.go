@@ -37,7 +37,7 @@ func newListenerCluster(t *testing.T, operations string) *cluster {
 // clone is unmanaged, a monitor with on-fail=demote fails once on the promoted instance. A single commit then
 // changes the reloadable parameter "port" and makes the clone managed again. If a monitor ran before the reload,
 // it would fail, and the cluster would fence a healthy node.
-func TestReloadPrecedesMonitorAfterOnFailDemote(t *testing.T) {
+func TestDemotedInstanceIsReloadedBeforeMonitoring(t *testing.T) {
 	const operations = "op monitor interval=2s on-fail=fence op monitor interval=3s role=Promoted on-fail=demote"
 	withControl(t, func(t *testing.T, changesPort bool) {
 		c := newListenerCluster(t, operations)

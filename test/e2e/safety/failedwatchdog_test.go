@@ -155,7 +155,7 @@ func TestOldWatchdogTimeoutSurvivesStackRestart(t *testing.T) {
 // and node2 run only their messaging daemons, so they do not see that an administrator sets
 // no-quorum-policy=ignore. Node3 then restarts its Pacemaker daemons, and is isolated. It must be reset before
 // another node takes over the service.
-func TestWatchdogStaysArmedWhilePeersMissQuorumPolicyChange(t *testing.T) {
+func TestWatchdogStaysArmedWhilePeersUseOldQuorumPolicy(t *testing.T) {
 	bin := fakeWatchdogPrograms(t)
 	withControl(t, func(t *testing.T, restarts bool) {
 		c := watchdogClusterOnLastNode(t, bin, 3, "")

@@ -80,7 +80,7 @@ func TestStopTimeoutFencesNodeDespiteShortFailureTimeout(t *testing.T) {
 // runs on node3, but its agent on node3 begins to return "not installed" for every action. The cluster cannot stop
 // the service until a slow dependent resource has stopped. The failure-timeout of the service expires during that
 // wait.
-func TestExpiredNotInstalledFailureDoesNotDuplicateService(t *testing.T) {
+func TestExpiryOfFailureWhileAgentReportsNotInstalled(t *testing.T) {
 	for _, expiry := range []string{"0", "10s"} {
 		t.Run(expiry, func(t *testing.T) {
 			c := newHookedCluster(t, "primitive svc ocf:test:hooked op monitor interval=300s meta failure-timeout="+expiry+preferNode3+
@@ -100,7 +100,7 @@ func TestExpiredNotInstalledFailureDoesNotDuplicateService(t *testing.T) {
 // This test checks that a service still counts as active if its probe fails with on-fail=ignore. The service keeps
 // running on node3, but its health check fails. In this test's configurations, on-fail=ignore covers the probe but
 // not the stop operation.
-func TestIgnoredProbeFailureStillCountsAsActive(t *testing.T) {
+func TestServiceCountsAsActiveAfterIgnoredProbeFailure(t *testing.T) {
 	t.Parallel()
 	for title, policy := range map[string]string{
 		"control":    "",
@@ -129,7 +129,7 @@ const failingHealthCheck = `[ "$1 $node" != "monitor node3" ] || [ ! -e active-n
 // This test checks that a service still counts as active after the failure of its probe has expired. A refresh in
 // maintenance mode finds the service running but unhealthy. That failure expires before the maintenance ends, and
 // the service must not run twice afterward.
-func TestExpiredProbeFailureStillCountsAsActive(t *testing.T) {
+func TestServiceCountsAsActiveAfterProbeFailureExpires(t *testing.T) {
 	t.Parallel()
 	for _, expiry := range []string{"0", "5s"} {
 		for title, setting := range map[string]string{

@@ -24,7 +24,7 @@ func withoutSoftwareOn(node, agent string) string {
 
 // This test checks that a monitor for the Stopped role does not run on a node until the probe there has finished.
 // The service is running on node3, so such a monitor would fail and get node3 fenced.
-func TestStoppedRoleMonitorWaitsForProbe(t *testing.T) {
+func TestMonitorForStoppedRoleWaitsForProbe(t *testing.T) {
 	for _, title := range []string{"managed refresh", "unmanaged refresh", "unmanaged restart"} {
 		t.Run(title, func(t *testing.T) {
 			c := newHookedCluster(t, hookedService+"op monitor interval=3s role=Stopped on-fail=fence"+preferNode3)
@@ -44,7 +44,7 @@ func TestStoppedRoleMonitorWaitsForProbe(t *testing.T) {
 
 // This test checks that a monitor for the Stopped role does not get a node fenced if the resource agent reports
 // "not installed" on that node.
-func TestStoppedRoleMonitorSparesNodeWithoutSoftware(t *testing.T) {
+func TestMonitorForStoppedRoleOnNodeWithoutSoftware(t *testing.T) {
 	const monitor = "op monitor interval=3s role=Stopped"
 	for title, config := range map[string]string{
 		"control":      "",

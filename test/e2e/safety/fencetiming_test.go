@@ -93,7 +93,7 @@ location device bmc 100: node2`)
 // This test checks that failed manual fencing requests do not delay or prevent automatic fencing. An administrator
 // tests a broken device several times and then repairs it. When node3 fails afterward, its service must be
 // recovered promptly.
-func TestFailedManualFencingsDoNotHoldUpRecovery(t *testing.T) {
+func TestFailedManualFencingDoesNotDelayRecovery(t *testing.T) {
 	for title, tests := range map[string]int{"no test": 0, "seven tests": 7} {
 		t.Run(title, func(t *testing.T) {
 			c := outletCluster(t, "primitive bmc stonith:fence_outlets params unit=bmc pcmk_host_list=node3 pcmk_reboot_retries=1")
@@ -118,7 +118,7 @@ func TestFailedManualFencingsDoNotHoldUpRecovery(t *testing.T) {
 
 // This test checks that "crm configure load" does not drop any fencing levels from a file that has a separate
 // fencing_topology line for each node. The command must either apply all the lines or reject the file.
-func TestLoadKeepsAllFencingTopologyLines(t *testing.T) {
+func TestLoadingFileWithSeveralFencingTopologies(t *testing.T) {
 	for title, separator := range map[string]string{"one line": " ", "two lines": "\nfencing_topology "} {
 		t.Run(title, func(t *testing.T) {
 			devices := powerStrip("a-node3", "a", 3) + powerStrip("b-node3", "b", 3)

@@ -36,7 +36,7 @@ func TestServiceWaitsForStopOfGuestBootedByHand(t *testing.T) {
 // This test checks that the cluster connects to a guest node whose container has to move right after a probe. The
 // probe finds the container running on the wrong host. At that time, the guest runs no resources and is not
 // connected. After the container has moved, the service must start in the guest.
-func TestMigratableGuestFoundByProbeIsConnected(t *testing.T) {
+func TestClusterConnectsToGuestThatMovesAfterProbe(t *testing.T) {
 	const (
 		idle = "|crm resource stop svc|idle"
 		boot = "|crm resource stop vm|idle|crm configure property maintenance-mode=true|idle|crm resource start vm|crm resource start svc" +

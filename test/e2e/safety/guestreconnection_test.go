@@ -8,7 +8,7 @@ import "testing"
 // This test checks that a guest node keeps running after its former host has died during maintenance. In
 // maintenance mode, an administrator migrates the guest by hand, as the documentation describes. The former host
 // then dies, and the maintenance ends.
-func TestGuestMigratedInMaintenanceModeSurvivesLossOfFormerHost(t *testing.T) {
+func TestGuestSurvivesLossOfFormerHostDuringMaintenance(t *testing.T) {
 	moved := movableGuest("allow-migrate=true") +
 		"|load primitive app ocf:test:traced\nlocation near app inf: node2\norder needs Mandatory: svc app|idle|sh echo 3 >slow.stop.app" +
 		stepsMaintenance + "|sh mv up.vm.node3 up.vm.node1|crm resource refresh vm|load location away vm 500: node1|idle"

@@ -40,7 +40,7 @@ func TestClusterRestartDoesNotDuplicateGuestService(t *testing.T) {
 
 // This test checks that a cold start of the cluster nodes does not start a second copy of a service that still
 // runs on the remote node node4. The connection to another remote node, node5, is ordered after that service.
-func TestColdStartDoesNotDuplicatePrerequisiteOfOtherConnection(t *testing.T) {
+func TestColdStartDoesNotDuplicateServiceOnRemoteNode(t *testing.T) {
 	const nodes = tracedRemote + tracedService + "location far svc 200: node4" +
 		"|sh mkdir -p node5/etc; cp -a node4/etc/pacemaker node5/etc; " +
 		"QUORATE_ROOT=$PWD/node5 setsid remoted -root $PWD/node5 -address 127.0.0.15 >>node5.log 2>&1 </dev/null &" +

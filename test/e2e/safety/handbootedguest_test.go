@@ -39,7 +39,7 @@ func TestServiceInGuestBootedByHandDoesNotStartTwice(t *testing.T) {
 // on maintenance for the guest's host and for the service. The administrator starts the guest and the service by
 // hand, and refreshes all resources. The maintenance ends while the container's probe is still running. In the
 // control case, the cluster does not try to restart the guest during the outage.
-func TestServiceWaitsForProbeOfContainerThatFailedToStart(t *testing.T) {
+func TestServiceWaitsForProbeOfManuallyStartedContainer(t *testing.T) {
 	const (
 		config = tracedGuest + "location only vm rule -inf: #uname ne node2\n" + tracedService + "location far svc 200: g\n"
 		outage = `|sh sed -i 's/^start)$/& if [ -e outage ]; then note fails; exit 1; fi/' ocf/test/traced; touch outage; ` +

@@ -75,7 +75,7 @@ func TestPrerequisiteStopsOnlyAfterGuestHostIsFenced(t *testing.T) {
 // This test checks that an old failed migration does not make a clone exceed clone-max=2. A migration from node1
 // to node2 fails and is recovered. Later, both nodes run an instance, and node2 is probed again while it is in
 // maintenance. A third instance must not start. In the control case, the migration succeeds.
-func TestOldFailedMigrationDoesNotExceedCloneMax(t *testing.T) {
+func TestCloneMaxIsRespectedAfterOldFailedMigration(t *testing.T) {
 	const (
 		config = "primitive svc ocf:test:traced params many=1 meta allow-migrate=true op monitor interval=2s\n" +
 			"clone many svc meta clone-max=2\nlocation away many -inf: node2" +

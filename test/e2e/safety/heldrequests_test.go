@@ -143,7 +143,7 @@ func TestNodeKeepsResourcesWhileCIBDaemonSynchronizes(t *testing.T) {
 // node1 is down, an administrator corrects node3's outlet number in the device's configuration. Node1 then starts
 // alone with its outdated CIB, and the administrator asks node1 to fence node3. Once node1 has regained quorum and
 // received the current CIB, node3 must be fenced through the correct outlet.
-func TestFencingThroughOutdatedOutletIsRepeatedWithQuorum(t *testing.T) {
+func TestFencingIsRepeatedAfterWrongOutletWasSwitched(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := outletCluster(t, powerStrip("a", "a", 4))
 		c.stop(1)

@@ -15,7 +15,7 @@ import (
 // is a heuristic. The level cuts node3 off from its disks but does not power it off, so the old copy of the
 // service keeps running on node3. The cluster stack on node3 then starts again in maintenance mode. The old copy
 // of the service must not regain access to the disks.
-func TestNodeStaysFencedByLevelWithHeuristicDevice(t *testing.T) {
+func TestNodeStaysFencedIfFirstDeviceIsHeuristic(t *testing.T) {
 	for title, level := range map[string]string{"control": "other,ping,disk", "fault": "ping,other,disk"} {
 		t.Run(title, func(t *testing.T) {
 			c := newCluster(t, 3)
@@ -53,7 +53,7 @@ fencing_topology `+level+"\n"+service+preferNode3+"\nlocation spare svc 50: node
 
 // This test checks that the service does not run twice after two nodes have fenced each other at a fabric switch.
 // The service would run twice if each node unfenced itself. The first device in the fencing level is a heuristic.
-func TestMutualFencingByLevelWithHeuristicDevice(t *testing.T) {
+func TestMutualFencingWithHeuristicDevice(t *testing.T) {
 	for title, level := range map[string]string{"control": "other,ping,disk", "fault": "ping,other,disk"} {
 		t.Run(title, func(t *testing.T) {
 			c := newCluster(t, 2)

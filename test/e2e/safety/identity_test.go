@@ -117,7 +117,7 @@ func TestFencingOfNewMachineDoesNotCountForLostNode(t *testing.T) {
 	})
 }
 
-func TestLostNodeIsRecoveredOnceAfterRenumbering(t *testing.T) {
+func TestServiceStartsOnceAfterLostNodeGetsNewID(t *testing.T) {
 	eachCase(t, map[string]string{"same ID": "3", "new ID": "7"}, func(c *cluster, id string) {
 		c.breakOutletOfNode3()
 		c.powerOff(3)
@@ -223,7 +223,7 @@ func TestReplacementNodeIsFencedUnderNewName(t *testing.T) {
 	})
 }
 
-func TestPingNodeEntryDoesNotHideClusterNode(t *testing.T) {
+func TestNodeOfTypePingDoesNotHideClusterNode(t *testing.T) {
 	eachCase(t, map[string]string{"none": "", "ping": `<node id="9" uname="router" type="ping"/>`}, func(c *cluster, entry string) {
 		c.restoreBackup([]string{`<node id="3"`, entry + `<node id="3"`})
 		c.pause(3 * time.Second)

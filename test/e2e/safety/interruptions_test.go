@@ -188,7 +188,7 @@ func TestInterruptedMigrationDoesNotDuplicateService(t *testing.T) {
 // This test checks that the members of a group start and stop in order if the executor crashes or restarts during
 // a slow start or stop. The slow member uses the Delay agent. Like the apache and mysql agents, Delay returns at
 // once if an earlier call has already begun the same action.
-func TestOrderHoldsIfExecutorInterruptsDelayAgent(t *testing.T) {
+func TestGroupKeepsOrderWhenExecutorRestartsDuringSlowAction(t *testing.T) {
 	const (
 		agent = "/usr/lib/ocf/resource.d/heartbeat/Delay"
 		delay = 25 * time.Second
@@ -247,7 +247,7 @@ func TestFailedActivationCannotCompleteAfterRecovery(t *testing.T) {
 	}
 }
 
-func TestBlockAfterFailedStartSurvivesExecutorRestart(t *testing.T) {
+func TestResourceStaysBlockedAfterExecutorRestart(t *testing.T) {
 	for _, disturbance := range []string{"crash", "restart"} {
 		t.Run(disturbance, func(t *testing.T) {
 			c := newHookedCluster(t, hookedService+"op start on-fail=block meta target-role=Stopped"+preferNode3)

@@ -32,7 +32,7 @@ func (c *cluster) restartCIBAroundOutage(when string, whileSplit func()) {
 // This test checks that a restarted CIB daemon does not restore an old standby attribute from its snapshot. An
 // administrator takes node3 out of standby while the CIB daemon of node3 is down. The daemon restarts before or
 // during a network outage.
-func TestCIBDaemonRestartInIsolationDoesNotRestoreStandby(t *testing.T) {
+func TestRestartedCIBDaemonDoesNotRestoreOldStandby(t *testing.T) {
 	t.Parallel()
 	for _, policy := range []string{"freeze", "stop"} {
 		for _, when := range []string{"before", "during"} {
@@ -63,7 +63,7 @@ func TestCIBDaemonRestartInIsolationDoesNotRestoreStandby(t *testing.T) {
 
 // This test checks that an attribute that node3 deletes during a network outage stays deleted after the merge.
 // This must hold even if the CIB daemon of node3 was down when the outage began.
-func TestAttributeDeletionSurvivesCIBDaemonRestartInIsolation(t *testing.T) {
+func TestAttributeStaysDeletedAfterIsolatedCIBDaemonRestarts(t *testing.T) {
 	t.Parallel()
 	for _, when := range []string{"before", "during"} {
 		t.Run(when, func(t *testing.T) {
@@ -84,7 +84,7 @@ func TestAttributeDeletionSurvivesCIBDaemonRestartInIsolation(t *testing.T) {
 // This test checks that node3 does not stop its resources in a network outage if maintenance mode was turned on
 // while its CIB daemon was down. The outdated configuration on node3's disk must not override the maintenance
 // mode.
-func TestCIBDaemonRestartInIsolationKeepsMaintenanceMode(t *testing.T) {
+func TestMaintenanceModeSurvivesRestartOfIsolatedCIBDaemon(t *testing.T) {
 	t.Parallel()
 	for _, when := range []string{"before", "after"} {
 		t.Run(when, func(t *testing.T) {

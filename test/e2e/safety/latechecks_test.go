@@ -14,7 +14,7 @@ import (
 // This test checks that a cold start of the cluster nodes does not cause the promotion of a second clone instance.
 // The promoted instance keeps running on the remote node node4. The connection resource of node4 is colocated with
 // that clone, and the colocation does not specify a role.
-func TestColdStartWithConnectionColocatedWithPromotableClone(t *testing.T) {
+func TestColdStartWhenRemoteConnectionIsColocatedWithClone(t *testing.T) {
 	steps := func(colocation string) string {
 		return tracedRemote + tracedDatabase + "clone dbs db meta promotable=true\nlocation lead dbs role=Promoted 200: node4" +
 			"|crm_attribute -n ready -v 1 -N node3|crm_attribute -n ready -v 1 -l reboot -N node4" +
@@ -56,7 +56,7 @@ func sizedRunner(t *testing.T, edits ...string) func(steps string) {
 // mode, and the clone is refreshed. The probe then runs the agent a second time with the earlier parameters, to
 // find out whether the instance is promoted. Each run takes more than half of the timeout, so the second run times
 // out.
-func TestRoleCheckTimeoutCausesNoSecondPromotion(t *testing.T) {
+func TestProbeTimeoutDoesNotCauseSecondPromotion(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		run := sizedRunner(t, "\ncode=", "\n[ $action = probe ] && [ -e busy ] && sleep $(cat busy)\ncode=")
 		seconds := map[bool]string{false: "1", true: "3"}[faulty]
@@ -144,7 +144,7 @@ func TestRevertedParameterPreventsLiveMigration(t *testing.T) {
 // This test checks that a cold start of the cluster nodes does not promote a second instance. The promoted
 // instance keeps running on the remote node node4. The connection to node4 is colocated with the resource "net",
 // which is ordered after the clone's start or promotion.
-func TestColdStartWithConnectionIndirectlyDependingOnClone(t *testing.T) {
+func TestColdStartWhenRemoteConnectionIndirectlyNeedsClone(t *testing.T) {
 	steps := func(constraints string) string {
 		return tracedRemote + tracedDatabase + "clone dbs db meta promotable=true\nlocation lead dbs role=Promoted 200: node4" +
 			"|crm_attribute -n ready -v 1 -N node3|crm_attribute -n ready -v 1 -l reboot -N node4" +

@@ -52,7 +52,7 @@ func TestSecondFencingLevelCutsBothPowerSupplies(t *testing.T) {
 // This test checks that the storage ports of node3 stay off after node3 has been fenced by a level that has two
 // fabric switches. This must hold even if the fence agent is not installed on the DC. Node3 is still running, so
 // it must not regain access to its disks.
-func TestFabricFencingLevelLeavesPortsOff(t *testing.T) {
+func TestPortsStayOffAfterFencingByTwoFabricSwitches(t *testing.T) {
 	for title, nodes := range map[string][]int{"control": {1, 2, 3}, "DC lacks the agent": {2, 3}} {
 		t.Run(title, func(t *testing.T) {
 			c := outletCluster(t, noFencing)
@@ -77,7 +77,7 @@ property stonith-enabled=true`)
 // This test checks that a node does not start a fence agent after the fencing has timed out. A named pipe
 // simulates a disk that stalls while node2 reads the device's password. The attempt on node2 times out, and node1
 // fences node3 instead. Node2 must not start the agent when the read finally completes.
-func TestFenceAgentDoesNotStartAfterSecretReadTimeout(t *testing.T) {
+func TestFenceAgentDoesNotStartAfterFencingTimesOut(t *testing.T) {
 	for title, stalls := range map[string]bool{"control": false, "read stalls": true} {
 		t.Run(title, func(t *testing.T) {
 			const secret = "/var/lib/pacemaker/lrm/secrets/bmc/password"
@@ -116,7 +116,7 @@ property stonith-enabled=true fencing-check-interval=0`)
 // level has a storage device and a heuristic device. Like fence_heuristics_ping, the heuristic device does not
 // switch anything. The controller of node3 dies, but node3 stays in the ring. The service must then be recovered
 // on node1.
-func TestLevelWithStorageAndHeuristicDevicesRecoversService(t *testing.T) {
+func TestFencingLevelWithStorageAndHeuristicDevices(t *testing.T) {
 	for title, level := range map[string]string{"control": "disk,ping", "check first": "ping,disk"} {
 		t.Run(title, func(t *testing.T) {
 			c := newCluster(t, 3)
@@ -142,7 +142,7 @@ fencing_topology `+level+"\n"+service+preferNode3+"\nlocation spare svc 50: node
 // This test checks that a delayed unfencing does not undo a later fencing. A named pipe simulates a disk that
 // stalls while node2 reads the password of a fabric switch in order to unfence node3. Node1 unfences node3
 // instead, and later fences it. Node2 must not switch the port of node3 on when the read finally completes.
-func TestUnfencingDelayedBySecretReadIsDropped(t *testing.T) {
+func TestStalledUnfencingDoesNotUndoLaterFencing(t *testing.T) {
 	for title, stalls := range map[string]bool{"control": false, "read stalls": true} {
 		t.Run(title, func(t *testing.T) {
 			const secret = "/var/lib/pacemaker/lrm/secrets/san/password"

@@ -58,7 +58,7 @@ func TestFencingLevelRerunsReconfiguredDevice(t *testing.T) {
 
 // This test checks that a fencing also uses a device that is added to the fencing level while the level is in
 // progress. The device is added while either the first or the last of the original devices is running.
-func TestDeviceAddedDuringLastPowerOffIsUsed(t *testing.T) {
+func TestFencingLevelInProgressUsesNewlyAddedDevice(t *testing.T) {
 	for title, unit := range map[string]string{"first device": "a", "last device": "b"} {
 		t.Run(title, func(t *testing.T) {
 			c := outletCluster(t, powerStrip("a", "a", 3)+powerStrip("b", "b", 3)+powerStrip("c", "c", 3)+"fencing_topology node3: a,b")

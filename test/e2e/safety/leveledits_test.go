@@ -103,7 +103,7 @@ func TestHostListAppliesRegardlessOfHostCheck(t *testing.T) {
 	}
 }
 
-func TestPriorityDelayProtectsServiceInSplit(t *testing.T) {
+func TestNodeWithHigherPriorityWinsFencingRace(t *testing.T) {
 	for title, command := range map[string]string{
 		"plain":           "crm_mon -1",
 		"earlier failure": "crm_resource --fail -r svc -N node2",

@@ -93,7 +93,7 @@ fencing_topology node1: ping,a node2: ping,a`)
 
 // This test checks that the result of a fence device whose ID is "manual" or "manual_ack" is not mistaken for a
 // manual confirmation by an administrator.
-func TestFenceDeviceNamedManualIsNotManualConfirmation(t *testing.T) {
+func TestFenceDeviceMayBeNamedManual(t *testing.T) {
 	for _, id := range []string{"manual", "manual_ack"} {
 		t.Run(id, func(t *testing.T) {
 			c := outletCluster(t, powerStrip(id, "a", 3))
@@ -110,7 +110,7 @@ func TestFenceDeviceNamedManualIsNotManualConfirmation(t *testing.T) {
 // This test checks that "cib undo" does not affect a fencing level that was added later for another node. An
 // administrator changes the level of node2, adds a level for node3, and then undoes the change for node2. The
 // level of node3 must stay intact.
-func TestFencingLevelSurvivesUndoForAnotherNode(t *testing.T) {
+func TestUndoKeepsFencingLevelOfAnotherNode(t *testing.T) {
 	const later = "fencing_topology node3: a,b node2: a,b"
 	for title, addLevel := range map[string]func(*cluster){
 		"control": func(c *cluster) { c.loadConfig(1, later) },

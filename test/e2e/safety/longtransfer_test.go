@@ -24,7 +24,7 @@ func (c *cluster) checkUndisturbed(d time.Duration) {
 
 // This test checks that no node is fenced if the transfer of the CIB to a starting node takes about 45 s. The
 // control case has faster links.
-func TestLongCIBTransferToStartingNodeFencesNoNode(t *testing.T) {
+func TestLongCIBTransferToJoiningNodeCausesNoFencing(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := newCluster(t, 3, "token: 10000")
 		c.start(1, 2)
@@ -52,7 +52,7 @@ func (c *cluster) loadConfigWithoutNode3() {
 // This test checks that the start of a node does not disturb a cluster that has slow links. The cluster has five
 // nodes and the default timeouts. An administrator starts node3, which was stopped. Nothing fails, so the service
 // must keep running and the cluster must not fence any node.
-func TestNodeStartOnSlowLinksFencesNoNode(t *testing.T) {
+func TestJoinOverSlowLinksDoesNotCauseFencing(t *testing.T) {
 	t.Parallel()
 	for title, tc := range map[string]struct {
 		rate      string
@@ -85,7 +85,7 @@ func TestNodeStartOnSlowLinksFencesNoNode(t *testing.T) {
 // This test checks that a slow transfer of the CIB to a restarted CIB daemon does not stop the service or fence a
 // node. The daemon crashes on the node that runs the service, and is restarted at once. The transfer then takes
 // about 25 s. The control case has faster links.
-func TestLongCIBTransferToRestartedDaemonFencesNoNode(t *testing.T) {
+func TestLongCIBTransferToRestartedDaemonCausesNoFencing(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := newCluster(t, 3, "token: 10000")
 		c.start(1, 2, 3)

@@ -71,7 +71,7 @@ func TestStopUsesNewParametersAfterRefreshAndStackRestart(t *testing.T) {
 // probe. An administrator changes the address parameter of a managed clone, and refreshes the clone before the
 // resulting restart. Without the restart, the instance would later be promoted with the new address, but demoted
 // with the old address.
-func TestControllerCrashDuringProbeKeepsParameterChangePending(t *testing.T) {
+func TestPendingRestartSurvivesControllerCrashDuringProbe(t *testing.T) {
 	for _, fault := range []string{"control", "crash"} {
 		t.Run(fault, func(t *testing.T) {
 			c := newHookedCluster(t, "")
@@ -155,7 +155,7 @@ if [ "$1" = monitor ] && [ -e degraded ]; then touch recovered; fi
 //
 // An administrator adds item b to the service's parameters, restarts the service by hand, and refreshes the
 // resource. The next stop must use the new parameters, and thus deactivate item b.
-func TestStopUsesNewParametersAfterRefreshInIndirectMaintenance(t *testing.T) {
+func TestRefreshWhileHostOrConnectionIsInMaintenance(t *testing.T) {
 	for title, tc := range map[string]struct{ begin, end string }{
 		"remote node":       {"crm -w node maintenance node4", "crm node ready node4"},
 		"remote connection": {"crm -w resource maintenance node4 on", "crm resource maintenance node4 off"},

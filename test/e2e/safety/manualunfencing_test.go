@@ -133,7 +133,7 @@ func TestNodeWithoutQuorumRefusesManualUnfencing(t *testing.T) {
 
 // This test checks that setting the node attribute "terminate" fences a node whose shutdown is waiting for a hung
 // stop.
-func TestTerminateFencesNodeThatIsShuttingDown(t *testing.T) {
+func TestTerminateAttributeFencesNodeDuringShutdown(t *testing.T) {
 	for title, shutsDown := range map[string]bool{"control": false, "shutting down": true} {
 		t.Run(title, func(t *testing.T) {
 			c := outletCluster(t, powerStrip("a", "a", 3))

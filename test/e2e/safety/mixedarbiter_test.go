@@ -52,7 +52,7 @@ func (c *cluster) startInOrder(bins ...string) {
 // This test checks a rolling upgrade and a rolling downgrade of two nodes and their arbitration server. The
 // service depends on a ticket, and must stop only on the node that is being replaced. A write that the other node
 // accepts during the replacement must survive.
-func TestRollingReleaseChangeWithArbiter(t *testing.T) {
+func TestRollingChangeOfReleaseWithArbiter(t *testing.T) {
 	old, present := releasePrograms(t), os.Getenv("QUORATE_SAFETY")
 	for title, bins := range map[string][2]string{"upgrade": {old, present}, "downgrade": {present, old}} {
 		t.Run(title, func(t *testing.T) {
@@ -88,7 +88,7 @@ func TestRollingReleaseChangeWithArbiter(t *testing.T) {
 // This test checks a network split between two nodes that run different releases. The service runs on node2, but
 // the arbitration server gives its vote to node1. The service must not start on node1 until node2 has been fenced.
 // A write that node1 accepts in the meantime must survive the return of node2.
-func TestSplitOfMixedReleasesWithArbiter(t *testing.T) {
+func TestNetworkSplitWithArbiterAndMixedReleases(t *testing.T) {
 	old, present := releasePrograms(t), os.Getenv("QUORATE_SAFETY")
 	for title, bins := range map[string][2]string{"older winner": {old, present}, "newer winner": {present, old}} {
 		t.Run(title, func(t *testing.T) {
@@ -127,7 +127,7 @@ const linkOfTwo = "ip saddr 127.0.0.11 ip daddr 127.0.0.12 drop; ip saddr 127.0.
 // This test checks that a write survives the return of a paused node that runs an older release. All processes of
 // node2 are paused. Node1 gets the vote of the arbitration server and acknowledges a write. The CIB daemon of
 // node1 then crashes, and node2 resumes before it is fenced.
-func TestWriteWithArbiterSurvivesPausedOlderNode(t *testing.T) {
+func TestWriteSurvivesPauseOfOlderNodeInClusterWithArbiter(t *testing.T) {
 	old, present := releasePrograms(t), os.Getenv("QUORATE_SAFETY")
 	for title, bin := range map[string]string{"control with an older survivor": old, "newer survivor": present} {
 		t.Run(title, func(t *testing.T) {

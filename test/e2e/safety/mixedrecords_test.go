@@ -38,7 +38,7 @@ func TestOlderReleaseConnectsToGuestInNewContainer(t *testing.T) {
 		"crm resource stop vm;"+explicitOnNode2+"crm_mon -1r &; runs a-node4", "nono", "nnnn")
 }
 
-func TestOlderReleaseConnectsToRemoteNodeConvertedToGuest(t *testing.T) {
+func TestOlderReleaseConnectsAfterRemoteNodeBecomesGuest(t *testing.T) {
 	inLayouts(t, remoteOnNode1+"crm resource stop node4; crm configure delete c;"+explicitOnNode2+
 		"runs a-node4; crm resource stop vm2; runs a-node2", "nono", "nnnn")
 }

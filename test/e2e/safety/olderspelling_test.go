@@ -54,7 +54,7 @@ func TestMixedOptionNamesDoNotSilentlyDisableFencing(t *testing.T) {
 // Node3 is reinstalled with a dump of the imported CIB, and starts in isolation. An administrator erases the CIB
 // on node3, and node3 then joins. The erased CIB must not win the merge. In the control case, an administrator
 // changes an option before the dump is taken.
-func TestErasedDumpLosesMergeWithCIBFromPacemaker(t *testing.T) {
+func TestErasedCIBDoesNotReplaceCIBFromPacemaker(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := startedCluster(t, noFencing)
 		c.addResources(1)

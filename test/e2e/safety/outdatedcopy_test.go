@@ -111,7 +111,7 @@ func TestDCWithOutdatedCIBDoesNotConfirmWrongFencing(t *testing.T) {
 // transition waits for the fencing of node3, and would then start the service on node2. During that wait, an
 // administrator on node2 revokes the service's ticket. The revocation is acknowledged, so the service must not
 // start afterward.
-func TestDCWithoutCIBDaemonStartsNothingAfterRevocation(t *testing.T) {
+func TestTicketRevocationWhileCIBDaemonOfDCIsDown(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := clusterWithSeparateCIBs(t, fenceDevice+service+preferNode3+
 			"\nlocation spare svc 50: node2\nrsc_ticket needs site: svc loss-policy=stop")
@@ -138,7 +138,7 @@ func TestDCWithoutCIBDaemonStartsNothingAfterRevocation(t *testing.T) {
 // administrator corrects the outlet of node3 while node1 is stopped. Node1 then starts and becomes the DC, and
 // knows that its CIB might be outdated. The administrator asks node1 to fence node3. The service must not be
 // recovered until the correct outlet has been switched.
-func TestDCAwaitingCurrentCIBFencesThroughCorrectOutlet(t *testing.T) {
+func TestUnsynchronizedDCFencesThroughCorrectOutlet(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		const upperDaemons = "cibd,lrmd,pengined,transitiond,crmd"
 		c := outletCluster(t, powerStrip("a", "a", 4))
@@ -164,7 +164,7 @@ func TestDCAwaitingCurrentCIBFencesThroughCorrectOutlet(t *testing.T) {
 // This test checks that a remote node is not unfenced while an old copy of the service is still running on it. The
 // remote node has been cut off from its disks, and node2 then takes over the connection. The CIB daemon of node2
 // is hung or stopped, so the CIB of node2 does not show the fencing yet.
-func TestOutdatedConnectionHostDoesNotUnfenceRemoteNode(t *testing.T) {
+func TestNodeWithOutdatedCIBDoesNotUnfenceRemoteNode(t *testing.T) {
 	t.Parallel()
 	for _, title := range []string{"control", "hung", "stopped", "control later", "hung later", "stopped later"} {
 		t.Run(title, func(t *testing.T) {
@@ -250,7 +250,7 @@ func TestUnsynchronizedNodeDoesNotRevokeWrongKey(t *testing.T) {
 
 // This test checks that "crm -w" and "crm_resource --wait" do not return before the DC has seen the preceding
 // change, even if the DC's CIB daemon is down.
-func TestWaitCommandDuringCIBDaemonOutageOnDC(t *testing.T) {
+func TestWaitOptionWhileCIBDaemonOfDCIsDown(t *testing.T) {
 	t.Parallel()
 	for _, command := range []string{"crm -w resource stop svc", "crm -w node standby node3"} {
 		t.Run(command, func(t *testing.T) {

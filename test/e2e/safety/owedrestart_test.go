@@ -11,7 +11,7 @@ import (
 // This test checks that a parameter change in maintenance mode is still applied after the cluster stack has
 // restarted on all nodes. The service must be restarted or reloaded when the maintenance ends. The exception is a
 // refresh during the maintenance, which tells the cluster that the service already runs with the new value.
-func TestChangedParameterTakesEffectAfterStacksRestart(t *testing.T) {
+func TestParameterChangeIsAppliedAfterRestartOfAllNodes(t *testing.T) {
 	const (
 		plain = "primitive db ocf:test:sized params size=1 op monitor interval=1s\nlocation home db 100: node3"
 		clone = "primitive db ocf:test:sized params size=1 op monitor interval=1s\nclone dbs db meta promotable=true"

@@ -40,7 +40,7 @@ fencing_topology node3: a,b`)
 
 // This test checks that node3 is not fenced if an administrator deletes its "terminate" attribute during the
 // fencing delay. This must hold even if the DC runs the fence device and is paused when the delay ends.
-func TestPausedDCCancelsFencingAfterTerminateIsDeleted(t *testing.T) {
+func TestDeletingTerminateAttributeCancelsFencingOnPausedDC(t *testing.T) {
 	withControl(t, func(t *testing.T, isPaused bool) {
 		c := outletCluster(t, `primitive bmc stonith:fence_outlets params unit=bmc pcmk_host_list=node3 pcmk_delay_base=7s
 location device bmc 100: node1`)

@@ -104,7 +104,7 @@ func TestParameterChangeDoesNotDuplicateUnmanagedService(t *testing.T) {
 
 // This test checks that a delayed notification does not cause the cluster to stop a healthy clone instance. The
 // notification has to wait until a slow but successful monitor of the same instance has finished.
-func TestWaitingNotificationDoesNotFailHealthyInstance(t *testing.T) {
+func TestDelayedNotificationDoesNotStopHealthyInstance(t *testing.T) {
 	for _, seconds := range []string{"3", "28"} {
 		t.Run(seconds, func(t *testing.T) {
 			c := newHookedCluster(t, "property cluster-delay=5s\n"+hookedService+"timeout=120s op notify timeout=5s\n"+

@@ -120,7 +120,7 @@ func TestAgentChangeDuringMigrationDoesNotDuplicateService(t *testing.T) {
 // This test checks that a service does not run twice after it was restarted by hand with a new parameter. During
 // maintenance, an administrator restarts the service on node1 and bans it from node1. The service moves when the
 // maintenance ends.
-func TestServiceReconfiguredDuringMaintenanceIsNotDuplicated(t *testing.T) {
+func TestManualRestartWithNewParameterDoesNotDuplicateService(t *testing.T) {
 	for title, change := range map[string]string{"control": "mark -v a", "new parameter": "mark -v b"} {
 		t.Run(title, func(t *testing.T) {
 			playStrict(t, strictService+"\nlocation home svc 100: node1", maintenanceOn, "idle",
@@ -132,7 +132,7 @@ func TestServiceReconfiguredDuringMaintenanceIsNotDuplicated(t *testing.T) {
 
 // This test checks that a service does not run twice after an administrator has moved it by hand from node3 to
 // node1. The administrator does so during maintenance, and does not refresh the resource.
-func TestServiceMovedManuallyDuringMaintenanceIsNotDuplicated(t *testing.T) {
+func TestManualMoveDuringMaintenanceDoesNotDuplicateService(t *testing.T) {
 	playStrict(t, strictService+preferNode3, maintenanceOn, "idle",
 		"hook start-svc rm up-$id-node3", "crm_resource -r svc --force-start --force", maintenanceOff, "idle", "pause", "idle")
 }

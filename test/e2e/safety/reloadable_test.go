@@ -15,7 +15,7 @@ import (
 // An unrelated change must not restart a promoted instance whose parameters are all reloadable. For such a resource,
 // the history entry of the start has an empty op-force-restart list. The entry of the promotion must have the empty
 // list too, because a missing list means that no parameter is reloadable.
-func TestUnrelatedChangesDoNotRestartReloadablePromotedInstance(t *testing.T) {
+func TestUnrelatedChangeDoesNotRestartReloadableClone(t *testing.T) {
 	old, present := releasePrograms(t), os.Getenv("QUORATE_SAFETY")
 	allReloadable := strings.Replace(reloadableAgent, restartParameter, "", 1)
 	noneUnique := strings.NewReplacer("1.1", "1.0", "reload-agent", "reload", ` reloadable="1"`, "").Replace(allReloadable)

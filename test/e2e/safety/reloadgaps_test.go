@@ -28,7 +28,7 @@ func wantsActionCount(line string, want int) remoteStep {
 
 // This test checks that setting a newly introduced parameter causes a restart instead of a reload. An upgrade of
 // the agent adds the parameter "port", which identifies the service. An administrator then sets that parameter.
-func TestNewParameterIsNeverReloaded(t *testing.T) {
+func TestSettingNewlyDeclaredParameterCausesRestart(t *testing.T) {
 	slow := editsAgent("\nmeta-data)", "\nmeta-data) sleep 6;")
 	restarts := func(c *cluster) { c.signalProcesses(3, "crmd", syscall.SIGKILL) }
 	remote := func(c *cluster) {

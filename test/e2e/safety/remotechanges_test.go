@@ -131,7 +131,7 @@ func TestUnreachableRemoteNodeWithVariousConnectionOptions(t *testing.T) {
 // This must hold even if a guest node has taken over the name of the remote node. In maintenance mode, an
 // administrator deletes the connection to node4 and defines a container with remote-node=node4. The cluster stack
 // then restarts on all cluster nodes.
-func TestRemoteNodeIsFencedBeforeGuestReusesName(t *testing.T) {
+func TestGuestReusesNameOfRunningRemoteNode(t *testing.T) {
 	c := clusterWithService(t)
 	c.moveServiceToRemoteNode()
 	c.loadConfig(1, "property maintenance-mode=true")
@@ -210,7 +210,7 @@ func clusterWithExplicitGuest(t *testing.T) *cluster {
 
 // This test checks that the service of a guest node runs again after the guest's container has been renamed or
 // replaced. The service must never run twice, and a dependent resource must never run without the service.
-func TestReplacedContainerOfExplicitConnection(t *testing.T) {
+func TestServiceRunsAgainAfterContainerOfGuestIsReplaced(t *testing.T) {
 	t.Parallel()
 	for title, edits := range map[string][]string{
 		"control":  nil,

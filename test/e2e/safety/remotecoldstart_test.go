@@ -62,7 +62,7 @@ func TestOptionalOrderDoesNotDuplicateRemoteService(t *testing.T) {
 // This test checks that an optional order constraint does not cause a second promotion after a cold start of the
 // cluster nodes. The promoted instance keeps running on the remote node node4. None of the constraints uses a
 // rule.
-func TestOptionalOrderDoesNotDuplicateRemotePromotedInstance(t *testing.T) {
+func TestOptionalOrderCausesNoSecondPromotionAfterColdStart(t *testing.T) {
 	steps := func(constraints string) string {
 		return tracedRemote + tracedDatabase + "clone dbs db meta promotable=true\nlocation lead dbs role=Promoted 200: node4" +
 			"|crm_attribute -N node1 -n master-db -v 10" + stepsRemoteLink +

@@ -30,7 +30,7 @@ func TestOptionalOrderBeforeGroupDoesNotDuplicateService(t *testing.T) {
 // This test checks that a cold start of the cluster nodes does not start a second copy of a service that keeps
 // running on the remote node node4. The service is ordered only before the connection to another remote node,
 // node5. The connection to node4 has a prerequisite that is banned from both remote nodes.
-func TestOrderBeforeOtherConnectionDoesNotDuplicateService(t *testing.T) {
+func TestColdStartWhenServicePrecedesSecondRemoteNode(t *testing.T) {
 	steps := func(config string) string {
 		return tracedRemote + tracedService + "location far svc 200: node4" + stepsRemoteLink +
 			"|sh mkdir -p node5/etc; cp -a node4/etc/pacemaker node5/etc; " +
@@ -50,7 +50,7 @@ func TestOrderBeforeOtherConnectionDoesNotDuplicateService(t *testing.T) {
 // This test checks that a restart of the cluster does not cause a second copy of a service that keeps running on
 // the remote node node4. The resource "app" is ordered after the service, and the connection resource of node4 is
 // colocated with app. No order constraint links the connection to the service or to app.
-func TestConnectionColocatedWithDependentDoesNotDuplicateService(t *testing.T) {
+func TestColocatedRemoteConnectionDoesNotDuplicateService(t *testing.T) {
 	steps := func(colocation, discovery string) string {
 		return tracedRemote + tracedService + "location far svc 200: node4" +
 			"|load primitive app ocf:test:traced\nlocation near app 100: node3\norder needs Mandatory: svc app|idle" +
@@ -76,7 +76,7 @@ func TestOptionalOrderLetsGuestMove(t *testing.T) {
 // This test checks that a cold start does not get stuck on a colocation of a remote node's connection resource.
 // The connection is colocated with the resource "app", and app is ordered after the service. The service and app
 // must both start, even if startup probes are disabled.
-func TestColdStartCompletesWithConnectionColocatedWithDependent(t *testing.T) {
+func TestColocatedRemoteConnectionDoesNotBlockColdStart(t *testing.T) {
 	steps := func(probes string) string {
 		return tracedRemote + tracedService + "location home svc 200: node1" +
 			"|load primitive app ocf:test:traced\nlocation near app 100: node3\norder needs Mandatory: svc app|idle" +

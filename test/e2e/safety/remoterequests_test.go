@@ -41,7 +41,7 @@ func repairsFencing(c *cluster) { c.check(os.Remove(c.path("broken-device"))) }
 
 // This test checks that setting the node attribute "terminate" fences a remote node, just as it fences a cluster
 // node.
-func TestTerminateFencesRemoteNode(t *testing.T) {
+func TestTerminateAttributeFencesRemoteNode(t *testing.T) {
 	terminates := func(node string) remoteStep {
 		return runsTool("crm_attribute -n terminate -v true -l reboot -N " + node)
 	}

@@ -114,7 +114,7 @@ func TestNewRemoteAddressDoesNotDuplicateService(t *testing.T) {
 	})
 }
 
-func TestServiceOrderedBeforeOwnConnectionIsNotDuplicated(t *testing.T) {
+func TestOrderOnRemoteConnectionDoesNotDuplicateService(t *testing.T) {
 	order := configures("order first Mandatory: svc node4")
 	stopped := configures("primitive base ocf:test:service params mark=base meta target-role=Stopped\norder first Mandatory: base node4")
 	runRemoteScenarios(t, map[string][]remoteStep{

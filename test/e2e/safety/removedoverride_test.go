@@ -47,7 +47,7 @@ func TestFencingReturnsWhenOverrideIsRemoved(t *testing.T) {
 // Node3 is reinstalled with an old dump, which was made after the import, and starts in isolation. An
 // administrator erases the CIB on node3, and node3 then joins. In the control case, the cluster has created its
 // CIB from scratch instead of importing it.
-func TestErasedOldDumpLosesMergeWithImportedCIB(t *testing.T) {
+func TestErasedCIBDoesNotReplaceImportedCIB(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := startedCluster(t, noFencing)
 		if faulty {

@@ -18,7 +18,7 @@ const (
 // This test checks that a replica still counts as promoted after it has been removed from its bundle. The
 // replica's host is in maintenance, so the replica keeps running in the promoted role. The cluster must not
 // promote another replica.
-func TestRemovedReplicaInMaintenanceCountsAsPromoted(t *testing.T) {
+func TestRemovedReplicaBlocksPromotionDuringMaintenance(t *testing.T) {
 	const removed = tracedDatabase + secondReplicaLeads + awaitSecondReplica + "|crm node maintenance node1|idle" + removeReplica
 	runWalkCases(t, map[string]string{
 		"control":        removed + "|sleep 4",
@@ -53,7 +53,7 @@ func TestAddressOfRemovedReplicaIsStopped(t *testing.T) {
 
 // This test checks the order of actions after an administrator sets promoted-max=0 on a bundle. The cluster must
 // first stop the resource that depends on the promoted role, and only then demote the replica.
-func TestZeroPromotedMaxStopsDependentBeforeBundleDemotion(t *testing.T) {
+func TestDependentStopsBeforeDemotionWhenPromotedMaxIsZero(t *testing.T) {
 	runWalkCases(t, map[string]string{
 		"control": ledBySecondReplica + "|crm resource demote box|event demote db|idle",
 		"zero":    ledBySecondReplica + `|edit promoted-max="1" promoted-max="0"|event demote db|idle`,
@@ -83,7 +83,7 @@ func TestBundleIsNotPromotedTwiceDuringHostMaintenance(t *testing.T) {
 
 // This test checks the order of actions after an administrator sets promotable=false on a clone. The cluster must
 // first stop the resource that depends on the promoted role, and only then demote the instance.
-func TestDisablingPromotionStopsDependentBeforeCloneDemotion(t *testing.T) {
+func TestDependentStopsBeforeDemotionWhenPromotableIsFalse(t *testing.T) {
 	const (
 		change = "|file up.lead.*|sh echo 3 >slow.stop.lead|crm resource meta dbs set promotable false|event demote db|idle"
 		steps  = "\norder led Mandatory: dbs:promote lead:start" + change

@@ -15,7 +15,7 @@ import (
 // expires. During maintenance, the service and its configuration file are removed from node3, so the probe on
 // node3 reports an invalid parameter. An administrator cleans up the failure, and the service starts on node1.
 // After the failure-timeout has expired, the service must keep running, and the cluster must not fence any node.
-func TestExpiryOfCleanedUpProbeFailureDisturbsNothing(t *testing.T) {
+func TestProbeFailureHasNoEffectAfterCleanup(t *testing.T) {
 	t.Parallel()
 	for _, title := range []string{"0 2", "15s 5", "15s 2"} {
 		t.Run(title, func(t *testing.T) {

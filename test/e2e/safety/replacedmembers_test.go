@@ -67,7 +67,7 @@ func TestRollbackLogsDroppedResourceReference(t *testing.T) {
 
 // This test checks the status while a rollback is waiting for quorum. The status must say that the rollback is
 // postponed, not that it is impossible. The test then restores quorum to show that the rollback succeeds.
-func TestStatusDoesNotCallPostponedRollbackImpossible(t *testing.T) {
+func TestStatusShowsRollbackAsPostponedWithoutQuorum(t *testing.T) {
 	c := startedCluster(t, fenceDevice)
 	c.stop(3)
 	c.commitOnTrial("property batch-limit=7")

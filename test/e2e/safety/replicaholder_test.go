@@ -14,7 +14,7 @@ const promotedOnRemote = tracedRemote + tracedDatabase +
 // This test checks that no other replica is promoted while the promoted replica keeps running on a remote node.
 // The cluster node that runs the replica's connection dies, and the cluster is not allowed to stop the replica's
 // container.
-func TestRemoteReplicaStaysPromotedAfterLossOfConnectionHost(t *testing.T) {
+func TestRemoteReplicaStaysPromotedAfterClusterNodeDies(t *testing.T) {
 	const loss = "|off 3|event fenced node3|sleep 8|never fencing node4"
 	runWalkCases(t, map[string]string{
 		"control":               promotedOnRemote + loss,
@@ -41,7 +41,7 @@ func TestRemoteBundleIsNotPromotedTwiceDuringFencing(t *testing.T) {
 // This test checks that a replica does not count as fenced while its unmanaged container keeps running. The
 // cluster node that runs the replica's connection dies. The result must not depend on which replica the scheduler
 // prefers to promote.
-func TestFencingConnectionHostDoesNotFenceUnmanagedReplica(t *testing.T) {
+func TestFencingOfClusterNodeDoesNotCountForUnmanagedReplica(t *testing.T) {
 	const (
 		maintenance = "|crm node maintenance node4|idle"
 		unbiased    = promotedOnRemote + "|crm configure delete lead|idle"

@@ -158,7 +158,7 @@ sys.exit(fence_action(None, o, lambda conn, o: switch(o["--action"], o["--plug"]
 
 // This test checks that two outlets in one pcmk_host_map entry are off at the same time during a fencing. If a
 // device parameter makes that impossible, crm_verify must warn about the parameter.
-func TestMappedOutletsAreOffTogether(t *testing.T) {
+func TestBothOutletsInHostMapAreOffSimultaneously(t *testing.T) {
 	for _, param := range []string{"plug=dynamic", "port=dynamic", "method=cycle"} {
 		t.Run(param, func(t *testing.T) {
 			if _, err := os.Stat("/usr/share/fence/fencing.py"); err != nil {

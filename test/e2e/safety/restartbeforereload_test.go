@@ -76,7 +76,7 @@ func TestRestartWithLongerNodelistResetsNoNode(t *testing.T) {
 
 // This test checks that the service runs on exactly one node after node1 has restarted with a longer nodelist that
 // node2 has not reloaded yet. The service prefers node1, and both nodes are healthy.
-func TestServiceRunsAfterPreferredNodeRestartsWithLongerNodelist(t *testing.T) {
+func TestRestartWithLongerNodelistLeavesOneCopyOfService(t *testing.T) {
 	bin := fakeWatchdogPrograms(t)
 	withControl(t, func(t *testing.T, grows bool) {
 		c := clusterWithQuorumDisk(t, bin, "property stonith-watchdog-timeout=10s\n", grows)

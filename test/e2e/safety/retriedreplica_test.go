@@ -7,7 +7,7 @@ import "testing"
 
 // This test checks that a resource that is ordered after a bundle waits for the service in the bundle. This must
 // hold even if the bundle's container fails to start once, and then starts on another host.
-func TestDependentWaitsForServiceInRetriedBundle(t *testing.T) {
+func TestDependentWaitsForBundleAfterContainerFailsToStart(t *testing.T) {
 	const (
 		app = "primitive app ocf:test:traced params needs=up.svc op monitor interval=2s\n" +
 			"location apphome app rule -inf: #kind ne cluster\n"
@@ -29,7 +29,7 @@ func TestDependentWaitsForServiceInRetriedBundle(t *testing.T) {
 // This test checks that a second bundle or an interleaved clone waits for the service in the bundle that it is
 // ordered after. This must hold even if the container of that service fails to start once, and then starts on
 // another host.
-func TestInterleavedDependentWaitsForServiceInRetriedBundle(t *testing.T) {
+func TestInterleavedDependentWaitsAfterContainerFailsToStart(t *testing.T) {
 	const (
 		first  = tracedService + serviceBundle + "location second box 50: node1\n"
 		bundle = first + "primitive app ocf:test:traced params needs=up.svc op monitor interval=2s\n" +
@@ -53,7 +53,7 @@ func TestInterleavedDependentWaitsForServiceInRetriedBundle(t *testing.T) {
 // has two replicas, and the dependent is an interleaved clone or a second bundle. One container moves to node1
 // after a failed start on node3, or in the control cases because of a ban. The dependent on node1 must not start
 // before the service in that container.
-func TestInterleavedDependentWaitsForLocalRetriedReplica(t *testing.T) {
+func TestInterleavedDependentWaitsForReplicaOnSameHost(t *testing.T) {
 	const (
 		first = "primitive svc ocf:test:traced params many=1 op monitor interval=2s\n" +
 			"bundle box podman image=i replicas=2 network ip-range-start=127.0.0.21 primitive svc\n" +
@@ -78,7 +78,7 @@ func TestInterleavedDependentWaitsForLocalRetriedReplica(t *testing.T) {
 
 // This test checks that a resource that needs both replicas of a bundle (clone-min=2) waits for the services of
 // both. One container fails to start once, and then starts on another host.
-func TestDependentWaitsForCloneMinAfterFailedContainerStart(t *testing.T) {
+func TestCloneMinIsEnforcedAfterContainerFailsToStart(t *testing.T) {
 	const (
 		config = "primitive svc ocf:test:traced params many=1 op monitor interval=2s\n" +
 			"bundle box podman image=i replicas=2 network ip-range-start=127.0.0.21 meta clone-min=2 primitive svc\n" +

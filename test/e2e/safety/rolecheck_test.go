@@ -104,7 +104,7 @@ func TestSlowRoleProbeDoesNotHideRunningInstance(t *testing.T) {
 // This test checks that the clone instance on node2 keeps running after the clone's configuration file is renamed.
 // A second probe, which checks the role with the old file name, returns the fatal error "not configured". The
 // current parameters are valid, so that error is not a reason to stop the clone.
-func TestFatalRoleProbeErrorDoesNotStopClone(t *testing.T) {
+func TestFatalErrorInSecondProbeDoesNotStopClone(t *testing.T) {
 	for _, meta := range []string{"promotable=false", "promotable=true"} {
 		t.Run(meta, func(t *testing.T) {
 			c := newConfiguredClone(t, meta, "[ $1 = stop ] || [ -e $OCF_RESKEY_config ] || exit 6")

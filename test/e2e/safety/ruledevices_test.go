@@ -13,7 +13,7 @@ import (
 // devices, each of which controls one power strip. After the first device has switched its outlet off, the
 // configuration swaps the strips of the two devices. Both strips must be off before the service is recovered, even
 // if a rule selects the parameter that names the strip.
-func TestFencingLevelRestartsAfterRuleBasedDeviceChange(t *testing.T) {
+func TestFencingLevelStartsOverWhenDeviceWithRuleChanges(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		rule := ""
 		if faulty {

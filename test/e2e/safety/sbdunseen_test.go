@@ -12,7 +12,7 @@ import (
 // lose power in maintenance mode. Node2 and node3 start again. On node1, the administrator starts the service by
 // hand but does not start the stack, so nothing there reads a poison pill. The service must not run on two nodes
 // after maintenance ends. In the control case, the stack of node1 runs but cannot reach the other nodes.
-func TestSBDCannotFenceNodeBootedWithoutStack(t *testing.T) {
+func TestSBDCannotFenceNodeWithoutClusterStack(t *testing.T) {
 	bin := fakeWatchdogPrograms(t)
 	withControl(t, func(t *testing.T, withoutStack bool) {
 		c := newSBDCluster(t, bin, 3, []string{"a"})

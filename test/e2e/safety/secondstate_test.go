@@ -130,7 +130,7 @@ func TestAttributeUpdateAfterRestoreAppliesToCorrectNode(t *testing.T) {
 // This test checks that a remote node is not disturbed when the cluster node that hosts its connection loses
 // power. The remote node is healthy, so the cluster must reconnect to it without fencing it or stopping its
 // service. That must also hold if the ID of the remote node differs from its name.
-func TestRemoteNodeWithCustomIDSurvivesConnectionHostLoss(t *testing.T) {
+func TestRemoteNodeWithCustomIDSurvivesLossOfClusterNode(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := clusterWithService(t)
 		defer c.logStatusAtEnd(1)

@@ -133,7 +133,7 @@ func TestUnfencingWaitsForOldCopyOfChangedService(t *testing.T) {
 // This test checks that a manual unfencing with fence_scsi does not give an old copy of a service access to the
 // disk. Node3 has been cut off from the disk, and rejoins while the resource is unmanaged, so the copy on node3
 // keeps running. The cluster status recommends unfencing node3 manually, and the administrator tries that.
-func TestManualSCSIUnfencingWhileOldCopyRuns(t *testing.T) {
+func TestManualUnfencingOfSCSIDiskWhileOldCopyRuns(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := reservationCluster(t, "key_value=hash", "")
 		c.loadConfig(1, "property fencing-check-interval=10s")

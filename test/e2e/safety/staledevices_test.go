@@ -56,7 +56,7 @@ func TestNodeWithOutdatedCIBDoesNotSwitchFormerOutlet(t *testing.T) {
 // This test checks that a fencing uses a device that is added to the fencing level while the level is in progress.
 // In one case, the new device replaces a device that has not run yet. In the control case, the new device is added
 // and no device is removed.
-func TestRunningFencingLevelUsesReplacementDevice(t *testing.T) {
+func TestFencingLevelInProgressUsesReplacementDevice(t *testing.T) {
 	for title, level := range map[string]string{"control": "a,b,c", "replaced": "a,c"} {
 		t.Run(title, func(t *testing.T) {
 			c := outletCluster(t, powerStrip("a", "a", 3)+powerStrip("c", "c", 3)+
@@ -93,7 +93,7 @@ func TestRecreatedDeviceStaysInFencingLevel(t *testing.T) {
 // This test checks that a fence device cannot complete a fencing after the device has been removed from the
 // target's topology. While device a is waiting for its delay (pcmk_delay_base), an administrator replaces it with
 // device b. The service must not be recovered until device b has switched node3 off.
-func TestDeviceRemovalFromTopologyDuringFencingDelay(t *testing.T) {
+func TestDeviceIsRemovedFromTopologyDuringFencingDelay(t *testing.T) {
 	for title, command := range map[string]string{"control": "crm resource stop a", "removed": "crm_mon -1"} {
 		t.Run(title, func(t *testing.T) {
 			c := outletCluster(t, powerStrip("b", "b", 3)+strings.TrimSpace(powerStrip("a", "a", 3))+

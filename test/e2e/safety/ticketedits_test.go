@@ -39,7 +39,7 @@ func (c *cluster) checkDStartsAfterC() {
 // This test checks that concurrent edits of the order constraint "a b c" keep the intended order. One
 // administrator adds x at the beginning in a crm shell session. Before that session commits, a second
 // administrator appends d. Afterward, d must still start after c.
-func TestConcurrentOrderEditsKeepAppendedResourceLast(t *testing.T) {
+func TestConcurrentEditsOfOrderConstraintKeepSequence(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := chainCluster(t, "order o Mandatory: a b c")
 		c.write("order.crm", 0o644, "order o Mandatory: "+map[bool]string{false: "x a b c", true: "( a x ) b c"}[faulty]+"\n")

@@ -209,7 +209,7 @@ func TestUnprotectedDiskCausesWarning(t *testing.T) {
 // This test checks that the CIB keeps its record of a node's fence_scsi key after a controller restart, a refresh
 // or a fencing of the node. The test then changes the device's key_value while the node hangs, and expects the
 // status to report that the node's key has changed.
-func TestRecordedSCSIKeySurvivesRestartRefreshAndFencing(t *testing.T) {
+func TestCIBKeepsRecordOfSCSIKey(t *testing.T) {
 	for title, event := range map[string]func(*cluster){
 		"controller restart": func(c *cluster) { c.signalProcesses(3, "crmd", syscall.SIGKILL) },
 		"refresh":            func(c *cluster) { c.run(1, "crm_resource --refresh") },

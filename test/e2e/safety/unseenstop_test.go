@@ -15,7 +15,7 @@ import (
 // cleans up the resource while the stop is running. The controller of node3 then crashes before it receives the
 // result of the stop. The cluster must not promote the instance on node1 while the instance on node3 is still
 // promoted.
-func TestFailedStopDuringControllerCrashKeepsPromotedRole(t *testing.T) {
+func TestInstanceStaysPromotedIfControllerMissesFailedStop(t *testing.T) {
 	for _, tc := range []struct{ title, policy, status string }{{"block", "on-fail=block", "blocked"}, {"default", "", "UNCLEAN"}} {
 		for _, events := range []string{"cleanup", "crash", "cleanup-crash"} {
 			t.Run(tc.title+"-"+events, func(t *testing.T) {

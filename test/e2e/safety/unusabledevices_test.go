@@ -40,7 +40,7 @@ for n in '123':
 // This test checks that fence devices keep their targets when a Heartbeat configuration is converted. Each
 // stonith_host line in ha.cf describes a management controller that can reset exactly one node. The converted
 // device must not offer to fence any other node.
-func TestHeartbeatConversionKeepsFenceDeviceTargets(t *testing.T) {
+func TestFenceDevicesKeepTargetsWhenConvertedFromHeartbeat(t *testing.T) {
 	for _, title := range []string{"control", "as converted"} {
 		t.Run(title, func(t *testing.T) {
 			if _, err := os.Stat("/usr/lib/stonith/plugins/external/ibmrsa-telnet"); err != nil {
@@ -116,7 +116,7 @@ func TestDisablingStorageDeviceDuringFencing(t *testing.T) {
 // level. Devices "a" and "b" each control one power supply of node3. While device "a" is fencing node3, an
 // administrator adds device "b" to the level with target-role=Stopped. The administrator enables device "b" only
 // after device "a" has finished. Both power supplies must be off before the cluster recovers the service.
-func TestRunningFencingLevelWaitsForNewDisabledDevice(t *testing.T) {
+func TestFencingWaitsForDisabledDeviceAddedToLevel(t *testing.T) {
 	for _, role := range []string{"Started", "Stopped"} {
 		t.Run(role, func(t *testing.T) {
 			c := outletCluster(t, powerStrip("a", "a", 3)+"fencing_topology node3: a")
@@ -137,7 +137,7 @@ func TestRunningFencingLevelWaitsForNewDisabledDevice(t *testing.T) {
 // supplies. Either fencing must cut both supplies, or crm_verify must warn about the option. With
 // pcmk_off_action=reboot, each power strip switches its outlet back on before the next strip acts, so the node
 // never loses power.
-func TestRebootAsOffActionCausesWarning(t *testing.T) {
+func TestVerifyWarnsIfOffActionIsReboot(t *testing.T) {
 	for _, action := range []string{"off", "reboot"} {
 		t.Run(action, func(t *testing.T) {
 			c := outletCluster(t, strings.ReplaceAll(sharedStrips, "\n", " pcmk_off_action="+action+"\n")+"fencing_topology a,b")

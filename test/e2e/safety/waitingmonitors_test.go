@@ -54,7 +54,7 @@ func TestExecutorRestartDoesNotStopTracedCloneInstance(t *testing.T) {
 	}
 }
 
-func TestHeartbeatScriptStoppedStatusVariantsAreRecognized(t *testing.T) {
+func TestStoppedStatusOfHeartbeatScriptIsRecognized(t *testing.T) {
 	for _, text := range []string{"not running", "not currently running", "stopped for BOOKS"} {
 		t.Run(text, func(t *testing.T) {
 			c := newHookedCluster(t, "")
@@ -74,7 +74,7 @@ func TestHeartbeatScriptStoppedStatusVariantsAreRecognized(t *testing.T) {
 
 // This test checks that the cluster recognizes a running Heartbeat resource whose script prints its state in
 // capital letters, as supervisorctl does. Otherwise, a refresh would start the service on a second node.
-func TestHeartbeatScriptUppercaseStatusIsRecognized(t *testing.T) {
+func TestUppercaseStatusOfHeartbeatScriptIsRecognized(t *testing.T) {
 	for _, word := range []string{"running", "RUNNING"} {
 		t.Run(word, func(t *testing.T) {
 			c := newHookedCluster(t, "")
@@ -95,7 +95,7 @@ func TestHeartbeatScriptUppercaseStatusIsRecognized(t *testing.T) {
 // This test checks that the cluster demotes the instance on node3 before it promotes the instance on node1. The
 // order must hold even if the resource history of node3 is erased while a notify action runs on node3. The test
 // also checks that the cluster does not stop any instance.
-func TestErasedHistoryDuringNotificationKeepsPromotedRole(t *testing.T) {
+func TestNoDoublePromotionIfHistoryIsErasedDuringNotify(t *testing.T) {
 	for title, erase := range map[string]func(*cluster){
 		"refresh": func(c *cluster) { c.run(1, "crm_resource --refresh") },
 		"restart": handoverFaults["restart"],

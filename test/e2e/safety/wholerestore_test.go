@@ -13,7 +13,7 @@ import (
 // node2. Node3 starts, and node2 starts only its messaging daemon. The administrator tries twice to restore an
 // earlier backup on node3. If the second attempt succeeds, the restored configuration must still be in effect
 // after node1 and node2 have fully started.
-func TestRetriedCIBRestoreIsKeptWhenPeersStart(t *testing.T) {
+func TestRestoredCIBIsKeptWhenPeersStart(t *testing.T) {
 	withControl(t, func(t *testing.T, whole bool) {
 		c := startedCluster(t, fenceDevice+"property batch-limit=5")
 		c.awaitIdle(1)

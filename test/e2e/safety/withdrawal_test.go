@@ -82,7 +82,7 @@ func TestRepairedNodeIsNotFencedWhenMaintenanceEnds(t *testing.T) {
 // This test checks that the DC can shut down while node3 is in maintenance and the CIB daemon of node3 is down.
 // Putting node3 into maintenance cancels a recurring monitor there, but node3 cannot record the cancellation in
 // the CIB. In the control case, the monitor is canceled before the CIB daemon stops.
-func TestDCShutdownWhileMaintenanceNodeLacksCIBDaemon(t *testing.T) {
+func TestDCShutsDownWhileCIBDaemonOfPeerIsDown(t *testing.T) {
 	for _, kind := range []string{"control", "scenario"} {
 		t.Run(kind, func(t *testing.T) {
 			const maintain = "crm_attribute --node node3 --name maintenance --update true"

@@ -12,7 +12,7 @@ import (
 // completes late. During the migration, an administrator refreshes the resource and then shuts the remote node
 // down. The migrate_to action times out, but the agent keeps running and later completes the migration. The
 // control cases omit the refresh.
-func TestRemoteTargetShutsDownAfterRefreshDuringMigration(t *testing.T) {
+func TestShutdownOfRemoteNodeDuringLateMigration(t *testing.T) {
 	const refresh = "\nrefresh resource=vm after=1s"
 	for name, lasts := range map[string]string{"the source stops the resource": "10s", "the source is fenced": "20s"} {
 		t.Run(name, func(t *testing.T) {
@@ -32,7 +32,7 @@ shutdown node=far for=3m after=1s`}
 // succeeds, but the stop on the source node hangs and times out. Meanwhile, an administrator shuts the target down
 // and refreshes the resource. The target has stopped the resource, so only the source may be fenced. The control
 // cases omit the refresh.
-func TestMigrationTargetIsNotFencedForFailedSourceStop(t *testing.T) {
+func TestMigrationTargetIsNotFencedIfStopFailsOnSource(t *testing.T) {
 	const cluster = `cluster nodes=5 fence-time=2s
 resource name=vm kind=vm prefer=node2 migrate_to=5s stop=5s
 fail-action resource=vm action=stop how=timeout

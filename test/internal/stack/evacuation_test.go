@@ -14,7 +14,7 @@ import (
 
 const crashLoopAfterJoins = "crash-loop node=node1 daemon=crmd lives=20ms down=0s for=3m\n"
 
-func TestCrashLoopWithoutFencingRecoversResourcesInOrder(t *testing.T) {
+func TestRecoveryFromCrashLoopWhenFencingIsDisabled(t *testing.T) {
 	const (
 		stopped = "node1 result of web stop/0s: exit 0"
 		started = "node2 agent: start of web begins"

@@ -21,7 +21,7 @@ var takeoverFaults = []string{
 // This test checks that a new DC completes a fencing that is still needed. The DC changes while the device in the
 // first fencing level is running, and that level then fails. The test relies on the simulation's checkers to
 // detect any violated guarantee.
-func TestNewDCCompletesANeededFencing(t *testing.T) {
+func TestNewDCCompletesNecessaryFencing(t *testing.T) {
 	causes := map[string]string{
 		"power loss":     "resource name=web prefer=nodeN\npower-off node=nodeN for=20m\n",
 		"partition":      "resource name=web prefer=nodeN\npartition node=nodeN for=20m\n",
@@ -47,7 +47,7 @@ func TestNewDCCompletesANeededFencing(t *testing.T) {
 // This test checks that a new DC abandons a fencing that is no longer needed. A resource with on-fail=fence fails,
 // and an administrator cleans up the failure while the device in the first fencing level is running. The DC
 // changes, and the first level then fails. The new DC must not start another fence agent against the healthy node.
-func TestNewDCDropsAnUnneededFencingAfterAnyTakeover(t *testing.T) {
+func TestNewDCAbandonsUnnecessaryFencing(t *testing.T) {
 	const cleanup = `cluster nodes=4
 device kind=switch level=1 time=90s
 device kind=strips level=2 time=1s

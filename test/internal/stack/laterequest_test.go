@@ -32,7 +32,7 @@ fence node=node3 via=node1 after=` + wait)
 // the request is the DC, which loses power just as a client sends the request. The client receives the answer that
 // the target has restarted. However, the request is still in transit, and reaches the target after the target has
 // booted again. The target must not execute the request.
-func TestDelayedFencingRequestDoesNotResetRebootedDC(t *testing.T) {
+func TestRestartedDCIgnoresDelayedFencingRequest(t *testing.T) {
 	s, err := Parse(`cluster nodes=2 timing=486
 device kind=reservation level=1 time=2s
 device kind=switch level=2

@@ -79,7 +79,7 @@ shutdown node=node4 for=3m after=30s
 // maintenance. A refresh or a power loss then removes node3's record. The cluster must not start the migrated
 // instance on another node. It would be a mistake to block the clone's first instance instead. In the control
 // cases, the maintenance begins after the migration has finished.
-func TestMigratedInstanceDoesNotStartTwiceWithoutSourceHistory(t *testing.T) {
+func TestSourceNodeLosesRecordOfCloneMigration(t *testing.T) {
 	for kind, args := range map[string]string{"unique": "kind=unique", "anonymous": "kind=clone max=2"} {
 		for name, last := range map[string]string{
 			"refresh":     "refresh resource=vm node=node3 after=10s",

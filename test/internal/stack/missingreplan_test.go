@@ -107,7 +107,7 @@ power-off node=node2 for=1h after=10s`
 // This test checks that multiple-active=block and multiple-active=stop_only do not prevent the recovery of a VM
 // after an interrupted migration. The target node loses power during migrate_from. Only one copy of the VM was
 // ever running, and the power loss has ended that copy, so the cluster must start the VM again.
-func TestMigratingVMIsRecoveredDespiteMultipleActivePolicy(t *testing.T) {
+func TestMultipleActiveSettingDoesNotBlockRecoveryOfMigratingVM(t *testing.T) {
 	const text = `cluster
 resource name=vm kind=vm prefer=node2 migrate_from=5s
 move resource=vm to=node3

@@ -44,7 +44,7 @@ func TestFormerMigrationTargetIsNotFencedWhenSourceFails(t *testing.T) {
 // recovered. A live migration from node2 to node3 fails, and the resource is recovered on node2. When node2 later
 // loses power, the DC must not probe node3, because the recovery has already shown that the resource is not on
 // node3.
-func TestFailedMigrationTargetIsNotReprobedAfterRecovery(t *testing.T) {
+func TestTargetOfFailedMigrationIsNotReprobedAfterRecovery(t *testing.T) {
 	v := variant{text: `cluster nodes=5
 		resource name=vm kind=vm prefer=node2
 		fail-action resource=vm action=migrate_to how=error

@@ -72,6 +72,6 @@ func generatePowerFencing(seed uint64) Scenario {
 }
 
 // This test checks the guarantees in random scenarios from generatePowerFencing.
-func TestCommandsAndFaultDuringPowerFencing(t *testing.T) {
+func TestGuaranteesHoldWithDisturbancesDuringPowerFencing(t *testing.T) {
 	family{generate: generatePowerFencing, quick: 50, short: 4}.test(t)
 }

@@ -47,7 +47,7 @@ func TestRemoteNodeDisconnectsCleanlyDuringNetworkSplit(t *testing.T) {
 
 // This test checks that no node is fenced if the executor dies while it is reloading a remote connection. The
 // reload has no effect on the remote node, so an interrupted reload is not a sign that the remote node has failed.
-func TestInterruptedConnectionReloadCausesNoFencing(t *testing.T) {
+func TestInterruptedReloadOfConnectionCausesNoFencing(t *testing.T) {
 	for _, after := range []string{"10ms", "15ms", "20ms"} {
 		expectNoFencing(t, `cluster nodes=3
 remote reconnect=60s

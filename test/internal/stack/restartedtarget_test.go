@@ -8,7 +8,7 @@ import "testing"
 // This test checks that the watchdog resets an isolated node that might be running a migrated VM. A VM migrates to
 // node3, but node3 does not learn of the migration. Node3 is then cut off from the other nodes. The watchdog must
 // reset node3, even if node3's controller restarts and an administrator then stops the cluster stack on node3.
-func TestWatchdogResetsIsolatedMigrationTargetAfterShutdown(t *testing.T) {
+func TestIsolatedTargetOfMigrationIsResetByWatchdog(t *testing.T) {
 	restarted := variant{text: `cluster fencing=watchdog
 resource name=vm kind=vm prefer=node2 migrate_to=200ms
 kill node=node3 daemon=cibd for=3s

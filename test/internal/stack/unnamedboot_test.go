@@ -41,7 +41,7 @@ func playStartupFencing(t *testing.T, text string) (trace string) {
 // fencing reboots node3, and the fence agent on node2 exits one second later. The DC's controller hangs in the
 // meantime, and announces the successful fencing only after node3 has booted. Node3 must not conclude that it was
 // fenced again after it booted.
-func TestRebootedNodeIgnoresLateStartupFencingResult(t *testing.T) {
+func TestRebootedNodeIgnoresLateResultOfStartupFencing(t *testing.T) {
 	const cluster = "cluster nodes=3 boot-time=10s fence-lag=1s\nresource name=web\n"
 	for name, step := range map[string]string{
 		"control":               "write on=switched",

@@ -36,7 +36,7 @@ func checkNotFencedAfter(t *testing.T, text, step string) {
 // and the new transition contains no fencing. The DC, which is also the node that runs the fence agent, then
 // fails. The new DC must not start another fence agent against node3, which is healthy. In the control cases, the
 // DC does not fail.
-func TestNewDCDoesNotResumeAFencingWhoseCauseHasEnded(t *testing.T) {
+func TestNewDCDoesNotResumeObsoleteFencing(t *testing.T) {
 	const (
 		// In this scenario, a failed resource causes the fencing, and a cleanup removes that cause. The first
 		// fencing level never succeeds against a running node, as is the case with fence_kdump.

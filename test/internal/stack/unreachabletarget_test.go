@@ -20,7 +20,7 @@ partition node=far for=400s on=migrate_to after=1s
 // node becomes unreachable while the VM is migrating there, and the cluster node that holds the connection loses
 // power too. The VM arrives on the remote node, so the VM must not start elsewhere until the remote node has been
 // fenced. In the control cases, the node that holds the connection stays up.
-func TestUnreachableMigrationTargetIsFencedAfterConnectionHostFails(t *testing.T) {
+func TestUnreachableTargetOfMigrationIsFencedBeforeRecovery(t *testing.T) {
 	const slowDevice = "device kind=switch time=2s delay=30s\n"
 	for name, text := range map[string]string{
 		"holder returns":    "cluster nodes=3\nremote\n" + slowDevice + cutOffTarget + holderDies,

@@ -80,7 +80,7 @@ move resource=vm to=node3 on=migrate_to after=5s`
 		}, nil)
 }
 
-func TestOrderingWithCloneMinHoldsAfterRescheduling(t *testing.T) {
+func TestReschedulingRespectsCloneMin(t *testing.T) {
 	const text = `cluster nodes=3
 resource name=db kind=clone start=10s
 resource name=app after=db
@@ -93,7 +93,7 @@ write on=start after=3s`
 // The connection fails on node1 and is recovered on another cluster node. That other node then loses power, so the
 // connection returns to node1, where it takes a few seconds to start. The remote node must not be fenced during
 // that start.
-func TestOldConnectionFailureDoesNotFenceRemoteNodeAgain(t *testing.T) {
+func TestOldConnectionFailureCausesNoSecondFencing(t *testing.T) {
 	v := variant{text: `cluster nodes=3 boot-time=5s
 remote
 resource name=web prefer=far
@@ -110,7 +110,7 @@ write after=2s`}
 	})
 }
 
-func TestOldFailureDoesNotRestartInstanceAfterDemotion(t *testing.T) {
+func TestOldFailureCausesNoRestartAfterDemotion(t *testing.T) {
 	v := variant{text: `cluster nodes=3
 resource name=db kind=promotable
 move resource=db to=node1
