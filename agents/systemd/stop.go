@@ -142,8 +142,9 @@ func halfway(ctx context.Context) time.Time {
 	return deadline.Add(-time.Until(deadline) / 2)
 }
 
-// hasFailedStop reports whether a service might still be running after an attempt to stop it. The result is true
-// if the stop commands are the only way to stop the service and nothing shows that they succeeded.
+// hasFailedStop reports whether a service might still be running after an attempt to stop it. The result is true if the
+// stop commands are the only way to stop the service and nothing shows that they succeeded. The method might also
+// record that a stop has been requested.
 func (c *Class) hasFailedStop(name string, u unit) bool {
 	return u.service.stopUnproven && c.activations.observe(name, u, true).needsStopCommand()
 }

@@ -55,9 +55,9 @@ type joblessBus struct{ *bus }
 func (joblessBus) job(context.Context, string, string) (string, error) { return "done", nil }
 func (joblessBus) busy(context.Context, string) (bool, error)          { return false, nil }
 
-// This test checks that a failed unit is not reported as stopped while it still has processes. systemd stops
-// waiting for a service's processes if they survive SIGKILL or if the service has SendSIGKILL=no. The unit then
-// enters the state "failed", but the result of the stop job is "done".
+// This test checks that a failed unit is not reported as stopped while it has processes that systemd should have ended.
+// systemd stops waiting for a service's processes if they survive SIGKILL or if the service has SendSIGKILL=no. The
+// unit then enters the state "failed", but the result of the stop job is "done".
 func TestUnitWithSurvivingProcessesIsNotReportedAsStopped(t *testing.T) {
 	const group, mainPID = "/system.slice/web.service", uint32(200)
 	main, child := []process{{PID: mainPID}}, []process{{PID: 201}}

@@ -79,7 +79,7 @@ func New(cfg Config) *Class {
 	}
 }
 
-// suffixes lists the unit types. The types that can be resources come first.
+// suffixes lists the unit types. The types that are usual as resources come first.
 var suffixes = []string{
 	".service", ".socket", ".mount", ".timer", ".path", ".device", ".automount", ".swap",
 	".target", ".snapshot", ".slice", ".scope",
@@ -399,7 +399,7 @@ func (c *Class) Metadata(ctx context.Context, _, typ string) (string, error) {
 	return metadata.Systemd(typ, u.description), nil
 }
 
-// List returns the units that can be resources. Services are listed without their suffix.
+// List returns the units of the types that are usual as resources. Services are listed without their suffix.
 func (c *Class) List(ctx context.Context, _ string) ([]string, error) {
 	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
 	defer cancel()

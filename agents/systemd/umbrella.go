@@ -29,6 +29,7 @@ type memberKind int
 
 const (
 	// A partMember is a member whose PartOf= setting names either the resource's unit or another partMember.
+	// PropagatesStopTo= has the same effect.
 	partMember memberKind = iota
 	// A directMember is a member that has a direct dependency, such as BindsTo=, on the resource's unit, or the
 	// other way around. A member that qualifies as a partMember is not a directMember.
@@ -57,9 +58,9 @@ type member struct {
 	isOwnPart bool // it is not a cluster resource itself
 	isWanted  bool // the resource's unit starts it, directly or through other parts
 	isRunning bool // it is an active service, or a part that is an active mount
-	// hasEnded is set if the member has failed, could not be started or has lost its main process. If the member
-	// is a [partMember], a successful exit also sets the field. The field stays false for a member that is started
-	// on demand, for example by a socket unit.
+	// hasEnded is set if the member has failed, could not be started or has lost its main process. If the member is a
+	// [partMember], a successful exit also sets the field. If a member is started on demand, for example by a socket
+	// unit, only a lost main process sets the field.
 	hasEnded   bool
 	isStarting bool
 	isTask     bool // it is a starting oneshot service that will not remain active
@@ -97,9 +98,9 @@ func hasNeverRun(p map[string]any) bool {
 // membersOf returns the members of a resource, that is, the units that do some of its work. The argument
 // properties describes the resource's unit.
 //
-// The members include the parts (PartOf=) and the workers, both direct and indirect. A worker is a unit that
-// depends on the resource's unit and is also started by it. Such a unit is returned even if it is a cluster
-// resource itself. A unit with StopWhenUnneeded=yes is also a member if the resource's unit starts it.
+// The members include the parts (PartOf=) and the workers, both direct and indirect. A worker is a unit that names the
+// resource's unit in BindsTo=, or that both depends on that unit and is started by it. Such a unit is returned even if
+// it is a cluster resource itself. A unit with StopWhenUnneeded=yes is also a member if the resource's unit starts it.
 func (c *connection) membersOf(ctx context.Context, properties map[string]any, resources *resourceSet) ([]member, error) {
 	related, err := c.relativesOf(ctx, properties, resources)
 	if err != nil {
