@@ -5,7 +5,6 @@ package dc
 
 import (
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/quorate/quorate/cib"
@@ -79,29 +78,6 @@ func (f *fencer) mayTakeDown(target string) bool {
 		return f.coordinator.Endangers(target)
 	}
 	return f.coordinator.TakesDown(target)
-}
-
-// notePlan records which nodes a new transition graph fences. It also tells the nodes not to start fence agents that
-// are no longer needed.
-func (f *fencer) notePlan(g *graph.Graph) {
-	isFirst := f.planned == nil
-	f.planned = map[string]bool{}
-	for _, s := range g.Synapses {
-		for _, a := range s.Actions {
-			if a.Operation == "stonith" && a.Attr("CRM_meta_stonith_action") != "on" {
-				f.planned[strings.ToLower(a.OnNode)] = true
-			}
-		}
-	}
-	f.overtaken.keepOnly(func(target string) bool { return f.planned[target] || f.coordinator.TakesDown(target) })
-	if f.Speakers.Version() >= wire.RecallSince {
-		for _, r := range f.coordinator.RecallUnplanned(f.eligibleRunners()) {
-			f.Send(&wire.Message{FenceRecall: &wire.FenceRecall{ID: r.ID, Why: r.Why}})
-		}
-	}
-	if isFirst { // Resume or withdraw the adopted fencings that have waited for a plan.
-		f.sendOutput(f.coordinator.Tick(f.Now.Mono, f.Now.Wall, f.eligibleRunners()))
-	}
 }
 
 // eligibleRunners lists the nodes that may run fence devices, starting with this node.
