@@ -96,10 +96,9 @@ func (i Instance) OtherParams(op Op) map[string]string {
 	return nil
 }
 
-// IsKeptBy reports whether the result res leaves the instance's recorded parameters unchanged because of
-// [Op.KeepingParams]. That is the case if res comes from a probe with that flag, and the probe found the service
-// running. In addition, the probe must have used the instance's agent, and the instance's Failed field must be
-// false.
+// IsKeptBy reports whether a result must not replace the instance's recorded parameters. That is the case for a
+// probe that was marked with [Op.KeepingParams] and has found the service running. In addition, the probe must
+// have used the instance's agent, and the instance must not have failed.
 func (i Instance) IsKeptBy(res Result) bool {
 	return res.ShowsActive() && res.Op.Params[keepsParams] != "" && i.Agent == res.Op.Agent && !i.Failed
 }

@@ -98,7 +98,7 @@ func (c *Class) checkStopped(ctx context.Context, name, result string, before un
 	}
 	if len(u.survivors) > 0 {
 		// Units such as sshd and libvirtd leave processes running on purpose, so only log a warning.
-		c.cfg.Log.Warn("the unit has stopped, but its kill mode has left processes running while the resource may start elsewhere",
+		c.cfg.Log.Warn("the unit has stopped, but its kill mode has left processes running; the cluster does not wait for them",
 			"unit", name, "setting", "KillMode="+u.killMode, "pids", u.survivors)
 	}
 	c.warnOfTriggers(ctx, name, u.triggers)

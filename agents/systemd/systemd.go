@@ -264,7 +264,7 @@ func (c *Class) start(ctx context.Context, verb, name string) agents.Result {
 			"systemd unit %s did not %s: job result %s, state %s/%s", name, verb, result, u.active, u.sub)
 	}
 	if u.service.hidesExit {
-		c.cfg.Log.Warn("the exit of this unit's daemon may not be noticed; set PIDFile= or remove the setting",
+		c.cfg.Log.Warn("the cluster might not notice if this unit's daemon exits; set PIDFile= or remove RemainAfterExit=yes",
 			"unit", name, "setting", "RemainAfterExit=yes")
 	}
 	c.activations.observe(name, u, false)

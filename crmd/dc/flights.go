@@ -91,10 +91,9 @@ func (t *transitions) confirm(id int, failed, canFail, quiet bool) {
 // confirmByKey confirms the action with the given transition key. The action's ID may have
 // changed since it was fired.
 //
-// The action might belong to a transition that has already ended, because a transition does not wait for every
-// action. The scheduler might still be computing a plan that it began during the ended transition. In that case,
-// the method records the result in the ended transition. Without that result, the next transition would take over
-// the action as if the action were still running.
+// A transition can end while some of its actions are still running. If the scheduler is already computing the next
+// plan when such an action finishes, the method records the result in the ended transition. Otherwise the next
+// transition would treat the action as still running.
 func (t *transitions) confirmByKey(key graph.Key, err error) {
 	if r, id := t.findAction(key); r != nil {
 		t.confirm(id, err != nil, false, err != nil)

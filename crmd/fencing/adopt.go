@@ -47,9 +47,10 @@ func (c *Coordinator) Adopt(
 			req.joinedAt = now
 		}
 		if o := c.findEquivalent(m, req); o != nil {
-			// Only the former DC knew why this fencing was requested, so this DC cannot tell when to withdraw the
-			// request. The request will share operation o, so copy the withdrawal conditions of o. If the request
-			// is withdrawn too early as a result, the next scheduler run requests the fencing again.
+			// Only the former DC knew the cause of this fencing, so this DC cannot tell when to withdraw the
+			// request. The request joins an existing operation, so copy the withdrawal conditions from that
+			// operation. If they withdraw the request too early, the next scheduler run asks for the fencing
+			// again.
 			req.IfAbsent = req.isFromCluster() && !req.isForOutage() && o.longestCondition() != always
 			req.IfNoQuorum = req.isFromCluster() && !req.isForOutage() && o.endsWithQuorum()
 			o.join(m, req)

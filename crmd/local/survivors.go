@@ -35,10 +35,9 @@ func (l *Node) resourcesAfterCutOff(r *remote, snap lrmd.Snapshot) []string {
 	if n == nil || n.RemoteFenced || isFenced || l.IsRemoteCutOff(r.name) {
 		return names
 	}
-	// The CIB does not show that the node was fenced. The node might have been fenced all the same: the record of
-	// a fencing is missing if the DC ran an older release, or if a backup of the CIB was restored. The cluster
-	// recovers a resource on another node only after a fencing, so return only the resources that have been
-	// recovered elsewhere.
+	// The CIB does not show that the node was fenced, but the record can be missing. That happens if the DC ran an
+	// older release, or if a backup of the CIB was restored. A recovery on another node proves a fencing too.
+	// Therefore, return only the resources that have been recovered elsewhere.
 	known := history.NewNode(r.name, r.name)
 	known.Restore(snap, nil)
 	return slices.DeleteFunc(names, func(id string) bool {

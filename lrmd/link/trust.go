@@ -33,9 +33,9 @@ const (
 	authPinnedKeys = "quorate-remote/1 pinned"
 )
 
-// minAuthkey is the minimum length of a shared key in bytes. Anyone who can reach the port
-// can obtain a public key that is derived from the shared key. With that public key, an
-// attacker could guess a short shared key offline.
+// minAuthkey is the minimum length of the shared secret in bytes. Anyone who can reach the port can obtain a
+// public key that is derived from the secret. If the secret were short, an attacker could use that public key to
+// guess it offline.
 const minAuthkey = 16
 
 // Errors that a retry cannot fix.

@@ -46,10 +46,9 @@ type Watchdog struct {
 	// watchdog device or the constant [Software], and defaults to /dev/watchdog.
 	Root, Device string
 	Clock        clock.Clock
-	// The Record field is the path of a file that names the armed watchdog device. A restarted executor feeds the
-	// device that the file names, even if the Device field now names a different one. Otherwise the armed device
-	// would reset the machine. The file must not survive a reboot. If the Record field is empty, no file is
-	// written.
+	// The Record field is the path of a file in which the path of the armed watchdog device is saved. A restarted
+	// executor feeds that device, even if the configuration has changed. Otherwise the armed device would reset
+	// the machine. The file must not survive a reboot. If the field is empty, no file is written.
 	Record string
 
 	mu      sync.Mutex

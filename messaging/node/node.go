@@ -140,8 +140,8 @@ func configureNodes(s Source, c *conf.Config, cfg *engine.Config) error {
 		n := &c.Nodes[i]
 		name := n.Name
 		if name == "" {
-			// This nodelist entry has no name. If the entry's address is a host name, use the host name. If the
-			// address is an IP address, name the local node after the machine, and leave a remote node unnamed.
+			// This nodelist entry has no name. If its address is a host name, use that. Otherwise, the local node
+			// gets the machine's host name, and any other node stays unnamed.
 			if _, err := netip.ParseAddr(n.Addrs[0]); err != nil {
 				name = n.Addrs[0]
 			} else if n == local {

@@ -409,8 +409,8 @@ func (s *scheduler) updateInterleaved(first, then *action, n *node, filter actio
 	return ch
 }
 
-// orderWithoutPartner applies an interleaved ordering to an instance whose node will have no matching
-// instance of the other clone.
+// orderWithoutPartner handles an interleaved ordering between two clones. It is called for an instance of the
+// dependent clone if the first clone will have no instance on the same node.
 func (r *rsc) orderWithoutPartner(first *action, task string, rel relation) changedActions {
 	r.notePartnerMissing(task, rel)
 	if rel&(relUnrunnableFirstBlocks|relFirstImpliesThen) != 0 && r.assignNode(nil, true, true) {

@@ -67,8 +67,9 @@ func (c *cluster) disconnectNode3() {
 	c.dropPackets("ip daddr 127.0.0.13 meta l4proto udp")
 }
 
-// checkNode3StaysCutOff waits until the service has been recovered on node1. For the given period, it then checks
-// that node3 has no access to the given storage unit while the old copy of the service is running there.
+// checkNode3StaysCutOff waits until the service has been recovered on node1, and then watches node3 for the given
+// period. The test fails if node3 regains access to the given storage unit and still runs the old copy of the
+// service.
 func (c *cluster) checkNode3StaysCutOff(unit string, period time.Duration) {
 	c.t.Helper()
 	c.awaitText("actions.log", "start node1")

@@ -59,7 +59,7 @@ type request struct {
 	lost   func()
 }
 
-// alive reports whether the process exists, although it may be paused.
+// alive reports whether the process exists. A paused process counts as alive.
 func (p *process) alive() bool { return p != nil && !p.dead }
 
 // running reports whether the process exists and is not paused.
