@@ -30,6 +30,8 @@ type footprint struct {
 	StartedAt uint64 `json:"started_at,omitempty"`
 	// Processes holds the main processes of the unit and its parts.
 	Processes []knownProcess `json:"processes,omitempty"`
+	// IsStopping is set if the cluster has begun a stop that has not succeeded, and the unit has not been seen active since.
+	IsStopping bool `json:"stopping,omitempty"`
 }
 
 // A knownProcess is the form in which a [footprint] stores the main process of a service (see [mainProcess]).
@@ -60,6 +62,7 @@ func (f *footprint) observe(name string, u unit) {
 	}
 	if isActive(u) {
 		f.forgetProcessesOf("")
+		f.IsStopping = false
 	}
 	f.add(knownProcess{PID: u.service.main.pid, KnownAt: u.service.main.knownAt})
 	for _, m := range u.runningParts {
@@ -76,19 +79,10 @@ func (f *footprint) forgetProcessesOf(part string) {
 	f.Processes = slices.DeleteFunc(f.Processes, func(p knownProcess) bool { return p.Part == part })
 }
 
-// readPIDFiles records the daemons that an unfinished or failed start has launched. A process that is older than the
-// start is ignored, because a stale PID file can name any process.
-func (f *footprint) readPIDFiles() {
-	for _, part := range slices.Sorted(maps.Keys(f.PIDFiles)) {
-		file := f.PIDFiles[part]
-		if p := processInPIDFile(file); p.beganAfter(f.StartedAt) && isTrustedPIDFile(file, p.pid) {
-			f.add(knownProcess{PID: p.pid, KnownAt: p.knownAt, Part: part, IsUnsupervised: true})
-		}
-	}
+// isEmpty reports whether the footprint holds nothing that has to be remembered.
+func (f *footprint) isEmpty() bool {
+	return f.Unit == "" && len(f.PIDFiles)+len(f.Processes) == 0 && !f.IsStopping
 }
-
-// isEmpty reports whether the footprint records no unit name, no PID file and no process.
-func (f *footprint) isEmpty() bool { return f.Unit == "" && len(f.PIDFiles)+len(f.Processes) == 0 }
 
 // A footprintStore keeps the footprint of each resource in memory and on disk.
 type footprintStore struct {
@@ -121,9 +115,24 @@ func (s *footprintStore) update(name string, change func(*footprint)) footprint 
 	return f
 }
 
-// The get method returns the footprint of a resource. If a start is unfinished or has failed, the method first
-// reads the PID files and adds the processes that they name to the footprint.
-func (s *footprintStore) get(name string) footprint { return s.update(name, (*footprint).readPIDFiles) }
+// The get method returns the footprint of a resource.
+func (s *footprintStore) get(name string) footprint { return s.update(name, func(*footprint) {}) }
+
+// readPIDFiles adds the daemons of an unfinished or failed start to a resource's footprint, and returns the footprint.
+// A process that is older than the start is ignored, because a stale PID file can name any process. The files are read
+// without the lock, because they might be on a file system that hangs.
+func (s *footprintStore) readPIDFiles(name string) footprint {
+	before := s.get(name)
+	for _, part := range slices.Sorted(maps.Keys(before.PIDFiles)) {
+		p := trustedProcessIn(before.PIDFiles[part])
+		s.update(name, func(f *footprint) {
+			if f.PIDFiles[part] != "" && p.beganAfter(f.StartedAt) {
+				f.add(knownProcess{PID: p.pid, KnownAt: p.knownAt, Part: part, IsUnsupervised: true})
+			}
+		})
+	}
+	return s.get(name)
+}
 
 func (s *footprintStore) observe(name string, u unit) {
 	s.update(name, func(f *footprint) { f.observe(name, u) })
@@ -140,7 +149,7 @@ func (c *Class) queryUnit(ctx context.Context, name string) (unit, error) {
 	if err != nil || !hasEnded(u) {
 		return u, err
 	}
-	for _, p := range c.footprints.get(name).Processes {
+	for _, p := range c.footprints.readPIDFiles(name).Processes {
 		if !p.main().isRunning() {
 			continue
 		}
@@ -187,11 +196,24 @@ func (c *Class) recordStart(ctx context.Context, name string, u unit) {
 	go func() {
 		defer cancel()
 		for c.pause(ctx, pidFilePoll) {
-			if len(c.footprints.get(name).PIDFiles) == 0 {
+			if len(c.footprints.readPIDFiles(name).PIDFiles) == 0 {
 				return
 			}
 		}
 	}()
+}
+
+// unwatchIdleParts stops watching the PID files of the parts that a start has not started, for example because of a
+// condition. Another service might use such a file later.
+func (c *Class) unwatchIdleParts(ctx context.Context, name string) {
+	for part := range c.footprints.get(name).PIDFiles {
+		if part == "" {
+			continue
+		}
+		if u, err := c.mgr.unit(ctx, part); err == nil && u.active == "inactive" && !u.hasJob {
+			c.footprints.update(name, func(f *footprint) { delete(f.PIDFiles, part) })
+		}
+	}
 }
 
 // terminateUnsupervised sends SIGTERM to the daemons that an unsuccessful start has left behind. systemd does not
@@ -199,13 +221,13 @@ func (c *Class) recordStart(ctx context.Context, name string, u unit) {
 // job has ended. Before it sends any signal, it waits for the unit's parts to finish stopping, so that their stop
 // commands are not interrupted.
 func (c *Class) terminateUnsupervised(ctx context.Context, name string) error {
-	if !slices.ContainsFunc(c.footprints.get(name).Processes, func(p knownProcess) bool { return p.IsUnsupervised }) {
+	if !slices.ContainsFunc(c.footprints.readPIDFiles(name).Processes, func(p knownProcess) bool { return p.IsUnsupervised }) {
 		return nil
 	}
 	if _, err := c.waitUntil(ctx, name, func(u unit) bool { return u.stoppingPart == "" }); err != nil {
 		return err
 	}
-	for _, p := range c.footprints.get(name).Processes {
+	for _, p := range c.footprints.readPIDFiles(name).Processes {
 		owner := cmp.Or(p.Part, name)
 		u, err := c.unitState(ctx, owner)
 		if err != nil {

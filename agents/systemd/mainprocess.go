@@ -133,13 +133,17 @@ func timeSince(microseconds uint64) time.Duration {
 	return time.Duration(now.Nano()) - time.Duration(microseconds)*time.Microsecond
 }
 
-// isTrustedPIDFile reports whether a PID file is owned by root or by the owner of the process with the given PID.
-// The check keeps an unprivileged service from making the cluster terminate another user's process. For the same
-// reason, the PID file must be a regular file and not a symbolic link.
-func isTrustedPIDFile(pidFile string, pid uint32) bool {
+// trustedProcessIn returns the process that a PID file names, provided that the owner of the file is allowed to signal
+// that process. An unprivileged service must not be able to make the cluster terminate another user's process. For the same
+// reason, the file must be a regular file and not a symbolic link. Otherwise the result is the zero value.
+func trustedProcessIn(pidFile string) mainProcess {
 	var file, process unix.Stat_t
-	if unix.Lstat(pidFile, &file) != nil || unix.Stat("/proc/"+strconv.Itoa(int(pid)), &process) != nil {
-		return false
+	if unix.Lstat(pidFile, &file) != nil || file.Mode&unix.S_IFMT != unix.S_IFREG {
+		return mainProcess{}
 	}
-	return file.Mode&unix.S_IFMT == unix.S_IFREG && (file.Uid == 0 || file.Uid == process.Uid)
+	p := processInPIDFile(pidFile)
+	if unix.Stat("/proc/"+strconv.Itoa(int(p.pid)), &process) != nil || file.Uid != 0 && file.Uid != process.Uid {
+		return mainProcess{}
+	}
+	return p
 }

@@ -59,7 +59,9 @@ func (c *Class) hasSucceeded(ctx context.Context, action, name string) bool {
 	}
 	switch action {
 	case "stop":
-		return isStopped(u) && !c.hasFailedStop(name, u)
+		// After an init script's failed start, only the script can tell whether its daemon runs, and there is no time to ask.
+		mayBeHalfStarted := u.service.script != "" && u.service.isHalfStarted
+		return isStopped(u) && !c.hasFailedStop(name, u) && u.mountedPart == "" && !mayBeHalfStarted
 	case "start", "monitor", "status":
 		return isActive(u) && !u.hasJob && u.startingPart == "" && u.deadPart == ""
 	}

@@ -22,7 +22,10 @@ func (c *Class) stop(ctx context.Context, name string) agents.Result {
 		c.changeHold(ctx, name, c.mgr.unhold)
 		return agents.Result{}
 	}
-	c.footprints.observe(name, u)
+	c.footprints.update(name, func(f *footprint) {
+		f.observe(name, u)
+		f.IsStopping = true
+	})
 	a := c.activations.observe(name, u, true)
 	if isActive(u) && a.needsStopCommand() && !u.service.hasStopCommand {
 		// Do not stop the unit. While the unit stays active, probes still detect it. After the unit file has been
@@ -87,8 +90,7 @@ func (c *Class) checkStopped(ctx context.Context, name, result string, before un
 		return failedStopResult(name)
 	}
 	if u.mountedPart != "" {
-		return agents.Failed(agents.GenericError, agents.StatusDone,
-			"systemd unit %s has stopped, but its part %s is still mounted; see systemctl status", name, u.mountedPart)
+		return mountedPartResult(name, u)
 	}
 	if c.mayRunHalfStarted(ctx, before.service, u) {
 		return c.undoStart(ctx, name, before.service.script)
@@ -153,4 +155,9 @@ func failedStopResult(name string) agents.Result {
 	return agents.Failed(agents.GenericError, agents.StatusDone,
 		"systemd unit %s may still be active because its stop command failed or was not seen to succeed; "+
 			"make sure that it is down, and then run systemctl reset-failed and a cleanup", name)
+}
+
+func mountedPartResult(name string, u unit) agents.Result {
+	return agents.Failed(agents.GenericError, agents.StatusDone,
+		"systemd unit %s has stopped, but its part %s is still mounted; see systemctl status", name, u.mountedPart)
 }

@@ -137,8 +137,9 @@ func (c *Class) Run(ctx context.Context, req agents.Request) agents.Result {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	recorded := c.primaryName(name)
-	if recorded != name {
-		c.resources.LoadOrStore(recorded, false) // The unit must count as a resource even if the alias has been removed.
+	if recorded != name || c.footprints.get(name).IsStopping {
+		// The unit must count as a resource even if its alias or its drop-in file has been removed.
+		c.resources.LoadOrStore(recorded, false)
 	}
 	r := c.runAction(ctx, parent, req, name)
 	// A resource can name its unit by an alias. The action above ran on the unit that the alias was last known to
@@ -256,6 +257,7 @@ func (c *Class) start(ctx context.Context, verb, name string) agents.Result {
 		return errorResult(verb, err)
 	}
 	c.footprints.observe(name, u)
+	c.unwatchIdleParts(ctx, name)
 	if u.deadPart != "" {
 		return deadPartResult(name, u)
 	}
@@ -292,9 +294,11 @@ func (c *Class) monitor(ctx context.Context, name string) agents.Result {
 		// The state "failed" does not prove that a stop has failed, because a unit can also be in that state after
 		// a successful stop. Therefore, report a failed stop only if the cluster has requested a stop.
 		return failedStopResult(name)
-	// In the next three cases the unit needs a stop, so it must not be reported as stopped.
+	// In the next four cases the unit needs a stop, so it must not be reported as stopped.
 	case awaitsRestart(u):
 		return agents.Failed(agents.GenericError, agents.StatusDone, "systemd unit %s has ended, and systemd is going to restart it", name)
+	case u.mountedPart != "" && c.footprints.get(name).IsStopping:
+		return mountedPartResult(name, u)
 	case u.leftoverPart != "":
 		return leftoverPartResult(name, u)
 	case c.mayRunHalfStarted(ctx, u.service, u):
