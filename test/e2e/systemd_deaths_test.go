@@ -88,5 +88,5 @@ func TestDeadDaemonIsRestartedDespiteRemainAfterExit(t *testing.T) {
 	})
 	c.checkDaemonsAreRestarted(t, "TERM", "systemd:named", "systemd:helped", "systemd:guessed")
 	c.crmConfigure(c.Node(1), "primitive unknown systemd:unknown\nlocation at-unknown unknown 100: node1")
-	c.awaitOutput(c.Node(1), "journalctl -u quorate-lrmd -o cat -g daemon.may.not.be.noticed", "unknown.service")
+	c.awaitOutput(c.Node(1), "journalctl -u quorate-lrmd -o cat -g might.not.notice", "unknown.service")
 }
