@@ -127,7 +127,7 @@ var mutants = []mutant{
 	{"a suspicion is never cleared", "gather.go", "c.suspects = c.suspects.minus(nodeSet{n})", "_ = n", "", ""},
 	{"penalties never expire", "penalty.go", "e.until = now + min(unit<<min(over-1, 10), penaltyMax)", "e.until = now + time.Hour", "one ring after the faults", ""},
 	{"a ring admits nodes that it cannot hear", "clique.go", "	if len(best) == len(all) {", "	if true {", "", "^TestOneWayLinksProduceStableRings$"},
-	{"a newcomer is not told that it is refused", "clique.go", "	return set\n}\n\n// requestReports requests", "	return nil\n}\n\n// requestReports requests", "", "^TestOneWayLinksProduceStableRings$"},
+	{"a newcomer is not told that it is refused", "clique.go", "			set = set.with(d.node)\n", "", "", "^TestOneWayLinksProduceStableRings$"},
 	{"the first accuser always wins", "clique.go", "return len(accused) > 1", "return false", "", "^TestRingExcludesNodeWithTwoBrokenLinks$"},
 	{"an accusation of dead nodes stays in doubt", "clique.go", "accused = accused.filter(c.consensus.has)", "_ = accused", "", "^TestDeadNodesAreRemovedWithoutWaitingForConsensus$"},
 	{"a local pause counts as silence of the peers", "link/link.go", "step = min(elapsed, 2*step)", "step = elapsed", "", "^TestResumedNodeDoesNotDeclarePeersDead$"},
