@@ -20,8 +20,7 @@ func (c *cluster) startWithBusyMount(stop string) {
 	c.crmConfigure(node, "primitive r0 systemd:app.target op monitor interval=10s op stop "+stop+"\nlocation home r0 100: node1")
 	c.awaitResourceOn("r0", node)
 	c.awaitIdle()
-	c.run(node, "systemd-run", "--quiet", "sh", "-c", "cd /srv/data && touch /run/busy && exec sleep 1000")
-	lab.Until(c.t, formTimeout, "the mount is busy", func() error { return c.try(node, "test", "-e", "/run/busy").Err() })
+	c.occupyDataMount(node)
 }
 
 // checkMountedOnce fails if both nodes have /srv/data mounted and no node has been fenced.

@@ -65,8 +65,7 @@ func TestBusyMountBlocksMoveOfSystemdTargetWithAnyDependency(t *testing.T) {
 				"srv-data.mount": "[Unit]\n" + tc.tie + "\n[Mount]\nWhat=tmpfs\nWhere=/srv/data\nType=tmpfs\n",
 			})
 			c.startGroupOnNode1("systemd:app.target")
-			c.run(c.Node(1), "systemd-run", "--quiet", "sh", "-c", "cd /srv/data && touch /run/busy && exec sleep 1000")
-			lab.Until(t, formTimeout, "the mount is busy", func() error { return c.try(c.Node(1), "test", "-e", "/run/busy").Err() })
+			c.occupyDataMount(c.Node(1))
 			c.run(c.Node(2), "crm_standby", "-N", "node1", "-v", "on")
 			c.awaitResourceOn("r0", c.Node(2))
 			lab.Until(t, formTimeout, "node2 has the mount", func() error { return c.try(c.Node(2), "mountpoint", "/srv/data").Err() })
@@ -135,7 +134,7 @@ func TestStalePIDFileDoesNotHarmAnotherProcess(t *testing.T) {
 // has failed. The cluster must not wait for the start timeout, even if the failed start has left a daemon running
 // in another cgroup.
 func TestFailedStartIsReportedBeforeTimeout(t *testing.T) {
-	for _, tc := range []struct{ name, launcher string }{{"control", ""}, {"another scope", "systemd-run --scope --quiet"}} {
+	for _, tc := range []struct{ name, launcher string }{{"control", ""}, {"another scope", inAnotherScope}} {
 		t.Run(tc.name, func(t *testing.T) {
 			c := clusterWithUnits(t, map[string]string{
 				"/usr/local/bin/appd": "#!/bin/sh\necho $$ >/run/appd.pid\nwhile :; do sleep 0.2; done\n",

@@ -156,8 +156,7 @@ func TestBusyMountBlocksMoveOfSystemdTarget(t *testing.T) {
 				"srv-data.mount": "[Unit]\nPartOf=app.target\n[Mount]\nWhat=tmpfs\nWhere=/srv/data\nType=tmpfs\n",
 			})
 			c.startGroupOnNode1("systemd:" + tc.unit)
-			c.run(c.Node(1), "systemd-run", "--quiet", "sh", "-c", "cd /srv/data && touch /run/busy && exec sleep 1000")
-			lab.Until(t, formTimeout, "the mount is busy", func() error { return c.try(c.Node(1), "test", "-e", "/run/busy").Err() })
+			c.occupyDataMount(c.Node(1))
 			c.run(c.Node(2), "crm_standby", "-N", "node1", "-v", "on")
 			c.awaitResourceOn("r0", c.Node(2))
 			if len(c.Fence().Records()) == 0 && c.try(c.Node(1), "mountpoint", "/srv/data").Err() == nil {
