@@ -18,8 +18,11 @@ import (
 // disconnects the node that runs the web group. That node must stop the group, and one of the other two nodes must
 // start it. After the network is repaired, the nodes must form one cluster again, and only one node may run the
 // group.
+//
+// Fencing is disabled, so the majority only waits for twice the time that the resources took to start (ADR 5). The
+// test therefore checks a duration and must not run in parallel. If another lab booted during the stops, they
+// could take longer than that wait.
 func TestMajorityTakesOverFromIsolatedNode(t *testing.T) {
-	t.Parallel()
 	for _, cut := range []struct {
 		name string
 		do   func(*lab.Node) error
