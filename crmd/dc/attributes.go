@@ -101,18 +101,19 @@ func attributesPath(n *peer.Node) string { return view.StatePath(n.UUID(), "tran
 // pathsToExpire returns the XPaths of the attributes to delete when a node's grace period has ended. Normally, all
 // of the node's transient attributes are deleted. A partition without quorum keeps most attributes of a lost node,
 // including the boot ID, which the DC needs to detect a reboot. However, another partition might fence the lost
-// node, so the attributes that a fencing would invalidate are still deleted.
+// node, so the record of its unfencing is still deleted. The same applies to a lost node whose fencing an
+// administrator has requested, because the request must still stand if the node returns.
 func (s *nodeStates) pathsToExpire(n *peer.Node) (paths []string) {
 	if !s.hasAttributes(n) {
 		return nil
 	}
 	mayAct := s.Quorum.Quorate || strings.EqualFold(s.Options.Text("no-quorum-policy"), "ignore")
-	if mayAct || s.hasLeftOnPurpose(n) || s.Seen.Attr(n.UUID(), nodes.BootIDAttr) == "" {
+	if mayAct && !s.AwaitsTermination(n.UUID()) || s.hasLeftOnPurpose(n) || s.Seen.Attr(n.UUID(), nodes.BootIDAttr) == "" {
 		return []string{attributesPath(n)}
 	}
 	for nv := range document.All(document.Child(s.NodeState(n.UUID()), "transient_attributes"), "nvpair") {
 		switch name := document.Get(nv, "name"); name {
-		case nodes.UnfencedAttr, "#digests-all", "#digests-secure", "terminate":
+		case nodes.UnfencedAttr, "#digests-all", "#digests-secure":
 			paths = append(paths, attributesPath(n)+"//nvpair[@name='"+name+"']")
 		}
 	}

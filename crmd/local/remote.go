@@ -200,7 +200,7 @@ func (l *Node) onRemoteSnapshot(r *remote, snap lrmd.Snapshot) {
 		l.Log(step.Info, "remote node attached", "node", r.name, "resources", len(r.history.Resources()))
 		l.forgetArrivals(r)
 		if l.hasRebooted(r, snap) {
-			r.erase("transient_attributes")
+			r.ownWrite(l.attributeErasure(r.name), nil)
 			l.Tell(alerts.NodeEvent(r.name, 0, "member"))
 		}
 	}

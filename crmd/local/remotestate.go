@@ -114,6 +114,16 @@ func (r *remote) erase(part string) {
 	r.ownWrite(cib.Request{Op: cib.OpDelete, XPath: view.StatePath(r.name, part)}, nil)
 }
 
+// attributeErasure returns the request that deletes the transient attributes of a remote node. A pending request to
+// fence the node is kept, and the DC deletes it after the fencing.
+func (l *Node) attributeErasure(name string) cib.Request {
+	path := view.StatePath(name, "transient_attributes")
+	if l.AwaitsTermination(name) {
+		return cib.Request{Op: cib.OpDeleteAll, XPath: path + "/*/nvpair[@name!='" + status.TerminateAttr + "']"}
+	}
+	return cib.Request{Op: cib.OpDelete, XPath: path}
+}
+
 // writeDisconnected records in the CIB that a remote node is disconnected. The argument clean is true if the
 // connection was still working when it was closed. The argument live is true if this node had a session with the
 // remote node at that time.
@@ -148,7 +158,7 @@ func (l *Node) writeDisconnected(r *remote, clean, live bool) {
 	// guest's live migration. The attributes are erased later if the node is fenced or turns out to have rebooted.
 	// For a node that is shutting down, see [Node.eraseAttrsOfDrained].
 	if !drained && (idle || !clean) {
-		r.erase("transient_attributes")
+		r.ownWrite(l.attributeErasure(r.name), nil)
 	}
 	l.Tell(alerts.NodeEvent(r.name, 0, "lost"))
 }
@@ -177,7 +187,7 @@ func (l *Node) eraseAttrsOfDrained(res lrmd.Result) {
 		return
 	}
 	if l.Seen.Attr(name, "shutdown") != "" && !l.heldElsewhere(name) {
-		l.ownWrite(l.unlessTakenOver(name, cib.Request{Op: cib.OpDelete, XPath: view.StatePath(name, "transient_attributes")}), nil)
+		l.ownWrite(l.unlessTakenOver(name, l.attributeErasure(name)), nil)
 	}
 }
 

@@ -13,6 +13,7 @@ import (
 	"github.com/quorate/quorate/crmd/history"
 	"github.com/quorate/quorate/crmd/internal/nodes"
 	"github.com/quorate/quorate/crmd/peer"
+	"github.com/quorate/quorate/pengine/status"
 )
 
 // Remotes returns the remote and guest nodes that have a node_state. The name of such a node is also its ID.
@@ -91,6 +92,14 @@ func RemoteState(name string, attrs ...string) *etree.Element {
 
 // StatePath returns the XPath of a child of a node's node_state.
 func StatePath(uuid, part string) string { return "/cib/status/node_state[@id='" + uuid + "']/" + part }
+
+// AwaitsTermination reports whether a node has a "terminate" attribute that no fencing has satisfied yet. Such an
+// attribute must not be deleted just because the node is unreachable or disconnected.
+func (c *Cluster) AwaitsTermination(uuid string) bool {
+	fencedAt := document.Get(c.NodeState(uuid), "node_fenced")
+	return status.IsFencingRequest(c.Seen.Attr(uuid, status.TerminateAttr)) && c.Options.Bool("stonith-enabled") &&
+		(fencedAt == "" || fencedAt == "0")
+}
 
 // HistoryPath returns the XPath of the history of a resource on a node.
 func HistoryPath(uuid, rsc string) string {

@@ -309,10 +309,14 @@ func (c *Cluster) wasFencedAsRequested(n *Node) bool {
 
 // isFencingRequested reports whether the node's terminate attribute requests fencing.
 func (n *Node) isFencingRequested() bool {
-	v, has := n.Attrs["terminate"]
-	if !has {
-		return false
-	}
+	return IsFencingRequest(n.Attrs[TerminateAttr])
+}
+
+// TerminateAttr is the transient node attribute with which an administrator requests the fencing of a node.
+const TerminateAttr = "terminate"
+
+// IsFencingRequest reports whether a value of the attribute [TerminateAttr] requests fencing.
+func IsFencingRequest(v string) bool {
 	if b, ok := value.Bool(v); ok {
 		return b
 	}
@@ -391,7 +395,8 @@ func (c *Cluster) unpackRemoteAttrs(n *Node, e *etree.Element) {
 	if r != nil && !r.Is(Managed) {
 		n.Maintenance = true
 	}
-	if n.Online && n.isFencingRequested() && c.Options.FencingEnabled && c.IsRunByQuorate() { // Pacemaker ignores the request.
+	if n.isFencingRequested() && n.mayBeUp() && c.Options.FencingEnabled && c.IsRunByQuorate() { // Pacemaker ignores the request.
+		n.RemoteAbsent = false // An idle machine must be fenced too.
 		c.FenceNode(n, "fencing was requested", false)
 	}
 	if v, has := n.Attrs["resource-discovery-enabled"]; has && !value.True(v) {
@@ -400,6 +405,14 @@ func (c *Cluster) unpackRemoteAttrs(n *Node, e *etree.Element) {
 			n.NoProbes = true
 		}
 	}
+}
+
+// mayBeUp reports whether the machine of a remote or guest node might be running, even if it is disconnected.
+func (n *Node) mayBeUp() bool {
+	if n.IsGuest() {
+		return n.Online || n.Connection.Launcher.Role == RoleStarted && !n.RemoteFenced
+	}
+	return n.Online || n.Connection != nil && !n.RemoteFenced
 }
 
 // unpackHistories unpacks the history of each remaining node that is ready. The result reports whether

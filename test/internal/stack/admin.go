@@ -111,6 +111,23 @@ func (w *world) fenceByHand(l Line) {
 	}, check)
 }
 
+// setTerminate sets the transient attribute "terminate", which asks the cluster to fence a node.
+func (w *world) setTerminate(l Line) {
+	target, via := w.pick(l.text("node", "node1")), w.adminNode(l, cibDaemon)
+	if via == nil || !target.on {
+		return
+	}
+	id := target.name
+	if target.remote == nil {
+		id = fmt.Sprint(target.id)
+	}
+	data := fmt.Sprintf(`<status><node_state id="%s"><transient_attributes id="%[1]s"><instance_attributes id="status-%[1]s">`+
+		`<nvpair id="status-%[1]s-terminate" name="terminate" value="true"/>`+
+		`</instance_attributes></transient_attributes></node_state></status>`, id)
+	target.fencingStatus.mustTerminate = true
+	w.submit(via.cib, cib.Request{Op: cib.OpModify, Section: "status", Data: []byte(data)}, func() {})
+}
+
 func (w *world) maintenance(l Line) {
 	w.configureFor(l, func(on bool) (string, string) {
 		var x xmlText

@@ -33,6 +33,7 @@ type fencingStatus struct {
 	healthySince  time.Duration // since when the machine has been healthy, or 0 if it is not
 	lastingCause  string        // a cause for fencing that lasts until a reset or a cleanup, such as a failed stop
 	requests      int           // the number of unanswered administrator requests to fence the machine
+	mustTerminate bool          // the administrator has set "terminate", and the machine has not gone down since
 	recoveredAt   time.Duration // when the machine last became healthy
 	falselyFenced bool          // a device has falsely reported fencing the machine since it booted
 	deception     deception     // whether the cluster may believe the latest false report
@@ -117,7 +118,7 @@ func (w *world) onBoot(m *machine) {
 func (w *world) onPowerLoss(m *machine, why string) {
 	w.noteNewWork()
 	w.noteFencingCause(m, why)
-	m.fencingStatus.lost = true
+	m.fencingStatus.lost, m.fencingStatus.mustTerminate = true, false
 	m.fencingStatus.hasUnaccountedServices = m.fencingStatus.hasUnaccountedServices || len(m.services) > 0
 	for _, s := range m.services {
 		s.spec.endedWithoutStop = true
@@ -402,7 +403,7 @@ func (w *world) causeToFence(m *machine) string {
 		return st.cause
 	case st.lastingCause != "":
 		return st.lastingCause
-	case st.requests > 0:
+	case st.requests > 0, st.mustTerminate:
 		return "the administrator asked for it"
 	case !m.isHealthy():
 		return "it is not a working member"
@@ -443,7 +444,7 @@ func (w *world) checkFencing(by, target *machine, op string) {
 	known := slices.ContainsFunc(present, isInformed) && !slices.ContainsFunc(present, isUnsure)
 	// A clean shutdown does not prove that the node is safe if a resource was migrating to it. This
 	// holds even if the resource never arrived, because the cluster cannot know that.
-	known = known && (st.downBy != orderlyShutdown || len(st.incoming) == 0)
+	known = known && (st.downBy != orderlyShutdown || len(st.incoming) == 0 && !st.mustTerminate)
 	noun := "a node"
 	if target.remote != nil {
 		noun = "a remote node"
@@ -455,6 +456,16 @@ func (w *world) checkFencing(by, target *machine, op string) {
 	case w.causeToFence(target) == "" && inSameGroup(by, target):
 		w.fail("G3", noun+" was fenced without a cause", "%s by %s", target.name, by.name)
 	}
+}
+
+// checkTerminations checks that a machine goes down in time after the administrator has set "terminate" for it. It
+// reports whether such a machine is still up.
+func (w *world) checkTerminations() bool {
+	i := slices.IndexFunc(w.machines, func(m *machine) bool { return m.fencingStatus.mustTerminate })
+	if i >= 0 && w.now > w.faultsUntil+recoveryTime {
+		w.fail("G4", "a requested fencing was dropped", "%s", w.machines[i].name)
+	}
+	return i >= 0
 }
 
 // checkReset checks that a machine has a valid reason to reset itself: either fencing it would be justified, or it

@@ -6,7 +6,8 @@ package stack
 import "fmt"
 
 // changeConnection edits the connection of the remote node. The argument "do" selects the edit: "disable" stops
-// the connection, and "set" changes a reloadable parameter.
+// the connection, and "set" changes a reloadable parameter. If the step has a duration, a disabled connection is
+// enabled again after that time.
 func (w *world) changeConnection(l Line) {
 	const name = "far"
 	if w.machine(name) == nil {
@@ -15,7 +16,13 @@ func (w *world) changeConnection(l Line) {
 	conn := &resource{name: name, kind: "primitive"}
 	switch l.text("do", "") {
 	case "disable":
-		w.configure(l, "", conn.attribute("meta_attributes", "meta", "target-role", "Stopped"))
+		w.configureFor(l, func(on bool) (string, string) {
+			role := "Started"
+			if on {
+				role = "Stopped"
+			}
+			return "", conn.attribute("meta_attributes", "meta", "target-role", role)
+		})
 	case "set":
 		w.configure(l, "", conn.attribute("instance_attributes", "params", "reconnect_interval", fmt.Sprint(30+w.script.next, "s")))
 	}

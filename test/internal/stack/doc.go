@@ -91,7 +91,8 @@
 //	fence node action       maintenance for                   standby node for
 //	move resource to        ban resource node for             disable resource for
 //	set resource reload     ticket revoke                     add-node, remove-node node
-//	unmanage resource node for                                connection do
+//	unmanage resource node for                                connection do for
+//	terminate node
 //
 // By default, a step waits until the cluster is idle. With the argument "healed", the step also waits until all
 // earlier faults have ended. With the argument "after", the step waits for a fixed time instead of waiting for an

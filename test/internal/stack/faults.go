@@ -31,6 +31,7 @@ func stepTable() map[string]func(*world, Line) {
 		"cleanup":       (*world).cleanUp,
 		"clear-history": (*world).clearHistory,
 		"fence":         (*world).fenceByHand,
+		"terminate":     (*world).setTerminate,
 		"maintenance":   (*world).maintenance,
 		"unmanage":      (*world).unmanage,
 		"standby":       (*world).standby,

@@ -144,6 +144,7 @@ const tickInterval = time.Second
 func (w *world) tick() {
 	w.updateFencingStatus()
 	owed := w.checkRecovery()
+	owed = w.checkTerminations() || owed
 	if w.script.done() && w.now > w.faultsUntil {
 		switch {
 		case !owed && w.isQuietFor(25*time.Second+5*w.cfg.token) && w.now > w.faultsUntil+25*time.Second:
