@@ -135,38 +135,52 @@ func (c *changeLog) write(records []byte) error {
 	return nil
 }
 
-// readPart returns the bodies of the complete records in a log file.
-func readPart(dir string, n int) ([][]byte, error) {
+// setAside renames log files so that they are no longer read, but remain available for inspection.
+func (c *changeLog) setAside(parts []int) {
+	for _, n := range parts {
+		path := filepath.Join(c.dir, partName(n))
+		_ = os.Rename(path, path+".broken") // If this fails, the next Load reports the damage again.
+	}
+}
+
+// readPart returns the bodies of the intact records at the beginning of a log file, and reports whether a damaged
+// record follows them.
+func readPart(dir string, n int) (bodies [][]byte, damaged bool, err error) {
 	f, err := os.OpenFile(filepath.Join(dir, partName(n)), os.O_RDONLY|unix.O_NOFOLLOW|unix.O_NONBLOCK, 0)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, nil // the file was removed in the meantime
+		return nil, false, nil // the file was removed in the meantime
 	}
 	if err != nil {
-		return nil, fmt.Errorf("disk: open the change log: %w", err)
+		return nil, false, fmt.Errorf("disk: open the change log: %w", err)
 	}
 	defer f.Close()
 	data, err := io.ReadAll(io.LimitReader(f, 4*maxFile))
 	if err != nil {
-		return nil, fmt.Errorf("disk: read %s: %w", partName(n), err)
+		return nil, false, fmt.Errorf("disk: read %s: %w", partName(n), err)
 	}
-	var bodies [][]byte
 	for {
 		body, rest, ok := cutRecord(data)
 		if !ok {
-			return bodies, nil
+			return bodies, isDamaged(data), nil
 		}
 		bodies, data = append(bodies, body), rest
 	}
 }
 
 // Changes iterates over the logged changes in a directory, newest first.
-func Changes(dir string) iter.Seq2[Change, error] {
+func Changes(dir string) iter.Seq2[Change, error] { return readChanges(dir, func(int) {}) }
+
+// readChanges is like [Changes], but also calls onDamage with the number of each damaged log file that it reads.
+func readChanges(dir string, onDamage func(part int)) iter.Seq2[Change, error] {
 	return func(yield func(Change, error) bool) {
 		for _, n := range slices.Backward(listParts(dir)) {
-			bodies, err := readPart(dir, n)
+			bodies, damaged, err := readPart(dir, n)
 			if err != nil {
 				yield(Change{}, err)
 				return
+			}
+			if damaged {
+				onDamage(n)
 			}
 			for _, body := range slices.Backward(bodies) {
 				ch, err := decodeRecord(body)
@@ -178,19 +192,19 @@ func Changes(dir string) iter.Seq2[Change, error] {
 	}
 }
 
-// changesSince returns the logged changes that follow a particular CIB file, oldest first. The CIB file is
-// identified by its digest.
+// changesSince returns the changes that follow a particular CIB file, oldest first. The argument log yields the
+// logged changes, newest first. The CIB file is identified by its digest.
 //
 // The argument isCurrentFile is true if the CIB file is cib.xml, and false if it is a backup. If the log shows
 // that a newer cib.xml once existed, someone has replaced cib.xml with an older file. In that case changesSince
 // returns no changes for cib.xml. An administrator might have restored the older file on purpose, and replaying
 // the log would undo the restore.
-func changesSince(dir, digest string, isCurrentFile bool) ([]Change, error) {
+func changesSince(log iter.Seq2[Change, error], digest string, isCurrentFile bool) ([]Change, error) {
 	var list []Change
 	if digest == "" {
 		return nil, nil
 	}
-	for ch, err := range Changes(dir) {
+	for ch, err := range log {
 		if err != nil {
 			return nil, err
 		}

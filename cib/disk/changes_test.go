@@ -135,6 +135,40 @@ func TestLoadIgnoresIncompleteLogRecord(t *testing.T) {
 	checkLoads(t, s.dir, v[3])
 }
 
+// This test changes one byte at a time in the synced records of the log. Load must report the damage until cib.xml
+// has been rewritten, and no longer after that.
+func TestLoadReportsDamagedLogRecord(t *testing.T) {
+	s, v := open(t, t.TempDir()), growingVersions(5)
+	for _, root := range v[:4] {
+		add(t, s, root)
+	}
+	log := filepath.Join(s.dir, partName(1))
+	intact, err := os.ReadFile(log)
+	if err != nil {
+		t.Fatal(err)
+	}
+	// Damage to the end marker of the last record cannot be told from an interrupted write.
+	for n := 0; n < bytes.LastIndex(intact, []byte(recordEnd)); n += 5 {
+		damaged := slices.Clone(intact)
+		damaged[n] ^= 1
+		if err := os.WriteFile(log, damaged, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if root, notes := open(t, s.dir).Load(); len(notes) == 0 {
+			t.Fatalf("byte %d: epoch %d was loaded without a report", n, epoch(t, root))
+		}
+	}
+	next := open(t, s.dir)
+	if root, notes := next.Load(); len(notes) != 1 || epoch(t, root) != 3 {
+		t.Fatalf("got epoch %d and the notes %v, want epoch 3 and one note", epoch(t, root), notes)
+	}
+	add(t, next, v[4])
+	checkLoads(t, s.dir, v[4])
+	if _, err := os.Stat(log + ".broken"); err != nil {
+		t.Error(err)
+	}
+}
+
 // No matter which sync call fails, every version that Add reported as stored must be
 // loadable afterwards.
 func TestStoredChangesSurviveFsyncFailure(t *testing.T) {

@@ -60,6 +60,9 @@ type Store struct {
 	digest       string // digest of cib.xml; cleared once a log record refers to it
 	size         int    // size of cib.xml in bytes
 	pendingBytes int    // bytes of changes that are not in cib.xml yet
+	// damagedParts lists the log files in which Load found damage. They stay in place until cib.xml has been
+	// rewritten, so that a restart before then reports the damage again.
+	damagedParts []int
 }
 
 // A Note describes a problem that Load found, or how Load recovered from it.
@@ -102,6 +105,7 @@ func (s *Store) path() string { return filepath.Join(s.dir, "cib.xml") }
 func (s *Store) Load() (*etree.Element, []Note) {
 	var notes []Note
 	s.stored, s.mark, s.consistent, s.digest, s.pendingBytes = nil, Mark{}, false, "", 0
+	s.damagedParts = nil
 	older := s.listBackups()
 	s.next = 0
 	if len(older) > 0 {
@@ -134,7 +138,11 @@ func (s *Store) Load() (*etree.Element, []Note) {
 
 // replay applies the logged changes to a document that was read from a file.
 func (s *Store) replay(f file, latest bool, notes []Note) (*etree.Element, []Note) {
-	list, err := changesSince(s.dir, f.digest, latest)
+	log := readChanges(s.dir, func(part int) {
+		s.damagedParts = append(s.damagedParts, part)
+		notes = append(notes, Note{partName(part), "a record of the change log is damaged; it and the later records of that file were skipped", ErrDamaged})
+	})
+	list, err := changesSince(log, f.digest, latest)
 	if err != nil {
 		notes = append(notes, Note{s.dir, "the change log is damaged", err})
 	}
@@ -154,7 +162,7 @@ func (s *Store) replay(f file, latest bool, notes []Note) (*etree.Element, []Not
 		root = next
 	}
 	s.stored, s.mark, s.digest = withoutStatus(root), f.mark.withChanges(list), f.digest
-	s.consistent = latest && len(list) == 0 && f.digest != ""
+	s.consistent = latest && len(list) == 0 && f.digest != "" && len(s.damagedParts) == 0
 	if s.consistent {
 		s.size = f.size
 	} else {
@@ -380,6 +388,8 @@ func (s *Store) save(v Marked) error {
 	}
 	s.stored, s.consistent, s.digest, s.size, s.pendingBytes = withoutStatus(root), true, storedDigest(data), len(data), 0
 	s.mark, s.next = v.Mark, next
+	s.log.setAside(s.damagedParts)
+	s.damagedParts = nil
 	s.rememberFile()
 	return nil
 }

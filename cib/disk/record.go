@@ -27,6 +27,9 @@ import (
 // set.
 const recordHead = "change %08x %d\n"
 
+// recordEnd is the text with which every record ends.
+const recordEnd = "</change>\n"
+
 // maxHead is the maximum length of the first line of a record.
 const maxHead = 64
 
@@ -57,7 +60,7 @@ func (c *changeLog) appendRecord(b []byte, base string, old *etree.Element, v Ma
 	if len(b) == empty {
 		return b[:begin]
 	}
-	b = append(c.patches.AppendCompact(b, next, old), "</change>\n"...)
+	b = append(c.patches.AppendCompact(b, next, old), recordEnd...)
 	body := b[begin:]
 	return slices.Insert(b, begin, fmt.Appendf(nil, recordHead, crc32.Checksum(body, castagnoli()), len(body))...)
 }
@@ -76,6 +79,15 @@ func cutRecord(data []byte) (body, rest []byte, ok bool) {
 	}
 	body, rest = data[line:line+n], data[line+n:]
 	return body, rest, crc32.Checksum(body, castagnoli()) == sum
+}
+
+// isDamaged reports whether data, which does not begin with an intact record, was damaged after it had been
+// written. The alternative is a write that a power loss interrupted. The missing blocks of such a write read as
+// zeros or lie beyond the end of the file, and a record never contains a zero byte. A record whose end comes before
+// the first zero byte was therefore written completely.
+func isDamaged(data []byte) bool {
+	written, _, _ := bytes.Cut(data, []byte{0})
+	return bytes.Contains(written, []byte(recordEnd))
 }
 
 // A Change is one logged change of the configuration.

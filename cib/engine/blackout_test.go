@@ -4,8 +4,10 @@
 package engine
 
 import (
+	"bytes"
 	"fmt"
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -83,6 +85,39 @@ func TestLongTicketNamesDoNotCauseDataLoss(t *testing.T) {
 				c.start(0, 1, 2)
 				if !strings.Contains(text(t, c.engines[0]), `id="acknowledged"`) {
 					t.Errorf("a write that was acknowledged with quorum is lost: %v", notes)
+				}
+			})
+		})
+	}
+}
+
+// This test checks that a node whose disk has damaged an acknowledged write no longer counts as a voter. Node 3
+// misses some writes, and all nodes lose power. One byte is then damaged on the disk of node 2, which starts
+// together with node 3.
+func TestNodeWithDamagedFileIsNoVoter(t *testing.T) {
+	for name, pattern := range map[string]string{"control": "cib.xml", "change log": "changes-*.log"} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				c := newBlackoutCluster(t)
+				c.net.Split([]messaging.NodeID{1, 2}, []messaging.NodeID{3})
+				time.Sleep(2 * settleLatest)
+				for _, id := range []string{"second", "third", "fourth"} {
+					c.must(create(t.Context(), c.engines[0], id))
+				}
+				c.losePower()
+
+				files, err := filepath.Glob(filepath.Join(c.dirs[1], pattern))
+				c.must(err)
+				for _, file := range files {
+					data, err := os.ReadFile(file)
+					c.must(err)
+					from := map[string]string{"control": "first", "change log": "second"}[name]
+					c.must(os.WriteFile(file, bytes.Replace(data, []byte(from), []byte("X"+from[1:]), 1), 0o600))
+				}
+				c.start(1, 2)
+				isVoter := strings.Contains(c.engines[1].disk.mark.Base, `"voter":true`)
+				if isVoter && !strings.Contains(text(t, c.engines[1]), `id="fourth"`) {
+					t.Error("node 2 has lost acknowledged writes, and still counts as a voter")
 				}
 			})
 		})
