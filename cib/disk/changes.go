@@ -53,10 +53,10 @@ func newChangeLog(dir string) changeLog {
 func partName(n int) string { return fmt.Sprintf("changes-%d.log", n) }
 
 // listParts returns the numbers of the log files in a directory, oldest first.
-func listParts(dir string) []int {
+func listParts(dir string) ([]int, error) {
 	entries, err := os.ReadDir(dir)
-	if err != nil {
-		return nil
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, fmt.Errorf("disk: list the change log: %w", err)
 	}
 	var list []int
 	for _, e := range entries {
@@ -66,13 +66,16 @@ func listParts(dir string) []int {
 		}
 	}
 	slices.Sort(list)
-	return list
+	return list, nil
 }
 
 // startPart creates the next log file and removes the oldest files beyond maxParts.
 func (c *changeLog) startPart() error {
 	c.closePart()
-	old := listParts(c.dir)
+	old, err := listParts(c.dir)
+	if err != nil {
+		return err
+	}
 	if len(old) > 0 {
 		c.n = max(c.n, old[len(old)-1])
 	}
@@ -173,7 +176,12 @@ func Changes(dir string) iter.Seq2[Change, error] { return readChanges(dir, func
 // readChanges is like [Changes], but also calls onDamage with the number of each damaged log file that it reads.
 func readChanges(dir string, onDamage func(part int)) iter.Seq2[Change, error] {
 	return func(yield func(Change, error) bool) {
-		for _, n := range slices.Backward(listParts(dir)) {
+		parts, err := listParts(dir)
+		if err != nil {
+			yield(Change{}, err)
+			return
+		}
+		for _, n := range slices.Backward(parts) {
 			bodies, damaged, err := readPart(dir, n)
 			if err != nil {
 				yield(Change{}, err)

@@ -261,7 +261,8 @@ func TestChangeLogKeepsLimitedHistory(t *testing.T) {
 		add(t, s, root)
 		last = root
 	}
-	if n := len(listParts(s.dir)); n != maxParts {
+	parts, _ := listParts(s.dir)
+	if n := len(parts); n != maxParts {
 		t.Errorf("%d parts, want %d", n, maxParts)
 	}
 	checkLoads(t, s.dir, last)

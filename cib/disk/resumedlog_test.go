@@ -26,7 +26,7 @@ func TestLoggingResumesAfterDirectoryWasRemoved(t *testing.T) {
 			for _, root := range v[2:] {
 				add(t, s, root)
 			}
-			if len(listParts(s.dir)) == 0 {
+			if parts, _ := listParts(s.dir); len(parts) == 0 {
 				t.Error("four further changes have not created a change log")
 			}
 			if err := s.Settle(); err != nil {

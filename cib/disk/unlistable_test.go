@@ -1,0 +1,62 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package disk
+
+import (
+	"fmt"
+	"os"
+	"runtime"
+	"testing"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/quorate/quorate/cib/document"
+)
+
+// enforceFileModes makes file permissions apply to the calling goroutine even if it runs as root. The thread ends
+// together with the goroutine, because it stays locked.
+func enforceFileModes(t *testing.T) {
+	t.Helper()
+	runtime.LockOSThread()
+	header := unix.CapUserHeader{Version: unix.LINUX_CAPABILITY_VERSION_3}
+	var none [2]unix.CapUserData
+	if err := unix.Capset(&header, &none[0]); err != nil {
+		t.Skip("cannot drop capabilities:", err)
+	}
+}
+
+// This test checks that Load reports a problem if it cannot list the change log. Without a note, the engine keeps
+// the node's voter flag although the loaded document lacks a stored change.
+func TestLoadReportsUnlistableChangeLog(t *testing.T) {
+	for name, mode := range map[string]os.FileMode{"control": 0o700, "the directory cannot be listed": 0o300} {
+		t.Run(name, func(t *testing.T) {
+			enforceFileModes(t)
+			dir := t.TempDir()
+			s, err := Open(dir, 0)
+			if err != nil {
+				t.Fatal(err)
+			}
+			for epoch := 1; epoch <= 2; epoch++ { // The second version is only in the change log.
+				root, err := document.Parse(fmt.Appendf(nil, `<cib admin_epoch="0" epoch="%d" num_updates="0"><configuration/><status/></cib>`, epoch))
+				if err == nil {
+					err = s.Add(root)
+				}
+				if err != nil {
+					t.Fatal(err)
+				}
+			}
+			if err := os.Chmod(dir, mode); err != nil {
+				t.Fatal(err)
+			}
+			t.Cleanup(func() { _ = os.Chmod(dir, 0o700) })
+			if s, err = Open(dir, 0); err != nil {
+				t.Fatal(err)
+			}
+			root, notes := s.Load()
+			if epoch := document.Get(root, "epoch"); epoch != "2" && len(notes) == 0 {
+				t.Errorf("Load returned epoch %s instead of 2, and reported no problem", epoch)
+			}
+		})
+	}
+}
