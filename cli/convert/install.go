@@ -20,6 +20,7 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/client"
+	"github.com/quorate/quorate/cib/disk"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cli/cibsource"
 	"github.com/quorate/quorate/cli/convert/plan"
@@ -105,18 +106,7 @@ func (c *conversion) checkInstallable(p *plan.Plan) error {
 
 func (c *conversion) installStopped(files []file, root *etree.Element) error {
 	path := filepath.Join(c.io.Paths.CIBDir(), "cib.xml")
-	// Choose the version of the new CIB. If this node has no CIB yet, keep the low initial version, so
-	// that a running cluster's CIB wins when the node joins. If the conversion replaces a CIB,
-	// increase admin_epoch, so that the new CIB wins over the other nodes' copies.
-	//
-	// With --at-start, an existing CIB that has no resources is treated as if the node had no CIB. The daemons
-	// create such an empty CIB if they start before the node is configured.
-	if data, err := os.ReadFile(path); err == nil {
-		if old, err := document.Parse(data); err == nil && (!c.atStart || hasResources(old)) {
-			admin, _, _ := document.Versions(old)
-			document.SetVersions(root, admin+1, 1, 0)
-		}
-	}
+	c.setVersion(root)
 	if err := c.backUp(nil); err != nil {
 		return err
 	}
@@ -130,9 +120,25 @@ func (c *conversion) installStopped(files []file, root *etree.Element) error {
 	})
 }
 
-func hasResources(root *etree.Element) bool {
-	resources := document.Section(root, "resources")
-	return resources != nil && len(resources.ChildElements()) > 0
+// setVersion chooses the version of a converted CIB that is about to be installed on a stopped node.
+//
+// A new CIB normally keeps its low initial version, so that a running cluster's CIB wins when the node joins. It
+// gets a higher admin_epoch only if an administrator replaces a CIB that has been in use. It then wins over the
+// other nodes' copies, however recent they are. Repeating a conversion does not raise admin_epoch again.
+func (c *conversion) setVersion(root *etree.Element) {
+	old, err := disk.ReadLatest(c.io.Paths.CIBDir())
+	if c.atStart || err != nil {
+		return
+	}
+	admin, epoch, _ := document.Versions(old)
+	if hasBeenUsed := epoch > 1; hasBeenUsed {
+		admin++
+	}
+	document.SetVersions(root, admin, 1, 0)
+	if admin > 0 {
+		c.io.Errorf("warning: when this node starts, its new CIB may replace that of the other nodes, " +
+			"including any changes that they make until then\n")
+	}
 }
 
 // chownLikeDir changes the owner of a file to the owner of its directory, the daemon user.
