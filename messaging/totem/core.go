@@ -48,6 +48,7 @@ type Core struct {
 	transMemb     nodeSet // members of the installed ring that move on to the new ring
 	proc, failed  nodeSet
 	consensus     nodeSet       // nodes whose JOIN matches ours
+	silence       silence       // how long the candidates have sent no JOIN
 	announced     nodeSet       // nodes that announced that they are leaving
 	suspects      nodeSet       // nodes that the link layer considers dead
 	maxRingSeq    uint64        // highest ring sequence number seen

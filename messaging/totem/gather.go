@@ -19,6 +19,9 @@ const joinsBeforeAlone = 2
 // enterGather starts or restarts the negotiation of the next membership.
 func (c *Core) enterGather(why string) {
 	c.stats.GatherEntered++
+	if c.state != Gather {
+		c.silence.reset()
+	}
 	c.setState(Gather, why)
 	c.stats.lastToken = 0
 	c.next, c.retrans, c.stored, c.loop = nil, nil, nil, nil
@@ -33,6 +36,7 @@ func (c *Core) enterGather(why string) {
 		c.proc, c.failed = nodeSet{c.self}, nil // a faulty member sent bogus node IDs
 	}
 	c.consensus = nodeSet{c.self}
+	c.silence.beginRound(c.now, c.candidates().minus(c.consensus))
 	c.stopTimer(TimerToken)
 	c.stopTimer(TimerRetransmit)
 	c.stopTimer(TimerHold)
@@ -66,6 +70,12 @@ func (c *Core) onJoinTimer() {
 		return
 	}
 	c.joins++
+	if silent := c.silence.overdue(c.now, c.cfg.Consensus, c.candidates()); len(silent) > 0 {
+		c.stats.ConsensusLost++
+		c.failed = c.failed.union(silent)
+		c.enterGather("no answer from " + silent.names())
+		return
+	}
 	c.startJoin()
 	c.checkConsensus()
 }
@@ -78,6 +88,7 @@ func (c *Core) onJoin(from messaging.NodeID, j *wire.Join) {
 		return
 	}
 	c.observeRingSeq(j.RingSeq)
+	c.silence.heard(from)
 	repeated := c.reports.of(from).equal(j.Deaf)
 	c.reports.update(from, j.Deaf)
 	switch c.state {

@@ -103,6 +103,7 @@ func (c *Core) detectPause() {
 	}
 	c.stats.Pauses++
 	c.flushUntil = c.now + flushTime
+	c.silence.reset() // This process could not hear anyone during the pause.
 	c.notice("process_paused", "", "", gap.Round(time.Millisecond).String())
 }
 
