@@ -235,7 +235,7 @@ func (f *adminFlags) send(ctx context.Context, io *cli.IO, req cib.Request) erro
 	if err != nil {
 		return noConnection(err)
 	}
-	defer func() { _ = store.Close() }()
+	defer closeInBackground(store)
 	if f.node != "" {
 		if err := checkNodeKnown(ctx, store, f.node); err != nil {
 			return err
