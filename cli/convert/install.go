@@ -43,6 +43,13 @@ func (c *conversion) checksumFile() file {
 	return file{c.io.Paths.Abs("/etc/corosync/converted.sha256"), sums, 0o600}
 }
 
+// isConverted reports whether the heartbeat or cman files are the ones that this node converted last.
+func (c *conversion) isConverted() bool {
+	now := c.checksumFile()
+	applied, err := os.ReadFile(now.path)
+	return err == nil && bytes.Equal(applied, now.data)
+}
+
 // isConfigured reports whether the node already has a corosync.conf. It also prints a warning if the heartbeat or
 // cman files have changed after they were converted. The changed files are not converted again, because a second
 // conversion would overwrite any changes made with crm.
@@ -50,8 +57,7 @@ func (c *conversion) isConfigured() (bool, error) {
 	if _, err := os.Stat(c.io.Paths.CorosyncConf()); errors.Is(err, fs.ErrNotExist) {
 		return false, nil
 	}
-	now := c.checksumFile()
-	if applied, _ := os.ReadFile(now.path); !bytes.Equal(applied, now.data) {
+	if !c.isConverted() {
 		c.io.Errorf("warning: the files in %s are ignored, because their current content has not been converted; "+
 			"the cluster uses the existing %s and CIB. To use the ignored files, run `quorate convert %s --apply` on each node\n",
 			c.from, c.io.Paths.CorosyncConf(), c.stack)
@@ -123,22 +129,22 @@ func (c *conversion) installStopped(files []file, root *etree.Element) error {
 // setVersion chooses the version of a converted CIB that is about to be installed on a stopped node.
 //
 // A new CIB normally keeps its low initial version, so that a running cluster's CIB wins when the node joins. It
-// gets a higher admin_epoch only if an administrator replaces a CIB that has been in use. It then wins over the
-// other nodes' copies, however recent they are. Repeating a conversion does not raise admin_epoch again.
+// gets a higher admin_epoch only if an administrator replaces a CIB with the result of files that this node has not
+// converted yet. It then wins over the other nodes' copies, however recent they are. Nodes that convert the same
+// sequence of files thus get the same admin_epoch, no matter how often each of them repeats a conversion.
 func (c *conversion) setVersion(root *etree.Element) {
 	old, err := disk.ReadLatest(c.io.Paths.CIBDir())
 	if c.atStart || err != nil {
 		return
 	}
-	admin, epoch, _ := document.Versions(old)
-	if hasBeenUsed := epoch > 1; hasBeenUsed {
+	admin, _, _ := document.Versions(old)
+	if !c.isConverted() {
 		admin++
+		c.io.Errorf("warning: when this node starts, its new CIB replaces that of the other nodes, including any " +
+			"changes that they make until then, unless you run this command on them too\n")
 	}
-	document.SetVersions(root, admin, 1, 0)
-	if admin > 0 {
-		c.io.Errorf("warning: when this node starts, its new CIB may replace that of the other nodes, " +
-			"including any changes that they make until then\n")
-	}
+	_, epoch, _ := document.Versions(root)
+	document.SetVersions(root, admin, epoch, 0)
 }
 
 // chownLikeDir changes the owner of a file to the owner of its directory, the daemon user.
