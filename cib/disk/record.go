@@ -84,10 +84,12 @@ func cutRecord(data []byte) (body, rest []byte, ok bool) {
 // isDamaged reports whether data, which does not begin with an intact record, was damaged after it had been
 // written. The alternative is a write that a power loss interrupted. The missing blocks of such a write read as
 // zeros or lie beyond the end of the file, and a record never contains a zero byte. A record whose end comes before
-// the first zero byte was therefore written completely.
+// the first zero byte was therefore written completely. A record contains no other control characters
+// either, except for white space.
 func isDamaged(data []byte) bool {
 	written, _, _ := bytes.Cut(data, []byte{0})
-	return bytes.Contains(written, []byte(recordEnd))
+	isBinary := func(b byte) bool { return b < ' ' && b != '\n' && b != '\t' && b != '\r' }
+	return bytes.Contains(written, []byte(recordEnd)) || slices.ContainsFunc(written, isBinary)
 }
 
 // A Change is one logged change of the configuration.
