@@ -4,6 +4,7 @@
 package engine_test
 
 import (
+	"fmt"
 	"net/netip"
 	"testing"
 	"testing/synctest"
@@ -14,83 +15,96 @@ import (
 	"github.com/quorate/quorate/messaging/link"
 )
 
-// A pauseCase describes a five-node cluster in which node 5 can stop receiving packets, and node 4 can start, stop
-// or lose power soon afterward. Nodes 1 to 3 stay healthy and have quorum throughout.
+// pauseToken is the token timeout in the tests of this file.
+const pauseToken = 10 * time.Second
+
+// A pauseCase describes a five-node cluster in which something happens to node 5, and then to node 4. Nodes 1 to 3
+// stay healthy. An event is "deaf" (the node sends packets but receives none), "off" (it loses power), "start" or
+// "stop".
 type pauseCase struct {
-	token  time.Duration
-	isDeaf bool          // node 5 sends packets but receives none; otherwise it loses power
-	event  string        // what node 4 does: "start", "stop", "crash" or ""
-	after  time.Duration // the time from the fault of node 5 to the event
+	first, second string
+	after         time.Duration // the time between the events
+	// ignoresDeafFlag makes the nodes ignore a peer's report that it receives nothing, as older releases do.
+	ignoresDeafFlag bool
 }
 
-// measurePause returns the time from the fault of node 5 until node 1 has a new ring.
+// measurePause returns the time from the first event until node 1 has a new ring.
 func (p pauseCase) measurePause(t *testing.T) (pause time.Duration) {
 	synctest.Test(t, func(t *testing.T) {
 		l := conformance.NewLab(t, 5)
 		l.Hub.Delay = 50 * time.Microsecond
 		l.Tune = func(c *engine.Config) { // Derive the timers from the token timeout, as messagingd does.
-			c.Totem.Token = p.token
+			c.Totem.Token = pauseToken
 			c.Totem.Derive()
-			c.Totem.Patience = min(2*p.token, max(c.Totem.Consensus, 2*time.Second))
-			c.Link = link.DefaultConfig(p.token)
-			c.Link.CheckLoss, c.Link.Interval = true, link.LoneInterval(p.token)
-			c.Link.NodeLimit = link.NodeLimit(p.token, c.Link)
+			c.Totem.Patience = c.Totem.Consensus
+			c.Link = link.DefaultConfig(pauseToken)
+			c.Link.CheckLoss, c.Link.Interval = !p.ignoresDeafFlag, link.LoneInterval(pauseToken)
+			c.Link.NodeLimit = link.NodeLimit(pauseToken, c.Link)
 		}
 		l.StartAll()
 		defer l.StopAll()
 		l.AwaitWhole()
-		if p.event == "start" {
+		if p.second == "start" {
 			l.Stop(4)
 		}
-		<-time.After(time.Minute)
+		<-time.After(pauseToken)
 		before, err := l.Nodes[1].Bus.Status(t.Context())
 		if err != nil {
 			t.Fatal(err)
 		}
-		began, event := time.Now(), p.event
-		deaf, fourth := conformance.AddrOf(5), conformance.AddrOf(4)
-		drop := func(src, dst netip.Addr) bool { return dst == deaf || src == deaf && !p.isDeaf }
-		l.Hub.SetDrop(drop)
+		drops := func(event string, node, src, dst netip.Addr) bool {
+			return event == "deaf" && dst == node || event == "off" && (dst == node || src == node)
+		}
+		began, pending := time.Now(), p.second
+		l.Hub.SetDrop(func(src, dst netip.Addr) bool {
+			return drops(p.first, conformance.AddrOf(5), src, dst) ||
+				time.Since(began) >= p.after && drops(p.second, conformance.AddrOf(4), src, dst)
+		})
 		for ; pause < 5*time.Minute; pause = time.Since(began) {
 			if s, err := l.Nodes[1].Bus.Status(t.Context()); err != nil || s.View.Ring != before.View.Ring {
 				return
 			}
 			if pause >= p.after {
-				switch event {
+				switch pending {
 				case "start":
 					l.Start(4)
 				case "stop":
 					l.Stop(4)
-				case "crash":
-					l.Hub.SetDrop(func(src, dst netip.Addr) bool { return drop(src, dst) || src == fourth || dst == fourth })
 				}
-				event = ""
+				pending = ""
 			}
-			<-time.After(10 * time.Millisecond)
+			<-time.After(50 * time.Millisecond)
 		}
 	})
 	return pause
 }
 
-// This test checks that the ring forms again before the watchdog leases of the healthy nodes expire. A lease lasts
-// token + 2 × consensus + 1 s. The removal of a node that receives nothing uses up almost all of that time, so a
-// further change of the proposed membership must not prolong the wait for that node.
-func TestRingFormsBeforeWatchdogLeasesExpire(t *testing.T) {
-	const token = 10 * time.Second
-	for name, p := range map[string]pauseCase{
-		"control with only the one-way fault": {token: token, isDeaf: true},
-		"control with two power losses":       {token: token, event: "crash", after: 9 * time.Second},
-		"control with power loss and start":   {token: token, event: "start", after: 9 * time.Second},
-		"another node starts":                 {token: token, isDeaf: true, event: "start", after: 31 * time.Second},
-		"another node stops":                  {token: token, isDeaf: true, event: "stop", after: 31 * time.Second},
-		"another node loses power":            {token: token, isDeaf: true, event: "crash", after: 21 * time.Second},
-	} {
-		t.Run(name, func(t *testing.T) {
-			limit := p.token + 2*(p.token*6/5) + time.Second
-			pause := p.measurePause(t)
-			if t.Logf("the ring paused for %v", pause); pause > limit {
-				t.Errorf("the watchdog leases of the healthy nodes expire after %v", limit)
+// check fails the test if the ring pauses for longer than a watchdog lease, which lasts token + 2 × consensus + 1 s.
+func (p pauseCase) check(t *testing.T) {
+	t.Run(fmt.Sprintf("%s then %s after %v", p.first, p.second, p.after), func(t *testing.T) {
+		const lease = pauseToken + 2*(pauseToken*6/5) + time.Second
+		if pause := p.measurePause(t); pause > lease {
+			t.Errorf("the ring paused for %v, but the leases of the healthy nodes expire after %v", pause, lease)
+		}
+	})
+}
+
+// This test checks that the ring forms again before the watchdog leases of the healthy nodes expire, even if a
+// second node fails while the first is being removed.
+func TestSecondFailureDoesNotOutlastWatchdogLeases(t *testing.T) {
+	for _, first := range []string{"deaf", "off"} {
+		for _, second := range []string{"deaf", "off"} {
+			for _, after := range []time.Duration{0, 5 * time.Second, 9 * time.Second, 26 * time.Second} {
+				pauseCase{first: first, second: second, after: after}.check(t)
 			}
-		})
+		}
+	}
+}
+
+// If the report of a node that receives nothing is lost or ignored, its removal takes almost a whole watchdog
+// lease. This test checks that a further change of the proposed membership does not prolong the wait for that node.
+func TestMembershipChangeDoesNotProlongWaitForDeafNode(t *testing.T) {
+	for second, after := range map[string]time.Duration{"start": 31 * time.Second, "stop": 31 * time.Second, "off": 21 * time.Second} {
+		pauseCase{first: "deaf", second: second, after: after, ignoresDeafFlag: true}.check(t)
 	}
 }

@@ -19,8 +19,9 @@ type Beat struct {
 	Group bool
 	// Probe requests an immediate reply.
 	Probe bool
-	// The flag Deaf is set if the sender has just declared all of its peers down because of packet loss. Quorate's
-	// second release (commit 70c3bf3) and earlier releases ignore the flag.
+	// The flag Deaf is set if the sender has just declared all of its peers down, because of packet loss or
+	// because they fell silent together. Quorate's second release (commit 70c3bf3) and earlier releases ignore
+	// the flag.
 	Deaf bool
 	// Seq is the heartbeat's sequence number on its link. A probe that might exceed the path MTU has a Seq of 0.
 	// The loss of such a probe therefore does not lower the link's measured quality.

@@ -318,10 +318,24 @@ func (c *Core) Tick(now time.Duration) []Action {
 	}
 	out = c.tickLossCheck(step, out)
 	out = c.tickDelayCheck(out)
+	wereUp := c.countUp()
 	for _, id := range c.order {
 		out = c.checkTimeouts(id, out)
 	}
+	// If several peers have fallen silent together, this node may have stopped receiving while they still hear it.
+	if wereUp > 1 && c.countUp() == 0 {
+		c.announceDeafness()
+	}
 	return out
+}
+
+func (c *Core) countUp() (n int) {
+	for _, id := range c.order {
+		if c.peers[id].up {
+			n++
+		}
+	}
+	return n
 }
 
 func (c *Core) tickPath(id messaging.NodeID, p *path, step time.Duration, out []Action) []Action {

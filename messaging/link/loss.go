@@ -263,9 +263,12 @@ func (c *Core) dropLossyPeers(out []Action) []Action {
 		c.peers[id].up = false
 		out = append(out, &PeerDown{id, fmt.Sprintf("losing packets: %d heartbeats arrived and %d did not", s.received, s.lost)})
 	}
-	c.deafUntil = c.now + c.unusualSilence()
+	c.announceDeafness()
 	return out
 }
+
+// announceDeafness makes the next few heartbeats carry the flag [Beat.Deaf], provided that no peer is up.
+func (c *Core) announceDeafness() { c.deafUntil = c.now + c.unusualSilence() }
 
 // isDeaf reports whether outgoing heartbeats should carry the flag [Beat.Deaf], which makes the recipient declare
 // this node down. The result is true only for a short time. If two nodes kept sending the flag to each other, each
@@ -274,8 +277,8 @@ func (c *Core) isDeaf() bool { return c.now < c.deafUntil && !slices.ContainsFun
 
 // onDeafPeer declares a peer down after the peer has sent a heartbeat with the flag [Beat.Deaf]. The flag means
 // that the peer has left the ring, although its packets still arrive. If this node ignored the flag, the ring
-// would have to wait for the token timeout and the consensus timeout. The peer's loss check has already taken some
-// time, so the total delay could let the watchdog lease of the healthy nodes expire.
+// would have to wait for the token timeout and the consensus timeout. The peer has already taken some time to notice
+// the fault, so the total delay could let the watchdog lease of the healthy nodes expire.
 func (c *Core) onDeafPeer(id messaging.NodeID) []Action {
 	ps := c.peers[id]
 	if !ps.up {

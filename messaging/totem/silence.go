@@ -4,6 +4,8 @@
 package totem
 
 import (
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/quorate/quorate/messaging"
@@ -29,6 +31,7 @@ func (s *silence) beginRound(now time.Duration, others nodeSet) {
 		s.since = map[messaging.NodeID]time.Duration{}
 	}
 	s.roundBegan = now
+	maps.DeleteFunc(s.since, func(n messaging.NodeID, _ time.Duration) bool { return !others.has(n) })
 	for _, n := range others {
 		if _, isSilent := s.since[n]; !isSilent {
 			s.since[n] = now
@@ -46,4 +49,18 @@ func (s *silence) overdue(now, limit time.Duration, candidates nodeSet) nodeSet 
 		since, isSilent := s.since[n]
 		return isSilent && since < s.roundBegan && now-since >= limit
 	})
+}
+
+func (s *silence) archive(a *archive) {
+	num(a, &s.roundBegan)
+	silent := nodeSet(slices.Sorted(maps.Keys(s.since)))
+	a.nodes(&silent)
+	if a.load {
+		s.since = map[messaging.NodeID]time.Duration{}
+	}
+	for _, n := range silent {
+		since := s.since[n]
+		num(a, &since)
+		s.since[n] = since
+	}
 }

@@ -85,6 +85,7 @@ func (c *Core) archiveMembership(a *archive) {
 	nums(a, &c.joins, &c.diskWait)
 	num(a, &c.version)
 	c.reports.archive(a)
+	c.silence.archive(a)
 	nums(a, &c.asked, &c.answered)
 	n := a.count(len(c.doubts), MaxNodes)
 	if a.load {

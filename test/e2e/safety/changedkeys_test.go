@@ -28,7 +28,7 @@ func reservationCluster(t *testing.T, params, meta string) *cluster {
 }
 
 // checkTakeoverFollowsRevocation fails the test if another node has started the service while node3 still runs the
-// service and can write to the disk.
+// service and can write to the disk. If node3 still has its key, the status must also show that it is not fenced.
 func (c *cluster) checkTakeoverFollowsRevocation() {
 	c.t.Helper()
 	c.pause(20 * time.Second)
@@ -36,6 +36,9 @@ func (c *cluster) checkTakeoverFollowsRevocation() {
 	c.t.Log("at the end:", c.keyOwners(), c.activeNodes())
 	if len(c.activeNodes()) > 1 && strings.Contains(c.keyOwners(), "node3") {
 		c.t.Errorf("the service is active on %v, and the disk has the keys %s", c.activeNodes(), c.keyOwners())
+	}
+	if status := c.run(1, "crm_mon -1"); strings.Contains(c.keyOwners(), "node3") && !strings.Contains(status, "node3: UNCLEAN") {
+		c.t.Errorf("node3 still has its key, but is not shown as unclean:\n%s", status)
 	}
 }
 
