@@ -40,8 +40,8 @@ func TestFailedMigrationToRemoteNodeDuringShutdown(t *testing.T) {
 		c.write("resume", 0o644, "")
 		c.awaitCreation("ran-stop-node1")
 		c.pause(15 * time.Second)
-		if active := c.activeNodes(); len(active) > 1 && c.fencings() == 0 {
-			t.Errorf("the service runs on %v and no node was fenced\nactions: %q\n%s",
+		if active := c.activeNodes(); len(active) > 1 {
+			t.Errorf("the service runs on %v\nactions: %q\n%s",
 				active, c.read("actions.log"), c.run(1, "crm_mon -1f"))
 		}
 		t.Logf("active on %v after %d fencings; actions: %q", c.activeNodes(), c.fencings(), c.read("actions.log"))
