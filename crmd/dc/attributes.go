@@ -13,6 +13,7 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/crmd/view"
 	"github.com/quorate/quorate/crmd/wire"
+	"github.com/quorate/quorate/pengine/status"
 )
 
 // This file manages the lifetime of transient attributes, which belong to one incarnation of a node. A node that
@@ -75,7 +76,7 @@ func (s *nodeStates) expireAttributes() {
 		}
 		a.Expiry = nodes.Mark{}
 		paths := s.pathsToExpire(n)
-		if n.Online() || len(paths) == 0 {
+		if n.Online() || len(paths) == 0 && !s.hasUnmarkedTerminate(n) {
 			continue
 		}
 		// The CIB might refuse the deletion, for example during a merge. Start another grace period, so that the
@@ -84,6 +85,9 @@ func (s *nodeStates) expireAttributes() {
 		a.Expiry = nodes.MarkAt(s.Now.Mono + s.Cfg.Grace)
 		if s.Stale {
 			continue
+		}
+		if s.hasUnmarkedTerminate(n) {
+			s.markTerminatePending(n)
 		}
 		for _, path := range paths {
 			s.writer.deleteStatus(n.UUID(), path, func(err error) {
@@ -94,6 +98,25 @@ func (s *nodeStates) expireAttributes() {
 		}
 	}
 	s.setExpiryTimer()
+}
+
+// hasUnmarkedTerminate reports whether a node's attribute "terminate" requests fencing with a value other than
+// [status.TerminatePending].
+func (s *nodeStates) hasUnmarkedTerminate(n *peer.Node) bool {
+	v := s.Seen.Attr(n.UUID(), status.TerminateAttr)
+	return status.IsFencingRequest(v) && v != status.TerminatePending
+}
+
+// markTerminatePending sets a lost node's attribute "terminate" to [status.TerminatePending], so that the request is
+// safe to keep even if a node of an older release becomes the DC. The write does not create the attribute, because a
+// fencing may just have deleted it.
+func (s *nodeStates) markTerminatePending(n *peer.Node) {
+	for nv := range document.All(document.Child(s.NodeState(n.UUID()), "transient_attributes"), "nvpair") {
+		if document.Get(nv, "name") == status.TerminateAttr {
+			s.writer.mergeInto("terminate request of "+n.Name, attributesPath(n),
+				document.New("nvpair", "id", document.ID(nv), "value", status.TerminatePending))
+		}
+	}
 }
 
 func attributesPath(n *peer.Node) string { return view.StatePath(n.UUID(), "transient_attributes") }

@@ -142,16 +142,16 @@ func (w *writer) repeatAttrs() {
 	}
 }
 
-// mergeIntoRoot merges a cib element into the CIB. The element must not contain any configuration.
-func (w *writer) mergeIntoRoot(what string, root *etree.Element) {
-	w.writeIfDC(w.UUID(), what, cib.Request{Op: cib.OpModify, XPath: "/cib", Data: document.Compact(root)}, nil)
+// mergeInto merges an element into the existing element at an XPath. Neither may contain any configuration.
+func (w *writer) mergeInto(what, xpath string, e *etree.Element) {
+	w.writeIfDC(w.UUID(), what, cib.Request{Op: cib.OpModify, XPath: xpath, Data: document.Compact(e)}, nil)
 }
 
 // writeStatus merges a node_state element into the status section.
 func (w *writer) writeStatus(what string, nodeState *etree.Element) {
 	root := document.New("cib")
 	document.Add(root, "status").AddChild(nodeState)
-	w.mergeIntoRoot(what, root)
+	w.mergeInto(what, "/cib", root)
 }
 
 // deleteStatus deletes a part of a node's status, and marks the resulting change as expected. It fails

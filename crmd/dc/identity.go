@@ -75,7 +75,7 @@ func (s *nodeStates) syncQuorum() {
 		return
 	}
 	s.Log(step.Info, "quorum changed", "have_quorum", have)
-	s.writer.mergeIntoRoot("have-quorum", document.New("cib", "have-quorum", have))
+	s.writer.mergeInto("have-quorum", "/cib", document.New("cib", "have-quorum", have))
 	s.transitions.invalidate("quorum changed")
 	if s.Quorum.Quorate {
 		s.awaitStartingControllers()

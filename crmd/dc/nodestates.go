@@ -50,7 +50,7 @@ type stateWriter interface {
 	claimRole()
 	forgetRefusals()
 	isCIBBehind() bool
-	mergeIntoRoot(what string, root *etree.Element)
+	mergeInto(what, xpath string, e *etree.Element)
 	deleteStatus(uuid, xpath string, then func(error))
 	eraseHistory(uuid string, then func(error))
 	write(what string, req cib.Request)

@@ -315,13 +315,17 @@ func (n *Node) isFencingRequested() bool {
 // TerminateAttr is the transient node attribute with which an administrator requests the fencing of a node.
 const TerminateAttr = "terminate"
 
+// TerminatePending is the value that the DC gives [TerminateAttr] when the node is lost. It still requests fencing.
+// Older releases ignore this value, whereas they take a lost node with a true value for one that has been fenced.
+const TerminatePending = "pending"
+
 // IsFencingRequest reports whether a value of the attribute [TerminateAttr] requests fencing.
 func IsFencingRequest(v string) bool {
 	if b, ok := value.Bool(v); ok {
 		return b
 	}
 	i, ok := value.Int(v)
-	return ok && i > 0
+	return ok && i > 0 || v == TerminatePending
 }
 
 func (c *Cluster) pendingTooLong(n *Node) bool {

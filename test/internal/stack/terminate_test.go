@@ -6,6 +6,8 @@ package stack
 import (
 	"strings"
 	"testing"
+
+	"github.com/quorate/quorate/cib/document"
 )
 
 // expectOneTermination runs a scenario, and checks that the named machine goes down exactly once. The checker
@@ -89,5 +91,20 @@ func TestTerminateFencesClusterNodeOnce(t *testing.T) {
 			expectOneTermination(t, "node2", "cluster nodes=3\nresource name=web prefer=node2\nwrite\nbreak-device for=40s\n"+
 				"terminate node=node2 after=1s\n"+steps)
 		})
+	}
+}
+
+// Older releases take a lost node with terminate=true for one that has been fenced. This test checks that the DC
+// replaces that value, in case such a release becomes the DC later.
+func TestTerminateOfLostNodeBecomesPending(t *testing.T) {
+	const text = "cluster nodes=3\nwrite\nbreak-device for=40s\nterminate node=node2 after=1s\npartition node=node2 for=20s after=1s"
+	isPending := false
+	_, failure := playObserved(t, text, func(*world) {}, func(w *world) {
+		if m := w.nodes[0]; m.isHealthy() && m.cib.core.Root() != nil && !isPending {
+			isPending = document.Get(document.ByID(m.cib.core.Root(), "nvpair", "status-2-terminate"), "value") == "pending"
+		}
+	})
+	if failure != nil || !isPending {
+		t.Errorf("the request became pending: %v; failure: %v", isPending, failure)
 	}
 }
