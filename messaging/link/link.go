@@ -84,6 +84,8 @@ type peerState struct {
 	paths [MaxLinks]*path
 	up    bool
 	check lossCheck
+	// steady is how long packets from the peer have been arriving without a long gap; see [Core.believesDeafness].
+	steady time.Duration
 	// isUnproven is set when a packet from the peer arrives during a loss check, which is a measurement of the
 	// peer's packet loss. The flag is cleared when the peer passes a loss check. If the peer goes down while the
 	// flag is set, the peer stays down until it passes a loss check.
@@ -210,6 +212,7 @@ func (c *Core) Beat(now time.Duration, peer messaging.NodeID, link int, b Beat) 
 	p.hearsUs, p.wellUs, p.group.hearsUs = b.Hears, b.Well, b.Group
 	var out []Action
 	if b.Seq != 0 {
+		b.Deaf = b.Deaf && c.believesDeafness(now, peer)
 		out = c.recordSample(peer, p, b)
 		p.in.recordHeartbeat(b.Seq, cmp.Or(c.cfg.Tuned[link].Beats, minBeats))
 	}
@@ -316,26 +319,18 @@ func (c *Core) Tick(now time.Duration) []Action {
 			out = c.tickPath(id, c.peers[id].paths[l], step, out)
 		}
 	}
+	c.tickSteadiness(step)
 	out = c.tickLossCheck(step, out)
 	out = c.tickDelayCheck(out)
-	wereUp := c.countUp()
+	wereUp := len(c.order) - len(c.Down())
 	for _, id := range c.order {
 		out = c.checkTimeouts(id, out)
 	}
 	// If several peers have fallen silent together, this node may have stopped receiving while they still hear it.
-	if wereUp > 1 && c.countUp() == 0 {
+	if wereUp > 1 && len(c.Down()) == len(c.order) {
 		c.announceDeafness()
 	}
 	return out
-}
-
-func (c *Core) countUp() (n int) {
-	for _, id := range c.order {
-		if c.peers[id].up {
-			n++
-		}
-	}
-	return n
 }
 
 func (c *Core) tickPath(id messaging.NodeID, p *path, step time.Duration, out []Action) []Action {

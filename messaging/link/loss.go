@@ -266,27 +266,3 @@ func (c *Core) dropLossyPeers(out []Action) []Action {
 	c.announceDeafness()
 	return out
 }
-
-// announceDeafness makes the next few heartbeats carry the flag [Beat.Deaf], provided that no peer is up.
-func (c *Core) announceDeafness() { c.deafUntil = c.now + c.unusualSilence() }
-
-// isDeaf reports whether outgoing heartbeats should carry the flag [Beat.Deaf], which makes the recipient declare
-// this node down. The result is true only for a short time. If two nodes kept sending the flag to each other, each
-// would treat its peer as down forever.
-func (c *Core) isDeaf() bool { return c.now < c.deafUntil && !slices.ContainsFunc(c.order, c.Up) }
-
-// onDeafPeer declares a peer down after the peer has sent a heartbeat with the flag [Beat.Deaf]. The flag means
-// that the peer has left the ring, although its packets still arrive. If this node ignored the flag, the ring
-// would have to wait for the token timeout and the consensus timeout. The peer has already taken some time to notice
-// the fault, so the total delay could let the watchdog lease of the healthy nodes expire.
-func (c *Core) onDeafPeer(id messaging.NodeID) []Action {
-	ps := c.peers[id]
-	if !ps.up {
-		return nil
-	}
-	ps.up, ps.check = false, lossCheck{isOpen: true, wasHeard: true}
-	for _, l := range ps.links {
-		ps.paths[l].sample = lossSample{}
-	}
-	return []Action{&PeerDown{id, "receiving too few packets, according to its heartbeats"}}
-}
