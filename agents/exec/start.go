@@ -4,7 +4,9 @@
 package exec
 
 import (
+	"bytes"
 	"context"
+	"errors"
 	"os"
 	"syscall"
 	"time"
@@ -85,8 +87,32 @@ func start(c Command) (*streams, *os.Process, error) {
 }
 
 func (s *streams) startIn(dir string, c Command) (*os.Process, error) {
-	return realtime.StartProcess(c.Path, append([]string{c.Path}, c.Args...), &os.ProcAttr{
+	args := append([]string{c.Path}, c.Args...)
+	attr := &os.ProcAttr{
 		Dir: dir, Env: c.Env, Files: s.child[:],
 		Sys: &syscall.SysProcAttr{Setsid: true, Credential: c.User},
-	})
+	}
+	p, err := realtime.StartProcess(c.Path, args, attr)
+	if errors.Is(err, syscall.ENOEXEC) && isPlainScript(c.Path) {
+		return realtime.StartProcess(shell, append([]string{shell}, args...), attr)
+	}
+	return p, err
+}
+
+// shell runs the scripts that do not name an interpreter, as it does for execvp(3).
+const shell = "/bin/sh"
+
+// isPlainScript reports whether a file begins with text that does not name an interpreter. An empty file does not
+// qualify, because the shell would report success for every action of an agent that has been truncated. Neither does
+// a file with a misplaced "#!", such as one after a byte order mark, because it might be written in another language.
+func isPlainScript(path string) bool {
+	f, err := os.Open(path) //nolint:gosec // The caller was about to execute this file.
+	if err != nil {
+		return false
+	}
+	defer f.Close()
+	var buffer [256]byte
+	n, _ := f.Read(buffer[:])
+	text := bytes.TrimSpace(buffer[:n])
+	return len(text) > 0 && !bytes.Contains(text, []byte("#!")) && !bytes.Contains(text, []byte{0})
 }

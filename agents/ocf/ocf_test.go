@@ -166,7 +166,7 @@ func TestUnrunnableAgentReportsFailure(t *testing.T) {
 		case "bad shebang":
 			installAgent(t, dir, "p", "T", "#!/no/such/shell\n")
 		case "no format":
-			installAgent(t, dir, "p", "T", "neither script nor program")
+			installAgent(t, dir, "p", "T", "\x00neither script nor program")
 		case "zero byte":
 			installAgent(t, dir, "p", "T", "#!/bin/sh\n")
 			req.Params = map[string]string{"a": "b\x00c"}
