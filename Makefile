@@ -116,7 +116,9 @@ NODE_SAFETY_TESTS = \
 	TestEarlierFailedUnmountDoesNotFailALaterStop TestPartRunsOnceIfItsUnitEndsAfterLosingItsAlias \
 	TestDaemonOfServicePartRunsOnceIfItsStartFails TestSupervisedPartIsNotSignaledDuringItsStopCommand \
 	TestStopOfTargetSparesDaemonInPIDFileOfIdlePart TestBlockedPIDFileOfIdlePartDoesNotBlockOtherResources \
-	TestProbeFindsBusyMountAfterFailedStop TestBusyMountFailsStopThatEndsJustBeforeTimeout
+	TestProbeFindsBusyMountAfterFailedStop TestBusyMountFailsStopThatEndsJustBeforeTimeout \
+	TestStopOfUnloadableUnitStopsItsParts TestProbeNoticesFailedStopCommandDuringMaintenance \
+	TestCleanupDoesNotHideFailedStopAfterCrashOfPrerequisite
 suite-safety: build
 	QUORATE_SAFETY='$(CURDIR)/$(BIN)' $(LONG_TEST) -timeout 16h -v -parallel 4 ./test/e2e/safety
 	QUORATE_SAFETY='$(CURDIR)/$(BIN)' $(LONG_TEST) -v ./test/e2e -run "$$(echo $(NODE_SAFETY_TESTS) | tr ' ' '|')"

@@ -45,7 +45,7 @@ func (a activation) updated(u unit) activation {
 	return a
 }
 
-// An activationStore keeps the activation record of each service until the cluster has stopped the service. All
+// An activationStore keeps the activation record of each service until the service is known to be stopped. All
 // records are kept in memory. A record is also saved on disk if its HasStopCommand field is set.
 type activationStore struct {
 	dir     string // "" if the records are not saved

@@ -6,6 +6,7 @@ package systemd
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"slices"
 	"time"
 
@@ -17,7 +18,7 @@ func (c *Class) stop(ctx context.Context, name string) agents.Result {
 	if err != nil {
 		return errorResult("stop", err)
 	}
-	if isMissing(u) && isStopped(u) {
+	if refusesStopJob(u) && isStopped(u) && remainingPart(u) == "" {
 		c.removeDropIn(ctx, name, dropInName)
 		c.changeHold(ctx, name, c.mgr.unhold)
 		return agents.Result{}
@@ -56,7 +57,11 @@ func (c *Class) stop(ctx context.Context, name string) agents.Result {
 	var result string
 	c.changeHold(ctx, name, c.mgr.unhold)
 	waitErr := c.superviseStop(ctx, name, func() bool {
-		result, err = c.runJob(ctx, "stop", name)
+		if refusesStopJob(u) {
+			err = c.stopParts(ctx, name)
+		} else {
+			result, err = c.runJob(ctx, "stop", name)
+		}
 		return err == nil
 	})
 	if err = cmp.Or(err, waitErr); err != nil {
@@ -66,6 +71,34 @@ func (c *Class) stop(ctx context.Context, name string) agents.Result {
 		return errorResult("stop", err)
 	}
 	return c.checkStopped(ctx, name, result, u)
+}
+
+// refusesStopJob reports whether systemd would refuse to stop a unit. It does so if the unit is inactive and cannot be
+// loaded. It accepts a stop job for a failed unit, and passes that job on to the unit's parts.
+func refusesStopJob(u unit) bool { return isMissing(u) && u.active == "inactive" }
+
+// remainingPart returns the name of a part that is still running or mounted although its unit has ended, or "" if
+// there is none.
+func remainingPart(u unit) string { return cmp.Or(u.leftoverPart, u.mountedPart) }
+
+// stopParts stops the remaining parts of a unit one by one. It returns an error if a part is still active after
+// its stop job.
+func (c *Class) stopParts(ctx context.Context, name string) error {
+	var stopped []string
+	for {
+		u, err := c.unitState(ctx, name)
+		part := remainingPart(u)
+		if err != nil || part == "" {
+			return err
+		}
+		if slices.Contains(stopped, part) {
+			return fmt.Errorf("systemd unit %s has ended, but its part %s did not stop; see systemctl status", name, part)
+		}
+		if _, err := c.runJob(ctx, "stop", part); err != nil {
+			return err
+		}
+		stopped = append(stopped, part)
+	}
 }
 
 // checkStopped returns the result of a stop action after systemd's stop job has ended. The argument result is the

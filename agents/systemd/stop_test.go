@@ -100,3 +100,35 @@ func TestStopWaitsForReload(t *testing.T) {
 		})
 	}
 }
+
+// This test checks the probe of a oneshot service that was stopped outside the cluster. The probe must fail if the
+// cluster has seen the service active and has not seen it stop successfully.
+func TestProbeDependsOnEarlierUnitStates(t *testing.T) {
+	var (
+		active   = remainingService("active", "exited", service{oneshot: true})
+		unproven = remainingService("failed", "failed", service{oneshot: true, stopUnproven: true})
+		proven   = remainingService("failed", "failed", service{oneshot: true})
+	)
+	for name, tc := range map[string]struct {
+		states []unit
+		want   agents.ExitCode
+	}{
+		"stop command has failed":       {[]unit{active, unproven}, agents.GenericError},
+		"stop command has succeeded":    {[]unit{active, proven}, agents.NotRunning},
+		"proof of the success is lost":  {[]unit{active, proven, unproven}, agents.NotRunning},
+		"service was never seen active": {[]unit{unproven}, agents.NotRunning},
+	} {
+		t.Run(name, func(t *testing.T) {
+			dir := t.TempDir()
+			var r agents.Result
+			for _, u := range tc.states {
+				c := class(t, &fake{u: u})
+				c.activations.dir = dir
+				r = run(t, c, "monitor")
+			}
+			if r.Exit != tc.want {
+				t.Errorf("the last probe returned %+v, want %v", r, tc.want)
+			}
+		})
+	}
+}

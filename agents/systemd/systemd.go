@@ -290,9 +290,10 @@ func (c *Class) monitor(ctx context.Context, name string) agents.Result {
 	c.footprints.observe(name, u)
 	a := c.activations.observe(name, u, false)
 	switch {
-	case a.StopRequested && c.hasFailedStop(name, u):
+	case (a.StopRequested || a.Exited) && c.hasFailedStop(name, u):
 		// The state "failed" does not prove that a stop has failed, because a unit can also be in that state after
-		// a successful stop. Therefore, report a failed stop only if the cluster has requested a stop.
+		// a successful stop. Therefore, report a failed stop only if the cluster has requested the stop or has seen
+		// the service active. In both cases, it was in a position to see the stop commands succeed.
 		return failedStopResult(name)
 	// In the next four cases the unit needs a stop, so it must not be reported as stopped.
 	case awaitsRestart(u):
@@ -304,6 +305,7 @@ func (c *Class) monitor(ctx context.Context, name string) agents.Result {
 	case c.mayRunHalfStarted(ctx, u.service, u):
 		return halfStartedResult(name)
 	case isStopped(u):
+		c.activations.forget(name)
 		c.forgetFootprint(name)
 		if isMissing(u) {
 			return missingUnitResult(name, u)

@@ -1,0 +1,115 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package e2e
+
+import (
+	"strings"
+	"testing"
+)
+
+// checkAddressMovesToNode2 waits until r0 runs on node2. It fails the test if node1 then still has the floating IP
+// address, unless node1 has been fenced.
+func (c *cluster) checkAddressMovesToNode2() {
+	c.t.Helper()
+	c.awaitResourceOn("r0", c.Node(2))
+	if len(c.Fence().Records()) == 0 && strings.Contains(c.run(c.Node(1), "ip", "-o", "address"), floatingIP.String()+"/") {
+		c.t.Errorf("node1 still has the address, and was not fenced:\n%s", c.run(c.Node(2), "crm_mon", "-1", "-f"))
+	}
+}
+
+// This test checks that the stop of a crashed service also stops its parts if systemd can no longer load the
+// service's unit file. The part holds the floating IP address.
+func TestStopOfUnloadableUnitStopsItsParts(t *testing.T) {
+	const (
+		file    = "/etc/systemd/system/app.service"
+		mistype = "echo ExecStart=/bin/true >>" + file + "; systemctl daemon-reload; " // a second ExecStart= is invalid
+		remove  = "rm " + file + "; systemctl daemon-reload; "
+		crash   = "kill -9 $(systemctl show --value -p MainPID app); "
+		quit    = "kill $(systemctl show --value -p MainPID app); " // systemd counts SIGTERM as a clean exit
+		standby = "crm_standby -N node1 -v on"
+	)
+	for _, tc := range []struct{ name, command string }{
+		{"control with only a crash", crash},
+		{"control with only an invalid file", mistype + standby},
+		{"control with a masked unit and a crash", "ln -sf /dev/null " + file + "; systemctl daemon-reload; " + crash},
+		{"invalid file and crash", mistype + crash},
+		{"removed file and crash", remove + crash},
+		{"invalid file and clean exit", mistype + quit},
+		{"removed file and clean exit", remove + quit},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
+			c := clusterWithUnits(t, map[string]string{
+				"app.service":    "[Unit]\nWants=worker.service\n" + idleService,
+				"worker.service": "[Unit]\nAfter=app.service\nPartOf=app.service\n" + addressUnit("oneshot", deleteAddressCommand),
+			})
+			c.crmConfigure(c.Node(1), "primitive r0 systemd:app op monitor interval=2s meta migration-threshold=1\nlocation home r0 100: node1")
+			c.awaitResourceOn("r0", c.Node(1))
+			c.awaitIdle()
+			c.run(c.Node(1), "sh", "-ec", tc.command)
+			c.checkAddressMovesToNode2()
+			if len(c.Fence().Records()) > 0 {
+				t.Error("a node was fenced, although the part could be stopped")
+			}
+		})
+	}
+}
+
+// This test checks that a probe does not report a oneshot service as stopped after its stop command has failed
+// during maintenance. The administrator gets no hint of the failure, because "systemctl stop" exits with 0.
+func TestProbeNoticesFailedStopCommandDuringMaintenance(t *testing.T) {
+	for _, tc := range []struct {
+		name, stop string
+		refresh    bool
+	}{
+		{"control with a working stop command", deleteAddressCommand, true},
+		{"control without a refresh", "/bin/false", false},
+		{"failed stop command and refresh", "/bin/false", true},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
+			c := clusterWithUnits(t, map[string]string{"vip.service": addressUnit("oneshot", tc.stop)})
+			node := c.Node(1)
+			c.startGroupOnNode1("systemd:vip")
+			c.run(node, "crm_attribute", "-n", "maintenance-mode", "-v", "true")
+			c.awaitIdle()
+			c.run(node, "systemctl", "stop", "vip")
+			if tc.refresh {
+				c.run(node, "crm_resource", "--refresh", "-r", "r0")
+			}
+			c.awaitIdle()
+			c.run(node, "crm_standby", "-N", "node1", "-v", "on")
+			c.run(node, "crm_attribute", "-n", "maintenance-mode", "-v", "false")
+			c.checkAddressMovesToNode2()
+		})
+	}
+}
+
+// This test checks that a failed stop command still leads to fencing if systemd has stopped a oneshot service
+// because its prerequisite crashed. In the second case, the administrator cleans up the failed monitor while the
+// resource is unmanaged.
+func TestCleanupDoesNotHideFailedStopAfterCrashOfPrerequisite(t *testing.T) {
+	for _, tc := range []struct {
+		name    string
+		cleanup bool
+	}{{"control", false}, {"cleanup", true}} {
+		t.Run(tc.name, func(t *testing.T) {
+			c := clusterWithUnits(t, map[string]string{
+				"engine.service": idleService,
+				"vip.service": "[Unit]\nBindsTo=engine.service\nAfter=engine.service\n" +
+					addressUnit("oneshot", "/bin/sh -c 'systemctl is-active engine && "+deleteAddressCommand+"'"),
+			})
+			node := c.Node(1)
+			c.crmConfigure(node, "primitive r0 systemd:vip op monitor interval=1s\nlocation home r0 100: node1")
+			c.awaitResourceOn("r0", node)
+			c.run(node, "crm", "-w", "resource", "unmanage", "r0")
+			c.run(node, "systemctl", "kill", "-s", "KILL", "engine")
+			c.awaitFailCount(node)
+			if tc.cleanup {
+				c.run(node, "crm", "-w", "resource", "cleanup", "r0")
+			}
+			c.run(node, "crm_standby", "-N", "node1", "-v", "on")
+			c.run(c.Node(2), "crm", "resource", "manage", "r0")
+			c.checkAddressMovesToNode2()
+		})
+	}
+}
