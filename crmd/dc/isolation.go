@@ -89,15 +89,16 @@ func graceLeft(v *view.Cluster) time.Duration {
 	return left
 }
 
-// mergeWait is how long a partition that has gained quorum through a merge waits for the remaining nodes. Separate
-// rings look for each other periodically, and mergeWait is long enough for several such attempts.
-const mergeWait = 2 * time.Second
+// mergeWait returns how long a partition that has gained quorum through a merge waits for the remaining nodes.
+// Separate rings look for each other periodically, and the minimum is long enough for several such attempts. If
+// several rings try to merge at once, one of them can also lose its commit token and has to wait for a timeout.
+func mergeWait(v *view.Cluster) time.Duration { return max(2*time.Second, v.Timeouts.Reform()) }
 
 // mergeWaitLeft returns how much longer the DC waits for absent nodes that it would otherwise fence. After an
 // outage of the whole network, the nodes do not all reconnect at the same time. The first partition that has
 // quorum must not fence nodes that reconnect a moment later.
 func mergeWaitLeft(v *view.Cluster) time.Duration {
-	left := v.QuorumByMerge.At + mergeWait - v.Now.Mono
+	left := v.QuorumByMerge.At + mergeWait(v) - v.Now.Mono
 	if !v.QuorumByMerge.Set || left <= 0 || !v.Quorum.Quorate || !v.Options.Bool("stonith-enabled") {
 		return 0
 	}
