@@ -265,7 +265,7 @@ func (c *Core) onQuorum(q messaging.QuorumView) {
 
 // learnAbsentNodes completes the peer cache from the CIB. It adds the nodes that are listed only in the CIB, and
 // fills in missing node names. The controller can then track the state of every cluster node, and can find a
-// fencing target by name.
+// fencing target by name. It also forgets the cluster nodes whose names have passed to remote nodes.
 func (c *Core) learnAbsentNodes() {
 	v := c.view
 	listed := document.Section(v.Root, "nodes")
@@ -286,6 +286,17 @@ func (c *Core) learnAbsentNodes() {
 		}
 	}
 	v.Peers.SetStored(names)
+	for _, n := range v.Peers.All() {
+		if n.Name != "" && n.ID != v.Cfg.Self && v.IsReplacedByRemote(n.UUID(), n.Name) {
+			c.forgetNode(n)
+		}
+	}
+}
+
+// forgetNode discards what this controller knows about a cluster node that has been removed.
+func (c *Core) forgetNode(n *peer.Node) {
+	c.view.Peers.Remove(n.ID)
+	c.view.Nodes.Remove(n.UUID())
 }
 
 // warnIfNoFencing warns once if a two-node cluster has no fencing, because both nodes would run

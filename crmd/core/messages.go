@@ -188,8 +188,7 @@ func (c *Core) onRemoveNode(removal *wire.RemoveNode) {
 	}
 	c.view.Log(step.Warn, "node removed by an operator", "node", name)
 	if n != nil {
-		c.view.Peers.Remove(n.ID)
-		c.view.Nodes.Remove(n.UUID())
+		c.forgetNode(n)
 	}
 	if c.dc != nil {
 		c.dc.OnRemoveNode(removal)

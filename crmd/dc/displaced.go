@@ -41,11 +41,10 @@ func displacedNodes(v *view.Cluster) map[string]string {
 		if owner != nil && describes(v, state, owner) {
 			continue
 		}
-		mayRun := document.Get(state, "expected") == "member" || v.Runs(id)
 		switch named := v.Peers.ByName(document.Get(state, "uname")); {
 		case named != nil && named.Configured && !named.Ring:
 			moves[id] = named.UUID()
-		case named == nil && owner != nil && (mayRun && v.Options.Bool("stonith-enabled") || hasOtherState(v, owner)):
+		case named == nil && owner != nil && (v.MayRunAsMember(id) && v.Options.Bool("stonith-enabled") || hasOtherState(v, owner)):
 			spare = nextSpareID(v, spare)
 			moves[id] = strconv.FormatUint(spare, 10)
 		}

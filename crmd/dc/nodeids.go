@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/beevik/etree"
 
@@ -28,7 +29,7 @@ var errNodeIDs = errors.New("the node IDs in the CIB are being corrected")
 // a write. Each call makes only one kind of correction. If the configuration changes before new IDs reach the CIB,
 // the write has no effect. The configuration change then causes the DC to call correctNodeIDs again.
 func (s *nodeStates) correctNodeIDs() bool {
-	if s.dropFormerRemotes() || s.moveDisplacedNodes() {
+	if s.dropFormerRemotes() || s.dropFormerMembers() || s.moveDisplacedNodes() {
 		return true
 	}
 	section := document.Section(s.Root, "nodes")
@@ -85,6 +86,24 @@ func (s *nodeStates) dropFormerRemotes() bool {
 		for _, path := range []string{"/status/node_state[@id='%s' and @remote_node]", "/configuration/nodes/node[@id='%s']"} {
 			s.writer.removeEntries("former remote node "+id, fmt.Sprintf(path, xpathSafe(id)), func(cib.Version, error) {})
 		}
+		found = true
+	}
+	return found
+}
+
+// dropFormerMembers deletes the states of removed cluster nodes whose names now belong to remote or guest nodes. It
+// reports whether it has found any such state. If an old state stayed, the scheduler would take it for the state of
+// the new node.
+func (s *nodeStates) dropFormerMembers() bool {
+	found := false
+	for state := range document.Children(document.Section(s.Root, "status"), "node_state") {
+		id, name := document.ID(state), document.Get(state, "uname")
+		if name == "" || strings.EqualFold(id, name) || !s.IsReplacedByRemote(id, name) { // A remote node's ID is its name.
+			continue
+		}
+		s.Log(step.Warn, "removing the state of a cluster node that has become a remote node", "node", name)
+		path := fmt.Sprintf("/status/node_state[@id='%s']", xpathSafe(id))
+		s.writer.removeEntries("former cluster node "+name, path, func(cib.Version, error) {})
 		found = true
 	}
 	return found

@@ -79,7 +79,7 @@ func (s *nodeStates) restoreUnfencedNodes() {
 		if isListed || s.removing[name] != "" || value.True(document.Get(state, "remote_node")) {
 			continue
 		}
-		if document.Get(state, "expected") == "member" || s.Runs(uuid) {
+		if s.MayRunAsMember(uuid) {
 			s.Log(step.Warn, "adding a node back to the nodes section of the CIB because it may still run resources", "node", name)
 			s.writer.write("node "+name, nodeEntry(uuid, name))
 		}

@@ -253,6 +253,11 @@ func (c *Cluster) Runs(uuid string) bool {
 	return false
 }
 
+// MayRunAsMember reports whether the CIB expects a cluster node to be a member, or shows resources on it.
+func (c *Cluster) MayRunAsMember(uuid string) bool {
+	return document.Get(c.NodeState(uuid), "expected") == "member" || c.Runs(uuid)
+}
+
 // NodeState returns a node's node_state element, or nil if it has none.
 func (c *Cluster) NodeState(uuid string) *etree.Element {
 	if c.Root == nil {

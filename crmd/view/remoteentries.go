@@ -97,3 +97,27 @@ func (c *Cluster) UnprobedOnRemote(name string) []string {
 		return last != nil && !history.IsPending(last)
 	})
 }
+
+// IsReplacedByRemote reports whether a cluster node has been removed, and its name now belongs to a remote or guest
+// node. Fencing and the scheduler identify nodes by name, so all records of such a cluster node must be discarded.
+// A cluster node keeps its name while it is in the ring, has an entry in the nodes section, or still needs fencing.
+func (c *Cluster) IsReplacedByRemote(uuid, name string) bool {
+	if n := c.Peers.ByUUID(uuid); n != nil && n.Ring || c.NodeEntry(uuid) != nil {
+		return false
+	}
+	if c.Options.Bool("stonith-enabled") && c.MayRunAsMember(uuid) {
+		return false
+	}
+	resources := document.Section(c.Root, "resources")
+	for p := range document.All(resources, "primitive") {
+		if strings.EqualFold(document.ID(p), name) && isConnection(resources, p) {
+			return true
+		}
+	}
+	for pair := range document.All(resources, "nvpair") {
+		if document.Get(pair, "name") == "remote-node" && strings.EqualFold(document.Get(pair, "value"), name) {
+			return true
+		}
+	}
+	return false
+}
