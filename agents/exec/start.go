@@ -4,10 +4,11 @@
 package exec
 
 import (
-	"bytes"
+	"bufio"
 	"context"
 	"errors"
 	"os"
+	"strings"
 	"syscall"
 	"time"
 
@@ -102,17 +103,24 @@ func (s *streams) startIn(dir string, c Command) (*os.Process, error) {
 // shell runs the scripts that do not name an interpreter, as it does for execvp(3).
 const shell = "/bin/sh"
 
-// isPlainScript reports whether a file begins with text that does not name an interpreter. An empty file does not
-// qualify, because the shell would report success for every action of an agent that has been truncated. Neither does
-// a file with a misplaced "#!", such as one after a byte order mark, because it might be written in another language.
+// isPlainScript reports whether a file looks like a shell script that has at least one command. A file without
+// commands does not qualify, because the shell would report success for every action of an agent that has been
+// truncated. Neither does a file with a misplaced "#!" line that names another interpreter.
 func isPlainScript(path string) bool {
 	f, err := os.Open(path) //nolint:gosec // The caller was about to execute this file.
 	if err != nil {
 		return false
 	}
 	defer f.Close()
-	var buffer [256]byte
-	n, _ := f.Read(buffer[:])
-	text := bytes.TrimSpace(buffer[:n])
-	return len(text) > 0 && !bytes.Contains(text, []byte("#!")) && !bytes.Contains(text, []byte{0})
+	for lines := bufio.NewScanner(f); lines.Scan(); {
+		line := strings.TrimSpace(strings.TrimPrefix(lines.Text(), "\ufeff"))
+		interpreter, namesInterpreter := strings.CutPrefix(line, "#!")
+		switch {
+		case strings.ContainsRune(line, 0) || namesInterpreter && strings.TrimSpace(interpreter) != shell:
+			return false
+		case line != "" && line[0] != '#':
+			return true
+		}
+	}
+	return false
 }

@@ -18,7 +18,9 @@ func TestOnlyPlainScriptsFallBackToShell(t *testing.T) {
 		runs       bool
 	}{
 		{"script", "exit $1\n", true},
+		{"misplaced line that names the shell", "# A comment\n#!/bin/sh\nexit $1\n", true},
 		{"empty file", "", false},
+		{"only a comment", "# A comment\n", false},
 		{"blank lines", "\n\n", false},
 		{"binary data", "\x7fELF\x00\x00\nexit $1\n", false},
 		{"byte order mark", "\ufeff#!/usr/bin/python3\nexit $1\n", false},
