@@ -12,8 +12,9 @@ import (
 
 // This file handles a node that still sends packets but receives too few. Such a node says so in its heartbeats.
 
-// announceDeafness makes the next few heartbeats carry the flag [Beat.Deaf], provided that no peer is up.
-func (c *Core) announceDeafness() { c.deafUntil = c.now + c.unusualSilence() }
+// announceDeafness makes the next few heartbeats carry the flag [Beat.Deaf], provided that no peer is up. The
+// flag must last long enough to convince a peer that has only just begun to hear this node again.
+func (c *Core) announceDeafness() { c.deafUntil = c.now + 3*c.unusualSilence() }
 
 // isDeaf reports whether outgoing heartbeats should carry the flag [Beat.Deaf], which makes the recipient declare
 // this node down. The result is true only for a short time. If two nodes kept sending the flag to each other, each
@@ -50,9 +51,12 @@ func (c *Core) tickSteadiness(step time.Duration) {
 	}
 }
 
-// believesDeafness reports whether the flag [Beat.Deaf] from a peer shows a fault of that peer. That is so only if
-// this node has been running and hearing the peer for the whole time in which the peer heard nothing. Otherwise,
-// the peer may be healthy, and may merely have noticed a pause of this node or a network outage that has ended.
-func (c *Core) believesDeafness(now time.Duration, id messaging.NodeID) bool {
-	return c.peers[id].steady >= c.cfg.NodeLimit && now-c.now < c.longGap()
+// believesDeafness reports whether the flag [Beat.Deaf] in a heartbeat shows a fault of the peer that sent it. A
+// healthy peer also sets the flag if it has noticed a pause of this node, or a network outage that has since ended.
+// The flag is therefore believed in only two cases. In the first, this node has been running and hearing the peer
+// for the whole time in which the peer heard nothing. In the second, the peer still does not hear this node,
+// although several heartbeats have been exchanged since the last gap.
+func (c *Core) believesDeafness(now time.Duration, id messaging.NodeID, b Beat) bool {
+	steady := c.peers[id].steady
+	return now-c.now < c.longGap() && (steady >= c.cfg.NodeLimit || !b.Hears && steady >= c.unusualSilence())
 }

@@ -212,7 +212,7 @@ func (c *Core) Beat(now time.Duration, peer messaging.NodeID, link int, b Beat) 
 	p.hearsUs, p.wellUs, p.group.hearsUs = b.Hears, b.Well, b.Group
 	var out []Action
 	if b.Seq != 0 {
-		b.Deaf = b.Deaf && c.believesDeafness(now, peer)
+		b.Deaf = b.Deaf && c.believesDeafness(now, peer, b)
 		out = c.recordSample(peer, p, b)
 		p.in.recordHeartbeat(b.Seq, cmp.Or(c.cfg.Tuned[link].Beats, minBeats))
 	}

@@ -1,0 +1,47 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package safety
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+)
+
+// This test checks that node2 and node3 are not reset if the port of node1 fails for less than the token timeout,
+// and afterward sends but does not receive. In the control, the port never stops sending. The result depends on
+// whether node1 has the token at that moment, so each case runs several times.
+func TestPortThatReturnsDeafDoesNotResetPeers(t *testing.T) {
+	const (
+		chain    = "chain in { type filter hook input priority 0; "
+		inbound  = "table ip test { " + chain + "ip daddr 127.0.0.11 ip saddr != 127.0.0.11 drop; }; }"
+		outbound = "table ip gap { " + chain + "ip saddr 127.0.0.11 ip daddr != 127.0.0.11 drop; }; }"
+	)
+	bin := fakeWatchdogPrograms(t)
+	for gap, rounds := range map[time.Duration]int{0: 2, 8 * time.Second: 6} {
+		for round := range rounds {
+			t.Run(fmt.Sprintf("gap=%v/round=%d", gap, round), func(t *testing.T) {
+				c := fakeWatchdogCluster(t, bin, "token: 10000")
+				c.pause(11*time.Second + time.Duration(round)*130*time.Millisecond) // The nodes must have heard each other steadily.
+				began := time.Now()
+				if gap == 0 {
+					c.inNamespace("nft", inbound)
+				} else {
+					c.inNamespace("nft", inbound+"; "+outbound)
+					c.pause(gap)
+					c.inNamespace("nft", "delete table ip gap")
+				}
+				for ; time.Since(began) < 46*time.Second && !t.Failed(); c.pause(100 * time.Millisecond) {
+					for n := 2; n <= 3; n++ {
+						if strings.Contains(c.read(name(n)+".log"), resetMessage) {
+							t.Errorf("the healthy %s was reset after %v", name(n), time.Since(began).Round(time.Second))
+						}
+					}
+				}
+				t.Logf("node2 withheld its feed %d times", strings.Count(c.read("node2.log"), "the watchdog is not fed"))
+			})
+		}
+	}
+}
