@@ -221,6 +221,9 @@ func (c *Core) onQuorum(q messaging.QuorumView) {
 	if known && !had && q.Quorate && len(entered) > 0 {
 		v.QuorumByMerge = nodes.MarkAt(v.Now.Mono)
 	}
+	if !v.MissesNode() {
+		v.QuorumByMerge = nodes.Mark{}
+	}
 	if had && !q.Quorate {
 		c.node.QuorumLost()
 	}

@@ -4,7 +4,6 @@
 package dc
 
 import (
-	"slices"
 	"strconv"
 	"time"
 
@@ -99,10 +98,7 @@ func mergeWait(v *view.Cluster) time.Duration { return max(2*time.Second, v.Time
 // quorum must not fence nodes that reconnect a moment later.
 func mergeWaitLeft(v *view.Cluster) time.Duration {
 	left := v.QuorumByMerge.At + mergeWait(v) - v.Now.Mono
-	if !v.QuorumByMerge.Set || left <= 0 || !v.Quorum.Quorate || !v.Options.Bool("stonith-enabled") {
-		return 0
-	}
-	if !slices.ContainsFunc(v.Peers.All(), func(n *peer.Node) bool { return !n.Ring && !v.Record(n).ExpectedDown() }) {
+	if !v.QuorumByMerge.Set || left <= 0 || !v.Quorum.Quorate || !v.Options.Bool("stonith-enabled") || !v.MissesNode() {
 		return 0
 	}
 	return left

@@ -88,7 +88,8 @@ type Cluster struct {
 	// LastQuorum lists the members of the most recent ring in which this node had quorum. A member is removed from
 	// the list when it leaves the ring.
 	LastQuorum []messaging.NodeID
-	// QuorumByMerge is when this node last gained quorum because other nodes entered its ring.
+	// QuorumByMerge is when this node last gained quorum because other nodes entered its ring. It is cleared as
+	// soon as all the expected nodes are in the ring.
 	QuorumByMerge nodes.Mark
 	Peers         *peer.Cache
 	Election      *election.Election
@@ -251,6 +252,11 @@ func (c *Cluster) Runs(uuid string) bool {
 		}
 	}
 	return false
+}
+
+// MissesNode reports whether a node that is expected to be up is outside the ring.
+func (c *Cluster) MissesNode() bool {
+	return slices.ContainsFunc(c.Peers.All(), func(n *peer.Node) bool { return !n.Ring && !c.Record(n).ExpectedDown() })
 }
 
 // MayRunAsMember reports whether the CIB expects a cluster node to be a member, or shows resources on it.
