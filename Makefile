@@ -118,7 +118,9 @@ NODE_SAFETY_TESTS = \
 	TestStopOfTargetSparesDaemonInPIDFileOfIdlePart TestBlockedPIDFileOfIdlePartDoesNotBlockOtherResources \
 	TestProbeFindsBusyMountAfterFailedStop TestBusyMountFailsStopThatEndsJustBeforeTimeout \
 	TestStopOfUnloadableUnitStopsItsParts TestProbeNoticesFailedStopCommandDuringMaintenance \
-	TestCleanupDoesNotHideFailedStopAfterCrashOfPrerequisite
+	TestCleanupDoesNotHideFailedStopAfterCrashOfPrerequisite \
+	TestEndedUnitLeavesNoTimerOrJobRunning TestPropagatedStopOutlastsUnitFile TestLaterCommandDoesNotHideFailedStopCommand \
+	TestPartsOfUnloadableUnitStopInOrder
 suite-safety: build
 	QUORATE_SAFETY='$(CURDIR)/$(BIN)' $(LONG_TEST) -timeout 16h -v -parallel 4 ./test/e2e/safety
 	QUORATE_SAFETY='$(CURDIR)/$(BIN)' $(LONG_TEST) -v ./test/e2e -run "$$(echo $(NODE_SAFETY_TESTS) | tr ' ' '|')"

@@ -13,10 +13,11 @@ import (
 	"time"
 )
 
-// systemd can lose track of a running service in three ways. It drops an alias when the unit is disabled, it
-// discards the main PID when it unloads a stopped unit, and it deletes the PID file after a failed start. In each
-// case, the resource would appear to be stopped. The Class therefore keeps its own record of the unit's primary
-// name, main processes and PID files. [Class.queryUnit] combines that record with the state that systemd reports.
+// systemd can lose track of a running service in four ways. It drops an alias when the unit is disabled, it
+// discards the main PID when it unloads a stopped unit, and it deletes the PID file after a failed start. It also
+// forgets the parts that a unit's file names when that file is removed or masked. In each case, the resource would
+// appear to be stopped. The Class therefore keeps its own record of the unit's primary name, parts, main processes
+// and PID files. [Class.queryUnit] combines that record with the state that systemd reports.
 
 // A footprint records where a resource might still be running. It is kept until the resource is known to be stopped.
 type footprint struct {
@@ -28,6 +29,8 @@ type footprint struct {
 	PIDFiles map[string]string `json:"pid_files,omitempty"`
 	// StartedAt is the monotonic time of the cluster's last start action, in microseconds.
 	StartedAt uint64 `json:"started_at,omitempty"`
+	// Parts holds the names of the parts and workers that were busy when the unit was last seen active and loaded.
+	Parts []string `json:"parts,omitempty"`
 	// Processes holds the main processes of the unit and its parts.
 	Processes []knownProcess `json:"processes,omitempty"`
 	// IsStopping is set if the cluster has begun a stop that has not succeeded, and the unit has not been seen active since.
@@ -64,6 +67,9 @@ func (f *footprint) observe(name string, u unit) {
 		f.forgetProcessesOf("")
 		f.IsStopping = false
 	}
+	if isActive(u) && u.load == "loaded" {
+		f.Parts = u.busyParts
+	}
 	f.add(knownProcess{PID: u.service.main.pid, KnownAt: u.service.main.knownAt})
 	for _, m := range u.runningParts {
 		f.forgetProcessesOf(m.name)
@@ -81,7 +87,7 @@ func (f *footprint) forgetProcessesOf(part string) {
 
 // isEmpty reports whether the footprint holds nothing that has to be remembered.
 func (f *footprint) isEmpty() bool {
-	return f.Unit == "" && len(f.PIDFiles)+len(f.Processes) == 0 && !f.IsStopping
+	return f.Unit == "" && len(f.PIDFiles)+len(f.Parts)+len(f.Processes) == 0 && !f.IsStopping
 }
 
 // A footprintStore keeps the footprint of each resource in memory and on disk.
@@ -143,7 +149,7 @@ func (c *Class) primaryName(name string) string { return cmp.Or(c.footprints.get
 
 // queryUnit asks systemd once for the state of a unit, and combines the answer with the unit's footprint. If the
 // unit is inactive or failed, but a process in the footprint is still running, queryUnit sets the field
-// "abandoned" in the result.
+// "abandoned" in the result. If the unit has lost its file too, queryUnit looks for leftovers among the recorded parts.
 func (c *Class) queryUnit(ctx context.Context, name string) (unit, error) {
 	u, err := c.mgr.unit(ctx, c.primaryName(name))
 	if err != nil || !hasEnded(u) {
@@ -163,7 +169,20 @@ func (c *Class) queryUnit(ctx context.Context, name string) (unit, error) {
 		// the part's stop job might be waiting for the cluster to shut down.
 		u.abandoned = u.abandoned || !isActive(part)
 	}
-	return u, nil
+	if u.load != "loaded" && u.leftoverPart == "" {
+		u.leftoverPart, err = c.firstUnstopped(ctx, c.footprints.get(name).Parts)
+	}
+	return u, err
+}
+
+// firstUnstopped returns the first of the named units that has not stopped, or "" if there is none.
+func (c *Class) firstUnstopped(ctx context.Context, names []string) (string, error) {
+	for _, name := range names {
+		if u, err := c.mgr.unit(ctx, name); err != nil || !hasEnded(u) || u.hasJob {
+			return name, err
+		}
+	}
+	return "", nil
 }
 
 // hasAliasChanged reports whether a resource's alias has stopped referring to the unit that was recorded for it

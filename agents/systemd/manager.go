@@ -28,6 +28,7 @@ type unit struct {
 	abandoned    bool     // the unit is not active, but processes that systemd should have ended still run
 	service      service  // mostly empty unless the unit is a service that is active or has failed
 	runningParts []member // the running members that are not resources themselves
+	busyParts    []string // see [busyPartsOf]
 	// forgetsFailure is set if systemd unloads the unit as soon as the unit fails. A failed unit then looks like a
 	// unit that has stopped cleanly.
 	forgetsFailure bool

@@ -35,6 +35,9 @@ type service struct {
 	// started successfully and later entered the state "failed", and nothing shows that its stop commands
 	// succeeded.
 	stopUnproven bool
+	// stopFailed is set if the service is in the state "failed", and its stop commands were seen to fail when its
+	// last activation ended. Unlike stopUnproven, it stays set after a failed start or the loss of the unit's file.
+	stopFailed bool
 }
 
 // maxSetupTime is how long a process can run and still count as a setup command rather than a daemon.
@@ -69,7 +72,7 @@ func (c *connection) readService(ctx context.Context, name string, properties ma
 	case u.active == "failed":
 		id, _ := properties["Id"].(string)
 		proven := (len(commands) == 0 || c.stops.hasSucceeded(id, s.activated)) && haveSucceeded(postCommands)
-		s.stopUnproven = !proven && !s.isHalfStarted
+		s.stopUnproven, s.stopFailed = !proven && !s.isHalfStarted, c.stops.hasFailed(id, s.activated)
 		s.ranOutOfMemory = p["Result"] == "oom-kill"
 		// If the service is run by an init script, systemd does not know which process is the daemon and does not
 		// kill the daemon. Any remaining process might therefore be the daemon.

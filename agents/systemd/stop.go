@@ -57,10 +57,11 @@ func (c *Class) stop(ctx context.Context, name string) agents.Result {
 	var result string
 	c.changeHold(ctx, name, c.mgr.unhold)
 	waitErr := c.superviseStop(ctx, name, func() bool {
-		if refusesStopJob(u) {
-			err = c.stopParts(ctx, name)
-		} else {
+		if !refusesStopJob(u) {
 			result, err = c.runJob(ctx, "stop", name)
+		}
+		if err == nil && u.load != "loaded" {
+			err = c.stopParts(ctx, name)
 		}
 		return err == nil
 	})
@@ -81,8 +82,8 @@ func refusesStopJob(u unit) bool { return isMissing(u) && u.active == "inactive"
 // there is none.
 func remainingPart(u unit) string { return cmp.Or(u.leftoverPart, u.mountedPart) }
 
-// stopParts stops the remaining parts of a unit one by one. It returns an error if a part is still active after
-// its stop job.
+// stopParts stops the remaining parts of a unit one by one, because systemd might not stop the parts of a unit that
+// has no usable file. It returns an error if a part is still active after its stop job.
 func (c *Class) stopParts(ctx context.Context, name string) error {
 	var stopped []string
 	for {
@@ -181,7 +182,12 @@ func halfway(ctx context.Context) time.Time {
 // stop commands are the only way to stop the service and nothing shows that they succeeded. The method might also
 // record that a stop has been requested.
 func (c *Class) hasFailedStop(name string, u unit) bool {
-	return u.service.stopUnproven && c.activations.observe(name, u, true).needsStopCommand()
+	if !u.service.stopUnproven && !u.service.stopFailed {
+		return false
+	}
+	// A stop that failed before a later start matters only if the cluster still has a record of that activation.
+	a := c.activations.observe(name, u, true)
+	return a.needsStopCommand() && (u.service.stopUnproven || a.Exited)
 }
 
 func failedStopResult(name string) agents.Result {

@@ -28,6 +28,7 @@ type stopProgress struct {
 	result    string // the Result property that belongs to the next state that systemd reports
 	began     uint64 // the last activation whose ExecStop= commands have begun
 	succeeded uint64 // the last activation whose ExecStop= commands have succeeded
+	failed    uint64 // the last activation whose ExecStop= commands have failed, until the failure is reset
 }
 
 // unitPath returns the D-Bus object path that systemd uses in the signals for a unit. The argument id must be the
@@ -52,10 +53,21 @@ func (t *stopTracker) watch(id string) {
 // hasSucceeded reports whether systemd's signals have shown that a service's ExecStop= commands succeeded. It
 // considers only the stop that ended the given activation (one period in which the service was active).
 func (t *stopTracker) hasSucceeded(id string, activation uint64) bool {
+	return activation != 0 && t.progressOf(id).succeeded == activation
+}
+
+// hasFailed is like hasSucceeded, but reports whether the signals have shown that the commands failed.
+func (t *stopTracker) hasFailed(id string, activation uint64) bool {
+	return activation != 0 && t.progressOf(id).failed == activation
+}
+
+func (t *stopTracker) progressOf(id string) stopProgress {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	p := t.units[unitPath(id)]
-	return p != nil && activation != 0 && p.succeeded == activation
+	if p := t.units[unitPath(id)]; p != nil {
+		return *p
+	}
+	return stopProgress{}
 }
 
 // observe handles a message from systemd. The caller must pass all messages from one socket in their original
@@ -88,15 +100,21 @@ func (p *stopProgress) enter(state string, activation uint64) {
 	switch state {
 	case "stop":
 		p.began = activation
-	case "stop-sigterm", "stop-sigkill", "stop-post", "final-sigterm", "final-sigkill":
+	case "stop-sigterm", "stop-sigkill", "stop-post", "final-sigterm", "final-sigkill", "failed":
 		// Check that the ExecStop= commands have begun. systemd skips them when it stops a service that is
 		// starting or reloading.
-		if p.began == activation && p.result == "success" {
+		switch {
+		case p.began != activation || p.result == "":
+		case p.result == "success":
 			p.succeeded = activation
+		default:
+			p.failed = activation
 		}
 		// Only the first state after ExecStop= is evaluated, because "systemctl reset-failed" can later reset the
 		// result to "success".
 		p.began = 0
+	case "dead":
+		p.failed = 0
 	}
 	p.result = ""
 }

@@ -58,6 +58,7 @@ type member struct {
 	isOwnPart bool // it is not a cluster resource itself
 	isWanted  bool // the resource's unit starts it, directly or through other parts
 	isRunning bool // it is an active service, or a part that is an active mount
+	isBusy    bool // it is active or starting, and is not a unit that only groups others, such as a target
 	// hasEnded is set if the member has failed, could not be started or has lost its main process. If the member is a
 	// [partMember], a successful exit also sets the field. If a member is started on demand, for example by a socket
 	// unit, only a lost main process sets the field.
@@ -66,6 +67,7 @@ type member struct {
 	isTask     bool // it is a starting oneshot service that will not remain active
 	mayStay    bool // it is not a part or worker, so it may outlive the resource
 	main       mainProcess
+	after      []string // the units that must stop after it
 }
 
 // memberOf describes a unit, given its properties.
@@ -77,12 +79,15 @@ func memberOf(name string, p map[string]any, isOwnPart bool) member {
 	doesWork := ext == ".service" || ext == ".mount" && isOwnPart
 	hasExited := state == "inactive" && activated > 0 && p["ConditionResult"] == true
 	isDown := state == "failed" || awaitsRestart(u) || doesWork && (hasExited || hasNeverRun(p))
+	isStarting := isJob(p["Job"]) && !isActive(u) && state != "deactivating"
 	return member{
 		name:       name,
+		after:      namesIn(p, "After"),
+		isBusy:     (isActive(u) || state == "activating" || isStarting) && !slices.Contains([]string{".target", ".slice", ".device"}, ext),
 		isOwnPart:  isOwnPart,
 		isRunning:  isActive(u) && doesWork,
 		hasEnded:   isDown && len(namesIn(p, "TriggeredBy")) == 0,
-		isStarting: isJob(p["Job"]) && !isActive(u) && state != "deactivating",
+		isStarting: isStarting,
 	}
 }
 
@@ -168,10 +173,25 @@ func (c *connection) readParts(ctx context.Context, name string, properties map[
 			u.runningParts = append(u.runningParts, m)
 		}
 	}
-	if i := slices.IndexFunc(u.runningParts, func(m member) bool { return !m.mayStay }); mayHaveLeftovers && i >= 0 {
-		u.leftoverPart = u.runningParts[i].name
+	u.busyParts = busyPartsOf(members)
+	if mayHaveLeftovers && len(u.busyParts) > 0 {
+		u.leftoverPart = u.busyParts[0]
 	}
 	return err
+}
+
+// busyPartsOf returns the names of the members that would have to stop along with the resource. The names are in an
+// order in which the members can be stopped.
+func busyPartsOf(members []member) []string {
+	left := slices.DeleteFunc(slices.Clone(members), func(m member) bool { return !m.isOwnPart || !m.isBusy || m.mayStay })
+	var names []string
+	for len(left) > 0 {
+		i := max(0, slices.IndexFunc(left, func(m member) bool {
+			return !slices.ContainsFunc(left, func(other member) bool { return slices.Contains(other.after, m.name) })
+		}))
+		names, left = append(names, left[i].name), slices.Delete(left, i, i+1)
+	}
+	return names
 }
 
 // judgeParts derives the state of an umbrella unit from its members. It returns two unit names, each of which is

@@ -21,31 +21,20 @@ func (c *cluster) checkAddressMovesToNode2() {
 // This test checks that the stop of a crashed service also stops its parts if systemd can no longer load the
 // service's unit file. The part holds the floating IP address.
 func TestStopOfUnloadableUnitStopsItsParts(t *testing.T) {
-	const (
-		file    = "/etc/systemd/system/app.service"
-		mistype = "echo ExecStart=/bin/true >>" + file + "; systemctl daemon-reload; " // a second ExecStart= is invalid
-		remove  = "rm " + file + "; systemctl daemon-reload; "
-		crash   = "kill -9 $(systemctl show --value -p MainPID app); "
-		quit    = "kill $(systemctl show --value -p MainPID app); " // systemd counts SIGTERM as a clean exit
-		standby = "crm_standby -N node1 -v on"
-	)
 	for _, tc := range []struct{ name, command string }{
-		{"control with only a crash", crash},
-		{"control with only an invalid file", mistype + standby},
-		{"control with a masked unit and a crash", "ln -sf /dev/null " + file + "; systemctl daemon-reload; " + crash},
-		{"invalid file and crash", mistype + crash},
-		{"removed file and crash", remove + crash},
-		{"invalid file and clean exit", mistype + quit},
-		{"removed file and clean exit", remove + quit},
+		{"control with only a crash", crashApp},
+		{"control with only an invalid file", invalidateApp + standbyOfNode1},
+		{"control with a masked unit and a crash", "ln -sf /dev/null " + appFile + "; systemctl daemon-reload; " + crashApp},
+		{"invalid file and crash", invalidateApp + crashApp},
+		{"removed file and crash", removeApp + crashApp},
+		{"invalid file and clean exit", invalidateApp + quitApp},
+		{"removed file and clean exit", removeApp + quitApp},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
-			c := clusterWithUnits(t, map[string]string{
+			c := startAppOnNode1(t, "2s", map[string]string{
 				"app.service":    "[Unit]\nWants=worker.service\n" + idleService,
 				"worker.service": "[Unit]\nAfter=app.service\nPartOf=app.service\n" + addressUnit("oneshot", deleteAddressCommand),
 			})
-			c.crmConfigure(c.Node(1), "primitive r0 systemd:app op monitor interval=2s meta migration-threshold=1\nlocation home r0 100: node1")
-			c.awaitResourceOn("r0", c.Node(1))
-			c.awaitIdle()
 			c.run(c.Node(1), "sh", "-ec", tc.command)
 			c.checkAddressMovesToNode2()
 			if len(c.Fence().Records()) > 0 {

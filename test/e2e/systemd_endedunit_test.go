@@ -1,0 +1,134 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package e2e
+
+import (
+	"strings"
+	"testing"
+)
+
+const (
+	appFile        = "/etc/systemd/system/app.service"
+	invalidateApp  = "echo ExecStart=/bin/true >>" + appFile + "; systemctl daemon-reload; " // A second ExecStart= is invalid.
+	removeApp      = "rm " + appFile + "; systemctl daemon-reload; "
+	crashApp       = "kill -9 $(systemctl show --value -p MainPID app); "
+	quitApp        = "kill $(systemctl show --value -p MainPID app); " // systemd counts SIGTERM as a clean exit.
+	standbyOfNode1 = "crm_standby -N node1 -v on; "
+)
+
+// startAppOnNode1 starts a cluster in which app.service is the resource r0, and runs on node1.
+func startAppOnNode1(t *testing.T, interval string, files map[string]string) *cluster {
+	t.Helper()
+	c := clusterWithUnits(t, files)
+	c.crmConfigure(c.Node(1), "primitive r0 systemd:app op monitor interval="+interval+" meta migration-threshold=1\nlocation home r0 100: node1")
+	c.awaitResourceOn("r0", c.Node(1))
+	c.awaitIdle()
+	return c
+}
+
+// checkUnitRunsOnlyOnNode2 waits until r0 runs on node2. It fails the test if the unit then still runs on node1,
+// or if a node has been fenced.
+func (c *cluster) checkUnitRunsOnlyOnNode2(unit string) {
+	c.t.Helper()
+	c.awaitResourceOn("r0", c.Node(2))
+	if len(c.Fence().Records()) > 0 {
+		c.t.Fatalf("a node was fenced, although %s could be stopped", unit)
+	}
+	state := func(n int) string {
+		return strings.TrimSpace(c.run(c.Node(n), "systemctl", "show", "--value", "-p", "ActiveState", unit))
+	}
+	if s := state(1); s != "inactive" && s != "failed" {
+		c.t.Errorf("%s is %s on node1 and %s on node2:\n%s", unit, s, state(2), c.run(c.Node(2), "crm_mon", "-1", "-f"))
+	}
+}
+
+// This test checks that the parts of an ended unit are stopped even if they are not active services. One part is a
+// timer, and the other is a long job, which systemd shows as "activating" while it runs.
+func TestEndedUnitLeavesNoTimerOrJobRunning(t *testing.T) {
+	for part, text := range map[string]string{
+		"job.timer":    "[Timer]\nOnActiveSec=1\nOnUnitActiveSec=1\nAccuracySec=100ms\n",
+		"long.service": "[Service]\nType=oneshot\nExecStart=/bin/sleep infinity\n",
+	} {
+		for _, tc := range []struct{ name, interval, command string }{
+			{"control with only a clean exit", "2s", quitApp},
+			{"invalid file and clean exit", "2s", invalidateApp + quitApp},
+			{"crash during maintenance", "60s", "crm -w configure property maintenance-mode=true; " + crashApp +
+				"crm -w resource refresh r0; " + standbyOfNode1 + "crm_attribute -n maintenance-mode -v false"},
+		} {
+			t.Run(part+"/"+tc.name, func(t *testing.T) {
+				c := startAppOnNode1(t, tc.interval, map[string]string{
+					"app.service": "[Unit]\nWants=" + part + "\n" + idleService,
+					part:          "[Unit]\nDefaultDependencies=no\nAfter=app.service\nPartOf=app.service\n" + text,
+					"job.service": "[Unit]\nPartOf=job.timer\n[Service]\nType=oneshot\nExecStart=/bin/true\n",
+				})
+				c.run(c.Node(1), "sh", "-ec", tc.command)
+				c.checkUnitRunsOnlyOnNode2(part)
+			})
+		}
+	}
+}
+
+// This test checks that a part that is named in PropagatesStopTo= is stopped after the file that named it is gone.
+func TestPropagatedStopOutlastsUnitFile(t *testing.T) {
+	for _, tc := range []struct{ name, command string }{
+		{"control", standbyOfNode1},
+		{"removed file", removeApp + standbyOfNode1},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
+			c := startAppOnNode1(t, "2s", map[string]string{
+				"app.service":    "[Unit]\nWants=worker.service\nPropagatesStopTo=worker.service\n" + idleService,
+				"worker.service": idleService,
+			})
+			c.run(c.Node(1), "sh", "-ec", tc.command)
+			c.checkUnitRunsOnlyOnNode2("worker.service")
+		})
+	}
+}
+
+// This test checks that a failed stop command is still noticed after the administrator's next systemctl command. In
+// a restart, the start fails because the address is still there.
+func TestLaterCommandDoesNotHideFailedStopCommand(t *testing.T) {
+	for _, tc := range []struct{ name, command string }{
+		{"control", "systemctl stop vip"},
+		{"restart", "systemctl restart vip || true"},
+		{"stop and mask", "systemctl stop vip; ln -sf /dev/null /etc/systemd/system/vip.service; systemctl daemon-reload"},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
+			c := clusterWithUnits(t, map[string]string{"vip.service": addressUnit("oneshot", "/bin/false")})
+			node := c.Node(1)
+			c.startGroupOnNode1("systemd:vip")
+			c.run(node, "crm_attribute", "-n", "maintenance-mode", "-v", "true")
+			c.awaitIdle()
+			c.run(node, "sh", "-ec", tc.command)
+			c.run(node, "crm", "-w", "resource", "refresh", "r0")
+			c.run(node, "crm_standby", "-N", "node1", "-v", "on")
+			c.run(node, "crm_attribute", "-n", "maintenance-mode", "-v", "false")
+			c.checkAddressMovesToNode2()
+		})
+	}
+}
+
+// This test checks that the parts of an ended unit stop in the order that After= gives them.
+func TestPartsOfUnloadableUnitStopInOrder(t *testing.T) {
+	for _, tc := range []struct{ name, command string }{
+		{"control", invalidateApp + crashApp},
+		{"clean exit", invalidateApp + quitApp},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
+			files := map[string]string{"app.service": "[Unit]\nWants=p1.service p2.service p3.service p4.service\n" + idleService}
+			after := "app.service"
+			for _, name := range []string{"p1", "p2", "p3", "p4"} {
+				files[name+".service"] = "[Unit]\nPartOf=app.service\nAfter=" + after + "\n" + idleService +
+					"ExecStop=/bin/sh -c 'echo " + name + " >>/run/stops'\n"
+				after = name + ".service"
+			}
+			c := startAppOnNode1(t, "2s", files)
+			c.run(c.Node(1), "sh", "-ec", tc.command)
+			c.awaitResourceOn("r0", c.Node(2))
+			if got := strings.Join(strings.Fields(c.run(c.Node(1), "cat", "/run/stops")), " "); got != "p4 p3 p2 p1" {
+				t.Errorf("the parts stopped in the order %q", got)
+			}
+		})
+	}
+}
