@@ -289,17 +289,7 @@ func (c *Core) learnAbsentNodes() {
 		}
 	}
 	v.Peers.SetStored(names)
-	for _, n := range v.Peers.All() {
-		if n.Name != "" && n.ID != v.Cfg.Self && v.IsReplacedByRemote(n.UUID(), n.Name) {
-			c.forgetNode(n)
-		}
-	}
-}
-
-// forgetNode discards what this controller knows about a cluster node that has been removed.
-func (c *Core) forgetNode(n *peer.Node) {
-	c.view.Peers.Remove(n.ID)
-	c.view.Nodes.Remove(n.UUID())
+	c.releaseNamesOfRemotes()
 }
 
 // warnIfNoFencing warns once if a two-node cluster has no fencing, because both nodes would run

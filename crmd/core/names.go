@@ -34,6 +34,31 @@ func (c *Core) setRingView(q messaging.QuorumView) (left, entered []*peer.Node) 
 	return left, entered
 }
 
+// releaseNamesOfRemotes forgets the removed cluster nodes whose names now belong to remote nodes. If the messaging
+// layer still runs on such a machine, the node only loses its name. It gets the name back if its controller starts.
+func (c *Core) releaseNamesOfRemotes() {
+	v := c.view
+	for _, n := range v.Peers.All() {
+		if n.Name == "" || n.ID == v.Cfg.Self || !v.IsReplacedByRemote(n.UUID(), n.Name) {
+			continue
+		}
+		if n.Ring {
+			n.Name = ""
+		} else {
+			c.forgetNode(n)
+		}
+		if c.dc != nil {
+			c.dc.NamesChanged()
+		}
+	}
+}
+
+// forgetNode discards what this controller knows about a cluster node that has been removed.
+func (c *Core) forgetNode(n *peer.Node) {
+	c.view.Peers.Remove(n.ID)
+	c.view.Nodes.Remove(n.UUID())
+}
+
 func (c *Core) nodeNames() map[messaging.NodeID]string {
 	names := map[messaging.NodeID]string{}
 	for _, n := range c.view.Peers.All() {

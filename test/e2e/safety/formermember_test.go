@@ -37,8 +37,7 @@ var memberRemovals = map[string]func(c *cluster){
 }
 
 func (c *cluster) unlistNode4() {
-	c.editNodeList([]string{listedNode4, ""}, 3, 2, 1)
-	c.run(1, "corosync-cfgtool -R")
+	c.unlistNode4WithoutWaiting()
 	c.awaitIdle(1)
 }
 
@@ -68,8 +67,7 @@ func (c *cluster) addNode4AsRemoteNode() {
 		c.write(name(n)+"/etc/pacemaker/authkey", 0o600, key)
 	}
 	c.startRemotedOnNode4()
-	c.loadConfig(1, "primitive node4 ocf:pacemaker:remote params server=127.0.0.14 "+
-		"op monitor interval=2s timeout=4s op start timeout=5s\n"+service+"\nlocation far svc rule 200: #uname eq node4")
+	c.loadConfig(1, remoteNode4+service+"\nlocation far svc rule 200: #uname eq node4")
 	lab.Until(c.t, limit/2, "the service runs on the remote node", c.runsOn(4))
 	c.awaitIdle(1)
 	c.write("fencing.log", 0o644, "")
