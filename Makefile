@@ -120,7 +120,9 @@ NODE_SAFETY_TESTS = \
 	TestStopOfUnloadableUnitStopsItsParts TestProbeNoticesFailedStopCommandDuringMaintenance \
 	TestCleanupDoesNotHideFailedStopAfterCrashOfPrerequisite \
 	TestEndedUnitLeavesNoTimerOrJobRunning TestPropagatedStopOutlastsUnitFile TestLaterCommandDoesNotHideFailedStopCommand \
-	TestPartsOfUnloadableUnitStopInOrder
+	TestPartsOfUnloadableUnitStopInOrder \
+	TestPartThatLostItsFileStopsWithItsUnit TestStopOfMaskedUnitWaitsForPartThatRefusesManualStop \
+	TestProbeOfFailedUnitWithIdleTimerSparesHealthyResource TestPartThatStartsOnDemandStopsAfterRemovalOfUnitFile
 suite-safety: build
 	QUORATE_SAFETY='$(CURDIR)/$(BIN)' $(LONG_TEST) -timeout 16h -v -parallel 4 ./test/e2e/safety
 	QUORATE_SAFETY='$(CURDIR)/$(BIN)' $(LONG_TEST) -v ./test/e2e -run "$$(echo $(NODE_SAFETY_TESTS) | tr ' ' '|')"

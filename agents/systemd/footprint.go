@@ -15,7 +15,7 @@ import (
 
 // systemd can lose track of a running service in four ways. It drops an alias when the unit is disabled, it
 // discards the main PID when it unloads a stopped unit, and it deletes the PID file after a failed start. It also
-// forgets the parts that a unit's file names when that file is removed or masked. In each case, the resource would
+// forgets the tie between a unit and a part if the file that declares it is lost. In each case, the resource would
 // appear to be stopped. The Class therefore keeps its own record of the unit's primary name, parts, main processes
 // and PID files. [Class.queryUnit] combines that record with the state that systemd reports.
 
@@ -29,7 +29,7 @@ type footprint struct {
 	PIDFiles map[string]string `json:"pid_files,omitempty"`
 	// StartedAt is the monotonic time of the cluster's last start action, in microseconds.
 	StartedAt uint64 `json:"started_at,omitempty"`
-	// Parts holds the names of the parts and workers that were busy when the unit was last seen active and loaded.
+	// Parts holds the names of the parts and workers that the unit had when it was last seen active.
 	Parts []string `json:"parts,omitempty"`
 	// Processes holds the main processes of the unit and its parts.
 	Processes []knownProcess `json:"processes,omitempty"`
@@ -66,9 +66,7 @@ func (f *footprint) observe(name string, u unit) {
 	if isActive(u) {
 		f.forgetProcessesOf("")
 		f.IsStopping = false
-	}
-	if isActive(u) && u.load == "loaded" {
-		f.Parts = u.busyParts
+		f.Parts = u.parts
 	}
 	f.add(knownProcess{PID: u.service.main.pid, KnownAt: u.service.main.knownAt})
 	for _, m := range u.runningParts {
@@ -149,9 +147,12 @@ func (c *Class) primaryName(name string) string { return cmp.Or(c.footprints.get
 
 // queryUnit asks systemd once for the state of a unit, and combines the answer with the unit's footprint. If the
 // unit is inactive or failed, but a process in the footprint is still running, queryUnit sets the field
-// "abandoned" in the result. If the unit has lost its file too, queryUnit looks for leftovers among the recorded parts.
+// "abandoned" in the result.
 func (c *Class) queryUnit(ctx context.Context, name string) (unit, error) {
 	u, err := c.mgr.unit(ctx, c.primaryName(name))
+	if err == nil {
+		err = c.addLostParts(ctx, name, &u)
+	}
 	if err != nil || !hasEnded(u) {
 		return u, err
 	}
@@ -169,20 +170,35 @@ func (c *Class) queryUnit(ctx context.Context, name string) (unit, error) {
 		// the part's stop job might be waiting for the cluster to shut down.
 		u.abandoned = u.abandoned || !isActive(part)
 	}
-	if u.load != "loaded" && u.leftoverPart == "" {
-		u.leftoverPart, err = c.firstUnstopped(ctx, c.footprints.get(name).Parts)
-	}
-	return u, err
+	return u, nil
 }
 
-// firstUnstopped returns the first of the named units that has not stopped, or "" if there is none.
-func (c *Class) firstUnstopped(ctx context.Context, names []string) (string, error) {
-	for _, name := range names {
-		if u, err := c.mgr.unit(ctx, name); err != nil || !hasEnded(u) || u.hasJob {
-			return name, err
+// addLostParts adds to u the recorded parts that systemd has forgotten because the file of the unit or of the part
+// has been removed, masked or made invalid. If both files are usable, the administrator has detached the part on
+// purpose, and it is ignored.
+func (c *Class) addLostParts(ctx context.Context, name string, u *unit) error {
+	for _, partName := range c.footprints.get(name).Parts {
+		if slices.Contains(u.parts, partName) {
+			continue
+		}
+		part, err := c.mgr.unit(ctx, partName)
+		if err != nil {
+			return err
+		}
+		isIdle := hasEnded(part) && !part.hasJob
+		if u.load == "loaded" && (part.load == "loaded" || isIdle) {
+			continue
+		}
+		u.parts = append(u.parts, partName)
+		switch {
+		case isIdle || !hasEnded(*u):
+		case part.active == "deactivating":
+			u.stoppingPart = cmp.Or(u.stoppingPart, partName)
+		default:
+			u.lostPart, u.leftoverPart = cmp.Or(u.lostPart, partName), cmp.Or(u.leftoverPart, partName)
 		}
 	}
-	return "", nil
+	return nil
 }
 
 // hasAliasChanged reports whether a resource's alias has stopped referring to the unit that was recorded for it

@@ -28,7 +28,7 @@ type unit struct {
 	abandoned    bool     // the unit is not active, but processes that systemd should have ended still run
 	service      service  // mostly empty unless the unit is a service that is active or has failed
 	runningParts []member // the running members that are not resources themselves
-	busyParts    []string // see [busyPartsOf]
+	parts        []string // the names of the members that have to stop along with the unit; see [partsToStop]
 	// forgetsFailure is set if systemd unloads the unit as soon as the unit fails. A failed unit then looks like a
 	// unit that has stopped cleanly.
 	forgetsFailure bool
@@ -36,6 +36,7 @@ type unit struct {
 	startingPart, deadPart string
 	// The remaining fields are set only if the unit is not active.
 	leftoverPart string // name of a part or worker that still runs although the unit has ended by itself
+	lostPart     string // name of a part that still runs, but that systemd no longer ties to the unit; see [Class.addLostParts]
 	mountedPart  string // name of a mount that stops along with the unit, but is still mounted
 	killMode     string
 	// pidFiles holds the paths of PID files. The key is "" for the unit itself, and the unit name for a part or

@@ -57,11 +57,10 @@ func (c *Class) stop(ctx context.Context, name string) agents.Result {
 	var result string
 	c.changeHold(ctx, name, c.mgr.unhold)
 	waitErr := c.superviseStop(ctx, name, func() bool {
-		if !refusesStopJob(u) {
-			result, err = c.runJob(ctx, "stop", name)
-		}
-		if err == nil && u.load != "loaded" {
-			err = c.stopParts(ctx, name)
+		if refusesStopJob(u) {
+			err = c.stopParts(ctx, name, remainingPart)
+		} else if result, err = c.runJob(ctx, "stop", name); err == nil && len(u.parts) > 0 {
+			err = c.stopParts(ctx, name, func(u unit) string { return u.lostPart })
 		}
 		return err == nil
 	})
@@ -82,13 +81,13 @@ func refusesStopJob(u unit) bool { return isMissing(u) && u.active == "inactive"
 // there is none.
 func remainingPart(u unit) string { return cmp.Or(u.leftoverPart, u.mountedPart) }
 
-// stopParts stops the remaining parts of a unit one by one, because systemd might not stop the parts of a unit that
-// has no usable file. It returns an error if a part is still active after its stop job.
-func (c *Class) stopParts(ctx context.Context, name string) error {
+// stopParts stops the parts of a unit that systemd does not stop by itself. The callback selects the next such part
+// from the unit's state, or returns "". stopParts returns an error if a part is still active after its stop job.
+func (c *Class) stopParts(ctx context.Context, name string, next func(unit) string) error {
 	var stopped []string
 	for {
 		u, err := c.unitState(ctx, name)
-		part := remainingPart(u)
+		part := next(u)
 		if err != nil || part == "" {
 			return err
 		}

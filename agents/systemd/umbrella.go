@@ -58,7 +58,7 @@ type member struct {
 	isOwnPart bool // it is not a cluster resource itself
 	isWanted  bool // the resource's unit starts it, directly or through other parts
 	isRunning bool // it is an active service, or a part that is an active mount
-	isBusy    bool // it is active or starting, and is not a unit that only groups others, such as a target
+	isBusy    bool // it is active or starting, whatever its type
 	// hasEnded is set if the member has failed, could not be started or has lost its main process. If the member is a
 	// [partMember], a successful exit also sets the field. If a member is started on demand, for example by a socket
 	// unit, only a lost main process sets the field.
@@ -83,7 +83,7 @@ func memberOf(name string, p map[string]any, isOwnPart bool) member {
 	return member{
 		name:       name,
 		after:      namesIn(p, "After"),
-		isBusy:     (isActive(u) || state == "activating" || isStarting) && !slices.Contains([]string{".target", ".slice", ".device"}, ext),
+		isBusy:     isActive(u) || state == "activating" || isStarting,
 		isOwnPart:  isOwnPart,
 		isRunning:  isActive(u) && doesWork,
 		hasEnded:   isDown && len(namesIn(p, "TriggeredBy")) == 0,
@@ -173,25 +173,36 @@ func (c *connection) readParts(ctx context.Context, name string, properties map[
 			u.runningParts = append(u.runningParts, m)
 		}
 	}
-	u.busyParts = busyPartsOf(members)
-	if mayHaveLeftovers && len(u.busyParts) > 0 {
-		u.leftoverPart = u.busyParts[0]
+	for _, m := range partsToStop(members) {
+		u.parts = append(u.parts, m.name)
+		// A unit can stay in the state "failed" long after its stop. A timer or job that has started since then is no leftover.
+		if mayHaveLeftovers && u.leftoverPart == "" && (m.isRunning || m.isBusy && resources.contains(properties)) {
+			u.leftoverPart = m.name
+		}
 	}
 	return err
 }
 
-// busyPartsOf returns the names of the members that would have to stop along with the resource. The names are in an
-// order in which the members can be stopped.
-func busyPartsOf(members []member) []string {
-	left := slices.DeleteFunc(slices.Clone(members), func(m member) bool { return !m.isOwnPart || !m.isBusy || m.mayStay })
-	var names []string
+// partsToStop returns the members that have to stop along with the resource, in the order in which to stop them. It
+// omits units that only group others, such as targets. Timers and similar units come first, because they could start
+// another part again.
+func partsToStop(members []member) []member {
+	hasType := func(m member, suffixes ...string) bool { return slices.Contains(suffixes, filepath.Ext(m.name)) }
+	left := slices.DeleteFunc(slices.Clone(members), func(m member) bool {
+		return !m.isOwnPart || m.mayStay || hasType(m, ".target", ".slice", ".device")
+	})
+	var ordered []member
 	for len(left) > 0 {
-		i := max(0, slices.IndexFunc(left, func(m member) bool {
-			return !slices.ContainsFunc(left, func(other member) bool { return slices.Contains(other.after, m.name) })
-		}))
-		names, left = append(names, left[i].name), slices.Delete(left, i, i+1)
+		i := slices.IndexFunc(left, func(m member) bool { return hasType(m, ".timer", ".path", ".socket") })
+		if i < 0 {
+			i = max(0, slices.IndexFunc(left, func(m member) bool {
+				return !slices.ContainsFunc(left, func(other member) bool { return slices.Contains(other.after, m.name) })
+			}))
+		}
+		ordered = append(ordered, left[i])
+		left = slices.Delete(left, i, i+1)
 	}
-	return names
+	return ordered
 }
 
 // judgeParts derives the state of an umbrella unit from its members. It returns two unit names, each of which is

@@ -1,0 +1,103 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package e2e
+
+import (
+	"strings"
+	"testing"
+)
+
+const (
+	workerFile = "/etc/systemd/system/worker.service"
+	maskApp    = "ln -sf /dev/null " + appFile + "; systemctl daemon-reload; "
+)
+
+// This test checks that a running part stops with its unit after the part's own file, which holds PartOf=, is gone.
+func TestPartThatLostItsFileStopsWithItsUnit(t *testing.T) {
+	for _, tc := range []struct{ name, command string }{
+		{"control", ""},
+		{"removed", "rm " + workerFile + "; "},
+		{"masked", "ln -sf /dev/null " + workerFile + "; "},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
+			c := startAppOnNode1(t, "2s", map[string]string{
+				"app.service":    "[Unit]\nWants=worker.service\n[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=/bin/true\n",
+				"worker.service": "[Unit]\nPartOf=app.service\n" + idleService,
+			})
+			c.run(c.Node(1), "sh", "-ec", tc.command+"systemctl daemon-reload; "+standbyOfNode1)
+			c.checkUnitRunsOnlyOnNode2("worker.service")
+		})
+	}
+}
+
+// This test checks that the stop of a masked or removed unit succeeds if systemd is already stopping its part. The
+// part takes two seconds to stop, and may be stopped only through its unit.
+func TestStopOfMaskedUnitWaitsForPartThatRefusesManualStop(t *testing.T) {
+	for _, tc := range []struct{ name, setting, command string }{
+		{"control with an intact file", "RefuseManualStop=yes\n", ""},
+		{"control with an ordinary part", "", maskApp},
+		{"masked", "RefuseManualStop=yes\n", maskApp},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
+			c := startAppOnNode1(t, "2s", map[string]string{
+				"app.service":    "[Unit]\nWants=worker.service\n" + idleService,
+				"worker.service": "[Unit]\nPartOf=app.service\n" + tc.setting + idleService + "ExecStop=/bin/sleep 2\n",
+			})
+			c.run(c.Node(1), "sh", "-ec", tc.command+standbyOfNode1)
+			c.checkUnitRunsOnlyOnNode2("worker.service")
+		})
+	}
+}
+
+// This test checks that a probe does not restart a healthy resource because of an idle timer on a node where the
+// unit has failed long ago.
+func TestProbeOfFailedUnitWithIdleTimerSparesHealthyResource(t *testing.T) {
+	for _, tc := range []struct{ name, command string }{
+		{"control", "systemctl reset-failed app; "},
+		{"failed", ""},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
+			c := startAppOnNode1(t, "2s", map[string]string{
+				"app.service": "[Service]\nExecStart=/bin/sh -c 'trap \"exit 143\" TERM; sleep infinity & wait'\n",
+				"job.timer":   "[Unit]\nDefaultDependencies=no\nPartOf=app.service\n[Timer]\nOnActiveSec=1d\n",
+				"job.service": "[Unit]\nRequisite=app.service\nAfter=app.service\n[Service]\nType=oneshot\nExecStart=/bin/true\n",
+			})
+			c.run(c.Node(1), "crm", "-w", "resource", "move", "r0", "node2")
+			c.awaitResourceOn("r0", c.Node(2))
+			c.awaitIdle()
+			mainPID := func() string {
+				return strings.TrimSpace(c.run(c.Node(2), "systemctl", "show", "--value", "-p", "MainPID", "app"))
+			}
+			before := mainPID()
+			c.run(c.Node(1), "sh", "-ec", tc.command+"systemctl start job.timer; crm -w resource refresh r0")
+			c.awaitIdle()
+			if after := mainPID(); after != before {
+				t.Errorf("the healthy service was restarted (PID %s, then %s):\n%s", before, after, c.run(c.Node(2), "crm_mon", "-1", "-f"))
+			}
+		})
+	}
+}
+
+// This test checks that a part that starts on demand is stopped after the file that named it is gone. In one case,
+// the part starts after the removal. In the other, its path unit starts it again whenever it has stopped.
+func TestPartThatStartsOnDemandStopsAfterRemovalOfUnitFile(t *testing.T) {
+	const demand = "touch /run/demand; until systemctl -q is-active worker; do sleep 0.1; done; "
+	const probe = "crm -w resource refresh r0; "
+	for _, tc := range []struct{ name, command string }{
+		{"control", demand + probe},
+		{"starts after the removal", removeApp + demand + "rm /run/demand; "},
+		{"is triggered again", demand + probe + removeApp},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
+			c := startAppOnNode1(t, "2s", map[string]string{
+				"app.service":    "[Unit]\nWants=worker.path\nPropagatesStopTo=worker.path worker.service\n" + idleService,
+				"worker.path":    "[Unit]\nDefaultDependencies=no\n[Path]\nPathExists=/run/demand\n",
+				"worker.service": idleService,
+			})
+			c.run(c.Node(2), "touch", "/run/demand")
+			c.run(c.Node(1), "sh", "-ec", tc.command+standbyOfNode1)
+			c.checkUnitRunsOnlyOnNode2("worker.service")
+		})
+	}
+}
