@@ -122,7 +122,9 @@ NODE_SAFETY_TESTS = \
 	TestEndedUnitLeavesNoTimerOrJobRunning TestPropagatedStopOutlastsUnitFile TestLaterCommandDoesNotHideFailedStopCommand \
 	TestPartsOfUnloadableUnitStopInOrder \
 	TestPartThatLostItsFileStopsWithItsUnit TestStopOfMaskedUnitWaitsForPartThatRefusesManualStop \
-	TestProbeOfFailedUnitWithIdleTimerSparesHealthyResource TestPartThatStartsOnDemandStopsAfterRemovalOfUnitFile
+	TestProbeOfFailedUnitWithIdleTimerSparesHealthyResource TestPartThatStartsOnDemandStopsAfterRemovalOfUnitFile \
+	TestPoweroffWithForgottenSocketCausesNoFencing TestMountThatLostItsFileStopsWithItsUnit TestPartBehindLostTargetStopsWithItsUnit \
+	TestStopOfRetiredUnitSparesFormerPartThatIsResource TestLeavingWithPartThatLostItsFileCausesNoFencing
 suite-safety: build
 	QUORATE_SAFETY='$(CURDIR)/$(BIN)' $(LONG_TEST) -timeout 16h -v -parallel 4 ./test/e2e/safety
 	QUORATE_SAFETY='$(CURDIR)/$(BIN)' $(LONG_TEST) -v ./test/e2e -run "$$(echo $(NODE_SAFETY_TESTS) | tr ' ' '|')"

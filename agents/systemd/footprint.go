@@ -173,34 +173,6 @@ func (c *Class) queryUnit(ctx context.Context, name string) (unit, error) {
 	return u, nil
 }
 
-// addLostParts adds to u the recorded parts that systemd has forgotten because the file of the unit or of the part
-// has been removed, masked or made invalid. If both files are usable, the administrator has detached the part on
-// purpose, and it is ignored.
-func (c *Class) addLostParts(ctx context.Context, name string, u *unit) error {
-	for _, partName := range c.footprints.get(name).Parts {
-		if slices.Contains(u.parts, partName) {
-			continue
-		}
-		part, err := c.mgr.unit(ctx, partName)
-		if err != nil {
-			return err
-		}
-		isIdle := hasEnded(part) && !part.hasJob
-		if u.load == "loaded" && (part.load == "loaded" || isIdle) {
-			continue
-		}
-		u.parts = append(u.parts, partName)
-		switch {
-		case isIdle || !hasEnded(*u):
-		case part.active == "deactivating":
-			u.stoppingPart = cmp.Or(u.stoppingPart, partName)
-		default:
-			u.lostPart, u.leftoverPart = cmp.Or(u.lostPart, partName), cmp.Or(u.leftoverPart, partName)
-		}
-	}
-	return nil
-}
-
 // hasAliasChanged reports whether a resource's alias has stopped referring to the unit that was recorded for it
 // earlier. It also returns true if systemd does not answer.
 func (c *Class) hasAliasChanged(ctx context.Context, name, recorded string) bool {

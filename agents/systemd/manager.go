@@ -24,6 +24,8 @@ type unit struct {
 	dropIns      []string
 	triggers     []string // the sockets, timers, services and similar units that can start this unit
 	stale        bool     // the unit's files have changed since systemd loaded them
+	lacksFile    bool     // the unit has no file; a mount stays loaded even then
+	isResource   bool     // see [resourceSet.contains]
 	hasJob       bool     // a job is queued or running
 	abandoned    bool     // the unit is not active, but processes that systemd should have ended still run
 	service      service  // mostly empty unless the unit is a service that is active or has failed
@@ -36,6 +38,7 @@ type unit struct {
 	startingPart, deadPart string
 	// The remaining fields are set only if the unit is not active.
 	leftoverPart string // name of a part or worker that still runs although the unit has ended by itself
+	busyPart     string // like leftoverPart, but it may also name a timer, a socket or a service that is starting
 	lostPart     string // name of a part that still runs, but that systemd no longer ties to the unit; see [Class.addLostParts]
 	mountedPart  string // name of a mount that stops along with the unit, but is still mounted
 	killMode     string
@@ -135,6 +138,7 @@ func (b *bus) unit(ctx context.Context, name string) (unit, error) {
 	u.dropIns, _ = p["DropInPaths"].([]string)
 	wantedBy := slices.DeleteFunc(namesIn(p, "WantedBy"), func(name string) bool { return filepath.Ext(name) != ".service" })
 	u.triggers = append(namesIn(p, "TriggeredBy"), wantedBy...)
+	u.lacksFile, u.isResource = p["FragmentPath"] == "", b.resources.contains(p)
 	u.stale, _ = p["NeedDaemonReload"].(bool)
 	u.hasJob, u.forgetsFailure = isJob(p["Job"]), p["CollectMode"] == "inactive-or-failed"
 	if u.id, ok = p["Id"].(string); ok {

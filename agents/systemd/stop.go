@@ -94,7 +94,11 @@ func (c *Class) stopParts(ctx context.Context, name string, next func(unit) stri
 		if slices.Contains(stopped, part) {
 			return fmt.Errorf("systemd unit %s has ended, but its part %s did not stop; see systemctl status", name, part)
 		}
-		if _, err := c.runJob(ctx, "stop", part); err != nil {
+		waitErr := c.superviseStop(ctx, part, func() bool {
+			_, err = c.runJob(ctx, "stop", part)
+			return err == nil
+		})
+		if err = cmp.Or(err, waitErr); err != nil {
 			return err
 		}
 		stopped = append(stopped, part)

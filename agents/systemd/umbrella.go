@@ -4,6 +4,7 @@
 package systemd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -175,21 +176,22 @@ func (c *connection) readParts(ctx context.Context, name string, properties map[
 	}
 	for _, m := range partsToStop(members) {
 		u.parts = append(u.parts, m.name)
-		// A unit can stay in the state "failed" long after its stop. A timer or job that has started since then is no leftover.
-		if mayHaveLeftovers && u.leftoverPart == "" && (m.isRunning || m.isBusy && resources.contains(properties)) {
-			u.leftoverPart = m.name
+		if mayHaveLeftovers && m.isRunning {
+			u.leftoverPart = cmp.Or(u.leftoverPart, m.name)
+		}
+		if mayHaveLeftovers && m.isBusy && filepath.Ext(m.name) != ".target" {
+			u.busyPart = cmp.Or(u.busyPart, m.name)
 		}
 	}
 	return err
 }
 
 // partsToStop returns the members that have to stop along with the resource, in the order in which to stop them. It
-// omits units that only group others, such as targets. Timers and similar units come first, because they could start
-// another part again.
+// omits slices and devices. Timers and similar units come first, because they could start another part again.
 func partsToStop(members []member) []member {
 	hasType := func(m member, suffixes ...string) bool { return slices.Contains(suffixes, filepath.Ext(m.name)) }
 	left := slices.DeleteFunc(slices.Clone(members), func(m member) bool {
-		return !m.isOwnPart || m.mayStay || hasType(m, ".target", ".slice", ".device")
+		return !m.isOwnPart || m.mayStay || hasType(m, ".slice", ".device")
 	})
 	var ordered []member
 	for len(left) > 0 {

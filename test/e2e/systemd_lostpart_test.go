@@ -51,11 +51,14 @@ func TestStopOfMaskedUnitWaitsForPartThatRefusesManualStop(t *testing.T) {
 }
 
 // This test checks that a probe does not restart a healthy resource because of an idle timer on a node where the
-// unit has failed long ago.
+// unit has stopped earlier. The daemon's exit status leaves the unit in the state "failed".
 func TestProbeOfFailedUnitWithIdleTimerSparesHealthyResource(t *testing.T) {
+	const move = "crm -w resource move r0 node2; "
 	for _, tc := range []struct{ name, command string }{
-		{"control", "systemctl reset-failed app; "},
-		{"failed", ""},
+		{"control", move + "systemctl reset-failed app"},
+		{"failed", move},
+		{"stopped in maintenance", "crm -w configure property maintenance-mode=true; systemctl stop app; crm -w resource refresh r0; " +
+			move + "crm_attribute -n maintenance-mode -v false"},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			c := startAppOnNode1(t, "2s", map[string]string{
@@ -63,14 +66,14 @@ func TestProbeOfFailedUnitWithIdleTimerSparesHealthyResource(t *testing.T) {
 				"job.timer":   "[Unit]\nDefaultDependencies=no\nPartOf=app.service\n[Timer]\nOnActiveSec=1d\n",
 				"job.service": "[Unit]\nRequisite=app.service\nAfter=app.service\n[Service]\nType=oneshot\nExecStart=/bin/true\n",
 			})
-			c.run(c.Node(1), "crm", "-w", "resource", "move", "r0", "node2")
+			c.run(c.Node(1), "sh", "-ec", tc.command)
 			c.awaitResourceOn("r0", c.Node(2))
 			c.awaitIdle()
 			mainPID := func() string {
 				return strings.TrimSpace(c.run(c.Node(2), "systemctl", "show", "--value", "-p", "MainPID", "app"))
 			}
 			before := mainPID()
-			c.run(c.Node(1), "sh", "-ec", tc.command+"systemctl start job.timer; crm -w resource refresh r0")
+			c.run(c.Node(1), "sh", "-ec", "systemctl start job.timer; crm -w resource refresh r0")
 			c.awaitIdle()
 			if after := mainPID(); after != before {
 				t.Errorf("the healthy service was restarted (PID %s, then %s):\n%s", before, after, c.run(c.Node(2), "crm_mon", "-1", "-f"))

@@ -20,11 +20,18 @@ func TestDeafNodeIsRemovedAfterGapInItsHeartbeats(t *testing.T) {
 			in, out float64 // the lasting loss
 			pause   bool    // a healthy node is paused for the gap instead
 		}{
-			{"control", 0, 1, 0, false}, {"short gap", 0.6, 1, 0, false}, {"longer gap", 0.8, 1, 0, false},
-			{"gap just below the timeout", 0.95, 1, 0, false}, {"gap just above the timeout", 1.1, 1, 0, false}, {"long gap", 1.3, 1, 0, false},
+			{"control", 0, 1, 0, false},
+			{"short gap", 0.6, 1, 0, false},
+			{"longer gap", 0.8, 1, 0, false},
+			{"gap just below the timeout", 0.95, 1, 0, false},
+			{"gap just above the timeout", 1.1, 1, 0, false},
+			{"long gap", 1.3, 1, 0, false},
 			{"paused peer", 0.6, 1, 0, true},
-			{"lossy control", 0, 0.9, 0, false}, {"lossy with gap", 0.6, 0.9, 0, false}, {"lossy with paused peer", 0.6, 0.9, 0, true},
-			{"half of the output lost", 0, 1, 0.5, false}, {"lossy in both directions", 0, 0.9, 0.6, false},
+			{"lossy control", 0, 0.9, 0, false},
+			{"lossy with gap", 0.6, 0.9, 0, false},
+			{"lossy with paused peer", 0.6, 0.9, 0, true},
+			{"half of the output lost", 0, 1, 0.5, false},
+			{"lossy in both directions", 0, 0.9, 0.6, false},
 		} {
 			t.Run(fmt.Sprintf("nodes=%d/%s", size, tc.name), func(t *testing.T) {
 				var late, split []uint64
