@@ -22,7 +22,7 @@ func enforceFileModes(t *testing.T) {
 	header := unix.CapUserHeader{Version: unix.LINUX_CAPABILITY_VERSION_3}
 	var none [2]unix.CapUserData
 	if err := unix.Capset(&header, &none[0]); err != nil {
-		t.Skip("cannot drop capabilities:", err)
+		t.Fatal("cannot drop capabilities:", err)
 	}
 }
 
