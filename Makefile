@@ -124,7 +124,8 @@ NODE_SAFETY_TESTS = \
 	TestPartThatLostItsFileStopsWithItsUnit TestStopOfMaskedUnitWaitsForPartThatRefusesManualStop \
 	TestProbeOfFailedUnitWithIdleTimerSparesHealthyResource TestPartThatStartsOnDemandStopsAfterRemovalOfUnitFile \
 	TestPoweroffWithForgottenSocketCausesNoFencing TestMountThatLostItsFileStopsWithItsUnit TestPartBehindLostTargetStopsWithItsUnit \
-	TestStopOfRetiredUnitSparesFormerPartThatIsResource TestLeavingWithPartThatLostItsFileCausesNoFencing
+	TestStopOfRetiredUnitSparesFormerPartThatIsResource TestLeavingWithPartThatLostItsFileCausesNoFencing \
+	TestStopFailsIfOneshotPartMayRemain TestProbeNoticesFailedStopCommandOfPart
 suite-safety: build
 	QUORATE_SAFETY='$(CURDIR)/$(BIN)' $(LONG_TEST) -timeout 16h -v -parallel 4 ./test/e2e/safety
 	QUORATE_SAFETY='$(CURDIR)/$(BIN)' $(LONG_TEST) -v ./test/e2e -run "$$(echo $(NODE_SAFETY_TESTS) | tr ' ' '|')"

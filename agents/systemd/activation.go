@@ -30,6 +30,12 @@ func (a activation) needsStopCommand() bool {
 	return a.HasStopCommand && !a.RanOutOfMemory && (a.Oneshot || a.Exited && !a.HadDaemon)
 }
 
+// hasLostStopCommand reports whether systemd would skip the stop commands that the service needs. That happens if the
+// file of an active service is masked or removed. The argument is the current state of the service.
+func (a activation) hasLostStopCommand(u unit) bool {
+	return isActive(u) && a.needsStopCommand() && !u.service.hasStopCommand
+}
+
 // updated returns a copy of the activation record that includes the information in the unit state u.
 func (a activation) updated(u unit) activation {
 	s := u.service
@@ -72,15 +78,28 @@ func (s *activationStore) update(name string, u unit, change func(*activation)) 
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	old, ok := s.records[name]
-	if !ok {
-		loadRecord(s.dir, name, &old)
-	}
+	old := s.load(name)
 	a := old.updated(u)
 	change(&a)
 	s.records[name] = a
 	if a != old && (a.HasStopCommand || old.HasStopCommand) {
 		saveRecord(s.dir, name, a)
+	}
+	return a
+}
+
+// The get method returns the activation record of the named unit, which is empty if there is none.
+func (s *activationStore) get(name string) activation {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.load(name)
+}
+
+// The load method is like get, but the caller must hold s.mu.
+func (s *activationStore) load(name string) activation {
+	a, ok := s.records[name]
+	if !ok {
+		loadRecord(s.dir, name, &a)
 	}
 	return a
 }

@@ -153,6 +153,9 @@ func (c *Class) queryUnit(ctx context.Context, name string) (unit, error) {
 	if err == nil {
 		err = c.addLostParts(ctx, name, &u)
 	}
+	if err == nil {
+		err = c.checkOneshotParts(ctx, name, &u)
+	}
 	if err != nil || !hasEnded(u) {
 		return u, err
 	}
@@ -252,5 +255,6 @@ func (c *Class) forgetFootprint(name string) {
 	if primary := c.primaryName(name); primary != name {
 		c.resources.Delete(primary)
 	}
+	c.forgetOneshotParts(name)
 	c.footprints.update(name, func(f *footprint) { *f = footprint{} })
 }

@@ -34,6 +34,9 @@ type unit struct {
 	// forgetsFailure is set if systemd unloads the unit as soon as the unit fails. A failed unit then looks like a
 	// unit that has stopped cleanly.
 	forgetsFailure bool
+	// unstoppablePart names an active oneshot part that has lost its stop commands. unstoppedPart names one whose stop
+	// commands have not succeeded, and is set only if the unit has ended. See [Class.checkOneshotParts].
+	unstoppablePart, unstoppedPart string
 	// These two fields are set only for an active umbrella unit; see [judgeParts].
 	startingPart, deadPart string
 	// The remaining fields are set only if the unit is not active.

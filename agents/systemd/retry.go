@@ -61,7 +61,7 @@ func (c *Class) hasSucceeded(ctx context.Context, action, name string) bool {
 	case "stop":
 		// After an init script's failed start, only the script can tell whether its daemon runs, and there is no time to ask.
 		mayBeHalfStarted := u.service.script != "" && u.service.isHalfStarted
-		return isStopped(u) && !c.hasFailedStop(name, u) && remainingPart(u) == "" && !mayBeHalfStarted
+		return isStopped(u) && !c.hasFailedStop(name, u) && remainingPart(u) == "" && u.unstoppedPart == "" && !mayBeHalfStarted
 	case "start", "monitor", "status":
 		return isActive(u) && !u.hasJob && u.startingPart == "" && u.deadPart == ""
 	}

@@ -18,7 +18,7 @@ func (c *Class) stop(ctx context.Context, name string) agents.Result {
 	if err != nil {
 		return errorResult("stop", err)
 	}
-	if refusesStopJob(u) && isStopped(u) && remainingPart(u) == "" {
+	if refusesStopJob(u) && isStopped(u) && remainingPart(u) == "" && u.unstoppedPart == "" {
 		c.removeDropIn(ctx, name, dropInName)
 		c.changeHold(ctx, name, c.mgr.unhold)
 		return agents.Result{}
@@ -28,11 +28,13 @@ func (c *Class) stop(ctx context.Context, name string) agents.Result {
 		f.IsStopping = true
 	})
 	a := c.activations.observe(name, u, true)
-	if isActive(u) && a.needsStopCommand() && !u.service.hasStopCommand {
-		// Do not stop the unit. While the unit stays active, probes still detect it. After the unit file has been
-		// restored, a later stop action can run the stop command.
-		return agents.Failed(agents.GenericError, agents.StatusDone,
-			"systemd unit %s has lost its stop command (%s); unmask or restore the unit, and then run a cleanup", name, u.load)
+	// Do not stop the unit if a stop command is lost. While the unit stays active, probes still detect it. After the
+	// unit file has been restored, a later stop action can run the stop command.
+	if a.hasLostStopCommand(u) {
+		return lostStopCommandResult(name, u.load)
+	}
+	if u.unstoppablePart != "" {
+		return lostStopCommandResult(u.unstoppablePart, "it is a part of "+name)
 	}
 	clusterStopping := slices.ContainsFunc(managerUnits, func(manager string) bool {
 		leaving, err := retry(ctx, c, func(ctx context.Context) (bool, error) { return c.mgr.busy(ctx, manager) })
@@ -126,6 +128,9 @@ func (c *Class) checkStopped(ctx context.Context, name, result string, before un
 	if c.hasFailedStop(name, u) {
 		return failedStopResult(name)
 	}
+	if u.unstoppedPart != "" {
+		return failedStopResult(u.unstoppedPart)
+	}
 	if u.mountedPart != "" {
 		return mountedPartResult(name, u)
 	}
@@ -191,6 +196,11 @@ func (c *Class) hasFailedStop(name string, u unit) bool {
 	// A stop that failed before a later start matters only if the cluster still has a record of that activation.
 	a := c.activations.observe(name, u, true)
 	return a.needsStopCommand() && (u.service.stopUnproven || a.Exited)
+}
+
+func lostStopCommandResult(name, detail string) agents.Result {
+	return agents.Failed(agents.GenericError, agents.StatusDone,
+		"systemd unit %s has lost its stop command (%s); unmask or restore the unit, and then run a cleanup", name, detail)
 }
 
 func failedStopResult(name string) agents.Result {

@@ -295,6 +295,8 @@ func (c *Class) monitor(ctx context.Context, name string) agents.Result {
 		// a successful stop. Therefore, report a failed stop only if the cluster has requested the stop or has seen
 		// the service active. In both cases, it was in a position to see the stop commands succeed.
 		return failedStopResult(name)
+	case u.unstoppedPart != "":
+		return failedStopResult(u.unstoppedPart)
 	// In the next four cases the unit needs a stop, so it must not be reported as stopped.
 	case awaitsRestart(u):
 		return agents.Failed(agents.GenericError, agents.StatusDone, "systemd unit %s has ended, and systemd is going to restart it", name)

@@ -65,6 +65,7 @@ type member struct {
 	// unit, only a lost main process sets the field.
 	hasEnded   bool
 	isStarting bool
+	isOneshot  bool // it is a starting or active service with Type=oneshot
 	isTask     bool // it is a starting oneshot service that will not remain active
 	mayStay    bool // it is not a part or worker, so it may outlive the resource
 	main       mainProcess
@@ -147,7 +148,8 @@ func (c *connection) readMemberService(ctx context.Context, properties map[strin
 		return nil
 	}
 	p, err := c.GetUnitTypePropertiesContext(ctx, m.name, "Service")
-	m.isTask = m.isStarting && p["Type"] == "oneshot" && p["RemainAfterExit"] == false
+	m.isOneshot = p["Type"] == "oneshot"
+	m.isTask = m.isStarting && m.isOneshot && p["RemainAfterExit"] == false
 	m.main = currentMainProcess(p)
 	if properties["SubState"] == "running" && hasLostMainProcess(p) {
 		m.isRunning, m.hasEnded = false, true
