@@ -125,7 +125,8 @@ NODE_SAFETY_TESTS = \
 	TestProbeOfFailedUnitWithIdleTimerSparesHealthyResource TestPartThatStartsOnDemandStopsAfterRemovalOfUnitFile \
 	TestPoweroffWithForgottenSocketCausesNoFencing TestMountThatLostItsFileStopsWithItsUnit TestPartBehindLostTargetStopsWithItsUnit \
 	TestStopOfRetiredUnitSparesFormerPartThatIsResource TestLeavingWithPartThatLostItsFileCausesNoFencing \
-	TestStopFailsIfOneshotPartMayRemain TestProbeNoticesFailedStopCommandOfPart
+	TestStopFailsIfOneshotPartMayRemain TestProbeNoticesFailedStopCommandOfPart \
+	TestFailedStopOfPartIsNoticedAfterFailedStart TestFailedStopOfUnseenWorkerIsNoticed TestEarlierStopOfPartIsRemembered TestLostMountWaitsForItsUser TestProbeFindsJobThatBeganAfterLastMonitor TestDetachedMountOutlastsItsFormerUnit
 suite-safety: build
 	QUORATE_SAFETY='$(CURDIR)/$(BIN)' $(LONG_TEST) -timeout 16h -v -parallel 4 ./test/e2e/safety
 	QUORATE_SAFETY='$(CURDIR)/$(BIN)' $(LONG_TEST) -v ./test/e2e -run "$$(echo $(NODE_SAFETY_TESTS) | tr ' ' '|')"

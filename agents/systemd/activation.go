@@ -16,6 +16,7 @@ type activation struct {
 	Exited         bool   `json:"exited"` // the service was seen active without a main process
 	HadDaemon      bool   `json:"had_daemon"`
 	StopRequested  bool   `json:"stop_requested"` // the cluster has begun a stop, which has not succeeded
+	StopSucceeded  bool   `json:"stop_succeeded"` // the service has failed, but its stop commands were seen to succeed
 	StatusWorks    bool   `json:"status_works"`   // the service's init script has reported that the service runs
 	// RanOutOfMemory is set if the out-of-memory killer ended the service before the cluster began to stop the
 	// service. The killed process is then assumed to have been the service's daemon. The field is not set once the
@@ -44,6 +45,9 @@ func (a activation) updated(u unit) activation {
 	}
 	if u.load == "loaded" {
 		a.HasStopCommand, a.Oneshot = s.hasStopCommand && (s.remains || s.oneshot), s.oneshot
+	}
+	if u.load == "loaded" && u.active == "failed" && !s.isHalfStarted && !s.stopUnproven && !s.stopFailed {
+		a.StopSucceeded = true
 	}
 	a.Exited = a.Exited || u.sub == "exited"
 	a.HadDaemon = a.HadDaemon || s.hasDaemon
@@ -78,7 +82,10 @@ func (s *activationStore) update(name string, u unit, change func(*activation)) 
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	old := s.load(name)
+	old, ok := s.records[name]
+	if !ok {
+		loadRecord(s.dir, name, &old)
+	}
 	a := old.updated(u)
 	change(&a)
 	s.records[name] = a
@@ -88,20 +95,16 @@ func (s *activationStore) update(name string, u unit, change func(*activation)) 
 	return a
 }
 
-// The get method returns the activation record of the named unit, which is empty if there is none.
-func (s *activationStore) get(name string) activation {
+// requestStop records that a stop of the named unit has been requested. It does nothing unless the unit has been
+// observed by this process.
+func (s *activationStore) requestStop(name string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.load(name)
-}
-
-// The load method is like get, but the caller must hold s.mu.
-func (s *activationStore) load(name string) activation {
-	a, ok := s.records[name]
-	if !ok {
-		loadRecord(s.dir, name, &a)
+	if a, ok := s.records[name]; ok && a.HasStopCommand {
+		a.StopRequested = true
+		s.records[name] = a
+		saveRecord(s.dir, name, a)
 	}
-	return a
 }
 
 func (s *activationStore) forget(name string) {

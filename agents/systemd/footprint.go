@@ -31,6 +31,8 @@ type footprint struct {
 	StartedAt uint64 `json:"started_at,omitempty"`
 	// Parts holds the names of the parts and workers that the unit had when it was last seen active.
 	Parts []string `json:"parts,omitempty"`
+	// Oneshots holds the names of the oneshot parts and workers that have been seen starting or active.
+	Oneshots []string `json:"oneshots,omitempty"`
 	// Processes holds the main processes of the unit and its parts.
 	Processes []knownProcess `json:"processes,omitempty"`
 	// IsStopping is set if the cluster has begun a stop that has not succeeded, and the unit has not been seen active since.
@@ -85,7 +87,7 @@ func (f *footprint) forgetProcessesOf(part string) {
 
 // isEmpty reports whether the footprint holds nothing that has to be remembered.
 func (f *footprint) isEmpty() bool {
-	return f.Unit == "" && len(f.PIDFiles)+len(f.Parts)+len(f.Processes) == 0 && !f.IsStopping
+	return f.Unit == "" && len(f.PIDFiles)+len(f.Parts)+len(f.Oneshots)+len(f.Processes) == 0 && !f.IsStopping
 }
 
 // A footprintStore keeps the footprint of each resource in memory and on disk.

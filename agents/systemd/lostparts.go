@@ -19,15 +19,15 @@ func isIdle(u unit) bool { return hasEnded(u) && !u.hasJob }
 // addLostParts adds to u the recorded parts that systemd no longer ties to the unit. It ignores them if the files of
 // all the units involved are usable, because the administrator has then detached the parts on purpose.
 func (c *Class) addLostParts(ctx context.Context, name string, u *unit) error {
-	recorded := c.footprints.get(name).Parts
-	if len(recorded) == 0 {
+	f := c.footprints.get(name)
+	if f.isEmpty() {
 		return nil
 	}
 	// A timer or a job is a leftover only while the cluster has a record of the unit's activation. It might
 	// otherwise have started long after the unit stopped.
 	u.leftoverPart = cmp.Or(u.busyPart, u.leftoverPart)
 	var untied []unit
-	for _, partName := range recorded {
+	for _, partName := range f.Parts {
 		if slices.Contains(u.parts, partName) {
 			continue
 		}

@@ -31,6 +31,7 @@ type unit struct {
 	service      service  // mostly empty unless the unit is a service that is active or has failed
 	runningParts []member // the running members that are not resources themselves
 	parts        []string // the names of the members that have to stop along with the unit; see [partsToStop]
+	oneshotParts []string // those of the parts that are starting or active oneshot services with RemainAfterExit=yes
 	// forgetsFailure is set if systemd unloads the unit as soon as the unit fails. A failed unit then looks like a
 	// unit that has stopped cleanly.
 	forgetsFailure bool

@@ -13,15 +13,17 @@ import (
 // their failure in the stop job of the resource's unit. The Class therefore keeps an activation record for each such
 // part, and judges the part by the same rules as the resource's own unit.
 
-// checkOneshotParts updates the activation records of a resource's oneshot parts. It records in u whether one of those
-// parts has lost its stop commands or has failed to stop.
+// observeOneshots adds the oneshot parts of u to the footprint. It does so in any state of the unit, because a part can
+// start although the unit fails to start. It drops the services that an active unit no longer has as parts.
+func (f *footprint) observeOneshots(u unit) {
+	names := slices.Compact(slices.Sorted(slices.Values(slices.Concat(f.Oneshots, u.oneshotParts))))
+	f.Oneshots = slices.DeleteFunc(names, func(part string) bool { return isActive(u) && !slices.Contains(u.parts, part) })
+}
+
+// checkOneshotParts updates the records of a resource's oneshot parts. It records in u whether one of those parts has
+// lost its stop commands or has failed to stop.
 func (c *Class) checkOneshotParts(ctx context.Context, name string, u *unit) error {
-	recorded := c.footprints.get(name).Parts
-	for _, partName := range slices.Compact(slices.Sorted(slices.Values(slices.Concat(recorded, u.parts)))) {
-		isRunning := slices.ContainsFunc(u.runningParts, func(m member) bool { return m.name == partName && m.isOneshot })
-		if !isRunning && (!slices.Contains(recorded, partName) || !c.activations.get(partName).Oneshot) {
-			continue
-		}
+	for _, partName := range c.footprints.update(name, func(f *footprint) { f.observeOneshots(*u) }).Oneshots {
 		part, err := c.mgr.unit(ctx, partName)
 		if err != nil {
 			return err
@@ -29,11 +31,10 @@ func (c *Class) checkOneshotParts(ctx context.Context, name string, u *unit) err
 		if part.isResource {
 			continue
 		}
-		a := c.activations.observe(partName, part, false)
-		if a.hasLostStopCommand(part) {
+		if c.activations.observe(partName, part, false).hasLostStopCommand(part) {
 			u.unstoppablePart = cmp.Or(u.unstoppablePart, partName)
 		}
-		if hasEnded(*u) && a.Exited && c.hasFailedStop(partName, part) {
+		if hasEnded(*u) && c.hasFailedStop(partName, part) {
 			u.unstoppedPart = cmp.Or(u.unstoppedPart, partName)
 		}
 	}
@@ -42,7 +43,7 @@ func (c *Class) checkOneshotParts(ctx context.Context, name string, u *unit) err
 
 // forgetOneshotParts discards the activation records of the parts of a resource that is known to be stopped.
 func (c *Class) forgetOneshotParts(name string) {
-	for _, part := range c.footprints.get(name).Parts {
+	for _, part := range c.footprints.get(name).Oneshots {
 		if _, isResource := c.resources.Load(part); !isResource {
 			c.activations.forget(part)
 		}

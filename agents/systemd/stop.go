@@ -7,6 +7,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"path/filepath"
 	"slices"
 	"time"
 
@@ -28,6 +29,9 @@ func (c *Class) stop(ctx context.Context, name string) agents.Result {
 		f.IsStopping = true
 	})
 	a := c.activations.observe(name, u, true)
+	for _, part := range u.oneshotParts {
+		c.activations.requestStop(part)
+	}
 	// Do not stop the unit if a stop command is lost. While the unit stays active, probes still detect it. After the
 	// unit file has been restored, a later stop action can run the stop command.
 	if a.hasLostStopCommand(u) {
@@ -88,7 +92,8 @@ func remainingPart(u unit) string { return cmp.Or(u.leftoverPart, u.mountedPart)
 func (c *Class) stopParts(ctx context.Context, name string, next func(unit) string) error {
 	var stopped []string
 	for {
-		u, err := c.unitState(ctx, name)
+		// Leave a mount until the other parts have stopped, because they might still use it.
+		u, err := c.waitUntil(ctx, name, func(u unit) bool { return filepath.Ext(next(u)) != ".mount" || u.stoppingPart == "" })
 		part := next(u)
 		if err != nil || part == "" {
 			return err
@@ -96,6 +101,8 @@ func (c *Class) stopParts(ctx context.Context, name string, next func(unit) stri
 		if slices.Contains(stopped, part) {
 			return fmt.Errorf("systemd unit %s has ended, but its part %s did not stop; see systemctl status", name, part)
 		}
+		c.cfg.Log.Warn("stopping a part that systemd does not stop by itself, because a unit file is missing or invalid",
+			"unit", name, "part", part)
 		waitErr := c.superviseStop(ctx, part, func() bool {
 			_, err = c.runJob(ctx, "stop", part)
 			return err == nil
@@ -195,7 +202,7 @@ func (c *Class) hasFailedStop(name string, u unit) bool {
 	}
 	// A stop that failed before a later start matters only if the cluster still has a record of that activation.
 	a := c.activations.observe(name, u, true)
-	return a.needsStopCommand() && (u.service.stopUnproven || a.Exited)
+	return a.needsStopCommand() && !a.StopSucceeded && (u.service.stopUnproven || a.Exited)
 }
 
 func lostStopCommandResult(name, detail string) agents.Result {

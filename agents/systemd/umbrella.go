@@ -65,7 +65,7 @@ type member struct {
 	// unit, only a lost main process sets the field.
 	hasEnded   bool
 	isStarting bool
-	isOneshot  bool // it is a starting or active service with Type=oneshot
+	isOneshot  bool // it is a starting or active service with Type=oneshot and RemainAfterExit=yes
 	isTask     bool // it is a starting oneshot service that will not remain active
 	mayStay    bool // it is not a part or worker, so it may outlive the resource
 	main       mainProcess
@@ -148,8 +148,8 @@ func (c *connection) readMemberService(ctx context.Context, properties map[strin
 		return nil
 	}
 	p, err := c.GetUnitTypePropertiesContext(ctx, m.name, "Service")
-	m.isOneshot = p["Type"] == "oneshot"
-	m.isTask = m.isStarting && m.isOneshot && p["RemainAfterExit"] == false
+	m.isOneshot = p["Type"] == "oneshot" && p["RemainAfterExit"] == true
+	m.isTask = m.isStarting && p["Type"] == "oneshot" && p["RemainAfterExit"] == false
 	m.main = currentMainProcess(p)
 	if properties["SubState"] == "running" && hasLostMainProcess(p) {
 		m.isRunning, m.hasEnded = false, true
@@ -178,6 +178,9 @@ func (c *connection) readParts(ctx context.Context, name string, properties map[
 	}
 	for _, m := range partsToStop(members) {
 		u.parts = append(u.parts, m.name)
+		if m.isOneshot {
+			u.oneshotParts = append(u.oneshotParts, m.name)
+		}
 		if mayHaveLeftovers && m.isRunning {
 			u.leftoverPart = cmp.Or(u.leftoverPart, m.name)
 		}

@@ -102,3 +102,56 @@ func TestLeavingWithPartThatLostItsFileCausesNoFencing(t *testing.T) {
 		})
 	}
 }
+
+// This test checks that a mount that has lost its file is not unmounted until the part that uses it has stopped.
+func TestLostMountWaitsForItsUser(t *testing.T) {
+	for _, tc := range []struct{ name, command string }{
+		{"control", ""},
+		{"removed", "rm /etc/systemd/system/srv-data.mount; "},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
+			c := startAppOnNode1(t, "2s", map[string]string{
+				"app.service":    "[Unit]\nWants=srv-data.mount worker.service\n" + idleService,
+				"srv-data.mount": dataMountWith("PartOf=app.service\nBefore=worker.service"),
+				"worker.service": partOfApp + "[Service]\nExecStart=/bin/sh -c 'cd /srv/data && exec sleep infinity'\nExecStop=/bin/sleep 3\n",
+			})
+			c.run(c.Node(1), "sh", "-ec", tc.command+"systemctl daemon-reload; "+standbyOfNode1)
+			c.checkUnitRunsOnlyOnNode2("srv-data.mount")
+		})
+	}
+}
+
+// This test checks that a probe finds a job that an ended unit has left behind. The job is the unit's only part, and
+// began after the last monitor. systemd had not loaded it before that.
+func TestProbeFindsJobThatBeganAfterLastMonitor(t *testing.T) {
+	const begin = "systemctl start --no-block job@1; "
+	for _, tc := range []struct{ name, command string }{
+		{"control", begin + "crm -w resource refresh r0; "},
+		{"unseen", begin},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
+			c := startAppOnNode1(t, "60s", map[string]string{
+				"app.service":  idleService,
+				"job@.service": partOfApp + "[Service]\nType=oneshot\nExecStart=/bin/sleep infinity\n",
+			})
+			c.run(c.Node(1), "sh", "-ec", tc.command+"crm -w configure property maintenance-mode=true; "+crashApp+
+				"crm -w resource refresh r0; "+standbyOfNode1+"crm_attribute -n maintenance-mode -v false")
+			c.checkUnitRunsOnlyOnNode2("job@1.service")
+		})
+	}
+}
+
+// This test checks that a mount can be detached from its unit in the way that agents.md describes.
+func TestDetachedMountOutlastsItsFormerUnit(t *testing.T) {
+	const mountFile = "/etc/systemd/system/srv-data.mount"
+	c := startAppOnNode1(t, "2s", map[string]string{
+		"app.service":    "[Unit]\nWants=srv-data.mount\nAfter=srv-data.mount\n" + idleService,
+		"srv-data.mount": dataMountWith("PartOf=app.service"),
+	})
+	node := c.Node(1)
+	c.run(node, "sh", "-ec", "sed -i /PartOf/d "+mountFile+"; systemctl daemon-reload; sleep 5; rm "+mountFile+
+		"; systemctl daemon-reload; crm -w resource stop r0")
+	if !c.succeedsOn(node, "mountpoint /srv/data && ! systemctl is-active app") {
+		t.Errorf("want the service stopped and the detached mount kept:\n%s", c.run(node, "crm_mon", "-1", "-f"))
+	}
+}

@@ -5,11 +5,12 @@ package e2e
 
 import "testing"
 
+const partOfApp = "[Unit]\nPartOf=app.service\n"
+
 // This test checks that the stop commands of a oneshot part count as much as those of the resource's own unit. The
 // part holds the floating IP address, so the node has to be fenced exactly if the address might remain.
 func TestStopFailsIfOneshotPartMayRemain(t *testing.T) {
 	const (
-		part     = "[Unit]\nPartOf=app.service\n"
 		worker   = "[Unit]\nBindsTo=app.service\nAfter=app.service\n"
 		reload   = "; systemctl daemon-reload; "
 		leftover = "ExecStart=/bin/sh -c 'trap \"\" TERM; sleep 1000 &'\nTimeoutStopSec=2\n"
@@ -19,15 +20,15 @@ func TestStopFailsIfOneshotPartMayRemain(t *testing.T) {
 		name, unit, command string
 		wantFencing         bool
 	}{
-		{"working command", part + working, standbyOfNode1, false},
-		{"harmless failure", part + working + "ExecStop=-/bin/false\n", standbyOfNode1, false},
-		{"killed leftover process", part + working + leftover, standbyOfNode1, false},
-		{"failing command", part + failing, standbyOfNode1, true},
+		{"working command", partOfApp + working, standbyOfNode1, false},
+		{"harmless failure", partOfApp + working + "ExecStop=-/bin/false\n", standbyOfNode1, false},
+		{"killed leftover process", partOfApp + working + leftover, standbyOfNode1, false},
+		{"failing command", partOfApp + failing, standbyOfNode1, true},
 		{"failing command of a worker", worker + failing, standbyOfNode1, true},
 		{"failing command after a crash", worker + failing, crashApp, true},
-		{"failing command before the stop", part + failing, "systemctl stop worker; " + standbyOfNode1, true},
-		{"removed file", part + working, "rm " + workerFile + reload + standbyOfNode1, true},
-		{"masked", part + working, "ln -sf /dev/null " + workerFile + reload + standbyOfNode1, true},
+		{"failing command before the stop", partOfApp + failing, "systemctl stop worker; " + standbyOfNode1, true},
+		{"removed file", partOfApp + working, "rm " + workerFile + reload + standbyOfNode1, true},
+		{"masked", partOfApp + working, "ln -sf /dev/null " + workerFile + reload + standbyOfNode1, true},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			c := startAppOnNode1(t, "2s", map[string]string{
@@ -53,4 +54,63 @@ func TestProbeNoticesFailedStopCommandOfPart(t *testing.T) {
 	c.run(c.Node(1), "sh", "-ec", "crm -w configure property maintenance-mode=true; systemctl stop app; crm -w resource refresh r0; "+
 		standbyOfNode1+"crm_attribute -n maintenance-mode -v false")
 	c.checkAddressMovesToNode2()
+}
+
+// This test checks that the failed stop command of a part is noticed after the start of the resource has failed. The
+// part itself has started successfully, and holds the floating IP address.
+func TestFailedStopOfPartIsNoticedAfterFailedStart(t *testing.T) {
+	for _, tc := range []struct{ name, stop string }{
+		{"control", deleteAddressCommand},
+		{"failing", "/bin/false"},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
+			c := clusterWithUnits(t, map[string]string{
+				"app.service":    "[Unit]\nWants=worker.service\nAfter=worker.service\n" + idleService + "ExecStartPre=/usr/bin/test ! -e /run/broken\n",
+				"worker.service": partOfApp + addressUnit("oneshot", tc.stop),
+			})
+			c.run(c.Node(1), "touch", "/run/broken")
+			c.crmConfigure(c.Node(1), "primitive r0 systemd:app op monitor interval=2s\nlocation home r0 100: node1")
+			c.checkAddressMovesToNode2()
+		})
+	}
+}
+
+// This test checks that the failed stop command of a worker is noticed if the daemon crashes before a monitor has seen
+// the worker active. The worker starts after the daemon, and takes three seconds to do so.
+func TestFailedStopOfUnseenWorkerIsNoticed(t *testing.T) {
+	const await = "until systemctl -q is-active worker; do sleep 0.2; done; "
+	for _, tc := range []struct{ name, command string }{
+		{"control", await + "crm -w resource refresh r0; " + crashApp},
+		{"unseen", await + crashApp},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
+			c := startAppOnNode1(t, "20s", map[string]string{
+				"app.service":    "[Unit]\nWants=worker.service\n" + idleService,
+				"worker.service": "[Unit]\nBindsTo=app.service\nAfter=app.service\n" + addressUnit("oneshot", "/bin/false") + "ExecStartPre=/bin/sleep 3\n",
+			})
+			c.run(c.Node(1), "sh", "-ec", tc.command)
+			c.awaitResourceOn("r0", c.Node(2))
+			c.run(c.Node(2), "sh", "-ec", await)
+			c.checkAddressMovesToNode2()
+		})
+	}
+}
+
+// This test checks that lrmd remembers that a part has stopped successfully. systemd has killed a leftover process of
+// the part, and has therefore marked it as failed. systemd re-executes itself only after that stop and several monitors.
+func TestEarlierStopOfPartIsRemembered(t *testing.T) {
+	const leftover = "ExecStart=/bin/sh -c 'trap \"\" TERM; sleep 1000 &'\nTimeoutStopSec=2\n"
+	for _, tc := range []struct{ name, command string }{
+		{"control", ""},
+		{"reexec", "systemctl daemon-reexec; sleep 2; "},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
+			c := startAppOnNode1(t, "2s", map[string]string{
+				"app.service":    "[Unit]\nWants=worker.service\n" + idleService,
+				"worker.service": partOfApp + addressUnit("oneshot", deleteAddressCommand) + leftover,
+			})
+			c.run(c.Node(1), "sh", "-ec", "systemctl stop worker; sleep 5; "+tc.command+standbyOfNode1)
+			c.checkUnitRunsOnlyOnNode2("worker.service")
+		})
+	}
 }
