@@ -212,3 +212,32 @@ func TestUndoFailsIfPositionInGroupIsAmbiguous(t *testing.T) {
 		}
 	}
 }
+
+// This test checks that undoing the move of a resource into a group does not restore the resource after its deletion.
+func TestUndoOfMoveFailsIfResourceWasDeleted(t *testing.T) {
+	group := func(members string) string { return `<group id="g">` + members + `</group>` }
+	before, after := parse(t, db+group(ip)), parse(t, group(ip+db))
+	for now, want := range map[string]error{ip + db: nil, ip: ErrConflict, ip + web: ErrConflict} {
+		if _, err := Undo(parse(t, group(now)), before, after); !errors.Is(err, want) {
+			t.Errorf("with the members %s: got %v, want %v", now, err, want)
+		}
+	}
+}
+
+// This test checks that a restored member keeps its place among the members, wherever the group's other children are.
+func TestUndoRestoresMemberBetweenItsNeighbors(t *testing.T) {
+	const meta = `<meta_attributes id="m"/>`
+	group := func(children string) *etree.Element { return parse(t, `<group id="g">`+children+`</group>`) }
+	for now, want := range map[string]string{
+		meta + db + ip: meta + db + web + ip,
+		db + ip + meta: db + web + ip + meta,
+	} {
+		got, err := Undo(group(now), group(db+meta+web+ip), group(db+meta+ip))
+		if err != nil || !document.Equal(got, group(want)) {
+			t.Errorf("with the children %s: got error %v and\n%s", now, err, document.Format(got))
+		}
+	}
+	if _, err := Undo(group(ip+db), group(db+web+ip), group(db+ip)); !errors.Is(err, ErrConflict) {
+		t.Errorf("after a swap of the neighbors: got %v, want a conflict", err)
+	}
+}

@@ -26,12 +26,18 @@ func Undo(now, before, after *etree.Element) (*etree.Element, error) {
 	if conf(next) == nil || conf(before) == nil || conf(after) == nil {
 		return nil, fmt.Errorf("%w: one of the CIB versions has no configuration section", ErrConflict)
 	}
-	if ids := merge.Diff(after, before).RenamedTwice(now); len(ids) > 0 {
+	reverse := merge.Diff(after, before)
+	if ids := reverse.RenamedTwice(now); len(ids) > 0 {
 		return nil, fmt.Errorf("%w: %s was renamed or replaced again, so the undo could run it twice", ErrConflict, ids[0])
 	}
 	u.revertElement(conf(next), conf(before), conf(after))
 	if u.err != nil {
 		return nil, u.err
+	}
+	// The comparison above sees a moved resource as an unrelated removal and addition. The merge follows resources by ID.
+	_, conflicts := reverse.Apply(now)
+	if i := slices.IndexFunc(conflicts, func(c merge.Conflict) bool { return c.Gone }); i >= 0 {
+		return nil, fmt.Errorf("%w: %s has been deleted or changed since", ErrConflict, conflicts[i])
 	}
 	return next, nil
 }
@@ -138,7 +144,8 @@ func (u *undoer) revertAddition(now, here, counterpart *etree.Element) {
 }
 
 // revertRemoval restores an element that the change removed. The element is inserted
-// after the sibling that used to precede it.
+// after the sibling that used to precede it, unless that would change its order among
+// the siblings with the same tag.
 func (u *undoer) revertRemoval(now, here *etree.Element, was childList, i int) {
 	e := was.at[was.keys[i]]
 	if here != nil {
@@ -147,13 +154,26 @@ func (u *undoer) revertRemoval(now, here *etree.Element, was childList, i int) {
 		}
 		return
 	}
-	at := 0
+	at, first, last := 0, 0, len(now.Child) // The indexes from first to last keep the order.
 	present := indexChildren(now)
-	for _, k := range slices.Backward(was.keys[:i]) {
-		if before := present.at[k]; before != nil {
-			at = before.Index() + 1
-			break
+	for j, k := range was.keys {
+		sibling := present.at[k]
+		if sibling != nil && j < i {
+			at = sibling.Index() + 1
 		}
+		switch {
+		case sibling == nil || sibling.Tag != e.Tag:
+		case j < i:
+			first = max(first, sibling.Index()+1)
+		default:
+			last = min(last, sibling.Index())
+		}
+	}
+	switch {
+	case first <= last:
+		at = min(max(at, first), last)
+	case now.Tag == "group":
+		u.recordConflict(now, "was reordered, so the position of %s is unknown", describeElement(e))
 	}
 	now.InsertChildAt(at, document.Clone(e))
 }
