@@ -60,6 +60,29 @@ func (g *Guard) Hidden(root *etree.Element) map[string]bool {
 	return paths
 }
 
+// Unseen returns the XML nodes that the user's view of the CIB omits. The argument must be an unmodified copy of
+// [Guard.Document], and the result refers to the nodes of that copy.
+func (g *Guard) Unseen(root *etree.Element) map[etree.Token]bool {
+	unseen := map[etree.Token]bool{}
+	var visit func(e, original *etree.Element) (isSeen bool)
+	visit = func(e, original *etree.Element) bool {
+		isReadable := g.rights[original] != None
+		isSeen := isReadable
+		for i, t := range e.Child {
+			child, isElement := t.(*etree.Element)
+			//nolint:forcetypeassert // The copy has the same structure as the original.
+			if isElement && visit(child, original.Child[i].(*etree.Element)) || !isElement && isReadable {
+				isSeen = true
+			} else {
+				unseen[t] = true
+			}
+		}
+		return isSeen
+	}
+	visit(root, g.before)
+	return unseen
+}
+
 // mask hides the values that the user may not read by replacing them with placeholders. It modifies
 // c, a copy of the element e.
 func (g *Guard) mask(c, e *etree.Element, a Access, above Right) {

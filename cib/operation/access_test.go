@@ -308,3 +308,40 @@ func checkNoForbiddenChange(t *rapid.T, before, after *etree.Element, req cib.Re
 		}
 	}
 }
+
+// This test checks that a patchset has the effect that its author expects, even if ACLs hide parts of the CIB from that
+// user. The user reorders the children of one element, and adds a new child.
+func TestPositionsInPatchsetIgnoreHiddenElements(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		root := anyDocument(t)
+		view := func(root *etree.Element) *etree.Element {
+			return acl.List(root, acl.User{Name: "u"}).On(root).View()
+		}
+		seen := view(root)
+		if len(elementsWithValue(root)) == 0 || document.Section(seen, "resources") == nil {
+			return
+		}
+		wanted := document.Clone(seen)
+		list := document.Section(wanted, "resources")
+		list.Child = rapid.Permutation(list.Child).Draw(t, "order")
+		list.ReindexChildren()
+		list.InsertChildAt(rapid.IntRange(0, len(list.Child)).Draw(t, "index"), anyThing(t, "new"))
+		diff := patch.Make(seen, wanted)
+		patch.WithoutVersions(diff)
+		out, err := Apply(root, cib.Request{Op: cib.OpApplyPatch, Data: document.Compact(diff), User: "u"}, Meta{})
+		if err != nil {
+			return // The ACLs deny the change.
+		}
+		ids := func(root *etree.Element) (ids []string) {
+			for e := range document.Children(document.Section(root, "resources"), "") {
+				if id := document.ID(e); document.ChildWith(list, e.Tag, "id", id) != nil {
+					ids = append(ids, id)
+				}
+			}
+			return ids
+		}
+		if got, want := ids(out.Root), ids(wanted); !slices.Equal(got, want) {
+			t.Fatalf("got the order %v, want %v", got, want)
+		}
+	})
+}

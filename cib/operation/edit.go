@@ -434,7 +434,12 @@ func (w *writer) patch() error {
 	if !w.meta.OlderRelease && patch.CheckEpochs(w.root, w.data) != nil {
 		return w.refuse(cib.CodeOld, msgOld)
 	}
-	next, err := patch.Apply(document.Clone(w.root), w.data)
+	next := document.Clone(w.root)
+	var unseen map[etree.Token]bool
+	if w.guard != nil && !w.meta.OlderRelease { // Older releases also count the children that ACLs hide from the user.
+		unseen = w.guard.Unseen(next)
+	}
+	next, err := patch.ApplyAround(next, w.data, unseen)
 	switch {
 	case err == nil:
 	case errors.Is(err, patch.ErrOld):

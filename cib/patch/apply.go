@@ -34,7 +34,11 @@ var (
 // Apply applies a patchset to a tree in place and returns the root. If the patchset
 // replaces the root, the result is a new element. After an error the tree may be partly
 // modified, so pass a clone if the original is still needed.
-func Apply(root, diff *etree.Element) (*etree.Element, error) {
+func Apply(root, diff *etree.Element) (*etree.Element, error) { return ApplyAround(root, diff, nil) }
+
+// ApplyAround is like [Apply], but for a patchset whose author could not see the given XML nodes of the tree. The
+// positions in the patchset do not count those nodes.
+func ApplyAround(root, diff *etree.Element, unseen map[etree.Token]bool) (*etree.Element, error) {
 	if diff.Tag != "diff" || document.Get(diff, "format") != "2" {
 		return nil, fmt.Errorf("%w: <diff format=\"2\"> expected", ErrFormat)
 	}
@@ -54,7 +58,7 @@ func Apply(root, diff *etree.Element) (*etree.Element, error) {
 		if n > MaxChanges {
 			return nil, fmt.Errorf("%w: more than %d changes", ErrFormat, MaxChanges)
 		}
-		next, err := applyChange(root, change)
+		next, err := applyChange(root, change, unseen)
 		if err != nil {
 			return nil, fmt.Errorf("change %d: %w", n, err)
 		}
@@ -109,7 +113,7 @@ func CheckEpochs(root, diff *etree.Element) error {
 	return nil
 }
 
-func applyChange(root, change *etree.Element) (*etree.Element, error) {
+func applyChange(root, change *etree.Element, unseen map[etree.Token]bool) (*etree.Element, error) {
 	op, path := document.Get(change, "operation"), document.Get(change, "path")
 	position := -1
 	if p, ok := document.Lookup(change, "position"); ok {
@@ -127,7 +131,8 @@ func applyChange(root, change *etree.Element) (*etree.Element, error) {
 		return document.Clone(first), nil
 	}
 	if parent, ok := strings.CutSuffix(path, "/comment"); ok && op == "delete" && position >= 0 {
-		return root, deleteComment(find(root, parent), path, position)
+		e := find(root, parent)
+		return root, deleteComment(e, path, indexOf(e, position, unseen))
 	}
 	e := find(root, path)
 	if e == nil && op == "delete" {
@@ -138,7 +143,7 @@ func applyChange(root, change *etree.Element) (*etree.Element, error) {
 	}
 	switch op {
 	case "create":
-		return root, create(e, change, position)
+		return root, create(e, change, indexOf(e, position, unseen))
 	case "modify":
 		return root, modify(e, change)
 	case "delete":
@@ -153,9 +158,22 @@ func applyChange(root, change *etree.Element) (*etree.Element, error) {
 		}
 		parent := e.Parent()
 		parent.RemoveChildAt(e.Index())
-		return root, insert(parent, position, e)
+		return root, insert(parent, indexOf(parent, position, unseen), e)
 	}
 	return nil, fmt.Errorf("%w: unknown operation %q", ErrFormat, op)
+}
+
+// indexOf converts a position that does not count the unseen children of parent to an index among all children.
+func indexOf(parent *etree.Element, position int, unseen map[etree.Token]bool) int {
+	if parent == nil || len(unseen) == 0 {
+		return position
+	}
+	for i := 0; i <= position && i < len(parent.Child) && position < len(parent.Child); i++ {
+		if unseen[parent.Child[i]] {
+			position++
+		}
+	}
+	return position
 }
 
 func deleteComment(parent *etree.Element, path string, at int) error {

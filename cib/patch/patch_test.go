@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -266,5 +267,26 @@ func BenchmarkMakeOneChangeIn1MB(b *testing.B) {
 	document.Set(document.ByID(next, "", "rsc3500"), "type", "Dummy")
 	for b.Loop() {
 		Make(root, next)
+	}
+}
+
+func TestPositionsDoNotCountUnseenChildren(t *testing.T) {
+	for position, want := range map[int]string{0: "hxahb", 1: "hahxb", 2: "hahbx", -1: "hahbx"} {
+		root, unseen := document.New("g"), map[etree.Token]bool{}
+		for _, tag := range "hahb" {
+			unseen[document.Add(root, string(tag))] = tag == 'h'
+		}
+		diff := document.New("diff", "format", "2")
+		document.Add(document.Add(diff, "change", "operation", "create", "path", "/g", "position", strconv.Itoa(position)), "x")
+		if _, err := ApplyAround(root, diff, unseen); err != nil {
+			t.Fatal(err)
+		}
+		var got strings.Builder
+		for _, e := range root.ChildElements() {
+			got.WriteString(e.Tag)
+		}
+		if got.String() != want {
+			t.Errorf("position %d: got the children %s, want %s", position, got.String(), want)
+		}
 	}
 }

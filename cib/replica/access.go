@@ -49,7 +49,7 @@ func (c *Core) checkWriteAccess(req cib.Request, meta operation.Meta) error {
 	if _, bound := acl.Of(c.root, acl.User{Name: req.User, Groups: req.Groups}); !bound {
 		return nil
 	}
-	meta.KeepStatus, meta.Decided = true, false
+	meta.KeepStatus, meta.Decided, meta.OlderRelease = true, false, !c.hasTerms()
 	out, err := operation.Apply(c.root, req, meta)
 	if isACLError(err) {
 		return err
