@@ -85,6 +85,7 @@ func (f *diffFlags) run(io *cli.IO) error {
 		document.Set(diff, "digest", patchset.Digest(b))
 	case f.noVersion:
 		patch.WithoutVersions(diff)
+		patchset.AddGuards(diff, a, b)
 	}
 	f.show("patchset", diff)
 	return exit.Silent(exit.Error) // this exit code means that there are differences

@@ -38,8 +38,7 @@ func Apply(root, diff *etree.Element) (*etree.Element, error) {
 		}
 		return result, nil
 	}
-	top := &etree.Element{}
-	top.AddChild(document.Clone(root))
+	top := wrap(root)
 	var late []placement
 	comments := movedComments(top, diff)
 	for change := range document.Children(diff, "change") {
@@ -56,7 +55,11 @@ func Apply(root, diff *etree.Element) (*etree.Element, error) {
 		if p.what.Parent() != nil {
 			p.parent.RemoveChildAt(p.what.Index())
 		}
-		p.parent.InsertChildAt(min(p.position, len(p.parent.Child)), p.what)
+		at, err := p.index()
+		if err != nil {
+			return nil, err
+		}
+		p.parent.InsertChildAt(at, p.what)
 	}
 	if len(top.Child) != 1 {
 		return nil, ErrMismatch
@@ -92,6 +95,7 @@ type placement struct {
 	parent   *etree.Element
 	position int
 	what     etree.Token
+	change   *etree.Element
 }
 
 // movedComments finds the XML comments that a patchset moves. The result maps each "move" change to its comment,
@@ -133,6 +137,9 @@ func applyChange(top, change *etree.Element, comment *etree.Comment) (placement,
 	if comment != nil && comment.Parent() != nil {
 		target = comment
 	}
+	if err := checkContent(change, target); err != nil {
+		return placement{}, err
+	}
 	if target == nil {
 		if operation == "delete" {
 			return placement{}, nil // the target is already gone
@@ -148,10 +155,10 @@ func applyChange(top, change *etree.Element, comment *etree.Comment) (placement,
 		parent := target.Parent()
 		parent.RemoveChildAt(target.Index())
 		parent.AddChild(target) // move the element to the end for now; Apply later puts it in its final position
-		return placement{parent, max(position, 0), target}, nil
+		return placement{parent, max(position, 0), target, change}, nil
 	case "create":
 		if what := childTokens(change); isElement && len(what) > 0 {
-			return placement{e, max(position, 0), cloneToken(what[0].it)}, nil
+			return placement{e, max(position, 0), cloneToken(what[0].it), change}, nil
 		}
 	case "modify":
 		if result := document.Child(change, "change-result"); isElement && result != nil && len(result.ChildElements()) > 0 {

@@ -14,5 +14,7 @@
 // element. Pacemaker ignores the copied attributes, and applies the change to the first sibling that has the right
 // tag.
 //
+// [AddGuards] adds further attributes to a patchset that might be applied to a later version of the document.
+//
 // [Native] converts a patchset to the format of cib/patch.
 package patchset

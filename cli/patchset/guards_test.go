@@ -1,0 +1,77 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package patchset
+
+import (
+	"errors"
+	"strings"
+	"testing"
+
+	"github.com/beevik/etree"
+	"pgregory.net/rapid"
+
+	"github.com/quorate/quorate/cib/document"
+)
+
+// applyGuarded makes a guarded patchset for the documents a and b, and applies it to the document now.
+func applyGuarded(a, b, now *etree.Element) (*etree.Element, error) {
+	diff := Make(a, b, false)
+	if diff == nil {
+		return now, nil
+	}
+	AddGuards(diff, a, b)
+	return Apply(now, diff)
+}
+
+func memberIDs(root *etree.Element) string {
+	var ids strings.Builder
+	for e := range document.All(root, "primitive") {
+		ids.WriteString(document.ID(e))
+	}
+	return ids.String()
+}
+
+// This test checks that a patchset gives a group the intended order, even if the group has gained other children.
+func TestGuardedPatchsetKeepsOrderOfMembers(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		draw := func(label string) string {
+			return strings.Join(rapid.Permutation(strings.Split("abcde", "")).Draw(t, label)[:rapid.IntRange(1, 5).Draw(t, "size")], "")
+		}
+		old, wanted := draw("old"), draw("wanted")
+		a, b, now := mustParse(t, group(old)), mustParse(t, group(wanted)), mustParse(t, group(old))
+		g := document.Child(now, "group")
+		for range rapid.IntRange(0, 3).Draw(t, "other children") {
+			g.InsertChildAt(rapid.IntRange(0, len(g.Child)).Draw(t, "index"), document.New("meta_attributes"))
+		}
+		got, err := applyGuarded(a, b, now)
+		if err != nil || memberIDs(got) != wanted {
+			t.Fatalf("got members %q and error %v, want %q", memberIDs(got), err, wanted)
+		}
+	})
+}
+
+func TestGuardedPatchsetFailsIfPrecedingMemberIsGone(t *testing.T) {
+	_, err := applyGuarded(mustParse(t, group("abc")), mustParse(t, group("abdc")), mustParse(t, group("ac")))
+	if !errors.Is(err, ErrMismatch) || !strings.Contains(err.Error(), "b is no longer a member of g") {
+		t.Errorf("got %v, want an error that names the missing member", err)
+	}
+}
+
+// This test checks that a patchset that moves a resource into a group does not overwrite a later change to it.
+func TestGuardedPatchsetMovesOnlyUnchangedResource(t *testing.T) {
+	const service = `<primitive id="s" class="ocf" type="x"/>`
+	with := func(outside, inside string) *etree.Element {
+		return mustParse(t, `<cib>`+outside+`<group id="g"><primitive id="a"/>`+inside+`</group></cib>`)
+	}
+	for now, want := range map[string]error{
+		service: nil,
+		`<primitive type="x" id="s" class="ocf"/>`: nil,
+		`<primitive id="s" class="ocf" type="y"/>`: ErrMismatch,
+		"": ErrMismatch,
+	} {
+		if _, err := applyGuarded(with(service, ""), with("", service), with(now, "")); !errors.Is(err, want) {
+			t.Errorf("applied to %q: got %v, want %v", now, err, want)
+		}
+	}
+}
