@@ -31,8 +31,9 @@ type footprint struct {
 	StartedAt uint64 `json:"started_at,omitempty"`
 	// Parts holds the names of the parts and workers that the unit had when it was last seen active.
 	Parts []string `json:"parts,omitempty"`
-	// Oneshots holds the names of the oneshot parts and workers that have been seen starting or active.
-	Oneshots []string `json:"oneshots,omitempty"`
+	// Oneshots lists the oneshot parts and workers that might have run along with the unit. The value is the monotonic
+	// time at which the entry was added, in microseconds.
+	Oneshots map[string]uint64 `json:"oneshots,omitempty"`
 	// Processes holds the main processes of the unit and its parts.
 	Processes []knownProcess `json:"processes,omitempty"`
 	// IsStopping is set if the cluster has begun a stop that has not succeeded, and the unit has not been seen active since.
@@ -106,7 +107,7 @@ func (s *footprintStore) update(name string, change func(*footprint)) footprint 
 		loadRecord(s.dir, name, &old)
 	}
 	f := old
-	f.PIDFiles, f.Processes = maps.Clone(old.PIDFiles), slices.Clone(old.Processes)
+	f.PIDFiles, f.Oneshots, f.Processes = maps.Clone(old.PIDFiles), maps.Clone(old.Oneshots), slices.Clone(old.Processes)
 	change(&f)
 	switch {
 	case !f.isEmpty():
@@ -185,6 +186,9 @@ func (c *Class) hasAliasChanged(ctx context.Context, name, recorded string) bool
 	return err != nil || u.id != recorded
 }
 
+// monotonicNow returns the current time in the form of systemd's monotonic timestamps.
+func monotonicNow() uint64 { return uint64(timeSince(0).Microseconds()) } //nolint:gosec // It is not negative.
+
 // pidFilePoll is how often the PID files are read during a start. The interval is short because systemd deletes such a
 // file as soon as the start has failed.
 const pidFilePoll = 20 * time.Millisecond
@@ -198,7 +202,8 @@ func (c *Class) recordStart(ctx context.Context, name string, u unit) {
 		if u.id != name {
 			f.Unit = cmp.Or(f.Unit, u.id)
 		}
-		f.PIDFiles, f.StartedAt = maps.Clone(u.pidFiles), uint64(timeSince(0).Microseconds()) //nolint:gosec // It is not negative.
+		f.PIDFiles, f.StartedAt = maps.Clone(u.pidFiles), monotonicNow()
+		f.addOneshots(u.declaredOneshots)
 	})
 	if len(u.pidFiles) == 0 {
 		return

@@ -46,6 +46,8 @@ type unit struct {
 	lostPart     string // name of a part that still runs, but that systemd no longer ties to the unit; see [Class.addLostParts]
 	mountedPart  string // name of a mount that stops along with the unit, but is still mounted
 	killMode     string
+	// declaredOneshots lists all parts and workers that are oneshot services with RemainAfterExit=yes, in any state.
+	declaredOneshots []string
 	// pidFiles holds the paths of PID files. The key is "" for the unit itself, and the unit name for a part or
 	// worker.
 	pidFiles     map[string]string
@@ -194,6 +196,7 @@ func (c *connection) readSurvivors(ctx context.Context, name string, u *unit) er
 	}
 	p, err := c.GetUnitTypePropertiesContext(ctx, name, typ)
 	u.killMode, _ = p["KillMode"].(string)
+	u.service.oneshot, u.service.remains = p["Type"] == "oneshot", p["RemainAfterExit"] == true
 	pidFile, _ := p["PIDFile"].(string)
 	u.addPIDFile("", pidFile)
 	// A surviving main process means that the service is still running, whatever the kill mode.

@@ -6,6 +6,7 @@ package systemd
 import (
 	"cmp"
 	"context"
+	"maps"
 	"slices"
 )
 
@@ -13,17 +14,26 @@ import (
 // their failure in the stop job of the resource's unit. The Class therefore keeps an activation record for each such
 // part, and judges the part by the same rules as the resource's own unit.
 
-// observeOneshots adds the oneshot parts of u to the footprint. It does so in any state of the unit, because a part can
-// start although the unit fails to start. It drops the services that an active unit no longer has as parts.
-func (f *footprint) observeOneshots(u unit) {
-	names := slices.Compact(slices.Sorted(slices.Values(slices.Concat(f.Oneshots, u.oneshotParts))))
-	f.Oneshots = slices.DeleteFunc(names, func(part string) bool { return isActive(u) && !slices.Contains(u.parts, part) })
+// addOneshots adds oneshot parts to the footprint, unless they are already recorded.
+func (f *footprint) addOneshots(parts []string) {
+	for _, part := range parts {
+		if f.Oneshots == nil {
+			f.Oneshots = map[string]uint64{}
+		}
+		f.Oneshots[part] = cmp.Or(f.Oneshots[part], monotonicNow())
+	}
 }
 
 // checkOneshotParts updates the records of a resource's oneshot parts. It records in u whether one of those parts has
 // lost its stop commands or has failed to stop.
 func (c *Class) checkOneshotParts(ctx context.Context, name string, u *unit) error {
-	for _, partName := range c.footprints.update(name, func(f *footprint) { f.observeOneshots(*u) }).Oneshots {
+	oneshots := c.footprints.update(name, func(f *footprint) {
+		f.addOneshots(u.oneshotParts)
+		if isActive(*u) { // Drop the services that are no longer parts.
+			maps.DeleteFunc(f.Oneshots, func(part string, _ uint64) bool { return !slices.Contains(u.parts, part) })
+		}
+	}).Oneshots
+	for _, partName := range slices.Sorted(maps.Keys(oneshots)) {
 		part, err := c.mgr.unit(ctx, partName)
 		if err != nil {
 			return err
@@ -31,10 +41,13 @@ func (c *Class) checkOneshotParts(ctx context.Context, name string, u *unit) err
 		if part.isResource {
 			continue
 		}
-		if c.activations.observe(partName, part, false).hasLostStopCommand(part) {
+		a := c.activations.observe(partName, part, false)
+		if a.hasLostStopCommand(part) {
 			u.unstoppablePart = cmp.Or(u.unstoppablePart, partName)
 		}
-		if hasEnded(*u) && c.hasFailedStop(partName, part) {
+		// A part can still be marked as failed because of a stop that was dealt with before the resource's start.
+		isCurrent := a.Exited || a.ID >= oneshots[partName]
+		if hasEnded(*u) && isCurrent && c.hasFailedStop(partName, part) {
 			u.unstoppedPart = cmp.Or(u.unstoppedPart, partName)
 		}
 	}
@@ -43,7 +56,7 @@ func (c *Class) checkOneshotParts(ctx context.Context, name string, u *unit) err
 
 // forgetOneshotParts discards the activation records of the parts of a resource that is known to be stopped.
 func (c *Class) forgetOneshotParts(name string) {
-	for _, part := range c.footprints.get(name).Oneshots {
+	for part := range c.footprints.get(name).Oneshots {
 		if _, isResource := c.resources.Load(part); !isResource {
 			c.activations.forget(part)
 		}

@@ -204,7 +204,7 @@ func (s *resourceSet) contains(properties map[string]any) bool {
 
 // readDependents checks the units that stop along with a resource's unit, given the properties of the resource's
 // unit. It records in u whether one of them is still stopping, has left processes running, or is still mounted. It
-// also records the PID files of the parts and workers. The leftover processes of a client (a dependent unit that
+// also records the PID files and types of the parts and workers. The leftover processes of a client (a dependent unit that
 // only uses the resource) are ignored.
 func (c *connection) readDependents(ctx context.Context, properties map[string]any, resources *resourceSet, u *unit) error {
 	related, err := c.relativesOf(ctx, properties, resources)
@@ -241,6 +241,10 @@ func (c *connection) readDependents(ctx context.Context, properties map[string]a
 		}
 		if slices.Contains(related.stoppedUnits(), s.Name) {
 			u.addPIDFile(s.Name, part.pidFiles[""])
+			if part.service.oneshot && part.service.remains {
+				c.stops.watch(s.Name) // The part can start and stop again before the next query.
+				u.declaredOneshots = append(u.declaredOneshots, s.Name)
+			}
 		}
 		if isLeft, err := c.isLeftMounted(ctx, s, related, resources); err != nil {
 			return err
