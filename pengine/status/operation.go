@@ -277,14 +277,13 @@ func (r *Resource) ActionRequires(task string) Requires {
 // OnFailOf returns the on-fail policy of an operation that has the given meta-attributes.
 func (c *Cluster) OnFailOf(r *Resource, task string, intervalMS uint, meta map[string]string) OnFail {
 	v, has := meta["on-fail"]
-	isRemote := r.Is(IsConnection) && c.FindNode(r.ID).IsRemote()
-	reset := isRemote && !IsProbe(task, intervalMS) && task != "start"
+	reset := r.Is(IsConnection) && c.FindNode(r.ID).IsRemote() && !IsProbe(task, intervalMS) && task != "start"
 	if !reset || r.Is(Managed) {
 		switch f, ok := c.parseOnFail(r, v, has); {
 		case ok && f == OnFailIgnore && r.Is(IsConnection) && task != "lrm_delete" && task != "stop" && c.IsRunByQuorate():
 			c.warnf("on-fail=ignore has no effect on the connection %s, "+
 				"because no resource on the remote node can be monitored or stopped until a failed connection is recovered", r.ID)
-		case ok && (f == OnFailFence || f == OnFailStandby) && isRemote && task != "stop" && c.IsRunByQuorate():
+		case ok && (f == OnFailFence || f == OnFailStandby) && r.Is(IsConnection) && task != "stop" && c.IsRunByQuorate():
 			c.warnf("on-fail=%s has no effect on the connection %s, "+
 				"because it would apply to the cluster node that holds the connection instead of the remote node", v, r.ID)
 		case ok && f == OnFailIgnore && task == "migrate_to" && c.IsRunByQuorate():
