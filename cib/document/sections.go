@@ -127,3 +127,10 @@ func MD5(e *etree.Element) string {
 	sum := md5.Sum(append(b, '\n')) //nolint:gosec // Pacemaker defines this digest as MD5
 	return hex.EncodeToString(sum[:])
 }
+
+// IsMember reports whether the XML node t, as a child of parent, is a member of a group or resource set. Such members
+// start in the order in which they are listed.
+func IsMember(parent *etree.Element, t etree.Token) bool {
+	e, _ := t.(*etree.Element)
+	return e != nil && (parent.Tag == "group" && e.Tag == "primitive" || parent.Tag == "resource_set" && e.Tag == "resource_ref")
+}

@@ -241,3 +241,12 @@ func TestUndoRestoresMemberBetweenItsNeighbors(t *testing.T) {
 		t.Errorf("after a swap of the neighbors: got %v, want a conflict", err)
 	}
 }
+
+func TestUndoOfRenameFailsIfResourceWasDeleted(t *testing.T) {
+	renamed := strings.Replace(db, `"db"`, `"new"`, 1)
+	for now, want := range map[string]error{renamed + ip: nil, db + ip: nil, ip: ErrConflict} {
+		if _, err := Undo(parse(t, now), parse(t, db+ip), parse(t, renamed+ip)); !errors.Is(err, want) {
+			t.Errorf("with the resources %s: got %v, want %v", now, err, want)
+		}
+	}
+}

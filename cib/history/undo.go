@@ -36,7 +36,8 @@ func Undo(now, before, after *etree.Element) (*etree.Element, error) {
 	}
 	// The comparison above sees a moved resource as an unrelated removal and addition. The merge follows resources by ID.
 	_, conflicts := reverse.Apply(now)
-	if i := slices.IndexFunc(conflicts, func(c merge.Conflict) bool { return c.Gone }); i >= 0 {
+	isDeleted := func(c merge.Conflict) bool { return c.Gone || document.ByID(now, "", c.Object) == nil }
+	if i := slices.IndexFunc(conflicts, isDeleted); i >= 0 {
 		return nil, fmt.Errorf("%w: %s has been deleted or changed since", ErrConflict, conflicts[i])
 	}
 	return next, nil

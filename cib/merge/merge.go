@@ -62,8 +62,9 @@ func (c Change) Empty() bool { return document.Equal(c.before, c.after) }
 func (c Change) Apply(root *etree.Element) (*etree.Element, []Conflict) {
 	m := merger{added: map[*etree.Element]bool{}}
 	flat := flatten(root)
-	for _, id := range c.renamedTwice(flat) {
-		m.conflicts = append(m.conflicts, Conflict{Object: id, Gone: true})
+	lost, renamedTwice := c.lostRenames(flat)
+	for _, id := range lost {
+		m.conflicts = append(m.conflicts, Conflict{Object: id, Gone: slices.Contains(renamedTwice, id)})
 	}
 	m.mergeElement(flat, c.before, c.after)
 	next := shallowCopy(root)

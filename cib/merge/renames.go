@@ -16,13 +16,17 @@ import (
 // a conflict for each such primitive, but keeps the primitive under both new IDs, so the cluster might run the
 // service twice.
 func (c Change) RenamedTwice(root *etree.Element) []string {
-	return c.renamedTwice(flatten(root))
+	_, ids := c.lostRenames(flatten(root))
+	return ids
 }
 
-// renamedTwice implements [Change.RenamedTwice] for a configuration in flat form (see [flatten]). A change does
-// not record renames. A primitive therefore counts as renamed if it was removed and a new primitive with the same
-// agent was added.
-func (c Change) renamedTwice(flat *etree.Element) (ids []string) {
+// lostRenames finds the primitives that the change has renamed, but that no longer exist under either ID in a
+// configuration in flat form (see [flatten]). The first result lists all of them. The second lists those that the
+// other side has renamed too, instead of deleting them.
+//
+// A change does not record renames. A primitive therefore counts as renamed if it was removed and a new primitive
+// with the same agent was added.
+func (c Change) lostRenames(flat *etree.Element) (all, renamedTwice []string) {
 	resources := func(e *etree.Element) siblings { return childrenOf(document.Child(e, tagPool)) }
 	was, is, here := resources(c.before), resources(c.after), resources(flat)
 	for _, k := range was.keys {
@@ -31,11 +35,15 @@ func (c Change) renamedTwice(flat *etree.Element) (ids []string) {
 				return was.at[n] == nil && other.at[n] == nil && agentOf(was.at[k]) == agentOf(side.at[n])
 			})
 		}
-		if agentOf(was.at[k]) != "" && replaces(is, here) && replaces(here, is) {
-			ids = append(ids, k.name)
+		if agentOf(was.at[k]) == "" || here.at[k] != nil || !replaces(is, here) {
+			continue
+		}
+		all = append(all, k.name)
+		if replaces(here, is) {
+			renamedTwice = append(renamedTwice, k.name)
 		}
 	}
-	return ids
+	return all, renamedTwice
 }
 
 // agentOf returns the agent type or template of a primitive, and "" for any other resource.

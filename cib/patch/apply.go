@@ -143,7 +143,11 @@ func applyChange(root, change *etree.Element, unseen map[etree.Token]bool) (*etr
 	}
 	switch op {
 	case "create":
-		return root, create(e, change, indexOf(e, position, unseen))
+		at := indexOf(e, position, unseen)
+		if err := checkNeighbors(e, at, document.Child(change, ""), unseen); err != nil {
+			return nil, err
+		}
+		return root, create(e, change, at)
 	case "modify":
 		return root, modify(e, change)
 	case "delete":
@@ -158,22 +162,13 @@ func applyChange(root, change *etree.Element, unseen map[etree.Token]bool) (*etr
 		}
 		parent := e.Parent()
 		parent.RemoveChildAt(e.Index())
-		return root, insert(parent, indexOf(parent, position, unseen), e)
+		at := indexOf(parent, position, unseen)
+		if err := checkNeighbors(parent, at, e, unseen); err != nil {
+			return nil, err
+		}
+		return root, insert(parent, at, e)
 	}
 	return nil, fmt.Errorf("%w: unknown operation %q", ErrFormat, op)
-}
-
-// indexOf converts a position that does not count the unseen children of parent to an index among all children.
-func indexOf(parent *etree.Element, position int, unseen map[etree.Token]bool) int {
-	if parent == nil || len(unseen) == 0 {
-		return position
-	}
-	for i := 0; i <= position && i < len(parent.Child) && position < len(parent.Child); i++ {
-		if unseen[parent.Child[i]] {
-			position++
-		}
-	}
-	return position
 }
 
 func deleteComment(parent *etree.Element, path string, at int) error {

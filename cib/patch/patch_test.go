@@ -290,3 +290,19 @@ func TestPositionsDoNotCountUnseenChildren(t *testing.T) {
 		}
 	}
 }
+
+func TestMemberIsNotPlacedNextToUnseenMember(t *testing.T) {
+	for position, want := range map[int]error{0: nil, 1: ErrMismatch, 2: ErrMismatch, 3: nil, -1: nil} {
+		root := document.New("group")
+		document.Add(root, "primitive", "id", "a")
+		unseen := map[etree.Token]bool{document.Add(root, "primitive", "id", "hidden"): true}
+		document.Add(root, "meta_attributes")
+		document.Add(root, "primitive", "id", "b")
+		diff := document.New("diff", "format", "2")
+		change := document.Add(diff, "change", "operation", "create", "path", "/group", "position", strconv.Itoa(position))
+		document.Add(change, "primitive", "id", "new")
+		if _, err := ApplyAround(root, diff, unseen); !errors.Is(err, want) {
+			t.Errorf("position %d: got %v, want %v", position, err, want)
+		}
+	}
+}

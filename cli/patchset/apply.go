@@ -39,6 +39,9 @@ func Apply(root, diff *etree.Element) (*etree.Element, error) {
 		return result, nil
 	}
 	top := wrap(root)
+	if err := checkGuards(top, diff); err != nil {
+		return nil, err
+	}
 	var late []placement
 	comments := movedComments(top, diff)
 	for change := range document.Children(diff, "change") {
@@ -55,11 +58,7 @@ func Apply(root, diff *etree.Element) (*etree.Element, error) {
 		if p.what.Parent() != nil {
 			p.parent.RemoveChildAt(p.what.Index())
 		}
-		at, err := p.index()
-		if err != nil {
-			return nil, err
-		}
-		p.parent.InsertChildAt(at, p.what)
+		p.parent.InsertChildAt(p.index(), p.what)
 	}
 	if len(top.Child) != 1 {
 		return nil, ErrMismatch
@@ -136,9 +135,6 @@ func applyChange(top, change *etree.Element, comment *etree.Comment) (placement,
 	}
 	if comment != nil && comment.Parent() != nil {
 		target = comment
-	}
-	if err := checkContent(change, target); err != nil {
-		return placement{}, err
 	}
 	if target == nil {
 		if operation == "delete" {

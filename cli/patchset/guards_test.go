@@ -51,14 +51,21 @@ func TestGuardedPatchsetKeepsOrderOfMembers(t *testing.T) {
 	})
 }
 
-func TestGuardedPatchsetFailsIfPrecedingMemberIsGone(t *testing.T) {
-	_, err := applyGuarded(mustParse(t, group("abc")), mustParse(t, group("abdc")), mustParse(t, group("ac")))
-	if !errors.Is(err, ErrMismatch) || !strings.Contains(err.Error(), "b is no longer a member of g") {
-		t.Errorf("got %v, want an error that names the missing member", err)
+func TestGuardedPatchsetFailsIfMembersHaveChanged(t *testing.T) {
+	for _, c := range []struct{ old, wanted, now string }{
+		{"abc", "abdc", "ac"},
+		{"abxd", "xdab", "abxcd"},
+		{"ab", "ax", "acb"},
+		{"ab", "axb", "ba"},
+	} {
+		_, err := applyGuarded(mustParse(t, group(c.old)), mustParse(t, group(c.wanted)), mustParse(t, group(c.now)))
+		if !errors.Is(err, ErrMismatch) || !strings.Contains(err.Error(), "the members have changed") {
+			t.Errorf("%+v: got %v, want an error about the members", c, err)
+		}
 	}
 }
 
-// This test checks that a patchset that moves a resource into a group does not overwrite a later change to it.
+// This test checks that a patchset that moves or renames a resource does not overwrite a later change to it.
 func TestGuardedPatchsetMovesOnlyUnchangedResource(t *testing.T) {
 	const service = `<primitive id="s" class="ocf" type="x"/>`
 	with := func(outside, inside string) *etree.Element {
@@ -71,7 +78,10 @@ func TestGuardedPatchsetMovesOnlyUnchangedResource(t *testing.T) {
 		"": ErrMismatch,
 	} {
 		if _, err := applyGuarded(with(service, ""), with("", service), with(now, "")); !errors.Is(err, want) {
-			t.Errorf("applied to %q: got %v, want %v", now, err, want)
+			t.Errorf("move, applied to %q: got %v, want %v", now, err, want)
+		}
+		if _, err := applyGuarded(with(service, ""), with(`<primitive id="new"/>`, ""), with(now, "")); !errors.Is(err, want) {
+			t.Errorf("rename, applied to %q: got %v, want %v", now, err, want)
 		}
 	}
 }

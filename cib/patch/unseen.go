@@ -1,0 +1,49 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package patch
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/beevik/etree"
+
+	"github.com/quorate/quorate/cib/document"
+)
+
+// This file interprets the positions in a patchset whose author could not see the whole document. See [ApplyAround].
+
+// indexOf converts a position that does not count the unseen children of parent to an index among all children.
+func indexOf(parent *etree.Element, position int, unseen map[etree.Token]bool) int {
+	if parent == nil || len(unseen) == 0 {
+		return position
+	}
+	for i := 0; i <= position && i < len(parent.Child) && position < len(parent.Child); i++ {
+		if unseen[parent.Child[i]] {
+			position++
+		}
+	}
+	return position
+}
+
+// checkNeighbors returns an error if the element e would become a member of a group or resource set next to an unseen
+// member. The patchset does not say which of the two must start first. The argument at is the result of [indexOf].
+func checkNeighbors(parent *etree.Element, at int, e *etree.Element, unseen map[etree.Token]bool) error {
+	if !document.IsMember(parent, e) {
+		return nil
+	}
+	if at < 0 || at > len(parent.Child) {
+		at = len(parent.Child)
+	}
+	// Other children, such as meta_attributes, can lie between two members that are neighbors.
+	before := slices.Clone(parent.Child[:at])
+	slices.Reverse(before)
+	for _, side := range [][]etree.Token{before, parent.Child[at:]} {
+		if i := slices.IndexFunc(side, func(t etree.Token) bool { return document.IsMember(parent, t) }); i >= 0 && unseen[side[i]] {
+			return fmt.Errorf("%w: the place of %s in %s depends on a member that you cannot read; ask an administrator to make this change",
+				ErrMismatch, document.ID(e), document.ID(parent))
+		}
+	}
+	return nil
+}
