@@ -93,6 +93,7 @@ type arbitration struct {
 	lost        bool // a member has dropped out without sending a leave message
 	needsDevice bool // the sync message is waiting for the device
 	after       time.Duration
+	formedAt    time.Duration // when the latest ring was formed
 	release     clock.Timer
 	syncTimer   clock.Timer
 	// These fields are used by extendLease. The field named stayed lists the members that have remained connected
@@ -126,7 +127,7 @@ func (e *Engine) holdSync(c *totem.ConfChange) {
 	now := e.cfg.Clock.Now()
 	a := &e.arbitration
 	a.after = a.lease.Install(now, a.lost, len(c.Members) == 1)
-	a.lost, a.installed = false, a.tokens
+	a.lost, a.installed, a.formedAt = false, a.tokens, now
 	a.stayed = slices.DeleteFunc(a.stayed, func(id messaging.NodeID) bool {
 		return !slices.Contains(c.Members, id) || slices.Contains(c.Joined, id)
 	})

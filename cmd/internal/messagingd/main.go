@@ -63,9 +63,23 @@ func run(ctx context.Context, env *daemon.Env, cfg engine.Config, locked bool) e
 		return err
 	}
 	env.SetHealth(e.Healthy)
-	ctx, cancel := context.WithCancel(ctx)
+	signaled := ctx.Done()
+	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer cancel()
 	g, ctx := errgroup.WithContext(ctx)
+	g.Go(func() error {
+		defer cancel()
+		select {
+		case <-signaled:
+			e.PrepareToLeave(ctx, func() {
+				const why = "waiting for the quorum device to answer the other nodes, which need its vote when this node has left"
+				env.Log.Info(why)
+				env.Stopping(why)
+			})
+		case <-ctx.Done():
+		}
+		return nil
+	})
 	g.Go(func() error {
 		defer cancel()
 		return e.Run(ctx)
