@@ -37,7 +37,7 @@ var (
 func Apply(root, diff *etree.Element) (*etree.Element, error) { return ApplyAround(root, diff, nil) }
 
 // ApplyAround is like [Apply], but for a patchset whose author could not see the given XML nodes of the tree. The
-// positions in the patchset do not count those nodes.
+// positions in the patchset ignore those nodes.
 func ApplyAround(root, diff *etree.Element, unseen map[etree.Token]bool) (*etree.Element, error) {
 	if diff.Tag != "diff" || document.Get(diff, "format") != "2" {
 		return nil, fmt.Errorf("%w: <diff format=\"2\"> expected", ErrFormat)

@@ -14,7 +14,7 @@ import (
 
 // This file interprets the positions in a patchset whose author could not see the whole document. See [ApplyAround].
 
-// indexOf converts a position that does not count the unseen children of parent to an index among all children.
+// indexOf converts a position that ignores the unseen children of parent to an index among all children.
 func indexOf(parent *etree.Element, position int, unseen map[etree.Token]bool) int {
 	if parent == nil || len(unseen) == 0 {
 		return position
