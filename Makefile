@@ -127,7 +127,8 @@ NODE_SAFETY_TESTS = \
 	TestStopOfRetiredUnitSparesFormerPartThatIsResource TestLeavingWithPartThatLostItsFileCausesNoFencing \
 	TestStopFailsIfOneshotPartMayRemain TestProbeNoticesFailedStopCommandOfPart \
 	TestFailedStopOfPartIsNoticedAfterFailedStart TestFailedStopOfUnseenWorkerIsNoticed TestEarlierStopOfPartIsRemembered TestLostMountWaitsForItsUser TestProbeFindsJobThatBeganAfterLastMonitor TestDetachedMountOutlastsItsFormerUnit \
-	TestFailedStopOfBoundWorkerIsNoticedAfterFailedStart TestPartThatNeverStartedAgainCausesNoFencing
+	TestFailedStopOfBoundWorkerIsNoticedAfterFailedStart TestPartThatNeverStartedAgainCausesNoFencing \
+	TestFailedStopOfWorkerThatStartedLateIsNoticed TestFailedStopOfWorkerStartedByCommandIsNoticed
 suite-safety: build
 	QUORATE_SAFETY='$(CURDIR)/$(BIN)' $(LONG_TEST) -timeout 16h -v -parallel 4 ./test/e2e/safety
 	QUORATE_SAFETY='$(CURDIR)/$(BIN)' $(LONG_TEST) -v ./test/e2e -run "$$(echo $(NODE_SAFETY_TESTS) | tr ' ' '|')"

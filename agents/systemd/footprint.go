@@ -31,8 +31,8 @@ type footprint struct {
 	StartedAt uint64 `json:"started_at,omitempty"`
 	// Parts holds the names of the parts and workers that the unit had when it was last seen active.
 	Parts []string `json:"parts,omitempty"`
-	// Oneshots lists the oneshot parts and workers that might have run along with the unit. The value is the monotonic
-	// time at which the entry was added, in microseconds.
+	// Oneshots lists the oneshot parts and workers that might have run along with the unit. The value is a monotonic
+	// time in microseconds. An activation of the part that began and ended before that time is ignored.
 	Oneshots map[string]uint64 `json:"oneshots,omitempty"`
 	// Processes holds the main processes of the unit and its parts.
 	Processes []knownProcess `json:"processes,omitempty"`
@@ -88,7 +88,7 @@ func (f *footprint) forgetProcessesOf(part string) {
 
 // isEmpty reports whether the footprint holds nothing that has to be remembered.
 func (f *footprint) isEmpty() bool {
-	return f.Unit == "" && len(f.PIDFiles)+len(f.Parts)+len(f.Oneshots)+len(f.Processes) == 0 && !f.IsStopping
+	return f.Unit == "" && len(f.PIDFiles)+len(f.Parts)+len(f.Oneshots)+len(f.Processes) == 0 && f.StartedAt == 0 && !f.IsStopping
 }
 
 // A footprintStore keeps the footprint of each resource in memory and on disk.
@@ -203,7 +203,6 @@ func (c *Class) recordStart(ctx context.Context, name string, u unit) {
 			f.Unit = cmp.Or(f.Unit, u.id)
 		}
 		f.PIDFiles, f.StartedAt = maps.Clone(u.pidFiles), monotonicNow()
-		f.addOneshots(u.declaredOneshots)
 	})
 	if len(u.pidFiles) == 0 {
 		return

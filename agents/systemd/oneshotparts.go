@@ -15,12 +15,12 @@ import (
 // part, and judges the part by the same rules as the resource's own unit.
 
 // addOneshots adds oneshot parts to the footprint, unless they are already recorded.
-func (f *footprint) addOneshots(parts []string) {
+func (f *footprint) addOneshots(parts []string, since uint64) {
 	for _, part := range parts {
 		if f.Oneshots == nil {
 			f.Oneshots = map[string]uint64{}
 		}
-		f.Oneshots[part] = cmp.Or(f.Oneshots[part], monotonicNow())
+		f.Oneshots[part] = cmp.Or(f.Oneshots[part], since)
 	}
 }
 
@@ -28,7 +28,10 @@ func (f *footprint) addOneshots(parts []string) {
 // lost its stop commands or has failed to stop.
 func (c *Class) checkOneshotParts(ctx context.Context, name string, u *unit) error {
 	oneshots := c.footprints.update(name, func(f *footprint) {
-		f.addOneshots(u.oneshotParts)
+		f.addOneshots(u.oneshotParts, cmp.Or(f.StartedAt, monotonicNow()))
+		if f.StartedAt != 0 { // A part might have started and stopped again between two queries.
+			f.addOneshots(u.declaredOneshots, f.StartedAt)
+		}
 		if isActive(*u) { // Drop the services that are no longer parts.
 			maps.DeleteFunc(f.Oneshots, func(part string, _ uint64) bool { return !slices.Contains(u.parts, part) })
 		}
