@@ -160,10 +160,10 @@ func applyChange(root, change *etree.Element, unseen map[etree.Token]bool) (*etr
 		if e == root {
 			return nil, fmt.Errorf("%w: the root cannot be moved", ErrFormat)
 		}
-		parent := e.Parent()
-		parent.RemoveChildAt(e.Index())
+		parent, from := e.Parent(), e.Index()
+		parent.RemoveChildAt(from)
 		at := indexOf(parent, position, unseen)
-		if err := checkNeighbors(parent, at, e, unseen); err != nil {
+		if err := checkMove(parent, from, at, e, unseen); err != nil {
 			return nil, err
 		}
 		return root, insert(parent, at, e)
@@ -195,11 +195,16 @@ func create(parent, change *etree.Element, at int) error {
 
 // insert inserts a child at a position. It appends the child if the position is negative or out of range.
 func insert(parent *etree.Element, at int, t etree.Token) error {
-	if at < 0 || at > len(parent.Child) {
-		at = len(parent.Child)
-	}
-	insertAt(parent, at, t)
+	insertAt(parent, insertionIndex(parent, at), t)
 	return nil
+}
+
+// insertionIndex returns the index at which [insert] puts a child.
+func insertionIndex(parent *etree.Element, at int) int {
+	if at < 0 || at > len(parent.Child) {
+		return len(parent.Child)
+	}
+	return at
 }
 
 // modify replaces the attributes of e with those in the change's change-result element.
