@@ -17,7 +17,8 @@ func hasUsableFile(u unit) bool { return u.load == "loaded" && !u.lacksFile }
 func isIdle(u unit) bool { return hasEnded(u) && !u.hasJob }
 
 // addLostParts adds to u the recorded parts that systemd no longer ties to the unit. It ignores them if the files of
-// all the units involved are usable, because the administrator has then detached the parts on purpose.
+// all the units involved are usable, because the administrator has then detached the parts on purpose. A former part that
+// has become a resource itself is always ignored.
 func (c *Class) addLostParts(ctx context.Context, name string, u *unit) error {
 	f := c.footprints.get(name)
 	if f.isEmpty() {
@@ -35,7 +36,7 @@ func (c *Class) addLostParts(ctx context.Context, name string, u *unit) error {
 		if err != nil {
 			return err
 		}
-		if part.id = partName; !part.isResource {
+		if part.id = partName; !part.isResource && !c.mounts.contains(partName) {
 			untied = append(untied, part)
 		}
 	}

@@ -155,3 +155,41 @@ func TestDetachedMountOutlastsItsFormerUnit(t *testing.T) {
 		t.Errorf("want the service stopped and the detached mount kept:\n%s", c.run(node, "crm_mon", "-1", "-f"))
 	}
 }
+
+// This test checks that the stop of a unit spares a former part that has lost its file and is now a Filesystem resource.
+func TestMountHandedToFilesystemResourceOutlastsItsFormerUnit(t *testing.T) {
+	const mountFile = "/etc/systemd/system/srv-data.mount"
+	for _, tc := range []struct {
+		name   string
+		isBusy bool
+	}{
+		{"idle", false},
+		{"busy", true},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
+			c := startAppOnNode1(t, "2s", map[string]string{
+				"app.service":    "[Unit]\nWants=srv-data.mount\nAfter=srv-data.mount\n" + idleService,
+				"srv-data.mount": dataMountWith("PartOf=app.service"),
+				"user.service":   "[Service]\nExecStart=/bin/sh -c 'cd /srv/data && exec sleep infinity'\n",
+			})
+			node := c.Node(1)
+			c.onAll("mkdir -p /srv/data; sed -i /srv-data/d " + appFile + "; rm " + mountFile + "; systemctl daemon-reload")
+			text := "primitive fs ocf:heartbeat:Filesystem params device=tmpfs directory=/srv/data fstype=tmpfs op monitor interval=60s\n" +
+				"location home1 fs 100: node1\n"
+			if tc.isBusy {
+				text += "primitive user systemd:user op monitor interval=60s\ngroup g fs user\n"
+			}
+			c.crmConfigure(node, text)
+			c.awaitResourceOn("fs", node)
+			c.awaitIdle()
+			c.run(node, "crm_resource", "--move", "-r", "r0", "-N", "node2")
+			c.awaitResourceOn("r0", c.Node(2))
+			if len(c.Fence().Records()) > 0 {
+				t.Fatal("the move of r0 has fenced a healthy node")
+			}
+			if !c.succeedsOn(node, "mountpoint /srv/data") {
+				t.Errorf("the move of r0 has unmounted the healthy resource fs:\n%s", c.run(node, "crm_mon", "-1", "-f"))
+			}
+		})
+	}
+}
