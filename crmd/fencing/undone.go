@@ -6,11 +6,21 @@ package fencing
 import (
 	"slices"
 	"strings"
+
+	"github.com/beevik/etree"
 )
 
 // A fencing level with several outlets proves that the target is down only if all of the outlets were off at the
 // same time. The code in this file restarts a level if another request might have switched one of the outlets on
 // in the meantime.
+
+// IsSharedOutlet reports whether the device with the given ID is one of several power switches in a fencing level of the target.
+func IsSharedOutlet(root *etree.Element, devices []Device, id, target string) bool {
+	return slices.ContainsFunc(Levels(root, devices, target), func(level []Device) bool {
+		outlets := slices.DeleteFunc(level, func(d Device) bool { return d.Unfences || d.IsHeuristic() })
+		return len(outlets) > 1 && slices.ContainsFunc(outlets, func(d Device) bool { return d.ID == id })
+	})
+}
 
 // notePowerOn records that the device run r is about to switch the target on or reboot it. The run might undo an
 // earlier "off" step of the same device, so the method marks each level that has such a step as undone.

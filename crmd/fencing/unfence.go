@@ -164,5 +164,10 @@ func (l *Log) NeedsQuorum(op string, device Device) bool {
 // or the network. That is the case if the operation is a pending "on" request and the device is an unfencing
 // device.
 func (l *Log) Reconnects(op string, device Device) bool {
-	return device.Unfences && slices.ContainsFunc(l.pendingOps(), func(e Event) bool { return e.ID == op && e.Action == "on" })
+	return device.Unfences && l.IsPowerOn(op)
+}
+
+// IsPowerOn reports whether an operation is a pending "on" request.
+func (l *Log) IsPowerOn(op string) bool {
+	return slices.ContainsFunc(l.pendingOps(), func(e Event) bool { return e.ID == op && e.Action == "on" })
 }

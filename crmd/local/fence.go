@@ -51,7 +51,8 @@ func (l *Node) OnFenceRun(from messaging.MemberID, f *wire.FenceRun) {
 	if n := l.Peers.ByName(f.Target); n != nil {
 		d.boot = l.Record(n).LastBoot()
 	}
-	if d.unfences() {
+	d.mayUndoFencing = f.Action == "on" && devices[at].Unfences || l.restoresSharedOutlet(f)
+	if d.mayUndoFencing {
 		d.witnesses = l.askWitnesses(f)
 	}
 	l.Fences.BeginOwn(l.Now.Mono, fencing.Attempt{
@@ -106,9 +107,9 @@ type delayedRun struct {
 	hasExpired bool                 // a pause of this controller has used up the order's timeout
 	boot       string               // the target's boot ID when the order arrived
 	witnesses  []messaging.MemberID // the controllers that have yet to acknowledge an unfencing
+	// mayUndoFencing is set for an "on" action that would leave a running node unfenced if it overlapped with a fencing.
+	mayUndoFencing bool
 }
-
-func (d delayedRun) unfences() bool { return d.action.Device.Unfences && d.action.Run.Action == "on" }
 
 const (
 	// maxLateness is the longest time by which a controller can overshoot the end of a fencing delay in normal
@@ -148,7 +149,7 @@ func (l *Node) runDelayed() {
 		if why == "" && d.hasExpired {
 			why = "the controller of " + l.name + " was paused until the fencing request had timed out"
 		}
-		if why == "" && d.unfences() {
+		if why == "" && d.mayUndoFencing {
 			why = l.whyNotUnfence(d)
 		}
 		if why == "" && run.Delay > 0 && l.Now.Mono >= d.due && !l.isConnected() {
@@ -171,7 +172,7 @@ func (l *Node) runDelayed() {
 		case len(d.witnesses) > 0:
 			waiting, wakeups = append(waiting, d), append(wakeups, d.due+run.Timeout)
 		default:
-			if d.unfences() {
+			if d.mayUndoFencing {
 				// Subtract the time spent waiting for acknowledgments, because the other nodes might count the
 				// timeout from the moment when they acknowledged the order.
 				run.Timeout -= l.Now.Mono - d.due
@@ -233,10 +234,18 @@ func (l *Node) whyObsolete(run *wire.FenceRun, device fencing.Device) string {
 }
 
 // unfencingNeedsQuorum reports whether an "on" action needs quorum. Such an action may run only if this node is
-// certain that no other partition has fenced the target. The result is false if a client has asked to switch the
-// power on. It is also false if a client has asked to restore the access of a node that runs no resources.
+// certain that no other partition has fenced the target, or is fencing it. The result is false if a client has asked
+// to switch on a node's only outlet, or to restore the access of a node that runs no resources.
 func (l *Node) unfencingNeedsQuorum(run *wire.FenceRun, device fencing.Device) bool {
-	return l.Fences.NeedsQuorum(run.Op, device) || l.Fences.Reconnects(run.Op, device) && l.mayRunResources(run.Target)
+	return l.Fences.NeedsQuorum(run.Op, device) || l.restoresSharedOutlet(run) ||
+		l.Fences.Reconnects(run.Op, device) && l.mayRunResources(run.Target)
+}
+
+// restoresSharedOutlet reports whether an order switches on one of several outlets of the target on request. Such an order
+// is as dangerous as an unfencing: if it acted between two "off" steps of another partition, the target would never lose power.
+// The "on" steps of a reboot are harmless, because they begin only after all outlets have been off.
+func (l *Node) restoresSharedOutlet(run *wire.FenceRun) bool {
+	return l.Root != nil && l.Fences.IsPowerOn(run.Op) && fencing.IsSharedOutlet(l.Root, l.Devices(l.Cfg.Name), run.Device, run.Target)
 }
 
 // mayRunResources reports whether a cluster or remote node has a resource that is active, or that was active before its

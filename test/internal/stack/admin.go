@@ -111,6 +111,16 @@ func (w *world) fenceByHand(l Line) {
 	}, check)
 }
 
+// unfenceByHand runs stonith_admin --unfence. It does nothing if the target runs in another partition, because the
+// command would then falsely confirm that the target runs no resources.
+func (w *world) unfenceByHand(l Line) {
+	target, via := w.pick(l.text("node", "node1")), w.adminNode(l, controllerDaemon)
+	if via == nil || target.on && !sameRing(via, target) {
+		return
+	}
+	w.command(l, func(t step.Token) step.Event { return step.Fence{Token: t, Node: target.name, Action: "on"} }, nil)
+}
+
 // setTerminate sets the transient attribute "terminate", which asks the cluster to fence a node.
 func (w *world) setTerminate(l Line) {
 	target, via := w.pick(l.text("node", "node1")), w.adminNode(l, cibDaemon)

@@ -87,7 +87,7 @@
 //
 // These steps are administrator commands. The argument "via" names the node on which a command runs:
 //
-//	write times             refresh, cleanup resource node    clear-history
+//	write times             refresh, cleanup resource node    clear-history, unfence node via
 //	fence node action       maintenance for                   standby node for
 //	move resource to        ban resource node for             disable resource for
 //	set resource reload     ticket revoke                     add-node, remove-node node

@@ -26,6 +26,7 @@ func stepTable() map[string]func(*world, Line) {
 		"fail-action":   (*world).failAction,
 		"break-device":  (*world).breakDevice,
 
+		"unfence":       (*world).unfenceByHand,
 		"write":         (*world).writeNotes,
 		"refresh":       (*world).refresh,
 		"cleanup":       (*world).cleanUp,
