@@ -147,7 +147,7 @@ func (l *machine) erase(forget step.ForgetRsc, then func(cib.Version, error)) {
 			then(cib.Version{}, err)
 			return
 		}
-		then = l.withErasureNotice(l.history.Resource(rsc), then)
+		l.noteErasure(l.history.Resource(rsc))
 		monitors := l.unansweredMonitors(l.history.Resource(rsc))
 		l.history.Forget(rsc)
 		if forget.Disown {
@@ -166,33 +166,10 @@ func (l *machine) erase(forget step.ForgetRsc, then func(cib.Version, error)) {
 			l.history.Add(history.Pending(op, l.Now.Wall), history.OriginUpdate, nil)
 			req.Op, req.Data = cib.OpReplace, document.Compact(l.history.Resource(rsc).Element())
 		}
-		l.ownWrite(req, then)
+		l.ownWrite(req, l.withErasureNotices(then, rsc))
 	}
 	forget.On, forget.Token = l.on, t
 	l.Emit(forget)
-}
-
-// withErasureNotice wraps the callback of a CIB write that erases a resource's history. The wrapper also tells the
-// DC that the resource's last operation has ended. The notice is needed if the DC's CIB daemon is down, because
-// the DC then does not see the operation's result before the result is erased. The DC would record a timeout, and
-// if the operation was a stop, this node would be fenced. A DC that has already seen the result ignores the
-// notice.
-//
-// The DC is not notified if the last operation was a migrate_to. In that case a recorded timeout is useful, because
-// it makes the scheduler check the migration's target node.
-func (l *machine) withErasureNotice(r *history.Resource, then func(cib.Version, error)) func(cib.Version, error) {
-	if r == nil {
-		return then
-	}
-	last := r.Last()
-	key := document.Get(last, "transition-key")
-	if !isOrderedByDC(key) || history.IsPending(last) || document.Get(last, "operation") == "migrate_to" {
-		return then
-	}
-	return func(v cib.Version, err error) {
-		l.ack(key, "the operation has ended, and its result was erased", v)
-		then(v, err)
-	}
 }
 
 // invokeOp runs an operation of a resource agent.

@@ -126,10 +126,15 @@ func (l *machine) onExecutorRestart(snap lrmd.Snapshot) {
 	}
 	monitors := l.unansweredMonitors(l.history.Resources()...)
 	l.noteManaged(slices.Collect(maps.Keys(l.resourcesWithHistory())))
+	restored := keysIn(kept)
+	for _, r := range l.history.Resources() {
+		if !restored[document.Get(r.Last(), "transition-key")] {
+			l.noteErasure(r)
+		}
+	}
 	l.restoreHistory(kept)
 	l.trackMonitors(monitors...)
 	// Keep unfinished operations pending in the new history, because the DC may run the scheduler after any write.
-	restored := keysIn(kept)
 	for _, key := range slices.Sorted(maps.Keys(l.unfinishedOps)) {
 		if op := l.unfinishedOps[key]; !restored[key] {
 			op.UserData = cmp.Or(l.repeated[key].key, key)
@@ -191,5 +196,6 @@ func (l *machine) writeHistory(then func(cib.Version, error)) {
 	}
 	document.Add(state, "lrm", "id", l.uuid)
 	l.ownWrite(statusUpdate(state), nil) // Create the lrm element if necessary, so that it can be replaced.
+	then = l.withErasureNotices(then, slices.Sorted(maps.Keys(l.erasedKeys))...)
 	l.ownWrite(cib.Request{Op: cib.OpReplace, XPath: view.StatePath(l.uuid, "lrm"), Data: document.Compact(l.history.LRM())}, then)
 }

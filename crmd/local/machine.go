@@ -36,6 +36,7 @@ type machine struct {
 	repeated       map[string]repeatedOp               // repeated operations, by their new transition key
 	unfinishedOps  map[string]lrmd.Op                  // one-shot operations without a result, sent or not, by transition key
 	lastResults    map[string]map[string]resultSummary // the last results, by resource and operation
+	erasedKeys     map[string]string                   // by resource, the key of an erased result that the DC has not been told about
 	// The unanswered map holds the transition keys of the operations whose requests the executor never answered.
 	// These operations are also in the accepted map, although the executor might never have received them.
 	unanswered map[string]bool
@@ -89,6 +90,7 @@ func newMachine(c *view.Cluster, uuid, name string) *machine {
 		repeated:       map[string]repeatedOp{},
 		rollbacks:      map[string]int{},
 		unfinishedOps:  map[string]lrmd.Op{}, unanswered: map[string]bool{}, refusals: map[string]error{},
+		erasedKeys:  map[string]string{},
 		lastResults: map[string]map[string]resultSummary{},
 		answers:     map[step.Token]func(error, int){},
 		writes:      map[step.Token]func(cib.Version, error){},

@@ -91,6 +91,7 @@
 //	fence node action       maintenance for                   standby node for
 //	move resource to        ban resource node for             disable resource for
 //	set resource reload     ticket revoke                     add-node, remove-node node
+//	restart-lrmd node
 //	unmanage resource node for                                connection do for
 //	terminate node
 //

@@ -27,6 +27,7 @@ func stepTable() map[string]func(*world, Line) {
 		"break-device":  (*world).breakDevice,
 
 		"unfence":       (*world).unfenceByHand,
+		"restart-lrmd":  (*world).restartExecutor,
 		"write":         (*world).writeNotes,
 		"refresh":       (*world).refresh,
 		"cleanup":       (*world).cleanUp,
@@ -69,6 +70,15 @@ func (w *world) killDaemon(l Line) {
 		w.afterFault(length(l), func() {})
 	}
 	m.kill(d)
+}
+
+// restartExecutor stops the executor of a cluster node cleanly and starts it again. That does not justify a fencing.
+func (w *world) restartExecutor(l Line) {
+	m := w.pick(l.text("node", "dc"))
+	if m.remote == nil && !m.stopping && m.procs[executorDaemon].running() && !m.executor.closing {
+		w.logf(m, "lrmd is restarted")
+		m.executor.close(func() { m.startLater(executorDaemon, w.randomBetween(10*time.Millisecond, 100*time.Millisecond)) })
+	}
 }
 
 func (w *world) hangDaemon(l Line) {
