@@ -76,6 +76,10 @@ func TestRandomFailuresKeepTheGuarantees(t *testing.T) {
 	family{generate: GenerateFailures, quick: 60, short: 4}.test(t)
 }
 
+func TestRandomExecutorRestartsKeepTheGuarantees(t *testing.T) {
+	family{generate: GenerateRestarts, quick: 30, short: 4}.test(t)
+}
+
 func TestRandomDegradedServicesKeepTheGuarantees(t *testing.T) {
 	family{generate: GenerateDegraded, quick: 30, short: 4}.test(t)
 }
@@ -180,7 +184,7 @@ func TestReplay(t *testing.T) {
 	generators := map[string]func(uint64) Scenario{
 		"": Generate, "fencing:": GenerateFencing, "routine:": GenerateRoutine, "late:": GenerateLateAnswers,
 		"options:": GenerateOptions, "remote:": GenerateRemoteStorage, "unmanaged:": GenerateUnmanaged,
-		"failures:": GenerateFailures, "degraded:": GenerateDegraded,
+		"failures:": GenerateFailures, "degraded:": GenerateDegraded, "restarts:": GenerateRestarts,
 	}
 	var s Scenario
 	prefix := strings.TrimRight(*replay, "0123456789")
