@@ -59,7 +59,6 @@ type Class struct {
 	activations *activationStore
 	footprints  *footprintStore
 	resources   *resourceSet
-	mounts      *mountStore
 }
 
 // New returns a Class, which connects to systemd on first use.
@@ -68,10 +67,8 @@ func New(cfg Config) *Class {
 		cfg.DropInDir = "/run/systemd/system"
 	}
 	b, footprints := newBus(), &footprintStore{records: map[string]footprint{}}
-	mounts := &mountStore{records: map[string]bool{}}
 	if cfg.StateDir != "" {
 		footprints.dir = filepath.Join(cfg.StateDir, "footprints")
-		mounts.dir = filepath.Join(cfg.StateDir, "mounts")
 	}
 	return &Class{
 		cfg:         cfg,
@@ -79,7 +76,6 @@ func New(cfg Config) *Class {
 		activations: &activationStore{dir: cfg.StateDir, records: map[string]activation{}},
 		footprints:  footprints,
 		resources:   &b.resources,
-		mounts:      mounts,
 	}
 }
 

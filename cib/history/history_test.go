@@ -250,3 +250,12 @@ func TestUndoOfRenameFailsIfResourceWasDeleted(t *testing.T) {
 		}
 	}
 }
+
+func TestUndoOfRenameFailsIfTagHasTakenIDOfDeletedResource(t *testing.T) {
+	now := parse(t, ip)
+	document.Add(document.Add(document.Child(now, "configuration"), "tags"), "tag", "id", "new")
+	renamed := strings.Replace(db, `"db"`, `"new"`, 1)
+	if _, err := Undo(now, parse(t, db+ip), parse(t, renamed+ip)); !errors.Is(err, ErrConflict) {
+		t.Errorf("got %v, want a conflict", err)
+	}
+}

@@ -36,7 +36,13 @@ func Undo(now, before, after *etree.Element) (*etree.Element, error) {
 	}
 	// The comparison above sees a moved resource as an unrelated removal and addition. The merge follows resources by ID.
 	_, conflicts := reverse.Apply(now)
-	isDeleted := func(c merge.Conflict) bool { return c.Gone || document.ByID(conf(now), "", c.Object) == nil }
+	isDeleted := func(c merge.Conflict) bool {
+		var tag string // An object of another kind may have taken the ID since.
+		if was := document.ByID(conf(after), "", c.Object); was != nil {
+			tag = was.Tag
+		}
+		return c.Gone || document.ByID(conf(now), tag, c.Object) == nil
+	}
 	if i := slices.IndexFunc(conflicts, isDeleted); i >= 0 {
 		return nil, fmt.Errorf("%w: %s has been deleted or changed since", ErrConflict, conflicts[i])
 	}

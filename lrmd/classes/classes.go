@@ -50,7 +50,7 @@ func New(cfg Config) *Table {
 	return Of(
 		Row{"ocf", ocfClass{
 			Class: programs, bundleMounts: installedProgramMounts, bundleKey: paths.Abs("/etc/pacemaker/authkey"),
-			files: newAgentFiles(cfg.Clock, ocfDirs...), setMountManaged: units.SetMountManaged,
+			files: newAgentFiles(cfg.Clock, ocfDirs...),
 			connections: remoteAgent{
 				guests: new(awaitedGuests),
 				dialer: link.Dialer{Files: link.FilesOf(paths, cfg.getenv)}, dir: filepath.Join(paths.RunDir(), "lrmd", "remote"),

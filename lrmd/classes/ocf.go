@@ -31,8 +31,6 @@ type ocfClass struct {
 	// bundleMounts returns the files to mount into a bundle's container, as pairs of host
 	// path and container path.
 	bundleMounts func() [][2]string
-	// setMountManaged tells the systemd class whether a mount point belongs to an active Filesystem resource.
-	setMountManaged func(mountPoint string, isManaged bool)
 }
 
 // Run implements [Class].
@@ -57,21 +55,7 @@ func (c ocfClass) Run(ctx context.Context, req agents.Request) agents.Result {
 	if req.Action == "monitor" && req.Interval > 0 && res.Exit == agents.NotRunning && req.Params["CRM_meta_role"] != "Stopped" {
 		c.connections.guests.onGuestStopped(req.Instance)
 	}
-	c.trackMount(req, res)
 	return res
-}
-
-// trackMount records whether a Filesystem resource is active, if the result of an action shows that.
-func (c ocfClass) trackMount(req agents.Request, res agents.Result) {
-	if req.Type != "Filesystem" || res.Status != agents.StatusDone {
-		return
-	}
-	switch {
-	case req.Action == "stop" && res.Exit == agents.OK, req.Action == "monitor" && res.Exit == agents.NotRunning:
-		c.setMountManaged(req.Params["directory"], false)
-	case (req.Action == "start" || req.Action == "monitor") && res.Exit == agents.OK:
-		c.setMountManaged(req.Params["directory"], true)
-	}
 }
 
 // Metadata implements [Class].
