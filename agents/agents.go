@@ -67,6 +67,9 @@ type Request struct {
 	// processes that the agent leaves behind. Some agent classes ignore this field, because their agents never
 	// start a resource's processes directly.
 	Subreaper *Subreaper
+	// ManagedMounts lists the mount points of the Filesystem resources that may be active on the node. The systemd
+	// class does not unmount them on behalf of a unit that they were formerly a part of.
+	ManagedMounts []string
 }
 
 // A Subreaper describes a subreaper: a process that runs an agent and adopts the agent's orphaned descendants. If

@@ -27,7 +27,8 @@ type footprint struct {
 	// added when the cluster begins the start, and is removed when the service is seen to be active. The key is ""
 	// for the resource's own unit, and the unit name for a part or worker.
 	PIDFiles map[string]string `json:"pid_files,omitempty"`
-	// StartedAt is the monotonic time of the cluster's last start action, in microseconds.
+	// StartedAt is the monotonic time of the cluster's last start action, in microseconds. If a probe has found the unit
+	// active instead, it is the time of that probe.
 	StartedAt uint64 `json:"started_at,omitempty"`
 	// Parts holds the names of the parts and workers that the unit had when it was last seen active.
 	Parts []string `json:"parts,omitempty"`
@@ -69,7 +70,7 @@ func (f *footprint) observe(name string, u unit) {
 	if isActive(u) {
 		f.forgetProcessesOf("")
 		f.IsStopping = false
-		f.Parts = u.parts
+		f.Parts, f.StartedAt = u.parts, cmp.Or(f.StartedAt, monotonicNow())
 	}
 	f.add(knownProcess{PID: u.service.main.pid, KnownAt: u.service.main.knownAt})
 	for _, m := range u.runningParts {

@@ -4,49 +4,27 @@
 package systemd
 
 import (
+	"context"
 	"path/filepath"
-	"sync"
+	"slices"
 
 	sdunit "github.com/coreos/go-systemd/v22/unit"
 )
 
-// systemd shows every mounted file system as a mount unit, whoever has mounted it. A mount that belongs to a resource of
-// another agent class therefore looks the same as a part that has lost its unit file.
+// systemd shows every mounted file system as a mount unit, whoever has mounted it. The mount of a Filesystem resource
+// therefore looks the same as a part that has lost its unit file. Only the executor can tell them apart.
 
-// A mountStore records which mount units belong to active resources of other classes, in memory and on disk.
-type mountStore struct {
-	dir     string // "" if the records are not saved
-	mu      sync.Mutex
-	records map[string]bool // guarded by mu
+type managedMountsKey struct{}
+
+// withManagedMounts returns a context that carries the mount points of a request to every query of its action.
+func withManagedMounts(ctx context.Context, mountPoints []string) context.Context {
+	return context.WithValue(ctx, managedMountsKey{}, mountPoints)
 }
 
-func (s *mountStore) contains(name string) bool {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	isManaged := s.records[name]
-	if !isManaged {
-		loadRecord(s.dir, name, &isManaged)
-	}
-	return isManaged
-}
-
-func (s *mountStore) set(name string, isManaged bool) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	switch {
-	case !isManaged:
-		delete(s.records, name)
-		removeRecord(s.dir, name)
-	case !s.records[name]:
-		s.records[name] = true
-		saveRecord(s.dir, name, true)
-	}
-}
-
-// SetMountManaged records whether the file system at a mount point is an active resource of another agent class. The
-// Class does not unmount such a file system on behalf of a unit that it was formerly a part of.
-func (c *Class) SetMountManaged(mountPoint string, isManaged bool) {
-	if filepath.IsAbs(mountPoint) {
-		c.mounts.set(sdunit.UnitNamePathEscape(filepath.Clean(mountPoint))+".mount", isManaged)
-	}
+// isManagedMount reports whether a unit stands for one of the mount points in ctx.
+func isManagedMount(ctx context.Context, name string) bool {
+	mountPoints, _ := ctx.Value(managedMountsKey{}).([]string)
+	return slices.ContainsFunc(mountPoints, func(path string) bool {
+		return filepath.IsAbs(path) && sdunit.UnitNamePathEscape(filepath.Clean(path))+".mount" == name
+	})
 }

@@ -21,22 +21,13 @@ func (managerWithLostMount) unit(_ context.Context, name string) (unit, error) {
 }
 
 func TestMountOfAnotherResourceIsNotALostPart(t *testing.T) {
-	cfg := Config{StateDir: t.TempDir()}
-	c := New(cfg)
-	c.footprints.update("app.service", func(f *footprint) { f.Parts = []string{lostMount} })
-	check := func(when, want string) {
-		t.Helper()
+	for mountPoint, want := range map[string]string{"/srv/other": lostMount, "srv/web-data": lostMount, "/srv//web-data/": ""} {
+		c := New(Config{})
 		c.mgr = managerWithLostMount{}
-		if u, err := c.queryUnit(t.Context(), "app.service"); err != nil || u.lostPart != want {
-			t.Errorf("%s, the lost part is %q (error %v), want %q", when, u.lostPart, err, want)
+		c.footprints.update("app.service", func(f *footprint) { f.Parts = []string{lostMount} })
+		u, err := c.queryUnit(withManagedMounts(t.Context(), []string{mountPoint}), "app.service")
+		if err != nil || u.lostPart != want {
+			t.Errorf("with a resource at %s, the lost part is %q (error %v), want %q", mountPoint, u.lostPart, err, want)
 		}
 	}
-	c.SetMountManaged("/srv/other", true)
-	check("while another mount is a resource", lostMount)
-	c.SetMountManaged("/srv//web-data/", true)
-	check("while the mount is a resource", "")
-	c = New(cfg)
-	check("after a restart of the executor", "")
-	c.SetMountManaged("/srv/web-data", false)
-	check("after that resource has stopped", lostMount)
 }

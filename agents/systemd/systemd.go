@@ -133,8 +133,8 @@ func (c *Class) Run(ctx context.Context, req agents.Request) agents.Result {
 	}
 	began := c.cfg.Clock.Wall()
 	timeout := timeoutOf(req)
-	parent := ctx
-	ctx, cancel := context.WithTimeout(ctx, timeout)
+	parent := withManagedMounts(ctx, req.ManagedMounts)
+	ctx, cancel := context.WithTimeout(parent, timeout)
 	defer cancel()
 	recorded := c.primaryName(name)
 	if recorded != name || c.footprints.get(name).IsStopping {

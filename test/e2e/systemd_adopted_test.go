@@ -1,0 +1,74 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package e2e
+
+import (
+	"testing"
+	"time"
+)
+
+// This test checks that the failed stop command of a late worker is noticed if a probe has found the service. The
+// service already runs when it becomes a resource. It later starts a worker that holds the floating IP address, and
+// crashes before its next monitor. In the control, the cluster has started the service.
+func TestFailedStopOfLateWorkerOfAdoptedServiceIsNoticed(t *testing.T) {
+	for _, title := range []string{"control", "adopted"} {
+		t.Run(title, func(t *testing.T) {
+			c := clusterWithUnits(t, map[string]string{
+				"app.service": "[Service]\nExecStart=/bin/sh -c 'until [ -e /run/ready ]; do sleep 0.1; done; " +
+					"systemctl start worker; exec sleep infinity'\n",
+				"worker.service": "[Unit]\nBindsTo=app.service\nAfter=app.service\n" + addressUnit("oneshot", "/bin/false"),
+			})
+			if title == "adopted" {
+				c.run(c.Node(1), "systemctl", "start", "app")
+			}
+			c.crmConfigure(c.Node(1), "primitive r0 systemd:app op monitor interval=10s meta migration-threshold=1\nlocation home r0 100: node1")
+			c.awaitResourceOn("r0", c.Node(1))
+			c.awaitIdle()
+			c.run(c.Node(2), "touch", "/run/ready")
+			c.run(c.Node(1), "sh", "-ec", "touch /run/ready; until systemctl -q is-active worker; do sleep 0.2; done; "+crashApp)
+			c.awaitResourceOn("r0", c.Node(2))
+			c.awaitSuccessOn(c.Node(2), "systemctl -q is-active worker")
+			c.checkAddressMovesToNode2()
+		})
+	}
+}
+
+// This test checks that a mount that was once a Filesystem resource stops with its unit after it has lost its file. The
+// administrator hands the mount over to the unit in maintenance mode. In the control, the mount was never a resource.
+func TestMountOfDeletedFilesystemResourceStopsWithItsUnit(t *testing.T) {
+	const mountFile = "/etc/systemd/system/srv-data.mount"
+	for _, title := range []string{"control", "former resource"} {
+		t.Run(title, func(t *testing.T) {
+			c := startAppOnNode1(t, "2s", map[string]string{
+				"app.service":     idleService,
+				"/root/new.mount": dataMountWith("PartOf=app.service"),
+				"/root/new.unit":  "[Unit]\nWants=srv-data.mount\nAfter=srv-data.mount\n" + idleService,
+			})
+			node := c.Node(1)
+			c.onAll("mkdir -p /srv/data")
+			if title == "control" {
+				c.run(node, "mount", "-t", "tmpfs", "tmpfs", "/srv/data")
+			} else {
+				c.crmConfigure(node, "primitive fs ocf:heartbeat:Filesystem params device=tmpfs directory=/srv/data fstype=tmpfs\n"+
+					"location home1 fs 100: node1")
+				c.awaitResourceOn("fs", node)
+				c.awaitIdle()
+			}
+			c.run(node, "crm_attribute", "-n", "maintenance-mode", "-v", "true")
+			c.awaitIdle()
+			if title != "control" {
+				c.run(node, "crm", "-F", "configure", "delete", "fs")
+				c.run(node, "crm_resource", "--refresh")
+				c.awaitIdle()
+			}
+			c.onAll("cp /root/new.mount " + mountFile + "; cp /root/new.unit " + appFile + "; systemctl daemon-reload")
+			c.run(node, "crm_attribute", "-n", "maintenance-mode", "-v", "false")
+			c.awaitIdle()
+			time.Sleep(4 * time.Second) // Let a monitor see the new part.
+			c.run(node, "mountpoint", "/srv/data")
+			c.run(node, "sh", "-ec", "rm "+mountFile+"; systemctl daemon-reload; "+standbyOfNode1)
+			c.checkUnitRunsOnlyOnNode2("srv-data.mount")
+		})
+	}
+}
