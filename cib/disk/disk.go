@@ -445,6 +445,8 @@ func Decode(data []byte) (*etree.Element, error) {
 				ErrDamaged)
 		}
 		data = withoutTrailer(data)
+	} else if hasTextAfterMark(data) {
+		return nil, fmt.Errorf("%w: the line that holds the digest is unreadable", ErrDamaged)
 	}
 	root, err := document.Parse(data)
 	if err != nil {

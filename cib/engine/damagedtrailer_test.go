@@ -1,0 +1,85 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package engine
+
+import (
+	"bytes"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/quorate/quorate/messaging"
+)
+
+// trailerDamage gives the position of one damaged byte in the last line of cib.xml, counted from the word "quorate".
+// The control damages the digest itself, and the other case damages the label in front of it.
+var trailerDamage = map[string]int{"control": len("quorate sha256 "), "label": 0}
+
+// damageTrailer flips one bit in the last line of a node's cib.xml.
+func (c *blackoutCluster) damageTrailer(node, offset int) {
+	path := filepath.Join(c.dirs[node], "cib.xml")
+	data, err := os.ReadFile(path)
+	c.must(err)
+	data[bytes.LastIndex(data, []byte("quorate sha256 "))+offset] ^= 1
+	c.must(os.WriteFile(path, data, 0o600))
+}
+
+// This test checks that a damaged cib.xml cannot outrank the majority's configuration. Node 3 is cut off, and accepts
+// three writes without quorum. The majority acknowledges one write. Node 3 then restarts with one flipped bit.
+func TestNodeWithDamagedTrailerLosesMerge(t *testing.T) {
+	for name, offset := range trailerDamage {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				c := newBlackoutCluster(t)
+				c.net.Split([]messaging.NodeID{1, 2}, []messaging.NodeID{3})
+				time.Sleep(2 * settleLatest)
+				for _, id := range []string{"a", "b", "c"} {
+					c.must(create(t.Context(), c.engines[2], id))
+				}
+				c.must(create(t.Context(), c.engines[0], "acknowledged"))
+				c.must(c.engines[2].Close())
+				c.damageTrailer(2, offset)
+				c.net.Heal()
+				c.start(2)
+				time.Sleep(2 * settleLatest)
+				if !strings.Contains(text(t, c.engines[0]), `id="acknowledged"`) {
+					t.Error("the running majority has lost a write that it acknowledged")
+				}
+			})
+		})
+	}
+}
+
+// This test checks that a node whose cib.xml is damaged either recovers its logged writes or stops counting as a
+// voter. Node 3 misses two writes, and all nodes lose power. Node 2 then starts with one flipped bit, together with
+// node 3.
+func TestNodeWithDamagedTrailerIsNoVoter(t *testing.T) {
+	for name, offset := range trailerDamage {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				c := newBlackoutCluster(t)
+				c.net.Split([]messaging.NodeID{1, 2}, []messaging.NodeID{3})
+				time.Sleep(2 * settleLatest)
+				c.must(create(t.Context(), c.engines[0], "second"))
+				time.Sleep(2 * settleLatest)
+				c.must(create(t.Context(), c.engines[0], "acknowledged"))
+				c.losePower()
+				c.damageTrailer(1, offset)
+				c.net.Kill(1)
+				c.start(1, 2)
+				time.Sleep(2 * settleLatest)
+				synctest.Wait()
+				doc := text(t, c.engines[1])
+				c.must(c.engines[1].Close())
+				isVoter := strings.Contains(c.engines[1].disk.mark.Base, `"voter":true`)
+				if isVoter && !strings.Contains(doc, `id="acknowledged"`) {
+					t.Errorf("nodes 2 and 3 have a major term without an acknowledged write: %s", c.engines[1].disk.mark.Base)
+				}
+			})
+		})
+	}
+}
