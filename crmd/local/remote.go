@@ -77,6 +77,15 @@ func (l *Node) ensureAttached(name string) *remote {
 	return l.attach(name, conn.Given)
 }
 
+// attachAfterMonitor attaches a remote node whose connection has passed a recurring monitor. For the scheduler, that result
+// ends an earlier loss of the connection, even one that [Node.failConnection] had to record as the connection's last operation.
+func (l *Node) attachAfterMonitor(name string) {
+	conn := l.history.Resource(name)
+	if l.ensureAttached(name) == nil && conn != nil && document.Get(conn.Last(), "operation") == "asyncmon" {
+		l.attach(name, conn.Given)
+	}
+}
+
 func (l *Node) attach(name string, params map[string]string) *remote {
 	r := &remote{machine: newMachine(l.Cluster, name, name), container: params["CRM_meta_container"]}
 	r.guest, r.address = r.container != "", status.ConnectionAddress(name, params)
@@ -124,7 +133,7 @@ func (l *Node) deferConnectionResult(res lrmd.Result) bool {
 	switch asked := l.lastRequested[op.Resource]; {
 	case op.Interval > 0:
 		if runs {
-			l.ensureAttached(op.Resource)
+			l.attachAfterMonitor(op.Resource)
 		}
 		return false
 	case asked != "" && asked != op.UserData: // a stop of the connection is in progress

@@ -53,12 +53,18 @@ func (l *Node) resourcesAfterCutOff(r *remote, snap lrmd.Snapshot) []string {
 // by discarding the resource's history on the remote node. A resource qualifies if it was migrating to the remote
 // node when the node was cut off from its storage, or when the previous session ended. The remote executor has run
 // no part of such a migration, so the executor reports the resource as stopped even if the resource has arrived.
+// Only the status section records such a migration, so every resource qualifies if the node's history has been lost.
 func (l *Node) forgetArrivals(r *remote) {
 	state := l.NodeState(r.name)
 	ids := strings.Fields(document.Get(state, activelist.ArrivalsAttr))
 	for _, e := range activelist.Parse(document.Get(document.Child(state, "lrm"), activelist.Attr)) {
 		if e.Type == "" { // The resource is an expected arrival, or is only suspected to be active.
 			ids = append(ids, e.ID)
+		}
+	}
+	if document.Child(state, "lrm") == nil {
+		for _, rsc := range r.history.Resources() {
+			ids = append(ids, rsc.ID)
 		}
 	}
 	for _, id := range ids {
