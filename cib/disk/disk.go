@@ -436,7 +436,7 @@ func storedDigest(data []byte) string {
 	return strings.TrimSuffix(string(bytes.TrimSpace(data[i+len(digestBegin):])), " -->")
 }
 
-// Decode is the inverse of [Encode]. It verifies the digest if the data has one.
+// Decode is the inverse of [Encode]. It verifies the digest if the data has one. Data with a [Mark] must have one.
 func Decode(data []byte) (*etree.Element, error) {
 	if i := bytes.LastIndex(data, []byte(digestBegin)); i >= 0 {
 		sum := sha256.Sum256(data[:i])
@@ -445,8 +445,8 @@ func Decode(data []byte) (*etree.Element, error) {
 				ErrDamaged)
 		}
 		data = withoutTrailer(data)
-	} else if hasTextAfterMark(data) {
-		return nil, fmt.Errorf("%w: the line that holds the digest is unreadable", ErrDamaged)
+	} else if bytes.Contains(data, []byte("</cib>\n"+markBegin)) {
+		return nil, fmt.Errorf("%w: the last line, which holds the digest, is missing or unreadable", ErrDamaged)
 	}
 	root, err := document.Parse(data)
 	if err != nil {

@@ -57,12 +57,6 @@ func parseMark(data []byte) Mark {
 	return Mark{Base: base, Head: head}
 }
 
-// hasTextAfterMark reports whether a mark is on the last line but one of a file, so that the last line must be the digest.
-func hasTextAfterMark(data []byte) bool {
-	at := bytes.LastIndex(data, []byte("\n"+markBegin))
-	return at >= 0 && bytes.Count(bytes.TrimSpace(data[at:]), []byte("\n")) == 1
-}
-
 // withoutTrailer returns the content of a CIB file without the two final XML comments, which hold the [Mark] and
 // the digest. These comments must not count toward the size limit of the document.
 func withoutTrailer(data []byte) []byte {
