@@ -4,6 +4,7 @@
 package history
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -37,8 +38,9 @@ func Undo(now, before, after *etree.Element) (*etree.Element, error) {
 	// The comparison above sees a moved resource as an unrelated removal and addition. The merge follows resources by ID.
 	_, conflicts := reverse.Apply(now)
 	isDeleted := func(c merge.Conflict) bool {
-		var tag string // An object of another kind may have taken the ID since.
-		if was := document.ByID(conf(after), "", c.Object); was != nil {
+		var tag string // An object of another kind may have taken the ID since. A remote node shares its ID with a resource.
+		was := cmp.Or(document.ByID(document.Section(after, "resources"), "", c.Object), document.ByID(conf(after), "", c.Object))
+		if was != nil {
 			tag = was.Tag
 		}
 		return c.Gone || document.ByID(conf(now), tag, c.Object) == nil

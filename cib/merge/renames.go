@@ -46,5 +46,11 @@ func (c Change) lostRenames(flat *etree.Element) (all, renamedTwice []string) {
 	return all, renamedTwice
 }
 
-// agentOf returns the agent type or template of a primitive, and "" for any other resource.
-func agentOf(e *etree.Element) string { return document.Get(e, "type") + document.Get(e, "template") }
+// agentOf returns the agent type or template of a primitive. A bundle runs containers of its own, so it is treated like a
+// primitive, and all bundles count as having the same agent. The result is "" for any other resource.
+func agentOf(e *etree.Element) string {
+	if e.Tag == "bundle" {
+		return "<bundle>"
+	}
+	return document.Get(e, "type") + document.Get(e, "template")
+}
