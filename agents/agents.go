@@ -67,9 +67,19 @@ type Request struct {
 	// processes that the agent leaves behind. Some agent classes ignore this field, because their agents never
 	// start a resource's processes directly.
 	Subreaper *Subreaper
-	// ManagedMounts lists the mount points of the Filesystem resources that may be active on the node. The systemd
-	// class does not unmount them on behalf of a unit that they were formerly a part of.
-	ManagedMounts []string
+	// Neighbors describes the node's resources at the time of the request.
+	Neighbors Neighbors
+}
+
+// Neighbors describes the resources that may be active on a node. The systemd class needs that to tell the parts of a unit from
+// resources that have their own stop action.
+type Neighbors struct {
+	// MountPoints lists the directories of the Filesystem resources.
+	MountPoints []string
+	// Units lists the types of the systemd and service resources.
+	Units []string
+	// DisownedUnits is like Units for resources that were deleted from the cluster without being stopped.
+	DisownedUnits []string
 }
 
 // A Subreaper describes a subreaper: a process that runs an agent and adopts the agent's orphaned descendants. If

@@ -60,7 +60,7 @@ func (c *Class) checkOneshotParts(ctx context.Context, name string, u *unit) err
 // forgetOneshotParts discards the activation records of the parts of a resource that is known to be stopped.
 func (c *Class) forgetOneshotParts(name string) {
 	for part := range c.footprints.get(name).Oneshots {
-		if _, isResource := c.resources.Load(part); !isResource {
+		if !c.resources.hasName(part) {
 			c.activations.forget(part)
 		}
 	}

@@ -8,7 +8,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"sync"
 
 	sd "github.com/coreos/go-systemd/v22/dbus"
 )
@@ -181,25 +180,6 @@ func (r relatives) stoppedUnits() []string {
 // unit causes to start.
 func possibleWorkers(properties map[string]any) []string {
 	return append(partsOf(properties), namesIn(properties, "BoundBy", "Wants", "Requires", "BindsTo", "Upholds", "Triggers")...)
-}
-
-// A resourceSet holds the names of the units that are active cluster resources. A unit is added when the cluster
-// starts it or finds it running, and is removed when the cluster stops it. The value for each name is a bool,
-// which is true if the unit's hold unit has been created or is not needed.
-type resourceSet struct{ sync.Map }
-
-// The contains method reports whether a unit is a cluster resource, given the unit's properties. A resource might
-// be missing from the set if it was started before this process began. Such a resource is recognized by its
-// drop-in file.
-func (s *resourceSet) contains(properties map[string]any) bool {
-	names, _ := properties["Names"].([]string)
-	for _, name := range names {
-		if _, ok := s.Load(name); ok {
-			return true
-		}
-	}
-	dropIns, _ := properties["DropInPaths"].([]string)
-	return slices.ContainsFunc(dropIns, func(path string) bool { return filepath.Base(path) == dropInName })
 }
 
 // readDependents checks the units that stop along with a resource's unit, given the properties of the resource's

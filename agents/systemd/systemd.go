@@ -133,7 +133,8 @@ func (c *Class) Run(ctx context.Context, req agents.Request) agents.Result {
 	}
 	began := c.cfg.Clock.Wall()
 	timeout := timeoutOf(req)
-	parent := withManagedMounts(ctx, req.ManagedMounts)
+	c.resources.markDisowned(req.Neighbors)
+	parent := withManagedMounts(ctx, req.Neighbors.MountPoints)
 	ctx, cancel := context.WithTimeout(parent, timeout)
 	defer cancel()
 	recorded := c.primaryName(name)

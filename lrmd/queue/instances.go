@@ -230,14 +230,3 @@ func (c *Core) chooseProbe(e *entry, res lrmd.Result) lrmd.Result {
 	res.Op.Timeout = e.op.Timeout
 	return res
 }
-
-// MountPoints returns the mount points of the Filesystem resources that may be active, in no particular order.
-func (c *Core) MountPoints() []string {
-	var paths []string
-	for _, i := range c.instances {
-		if i.Agent.Class == "ocf" && i.Agent.Type == "Filesystem" && !i.Disowned {
-			paths = append(paths, i.Params["directory"])
-		}
-	}
-	return paths
-}

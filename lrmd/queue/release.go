@@ -3,7 +3,13 @@
 
 package queue
 
-import "time"
+import (
+	"iter"
+	"maps"
+	"time"
+
+	"github.com/quorate/quorate/lrmd"
+)
 
 // Release deletes the history of all resources. The resources that may still be active are then listed in the
 // Strays field of [lrmd.Snapshot].
@@ -18,3 +24,6 @@ func (c *Core) Disown(now time.Duration, name string) []Output {
 	c.dispatch(now)
 	return c.takeOutputs()
 }
+
+// Instances returns the resources that may be active, including the disowned ones, in no particular order.
+func (c *Core) Instances() iter.Seq[lrmd.Instance] { return maps.Values(c.instances) }

@@ -277,16 +277,16 @@ func (e *Executor) start(s queue.Start) {
 	} else {
 		e.cfg.Log.Debug("executing", opAttrs(s.CallID, s.Op)...)
 	}
-	mounts := e.core.MountPoints()
+	neighbors := e.neighborsFor(s.Op)
 	e.runs.Go(func() {
-		res, took := e.run(ctx, s, mounts)
+		res, took := e.run(ctx, s, neighbors)
 		e.post(func() { e.onRunFinished(s, res, took) })
 		cancel(nil)
 	})
 }
 
 // run runs an operation to completion. It is not called on the event loop.
-func (e *Executor) run(ctx context.Context, s queue.Start, mounts []string) (agents.Result, time.Duration) {
+func (e *Executor) run(ctx context.Context, s queue.Start, neighbors agents.Neighbors) (agents.Result, time.Duration) {
 	began, wall := e.cfg.Clock.Now(), e.cfg.Clock.Wall()
 	var res agents.Result
 	if c, err := e.cfg.Classes.Class(s.Op.Agent.Class); err != nil {
@@ -294,9 +294,9 @@ func (e *Executor) run(ctx context.Context, s queue.Start, mounts []string) (age
 	} else if err := certificate.Check(s.Op); err != nil {
 		res = agents.Failed(agents.GenericError, agents.StatusError, "%v", err)
 	} else if e.isHandedOver(s.Op.Resource) {
-		res = e.runAfterHandover(ctx, c, e.buildRequest(s, mounts))
+		res = e.runAfterHandover(ctx, c, e.buildRequest(s, neighbors))
 	} else {
-		res = e.runConclusively(ctx, c, e.buildRequest(s, mounts))
+		res = e.runConclusively(ctx, c, e.buildRequest(s, neighbors))
 	}
 	took := e.cfg.Clock.Now() - began
 	if res.Started.IsZero() {
@@ -309,11 +309,11 @@ func (e *Executor) run(ctx context.Context, s queue.Start, mounts []string) (age
 }
 
 // buildRequest builds the request that is passed to the agent class for a run.
-func (e *Executor) buildRequest(s queue.Start, mounts []string) agents.Request {
+func (e *Executor) buildRequest(s queue.Start, neighbors agents.Neighbors) agents.Request {
 	return agents.Request{
 		Provider: s.Op.Agent.Provider, Type: s.Op.Agent.Type, Instance: s.Op.Resource,
 		Action: s.Op.Action, Interval: s.Op.Interval, Timeout: s.Op.Timeout,
-		Params: s.Op.Params, Env: []string{e.envMark(e.boot)}, Subreaper: e.subreaperFor(s), ManagedMounts: mounts,
+		Params: s.Op.Params, Env: []string{e.envMark(e.boot)}, Subreaper: e.subreaperFor(s), Neighbors: neighbors,
 		Started: func(p agents.Process) {
 			e.post(func() {
 				changes := changedBy(s.Op)
