@@ -58,6 +58,7 @@ type remote struct {
 	shutsDown  bool           // the remote daemon has asked to shut down
 	live       bool           // a session is open
 	shown      bool           // the node's state has been written to the CIB
+	erasures   int            // the number of unanswered requests from [Node.forgetOnRemote]
 	strays     []string       // resources that may be active although they have no history here
 	held       []lrmd.Result  // connection results that are held back until the node's state is in the CIB
 	lostAttrs  *etree.Element // see [Node.KeepRemoteAttrs]
@@ -91,7 +92,7 @@ func (l *Node) attach(name string, params map[string]string) *remote {
 	r.guest, r.address = r.container != "", status.ConnectionAddress(name, params)
 	r.id = l.newAttachmentID()
 	r.on, r.writes = step.Machine(l.NextToken()), l.writes
-	r.mayWriteHistory = func() bool { return r.live }
+	r.mayWriteHistory = func() bool { return r.live && r.erasures == 0 }
 	r.afterRecord = l.continueSelfStop
 	l.remotes[name] = r
 	delete(l.handovers, name)
@@ -207,11 +208,13 @@ func (l *Node) onRemoteSnapshot(r *remote, snap lrmd.Snapshot) {
 	r.strays = l.dropUntrackedOn(r.machine, snap.Strays)
 	if first {
 		l.Log(step.Info, "remote node attached", "node", r.name, "resources", len(r.history.Resources()))
-		l.forgetArrivals(r)
 		if l.hasRebooted(r, snap) {
 			r.ownWrite(l.attributeErasure(r.name), nil)
 			l.Tell(alerts.NodeEvent(r.name, 0, "member"))
 		}
+	}
+	if !r.shown {
+		l.forgetArrivals(r)
 	}
 	l.writeRemoteState(r)
 	for _, m := range r.waiting {

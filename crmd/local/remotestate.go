@@ -27,6 +27,9 @@ import (
 // writeRemoteState writes the state of a remote node to the CIB. Afterwards it records the remote
 // connection resource as running.
 func (l *Node) writeRemoteState(r *remote) {
+	if r.erasures > 0 {
+		return // The last answer calls this method again.
+	}
 	if !r.guest {
 		l.ensureNodeEntry(r)
 	}

@@ -5,11 +5,9 @@ package local
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/crmd/history"
-	"github.com/quorate/quorate/internal/activelist"
 	"github.com/quorate/quorate/lrmd"
 	"github.com/quorate/quorate/pengine/status"
 )
@@ -47,31 +45,6 @@ func (l *Node) resourcesAfterCutOff(r *remote, snap lrmd.Snapshot) []string {
 		rsc := c.FindResource(id, status.MatchExact)
 		return rsc == nil || len(rsc.ActiveOn) == 0 || slices.Contains(rsc.ActiveOn, n)
 	})
-}
-
-// forgetArrivals forces a probe of each resource that might have migrated to a remote node unnoticed. It does this
-// by discarding the resource's history on the remote node. A resource qualifies if it was migrating to the remote
-// node when the node was cut off from its storage, or when the previous session ended. The remote executor has run
-// no part of such a migration, so the executor reports the resource as stopped even if the resource has arrived.
-// Only the status section records such a migration, so every resource qualifies if the node's history has been lost.
-func (l *Node) forgetArrivals(r *remote) {
-	state := l.NodeState(r.name)
-	ids := strings.Fields(document.Get(state, activelist.ArrivalsAttr))
-	for _, e := range activelist.Parse(document.Get(document.Child(state, "lrm"), activelist.Attr)) {
-		if e.Type == "" { // The resource is an expected arrival, or is only suspected to be active.
-			ids = append(ids, e.ID)
-		}
-	}
-	if document.Child(state, "lrm") == nil {
-		for _, rsc := range r.history.Resources() {
-			ids = append(ids, rsc.ID)
-		}
-	}
-	for _, id := range ids {
-		if !r.isActive(id) {
-			r.history.Forget(id)
-		}
-	}
 }
 
 // isFullyPromotedElsewhere reports whether the clone to which instance belongs has reached its promoted-max,

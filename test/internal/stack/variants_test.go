@@ -9,13 +9,16 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/beevik/etree"
+
 	"github.com/quorate/quorate/cib/document"
 )
 
 // A variant is a scenario, with meta-attributes that the scenario language cannot express.
 type variant struct {
 	text string
-	meta [][3]string // the ID of the attribute set, the name and the value
+	meta [][3]string               // the ID of the attribute set, the name and the value
+	edit func(root *etree.Element) // changes the initial CIB, unless it is nil
 }
 
 // play runs the scenario with the given seed for its random delays. It returns the trace and the
@@ -31,6 +34,9 @@ func (v variant) play(t *testing.T, timing int) (string, *Failure) {
 	for _, m := range v.meta {
 		set := document.ByID(w.nodes[0].disk.stored, "meta_attributes", m[0])
 		document.Add(set, "nvpair", "id", m[0]+"-"+m[1], "name", m[1], "value", m[2])
+	}
+	if v.edit != nil {
+		v.edit(w.nodes[0].disk.stored)
 	}
 	w.begin()
 	for events := 0; w.failure == nil && !w.finished; events++ {

@@ -1,0 +1,59 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package local
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/crmd/history"
+	"github.com/quorate/quorate/crmd/step"
+	"github.com/quorate/quorate/internal/activelist"
+)
+
+// A remote executor runs no part of a migration to its node before migrate_from. If the migration is interrupted, the
+// executor therefore reports the resource as stopped, even if the resource has arrived. Only the status section records
+// that an arrival is expected.
+
+// forgetArrivals forces a probe of each resource that might have migrated to a remote node unnoticed. A resource qualifies
+// if it was migrating to the node when the node was cut off from its storage, or when the previous session ended. Every
+// inactive resource qualifies if the status section has lost the node's history.
+func (l *Node) forgetArrivals(r *remote) {
+	state := l.NodeState(r.name)
+	lrm := document.Child(state, "lrm")
+	expected := strings.Fields(document.Get(state, activelist.ArrivalsAttr))
+	for _, e := range activelist.Parse(document.Get(lrm, activelist.Attr)) {
+		if e.Type == "" { // The resource is an expected arrival, or is only suspected to be active.
+			expected = append(expected, e.ID)
+		}
+	}
+	for _, rsc := range r.history.Resources() {
+		if (lrm == nil || slices.Contains(expected, rsc.ID)) && !rsc.Active() && !history.IsPending(rsc.Last()) {
+			l.forgetOnRemote(r, rsc.ID)
+		}
+	}
+	for _, id := range expected {
+		r.history.Suspect(id) // The node's new history must still demand the probe, even if probes are turned off.
+	}
+}
+
+// forgetOnRemote erases a resource's history in a remote executor, which also cancels the resource's monitors. The node's
+// state is written only after the executor has answered. Otherwise a later attachment could find a history in the CIB, and
+// would believe the executor's old results.
+func (l *Node) forgetOnRemote(r *remote, rsc string) {
+	r.history.Forget(rsc)
+	r.erasures++
+	t := r.NextToken()
+	r.answers[t] = func(err error, _ int) {
+		if err != nil {
+			r.history.Suspect(rsc)
+		}
+		r.erasures--
+		if r.live && !r.leaving {
+			l.writeRemoteState(r)
+		}
+	}
+	r.Emit(step.ForgetRsc{On: r.on, Token: t, Resource: rsc})
+}
