@@ -131,7 +131,8 @@ NODE_SAFETY_TESTS = \
 	TestFailedStopOfWorkerThatStartedLateIsNoticed TestFailedStopOfWorkerStartedByCommandIsNoticed \
 	TestMountHandedToFilesystemResourceOutlastsItsFormerUnit \
 	TestFailedStopOfLateWorkerOfAdoptedServiceIsNoticed TestMountOfDeletedFilesystemResourceStopsWithItsUnit \
-	TestBusyMountOfDeletedSystemdResourceFailsStop TestFailedStopOfDeletedSystemdResourceIsNoticed
+	TestBusyMountOfDeletedSystemdResourceFailsStop TestFailedStopOfDeletedSystemdResourceIsNoticed \
+	TestFailedStopOfFormerResourceIsNoticedAfterAnyHandover
 suite-safety: build
 	QUORATE_SAFETY='$(CURDIR)/$(BIN)' $(LONG_TEST) -timeout 16h -v -parallel 4 ./test/e2e/safety
 	QUORATE_SAFETY='$(CURDIR)/$(BIN)' $(LONG_TEST) -v ./test/e2e -run "$$(echo $(NODE_SAFETY_TESTS) | tr ' ' '|')"

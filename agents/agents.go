@@ -76,10 +76,12 @@ type Request struct {
 type Neighbors struct {
 	// MountPoints lists the directories of the Filesystem resources.
 	MountPoints []string
-	// Units lists the types of the systemd and service resources.
+	// Units lists the types of the systemd, service and lsb resources.
 	Units []string
 	// DisownedUnits is like Units for resources that were deleted from the cluster without being stopped.
 	DisownedUnits []string
+	// IsComplete is set if the executor knows the agent of every resource that may be active.
+	IsComplete bool
 }
 
 // A Subreaper describes a subreaper: a process that runs an agent and adopts the agent's orphaned descendants. If

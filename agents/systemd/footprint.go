@@ -258,10 +258,10 @@ func (c *Class) terminateUnsupervised(ctx context.Context, name string) error {
 }
 
 // forgetFootprint discards the footprint of a resource that is known to be stopped.
-func (c *Class) forgetFootprint(name string) {
+func (c *Class) forgetFootprint(ctx context.Context, name string) {
 	if primary := c.primaryName(name); primary != name {
 		c.resources.Delete(primary)
 	}
-	c.forgetOneshotParts(name)
+	c.forgetOneshotParts(ctx, name)
 	c.footprints.update(name, func(f *footprint) { *f = footprint{} })
 }

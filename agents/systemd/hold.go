@@ -59,7 +59,7 @@ func (c *Class) track(ctx context.Context, req agents.Request, name string, r ag
 	if req.Action == "stop" {
 		c.resources.Delete(name)
 		c.activations.forget(name)
-		c.forgetFootprint(name)
+		c.forgetFootprint(ctx, name)
 		return
 	}
 	if isHeld, _ := c.resources.Load(name); req.Interval == 0 || isHeld != true {

@@ -144,7 +144,7 @@ func (b *bus) unit(ctx context.Context, name string) (unit, error) {
 	u.dropIns, _ = p["DropInPaths"].([]string)
 	wantedBy := slices.DeleteFunc(namesIn(p, "WantedBy"), func(name string) bool { return filepath.Ext(name) != ".service" })
 	u.triggers = append(namesIn(p, "TriggeredBy"), wantedBy...)
-	u.lacksFile, u.isResource = p["FragmentPath"] == "", b.resources.contains(p)
+	u.lacksFile, u.isResource = p["FragmentPath"] == "", b.resources.contains(ctx, p)
 	u.stale, _ = p["NeedDaemonReload"].(bool)
 	u.hasJob, u.forgetsFailure = isJob(p["Job"]), p["CollectMode"] == "inactive-or-failed"
 	if u.id, ok = p["Id"].(string); ok {

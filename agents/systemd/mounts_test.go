@@ -6,6 +6,8 @@ package systemd
 import (
 	"context"
 	"testing"
+
+	"github.com/quorate/quorate/agents"
 )
 
 const lostMount = `srv-web\x2ddata.mount`
@@ -25,7 +27,8 @@ func TestMountOfAnotherResourceIsNotALostPart(t *testing.T) {
 		c := New(Config{})
 		c.mgr = managerWithLostMount{}
 		c.footprints.update("app.service", func(f *footprint) { f.Parts = []string{lostMount} })
-		u, err := c.queryUnit(withManagedMounts(t.Context(), []string{mountPoint}), "app.service")
+		req := agents.Request{Type: "app", Neighbors: agents.Neighbors{MountPoints: []string{mountPoint}}}
+		u, err := c.queryUnit(c.withNeighbors(t.Context(), req), "app.service")
 		if err != nil || u.lostPart != want {
 			t.Errorf("with a resource at %s, the lost part is %q (error %v), want %q", mountPoint, u.lostPart, err, want)
 		}

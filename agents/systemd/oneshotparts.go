@@ -58,9 +58,9 @@ func (c *Class) checkOneshotParts(ctx context.Context, name string, u *unit) err
 }
 
 // forgetOneshotParts discards the activation records of the parts of a resource that is known to be stopped.
-func (c *Class) forgetOneshotParts(name string) {
+func (c *Class) forgetOneshotParts(ctx context.Context, name string) {
 	for part := range c.footprints.get(name).Oneshots {
-		if !c.resources.hasName(part) {
+		if _, isResource := c.resources.Load(part); !isResource || neighborsIn(ctx).rulesOut(part) {
 			c.activations.forget(part)
 		}
 	}

@@ -84,7 +84,7 @@ func (c *connection) unitsStoppedWhenUnneeded(
 	_, err := walk(append(startedBy(properties), parts...), func(name string) ([]string, error) {
 		p, err := c.GetUnitPropertiesContext(ctx, name)
 		switch {
-		case err != nil || resources.contains(p):
+		case err != nil || resources.contains(ctx, p):
 			return nil, err
 		case p["StopWhenUnneeded"] == true:
 			found = append(found, name)
@@ -113,7 +113,7 @@ func (c *connection) allDependents(ctx context.Context, properties map[string]an
 		if err != nil {
 			return nil, err
 		}
-		if resources.contains(p) {
+		if resources.contains(ctx, p) {
 			dependents = append(dependents, dependent{name, otherResource})
 			return nil, nil
 		}
@@ -247,7 +247,7 @@ func (c *connection) isLeftMounted(ctx context.Context, s sd.UnitStatus, related
 		return false, nil
 	}
 	p, err := c.GetUnitPropertiesContext(ctx, s.Name)
-	if err != nil || resources.contains(p) {
+	if err != nil || resources.contains(ctx, p) {
 		return false, err
 	}
 	if slices.Contains(related.stoppedUnits(), s.Name) {

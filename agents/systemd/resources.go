@@ -4,55 +4,85 @@
 package systemd
 
 import (
+	"context"
 	"path/filepath"
 	"slices"
 	"sync"
 
+	sdunit "github.com/coreos/go-systemd/v22/unit"
+
 	"github.com/quorate/quorate/agents"
 )
 
+// A unit that is a resource has its own stop action, so it is not treated as a part of another unit. This file decides
+// which units are resources.
+
 // A resourceSet holds the names of the units that are active cluster resources. A unit is added when the cluster
 // starts it or finds it running, and is removed when the cluster stops it. The value for each name is a bool,
-// which is true if the unit's hold unit has been created or is not needed. The value is [disowned] instead if the
-// resource was deleted without being stopped.
+// which is true if the unit's hold unit has been created or is not needed.
 type resourceSet struct{ sync.Map }
-
-// disowned marks a unit that is not a resource, although it can still have the drop-in file of one.
-type disowned struct{}
-
-// markDisowned updates the set from the executor's records. The Class cannot notice by itself that a resource has been
-// deleted without a stop, because no action runs in that case.
-func (s *resourceSet) markDisowned(n agents.Neighbors) {
-	for _, typ := range n.DisownedUnits {
-		name := UnitName(typ)
-		if !slices.ContainsFunc(n.Units, func(other string) bool { return UnitName(other) == name }) {
-			s.Store(name, disowned{})
-		}
-	}
-	for _, typ := range n.Units {
-		s.CompareAndSwap(UnitName(typ), disowned{}, false)
-	}
-}
-
-// hasName reports whether the unit with the given name is known to be a resource.
-func (s *resourceSet) hasName(name string) bool {
-	v, ok := s.Load(name)
-	return ok && v != disowned{}
-}
 
 // The contains method reports whether a unit is a cluster resource, given the unit's properties. A resource might
 // be missing from the set if it was started before this process began. Such a resource is recognized by its
 // drop-in file.
-func (s *resourceSet) contains(properties map[string]any) bool {
+func (s *resourceSet) contains(ctx context.Context, properties map[string]any) bool {
 	names, _ := properties["Names"].([]string)
-	if slices.ContainsFunc(names, s.hasName) {
-		return true
+	if neighborsIn(ctx).rulesOut(names...) {
+		return false
 	}
-	isDisowned := func(name string) bool {
-		v, _ := s.Load(name)
-		return v == disowned{}
+	for _, name := range names {
+		if _, ok := s.Load(name); ok {
+			return true
+		}
 	}
 	dropIns, _ := properties["DropInPaths"].([]string)
-	return !slices.ContainsFunc(names, isDisowned) &&
-		slices.ContainsFunc(dropIns, func(path string) bool { return filepath.Base(path) == dropInName })
+	return slices.ContainsFunc(dropIns, func(path string) bool { return filepath.Base(path) == dropInName })
+}
+
+// neighbors holds the executor's view of the resources, as unit names. That view is needed because a resource can be
+// deleted without a stop. No action runs in that case, so the unit stays in the [resourceSet] and keeps its drop-in file.
+type neighbors struct {
+	units, disowned []string
+	// mounts lists the mount units of Filesystem resources. systemd shows every mounted file system as a unit, so such
+	// a mount looks the same as a part that has lost its unit file.
+	mounts []string
+	// isComplete is set if a unit that is missing from the field "units" is certainly not a resource.
+	isComplete bool
+}
+
+// rulesOut reports whether the unit with the given names is known not to be a resource.
+func (n neighbors) rulesOut(names ...string) bool {
+	isIn := func(list []string) bool {
+		return slices.ContainsFunc(names, func(name string) bool { return slices.Contains(list, name) })
+	}
+	return !isIn(n.units) && (n.isComplete || isIn(n.disowned))
+}
+
+type neighborsKey struct{}
+
+// withNeighbors returns a context that carries the neighbors of a request to every query of its action.
+func (c *Class) withNeighbors(ctx context.Context, req agents.Request) context.Context {
+	namesOf := func(types ...string) (names []string) {
+		for _, typ := range types {
+			names = append(names, UnitName(typ), c.primaryName(UnitName(typ)), scriptUnitName(typ))
+		}
+		return names
+	}
+	n := neighbors{
+		units:    append(namesOf(req.Neighbors.Units...), namesOf(req.Type)...),
+		disowned: namesOf(req.Neighbors.DisownedUnits...),
+		// During a probe, other running resources might not have been probed yet.
+		isComplete: req.Neighbors.IsComplete && !req.Probe(),
+	}
+	for _, path := range req.Neighbors.MountPoints {
+		if filepath.IsAbs(path) {
+			n.mounts = append(n.mounts, sdunit.UnitNamePathEscape(filepath.Clean(path))+".mount")
+		}
+	}
+	return context.WithValue(ctx, neighborsKey{}, n)
+}
+
+func neighborsIn(ctx context.Context) neighbors {
+	n, _ := ctx.Value(neighborsKey{}).(neighbors)
+	return n
 }

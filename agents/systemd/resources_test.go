@@ -9,25 +9,30 @@ import (
 	"github.com/quorate/quorate/agents"
 )
 
-func TestDisownedUnitIsNoResourceDespiteItsDropIn(t *testing.T) {
+func TestExecutorDecidesWhetherUnitWithDropInIsResource(t *testing.T) {
 	properties := map[string]any{
-		"Names":       []string{"db.service"},
+		"Names":       []string{"db.service", "alias.service"},
 		"DropInPaths": []string{"/run/systemd/system/db.service.d/" + dropInName},
 	}
-	var s resourceSet
-	s.Store("db.service", true)
-	for _, step := range []struct {
-		when      string
-		neighbors agents.Neighbors
-		want      bool
+	for _, tc := range []struct {
+		name, typ, action string
+		neighbors         agents.Neighbors
+		want              bool
 	}{
-		{"after another resource was deleted", agents.Neighbors{DisownedUnits: []string{"web"}}, true},
-		{"after the resource was deleted", agents.Neighbors{DisownedUnits: []string{"db"}}, false},
-		{"after it was added again", agents.Neighbors{DisownedUnits: []string{"db"}, Units: []string{"db.service"}}, true},
+		{"listed", "app", "stop", agents.Neighbors{Units: []string{"db"}, IsComplete: true}, true},
+		{"listed by its alias", "app", "stop", agents.Neighbors{Units: []string{"alias"}, IsComplete: true}, true},
+		{"init script", "app", "stop", agents.Neighbors{Units: []string{"db.sh"}, IsComplete: true}, true},
+		{"not listed", "app", "stop", agents.Neighbors{IsComplete: true}, false},
+		{"own unit", "db", "stop", agents.Neighbors{IsComplete: true}, true},
+		{"incomplete list", "app", "stop", agents.Neighbors{}, true},
+		{"not probed yet", "app", "monitor", agents.Neighbors{IsComplete: true}, true},
+		{"deleted", "app", "monitor", agents.Neighbors{DisownedUnits: []string{"db"}}, false},
+		{"added again", "app", "monitor", agents.Neighbors{DisownedUnits: []string{"db"}, Units: []string{"db.service"}}, true},
 	} {
-		s.markDisowned(step.neighbors)
-		if got := s.contains(properties); got != step.want {
-			t.Errorf("%s, contains returns %v, want %v", step.when, got, step.want)
+		c := New(Config{})
+		ctx := c.withNeighbors(t.Context(), agents.Request{Type: tc.typ, Action: tc.action, Neighbors: tc.neighbors})
+		if got := c.resources.contains(ctx, properties); got != tc.want {
+			t.Errorf("%s: contains returns %v, want %v", tc.name, got, tc.want)
 		}
 	}
 }

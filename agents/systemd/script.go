@@ -17,10 +17,11 @@ import (
 // result of a monitor action against the state of that unit. It also ensures that, during a shutdown of the
 // machine, the unit keeps running until the cluster stops the resource.
 func (c *Class) RunScript(ctx context.Context, req agents.Request, run func(agents.Request) agents.Result) agents.Result {
-	name := strings.TrimSuffix(req.Type, ".sh") + ".service"
+	name := scriptUnitName(req.Type)
 	if !isRunnableUnitName(name) {
 		return run(req)
 	}
+	ctx = c.withNeighbors(ctx, req)
 	var r agents.Result
 	// Before a stop, remove the hold unit. If the removal fails, for example because systemd is absent or does not
 	// answer, run the script's stop action without waiting for systemd.
@@ -38,6 +39,9 @@ func (c *Class) RunScript(ctx context.Context, req agents.Request, run func(agen
 	c.track(ctx, req, name, r)
 	return r
 }
+
+// scriptUnitName returns the name of the unit that systemd generates for an init script.
+func scriptUnitName(script string) string { return strings.TrimSuffix(script, ".sh") + ".service" }
 
 // confirmStatus compares r, the result of an init script's monitor action, with the state of the script's systemd
 // unit. It returns r unchanged, except in two cases in which it returns a failure. In the first case, the script

@@ -133,8 +133,7 @@ func (c *Class) Run(ctx context.Context, req agents.Request) agents.Result {
 	}
 	began := c.cfg.Clock.Wall()
 	timeout := timeoutOf(req)
-	c.resources.markDisowned(req.Neighbors)
-	parent := withManagedMounts(ctx, req.Neighbors.MountPoints)
+	parent := c.withNeighbors(ctx, req)
 	ctx, cancel := context.WithTimeout(parent, timeout)
 	defer cancel()
 	recorded := c.primaryName(name)
@@ -148,7 +147,7 @@ func (c *Class) Run(ctx context.Context, req agents.Request) agents.Result {
 	// new unit.
 	hasStopped := req.Action == "stop" && isSuccess(r) || r.Exit == agents.NotRunning || r.Status == agents.StatusNotInstalled
 	if recorded != name && hasStopped && c.hasAliasChanged(ctx, name, recorded) {
-		c.forgetFootprint(name)
+		c.forgetFootprint(ctx, name)
 		r = c.runAction(ctx, parent, req, name)
 	}
 	r.Started, r.Ended = began, c.cfg.Clock.Wall()
@@ -309,7 +308,7 @@ func (c *Class) monitor(ctx context.Context, name string) agents.Result {
 		return halfStartedResult(name)
 	case isStopped(u):
 		c.activations.forget(name)
-		c.forgetFootprint(name)
+		c.forgetFootprint(ctx, name)
 		if isMissing(u) {
 			return missingUnitResult(name, u)
 		}

@@ -121,7 +121,7 @@ func (c *connection) membersOf(ctx context.Context, properties map[string]any, r
 		if err != nil {
 			return nil, err
 		}
-		m := memberOf(name, p, !resources.contains(p))
+		m := memberOf(name, p, !resources.contains(ctx, p))
 		m.mayStay = !slices.Contains(related.stoppedUnits(), name)
 		m.kind = kindOf(name, properties, related)
 		if m.kind != partMember && p["ActiveState"] == "inactive" && !hasNeverRun(p) {
@@ -162,7 +162,7 @@ func (c *connection) readMemberService(ctx context.Context, properties map[strin
 func (c *connection) readParts(ctx context.Context, name string, properties map[string]any, resources *resourceSet, u *unit) error {
 	// Parts can still be running after the unit has ended. systemd stops the parts when the unit gets a stop job,
 	// but not when the unit's daemon exits by itself.
-	mayHaveLeftovers := u.active == "failed" || u.active == "inactive" && resources.contains(properties)
+	mayHaveLeftovers := u.active == "failed" || u.active == "inactive" && resources.contains(ctx, properties)
 	isActiveUmbrella := u.active == "active" && isUmbrella(name, *u)
 	if !mayHaveLeftovers && !isActiveUmbrella && (u.active == "inactive" || len(dependentsOf(properties)) == 0) {
 		return nil

@@ -8,15 +8,20 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-func mayBeUnit(a lrmd.Agent) bool { return a.Class == "systemd" || a.Class == "service" }
+func mayBeUnit(a lrmd.Agent) bool {
+	return a.Class == "systemd" || a.Class == "service" || a.Class == "lsb"
+}
 
 // neighborsFor describes the node's resources to the class that runs an operation. It must be called on the event loop.
 func (e *Executor) neighborsFor(op lrmd.Op) (n agents.Neighbors) {
 	if !mayBeUnit(op.Agent) {
 		return n
 	}
+	n.IsComplete = true
 	for i := range e.core.Instances() {
 		switch {
+		case !i.Known():
+			n.IsComplete = n.IsComplete && i.Disowned
 		case mayBeUnit(i.Agent) && i.Disowned:
 			n.DisownedUnits = append(n.DisownedUnits, i.Agent.Type)
 		case mayBeUnit(i.Agent):
