@@ -15,7 +15,7 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// trailerDamage gives the position of one damaged byte in the last line of cib.xml, counted from the word "quorate".
+// trailerDamage holds the position of one damaged byte in the last line of cib.xml, counted from the word "quorate".
 // The control damages the digest itself, and the other case damages the label in front of it.
 var trailerDamage = map[string]int{"control": len("quorate sha256 "), "label": 0}
 
