@@ -132,7 +132,8 @@ NODE_SAFETY_TESTS = \
 	TestMountHandedToFilesystemResourceOutlastsItsFormerUnit \
 	TestFailedStopOfLateWorkerOfAdoptedServiceIsNoticed TestMountOfDeletedFilesystemResourceStopsWithItsUnit \
 	TestBusyMountOfDeletedSystemdResourceFailsStop TestFailedStopOfDeletedSystemdResourceIsNoticed \
-	TestFailedStopOfFormerResourceIsNoticedAfterAnyHandover
+	TestFailedStopOfFormerResourceIsNoticedAfterHandover \
+	TestMountResourceThatStartsDuringStopCausesNoFencing TestRefreshOfStoppedUnmanagedResourceDoesNotFailItsTarget
 suite-safety: build
 	QUORATE_SAFETY='$(CURDIR)/$(BIN)' $(LONG_TEST) -timeout 16h -v -parallel 4 ./test/e2e/safety
 	QUORATE_SAFETY='$(CURDIR)/$(BIN)' $(LONG_TEST) -v ./test/e2e -run "$$(echo $(NODE_SAFETY_TESTS) | tr ' ' '|')"

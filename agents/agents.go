@@ -80,8 +80,6 @@ type Neighbors struct {
 	Units []string
 	// DisownedUnits is like Units for resources that were deleted from the cluster without being stopped.
 	DisownedUnits []string
-	// IsComplete is set if the executor knows the agent of every resource that may be active.
-	IsComplete bool
 }
 
 // A Subreaper describes a subreaper: a process that runs an agent and adopts the agent's orphaned descendants. If

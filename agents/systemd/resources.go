@@ -46,16 +46,15 @@ type neighbors struct {
 	// mounts lists the mount units of Filesystem resources. systemd shows every mounted file system as a unit, so such
 	// a mount looks the same as a part that has lost its unit file.
 	mounts []string
-	// isComplete is set if a unit that is missing from the field "units" is certainly not a resource.
-	isComplete bool
 }
 
-// rulesOut reports whether the unit with the given names is known not to be a resource.
+// rulesOut reports whether the unit with the given names belonged to a resource that has been deleted. It is not enough
+// that the unit is missing from the active resources, because a resource can be stopped, or can start during the action.
 func (n neighbors) rulesOut(names ...string) bool {
 	isIn := func(list []string) bool {
 		return slices.ContainsFunc(names, func(name string) bool { return slices.Contains(list, name) })
 	}
-	return !isIn(n.units) && (n.isComplete || isIn(n.disowned))
+	return isIn(n.disowned) && !isIn(n.units)
 }
 
 type neighborsKey struct{}
@@ -71,8 +70,6 @@ func (c *Class) withNeighbors(ctx context.Context, req agents.Request) context.C
 	n := neighbors{
 		units:    append(namesOf(req.Neighbors.Units...), namesOf(req.Type)...),
 		disowned: namesOf(req.Neighbors.DisownedUnits...),
-		// During a probe, other running resources might not have been probed yet.
-		isComplete: req.Neighbors.IsComplete && !req.Probe(),
 	}
 	for _, path := range req.Neighbors.MountPoints {
 		if filepath.IsAbs(path) {

@@ -17,11 +17,8 @@ func (e *Executor) neighborsFor(op lrmd.Op) (n agents.Neighbors) {
 	if !mayBeUnit(op.Agent) {
 		return n
 	}
-	n.IsComplete = true
 	for i := range e.core.Instances() {
 		switch {
-		case !i.Known():
-			n.IsComplete = n.IsComplete && i.Disowned
 		case mayBeUnit(i.Agent) && i.Disowned:
 			n.DisownedUnits = append(n.DisownedUnits, i.Agent.Type)
 		case mayBeUnit(i.Agent):

@@ -9,19 +9,17 @@ import (
 	"time"
 )
 
-// This test checks that the failed stop command of a oneshot part is noticed however the part ceased to be a resource.
+// This test checks that the failed stop command of a oneshot part is noticed after a restart of lrmd, or if the
+// deleted resource named its unit by an alias.
 // The resource "old" is deleted in maintenance mode, and its unit then becomes a part of the resource r0.
-func TestFailedStopOfFormerResourceIsNoticedAfterAnyHandover(t *testing.T) {
+func TestFailedStopOfFormerResourceIsNoticedAfterHandover(t *testing.T) {
 	const (
 		remove  = "crm -F configure delete old; crm_resource --refresh"
-		reuseID = "crm configure primitive old ocf:pacemaker:Dummy"
 		restart = "systemctl restart quorate-lrmd; sleep 3"
 	)
 	for _, tc := range []struct{ name, agent, during, afterward string }{
-		{"control", "worker", remove, restart},
-		{"stopped by hand", "worker", "systemctl stop worker; crm_resource --refresh; sleep 3; " + remove, "true"},
+		{"restart", "worker", remove, restart},
 		{"alias", "helper", remove, "true"},
-		{"reused ID", "worker", remove, reuseID + "; sleep 3; " + restart},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			// The stop command works until the file /run/broken exists.

@@ -1,0 +1,79 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package e2e
+
+import (
+	"strings"
+	"testing"
+	"time"
+)
+
+// This test checks that a mount resource does not fail the stop of another unit if the mount starts during that stop.
+// The mount names the unit in PartOf=. In the control, the mount starts after the stop has ended.
+func TestMountResourceThatStartsDuringStopCausesNoFencing(t *testing.T) {
+	const (
+		stopApp    = "primitive r0 systemd:app op monitor interval=2s meta target-role=Stopped\n"
+		startGroup = "group g prepare data meta target-role=Started\n"
+	)
+	for _, tc := range []struct {
+		name    string
+		commits []string
+	}{
+		{"one commit", []string{stopApp + startGroup}},
+		{"control", []string{stopApp, startGroup}},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
+			c := startAppOnNode1(t, "2s", map[string]string{
+				"app.service":     idleService + "ExecStop=/bin/sleep 12\n",
+				"prepare.service": idleService + "ExecStartPre=/bin/sleep 2\n",
+				"srv-data.mount":  dataMountWith("PartOf=app.service"),
+			})
+			node := c.Node(1)
+			c.crmConfigure(node, "primitive prepare systemd:prepare\nprimitive data systemd:srv-data.mount\n"+
+				"group g prepare data meta target-role=Stopped\nlocation home1 g 100: node1")
+			c.awaitIdle()
+			for _, text := range tc.commits {
+				c.crmConfigure(node, text)
+				time.Sleep(2 * time.Second)
+				c.try(c.Node(2), "crm_resource", "--wait", "--timeout=40s")
+			}
+			if len(c.Fence().Records()) > 0 {
+				t.Fatalf("a healthy node was fenced:\n%s\n%s", c.run(c.Node(2), "crm_mon", "-1", "-f"),
+					node.Journal(t.Context(), "-u", "quorate-lrmd"))
+			}
+			c.awaitResourceOn("data", node)
+		})
+	}
+}
+
+// This test checks that a target stays healthy while an administrator works on its part, which is an unmanaged resource.
+func TestRefreshOfStoppedUnmanagedResourceDoesNotFailItsTarget(t *testing.T) {
+	for _, tc := range []struct{ name, command string }{
+		{"refresh", "crm_resource --refresh -r worker"},
+		{"control", "true"},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
+			c := clusterWithUnits(t, map[string]string{
+				"app.target":     "[Unit]\nWants=worker.service\n",
+				"worker.service": "[Unit]\nPartOf=app.target\n" + idleService,
+			})
+			node := c.Node(1)
+			c.crmConfigure(node, "primitive r0 systemd:app.target op monitor interval=2s meta migration-threshold=1\n"+
+				"primitive worker systemd:worker op monitor interval=2s\norder first r0 worker\n"+
+				"location home r0 100: node1\nlocation home1 worker 100: node1")
+			c.awaitResourceOn("worker", node)
+			c.run(node, "crm_resource", "-r", "worker", "--meta", "-p", "maintenance", "-v", "true")
+			c.awaitIdle()
+			c.run(node, "sh", "-ec", "systemctl stop worker; "+tc.command)
+			time.Sleep(8 * time.Second)
+			c.run(node, "systemctl", "start", "worker") // The administrator has finished the work.
+			if status := c.run(node, "crm_mon", "-1", "-f"); strings.Contains(status, "runs nothing") {
+				t.Errorf("the target failed because of another resource:\n%s", status)
+			}
+			if c.succeedsOn(node, "systemctl is-active worker") && c.succeedsOn(c.Node(2), "systemctl is-active worker") {
+				t.Error("the worker is active on both nodes")
+			}
+		})
+	}
+}
