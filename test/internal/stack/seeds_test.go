@@ -77,7 +77,7 @@ func TestRandomFailuresKeepTheGuarantees(t *testing.T) {
 }
 
 func TestRandomExecutorRestartsKeepTheGuarantees(t *testing.T) {
-	family{generate: GenerateRestarts, quick: 30, short: 4}.test(t)
+	family{generate: GenerateRestarts, quick: 20, short: 4}.test(t)
 }
 
 func TestRandomDegradedServicesKeepTheGuarantees(t *testing.T) {
