@@ -132,7 +132,7 @@ NODE_SAFETY_TESTS = \
 	TestMountHandedToFilesystemResourceOutlastsItsFormerUnit \
 	TestFailedStopOfLateWorkerOfAdoptedServiceIsNoticed TestMountOfDeletedFilesystemResourceStopsWithItsUnit \
 	TestBusyMountOfDeletedSystemdResourceFailsStop TestFailedStopOfDeletedSystemdResourceIsNoticed \
-	TestFailedStopOfFormerResourceIsNoticedAfterHandover \
+	TestFailedStopOfFormerResourceIsNoticedAfterHandover TestProbeNoticesLeftoverPartThatWasOnceResource \
 	TestMountResourceThatStartsDuringStopCausesNoFencing TestRefreshOfStoppedUnmanagedResourceDoesNotFailItsTarget
 suite-safety: build
 	QUORATE_SAFETY='$(CURDIR)/$(BIN)' $(LONG_TEST) -timeout 16h -v -parallel 4 ./test/e2e/safety

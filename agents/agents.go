@@ -67,17 +67,19 @@ type Request struct {
 	// processes that the agent leaves behind. Some agent classes ignore this field, because their agents never
 	// start a resource's processes directly.
 	Subreaper *Subreaper
-	// Neighbors describes the node's resources at the time of the request.
-	Neighbors Neighbors
+	// Neighbors returns the current description of the other resources, which can change during an action. It may be nil.
+	Neighbors func() Neighbors
 }
 
-// Neighbors describes the resources that may be active on a node. The systemd class needs that to tell the parts of a unit from
+// Neighbors describes the resources that an executor knows. The systemd class needs that to tell the parts of a unit from
 // resources that have their own stop action.
 type Neighbors struct {
-	// MountPoints lists the directories of the Filesystem resources.
+	// MountPoints lists the directories of the Filesystem resources that may be active.
 	MountPoints []string
-	// Units lists the types of the systemd, service and lsb resources.
+	// Units lists the types of the systemd, service and lsb resources that are configured or may be active.
 	Units []string
+	// IsComplete is set if the controller has sent the configured resources. Until then, Units has only the active ones.
+	IsComplete bool
 	// DisownedUnits is like Units for resources that were deleted from the cluster without being stopped.
 	DisownedUnits []string
 }

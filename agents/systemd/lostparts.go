@@ -36,7 +36,7 @@ func (c *Class) addLostParts(ctx context.Context, name string, u *unit) error {
 		if err != nil {
 			return err
 		}
-		if part.id = partName; !part.isResource && !slices.Contains(neighborsIn(ctx).mounts, partName) {
+		if part.id = partName; !part.isResource && !neighborsIn(ctx).isFilesystem(partName) {
 			untied = append(untied, part)
 		}
 	}

@@ -27,7 +27,7 @@ func TestMountOfAnotherResourceIsNotALostPart(t *testing.T) {
 		c := New(Config{})
 		c.mgr = managerWithLostMount{}
 		c.footprints.update("app.service", func(f *footprint) { f.Parts = []string{lostMount} })
-		req := agents.Request{Type: "app", Neighbors: agents.Neighbors{MountPoints: []string{mountPoint}}}
+		req := agents.Request{Type: "app", Neighbors: func() agents.Neighbors { return agents.Neighbors{MountPoints: []string{mountPoint}} }}
 		u, err := c.queryUnit(c.withNeighbors(t.Context(), req), "app.service")
 		if err != nil || u.lostPart != want {
 			t.Errorf("with a resource at %s, the lost part is %q (error %v), want %q", mountPoint, u.lostPart, err, want)

@@ -27,56 +27,50 @@ type resourceSet struct{ sync.Map }
 // drop-in file.
 func (s *resourceSet) contains(ctx context.Context, properties map[string]any) bool {
 	names, _ := properties["Names"].([]string)
-	if neighborsIn(ctx).rulesOut(names...) {
-		return false
-	}
-	for _, name := range names {
-		if _, ok := s.Load(name); ok {
-			return true
-		}
-	}
 	dropIns, _ := properties["DropInPaths"].([]string)
-	return slices.ContainsFunc(dropIns, func(path string) bool { return filepath.Base(path) == dropInName })
+	isMarked := slices.ContainsFunc(names, func(name string) bool { _, ok := s.Load(name); return ok }) ||
+		slices.ContainsFunc(dropIns, func(path string) bool { return filepath.Base(path) == dropInName })
+	return isMarked && !neighborsIn(ctx).rulesOut(names...)
 }
 
-// neighbors holds the executor's view of the resources, as unit names. That view is needed because a resource can be
+// neighbors gives an action the executor's view of the resources. That view is needed because a resource can be
 // deleted without a stop. No action runs in that case, so the unit stays in the [resourceSet] and keeps its drop-in file.
 type neighbors struct {
-	units, disowned []string
-	// mounts lists the mount units of Filesystem resources. systemd shows every mounted file system as a unit, so such
-	// a mount looks the same as a part that has lost its unit file.
-	mounts []string
+	class   *Class
+	ownType string // the agent type of the action's own resource
+	current func() agents.Neighbors
 }
 
-// rulesOut reports whether the unit with the given names belonged to a resource that has been deleted. It is not enough
-// that the unit is missing from the active resources, because a resource can be stopped, or can start during the action.
+// rulesOut reports whether the unit with the given names is known not to be a resource. It is not enough that the unit
+// is missing from the active resources, because a resource can be stopped.
 func (n neighbors) rulesOut(names ...string) bool {
-	isIn := func(list []string) bool {
-		return slices.ContainsFunc(names, func(name string) bool { return slices.Contains(list, name) })
+	if n.current == nil {
+		return false
 	}
-	return isIn(n.disowned) && !isIn(n.units)
+	isUnit := func(typ string) bool {
+		name := UnitName(typ)
+		return slices.Contains(names, name) || slices.Contains(names, n.class.primaryName(name)) || slices.Contains(names, scriptUnitName(typ))
+	}
+	known := n.current()
+	if isUnit(n.ownType) || slices.ContainsFunc(known.Units, isUnit) {
+		return false
+	}
+	return known.IsComplete || slices.ContainsFunc(known.DisownedUnits, isUnit)
+}
+
+// isFilesystem reports whether a unit is the mount of a Filesystem resource. systemd shows every mounted file system
+// as a unit, so such a mount looks the same as a part that has lost its unit file.
+func (n neighbors) isFilesystem(name string) bool {
+	return n.current != nil && slices.ContainsFunc(n.current().MountPoints, func(path string) bool {
+		return filepath.IsAbs(path) && name == sdunit.UnitNamePathEscape(filepath.Clean(path))+".mount"
+	})
 }
 
 type neighborsKey struct{}
 
 // withNeighbors returns a context that carries the neighbors of a request to every query of its action.
 func (c *Class) withNeighbors(ctx context.Context, req agents.Request) context.Context {
-	namesOf := func(types ...string) (names []string) {
-		for _, typ := range types {
-			names = append(names, UnitName(typ), c.primaryName(UnitName(typ)), scriptUnitName(typ))
-		}
-		return names
-	}
-	n := neighbors{
-		units:    append(namesOf(req.Neighbors.Units...), namesOf(req.Type)...),
-		disowned: namesOf(req.Neighbors.DisownedUnits...),
-	}
-	for _, path := range req.Neighbors.MountPoints {
-		if filepath.IsAbs(path) {
-			n.mounts = append(n.mounts, sdunit.UnitNamePathEscape(filepath.Clean(path))+".mount")
-		}
-	}
-	return context.WithValue(ctx, neighborsKey{}, n)
+	return context.WithValue(ctx, neighborsKey{}, neighbors{class: c, ownType: req.Type, current: req.Neighbors})
 }
 
 func neighborsIn(ctx context.Context) neighbors {

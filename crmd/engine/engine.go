@@ -266,6 +266,8 @@ func (e *Engine) executeAction(a step.Action) {
 		e.enqueueJob(x.On, x.Resource, func(m *executorConn) { e.cancelOp(m, x) })
 	case step.ForgetRsc:
 		e.enqueueJob(x.On, x.Resource, func(m *executorConn) { e.forget(m, x) })
+	case step.SetUnits:
+		e.enqueueJob(x.On, "", func(m *executorConn) { e.setUnits(m, x) })
 	case step.Metadata:
 		if m := e.machines[x.On]; m != nil {
 			e.wg.Go(func() { e.metadata(m, x) })

@@ -83,6 +83,14 @@ func (e *Engine) forget(m *executorConn, x step.ForgetRsc) {
 	e.post(step.Cancelled{Token: x.Token, Known: true, Err: err})
 }
 
+// setUnits only logs a failure. An older executor does not know the request, and an executor that has restarted gets
+// the list again after its snapshot.
+func (e *Engine) setUnits(m *executorConn, x step.SetUnits) {
+	if err := e.withRetries(m, func() error { return lrmd.SetUnits(m.ctx, m.Executor, x.Types) }); err != nil {
+		e.cfg.Log.Info("cannot tell an executor which systemd units are resources", "error", err)
+	}
+}
+
 // withRetries calls f again for as long as the executor does not answer, up to execAttempts times.
 func (e *Engine) withRetries(m *executorConn, f func() error) error {
 	var err error

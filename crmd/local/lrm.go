@@ -47,6 +47,8 @@ func (l *machine) onSnapshot(snap lrmd.Snapshot) {
 		l.storeResult(r)
 	}
 	l.ready, l.boot = true, snap.Boot
+	l.units = nil // The executor may have missed the list or lost it.
+	l.sendUnits(configuredUnits(l.Root))
 }
 
 // restoreHistory rebuilds the history from an executor's snapshot. If the CIB lacks a record, the record is built

@@ -57,6 +57,9 @@ type machine struct {
 	// if the DC was not waiting for the result of the failed operation.
 	newFailures map[string]bool
 
+	// units is the list that was last sent to the executor with [step.SetUnits].
+	units []string
+
 	leaving bool
 	// handedOver is set when another node has become the writer of this machine's history. This node then tells
 	// the DC that the unfinished operations were not completed, and does not record them in the CIB.

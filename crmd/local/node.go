@@ -149,6 +149,7 @@ func (l *Node) Configured() {
 	l.runDeferred()
 	l.scheduleDeviceChecks()
 	l.configureSBD()
+	l.sendUnitsToAll()
 	l.noteMigratableResources()
 	l.noteUnmanagedSettings()
 	l.restoreNodeEntries()

@@ -124,6 +124,11 @@ type (
 		Resource string
 		Disown   bool // the executor also stops counting the resource as active
 	}
+	// SetUnits tells an executor which systemd units are configured as resources. It has no answer.
+	SetUnits struct {
+		On    Machine
+		Types []string
+	}
 	// Metadata fetches an agent's metadata. The result arrives as a [GotMetadata] event.
 	Metadata struct {
 		On    Machine
@@ -226,6 +231,7 @@ func (Abort) action()        {}
 func (Execute) action()      {}
 func (CancelOp) action()     {}
 func (ForgetRsc) action()    {}
+func (SetUnits) action()     {}
 func (Metadata) action()     {}
 func (RunFence) action()     {}
 func (Alert) action()        {}

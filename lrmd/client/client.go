@@ -60,6 +60,12 @@ func (c *Client) Disown(ctx context.Context, resource string) error {
 	return c.errs.FromStatus(err)
 }
 
+// SetUnits implements [lrmd.UnitSetter].
+func (c *Client) SetUnits(ctx context.Context, types []string) error {
+	_, err := c.api.SetUnits(ctx, &lrmdv1.SetUnitsRequest{Types: types})
+	return c.errs.FromStatus(err)
+}
+
 // Metadata implements [lrmd.Executor].
 func (c *Client) Metadata(ctx context.Context, a lrmd.Agent) (string, error) {
 	resp, err := c.api.Metadata(ctx, &lrmdv1.MetadataRequest{Agent: wire.FromAgent(a)})

@@ -4,28 +4,44 @@
 package runner
 
 import (
+	"context"
+	"slices"
+
 	"github.com/quorate/quorate/agents"
-	"github.com/quorate/quorate/lrmd"
 )
 
-func mayBeUnit(a lrmd.Agent) bool {
-	return a.Class == "systemd" || a.Class == "service" || a.Class == "lsb"
+// SetUnits implements [lrmd.UnitSetter].
+func (e *Executor) SetUnits(ctx context.Context, types []string) error {
+	types = slices.Clone(types)
+	return e.runInLoop(ctx, func() {
+		e.units = &types
+		e.updateNeighbors()
+	})
 }
 
-// neighborsFor describes the node's resources to the class that runs an operation. It must be called on the event loop.
-func (e *Executor) neighborsFor(op lrmd.Op) (n agents.Neighbors) {
-	if !mayBeUnit(op.Agent) {
-		return n
+// updateNeighbors publishes a description of the node's resources for the running agents. It must be called on the event loop.
+func (e *Executor) updateNeighbors() {
+	var n agents.Neighbors
+	if e.units != nil {
+		n.Units, n.IsComplete = slices.Clone(*e.units), true
 	}
 	for i := range e.core.Instances() {
 		switch {
-		case mayBeUnit(i.Agent) && i.Disowned:
+		case i.Agent.MayBeUnit() && i.Disowned:
 			n.DisownedUnits = append(n.DisownedUnits, i.Agent.Type)
-		case mayBeUnit(i.Agent):
+		case i.Agent.MayBeUnit():
 			n.Units = append(n.Units, i.Agent.Type)
 		case i.Agent.Type == "Filesystem" && !i.Disowned:
 			n.MountPoints = append(n.MountPoints, i.Params["directory"])
 		}
 	}
-	return n
+	e.neighbors.Store(&n)
+}
+
+// currentNeighbors returns the last published description. It may be called from any goroutine.
+func (e *Executor) currentNeighbors() agents.Neighbors {
+	if n := e.neighbors.Load(); n != nil {
+		return *n
+	}
+	return agents.Neighbors{}
 }

@@ -12,6 +12,7 @@ import (
 	"log/slog"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -62,6 +63,7 @@ type Executor struct {
 	done      chan struct{} // closed when the event loop has returned
 	once      sync.Once
 	runs      sync.WaitGroup
+	neighbors atomic.Pointer[agents.Neighbors] // see updateNeighbors
 
 	// The remaining fields belong to the event loop.
 	core    *queue.Core
@@ -70,6 +72,7 @@ type Executor struct {
 	stuck   []agentProcess // agents that could not be killed
 	cancels map[queue.Run]context.CancelCauseFunc
 	watches map[*watch]struct{}
+	units   *[]string // the configured units, or nil until [Executor.SetUnits] is called
 	closing bool
 	broken  bool // the journal cannot be written; logged only once
 }
@@ -277,16 +280,18 @@ func (e *Executor) start(s queue.Start) {
 	} else {
 		e.cfg.Log.Debug("executing", opAttrs(s.CallID, s.Op)...)
 	}
-	neighbors := e.neighborsFor(s.Op)
+	if s.Op.Agent.MayBeUnit() {
+		e.updateNeighbors()
+	}
 	e.runs.Go(func() {
-		res, took := e.run(ctx, s, neighbors)
+		res, took := e.run(ctx, s)
 		e.post(func() { e.onRunFinished(s, res, took) })
 		cancel(nil)
 	})
 }
 
 // run runs an operation to completion. It is not called on the event loop.
-func (e *Executor) run(ctx context.Context, s queue.Start, neighbors agents.Neighbors) (agents.Result, time.Duration) {
+func (e *Executor) run(ctx context.Context, s queue.Start) (agents.Result, time.Duration) {
 	began, wall := e.cfg.Clock.Now(), e.cfg.Clock.Wall()
 	var res agents.Result
 	if c, err := e.cfg.Classes.Class(s.Op.Agent.Class); err != nil {
@@ -294,9 +299,9 @@ func (e *Executor) run(ctx context.Context, s queue.Start, neighbors agents.Neig
 	} else if err := certificate.Check(s.Op); err != nil {
 		res = agents.Failed(agents.GenericError, agents.StatusError, "%v", err)
 	} else if e.isHandedOver(s.Op.Resource) {
-		res = e.runAfterHandover(ctx, c, e.buildRequest(s, neighbors))
+		res = e.runAfterHandover(ctx, c, e.buildRequest(s))
 	} else {
-		res = e.runConclusively(ctx, c, e.buildRequest(s, neighbors))
+		res = e.runConclusively(ctx, c, e.buildRequest(s))
 	}
 	took := e.cfg.Clock.Now() - began
 	if res.Started.IsZero() {
@@ -309,11 +314,11 @@ func (e *Executor) run(ctx context.Context, s queue.Start, neighbors agents.Neig
 }
 
 // buildRequest builds the request that is passed to the agent class for a run.
-func (e *Executor) buildRequest(s queue.Start, neighbors agents.Neighbors) agents.Request {
+func (e *Executor) buildRequest(s queue.Start) agents.Request {
 	return agents.Request{
 		Provider: s.Op.Agent.Provider, Type: s.Op.Agent.Type, Instance: s.Op.Resource,
 		Action: s.Op.Action, Interval: s.Op.Interval, Timeout: s.Op.Timeout,
-		Params: s.Op.Params, Env: []string{e.envMark(e.boot)}, Subreaper: e.subreaperFor(s), Neighbors: neighbors,
+		Params: s.Op.Params, Env: []string{e.envMark(e.boot)}, Subreaper: e.subreaperFor(s), Neighbors: e.currentNeighbors,
 		Started: func(p agents.Process) {
 			e.post(func() {
 				changes := changedBy(s.Op)

@@ -22,6 +22,7 @@ func Methods() ipc.MethodTable {
 		lrmdv1.Executor_Execute_FullMethodName:   ipc.AccessAdmin,
 		lrmdv1.Executor_Cancel_FullMethodName:    ipc.AccessAdmin,
 		lrmdv1.Executor_Forget_FullMethodName:    ipc.AccessAdmin,
+		lrmdv1.Executor_SetUnits_FullMethodName:  ipc.AccessAdmin,
 		lrmdv1.Executor_Watch_FullMethodName:     ipc.AccessAdmin,
 		lrmdv1.Executor_Fence_FullMethodName:     ipc.AccessAdmin,
 		lrmdv1.Executor_Reset_FullMethodName:     ipc.AccessAdmin,
@@ -87,6 +88,10 @@ func (s *service) Forget(ctx context.Context, req *lrmdv1.ForgetRequest) (*lrmdv
 		return &lrmdv1.ForgetResponse{}, lrmd.Disown(ctx, s.e, req.GetResource())
 	}
 	return &lrmdv1.ForgetResponse{}, s.e.Forget(ctx, req.GetResource())
+}
+
+func (s *service) SetUnits(ctx context.Context, req *lrmdv1.SetUnitsRequest) (*lrmdv1.SetUnitsResponse, error) {
+	return &lrmdv1.SetUnitsResponse{}, lrmd.SetUnits(ctx, s.e, req.GetTypes())
 }
 
 func (s *service) Watch(_ *lrmdv1.WatchRequest, stream grpc.ServerStreamingServer[lrmdv1.WatchResponse]) error {

@@ -5,7 +5,6 @@ package e2e
 
 import (
 	"testing"
-	"time"
 )
 
 // This test checks that the failed stop command of a late worker is noticed if a probe has found the service. The
@@ -64,8 +63,7 @@ func TestMountOfDeletedFilesystemResourceStopsWithItsUnit(t *testing.T) {
 			}
 			c.onAll("cp /root/new.mount " + mountFile + "; cp /root/new.unit " + appFile + "; systemctl daemon-reload")
 			c.run(node, "crm_attribute", "-n", "maintenance-mode", "-v", "false")
-			c.awaitIdle()
-			time.Sleep(4 * time.Second) // Let a monitor see the new part.
+			c.awaitMonitors()
 			c.run(node, "mountpoint", "/srv/data")
 			c.run(node, "sh", "-ec", "rm "+mountFile+"; systemctl daemon-reload; "+standbyOfNode1)
 			c.checkUnitRunsOnlyOnNode2("srv-data.mount")

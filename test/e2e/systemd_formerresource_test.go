@@ -4,9 +4,17 @@
 package e2e
 
 import (
+	"strings"
 	"testing"
-	"time"
 )
+
+// awaitMonitors waits until the cluster has no action left. That includes the first run of every monitor that
+// maintenance mode has canceled.
+func (c *cluster) awaitMonitors() {
+	c.t.Helper()
+	c.run(c.Node(1), "crm_resource", "--wait", "--timeout=60s")
+	c.awaitIdle()
+}
 
 // handOverToApp makes a running unit a part of the resource r0, in maintenance mode. If isResource is set, the unit is
 // first a resource of its own, which is deleted without a stop. The file /root/part replaces the unit's file.
@@ -32,8 +40,7 @@ func handOverToApp(t *testing.T, unit string, isResource bool, files map[string]
 	}
 	c.onAll("cp /root/part /etc/systemd/system/" + unit + "; cp /root/app " + appFile + "; systemctl daemon-reload")
 	c.run(node, "crm_attribute", "-n", "maintenance-mode", "-v", "false")
-	c.awaitIdle()
-	time.Sleep(4 * time.Second) // Let a monitor see the new part.
+	c.awaitMonitors()
 	c.run(node, "systemctl", "is-active", unit)
 	return c
 }
@@ -69,4 +76,80 @@ func TestFailedStopOfDeletedSystemdResourceIsNoticed(t *testing.T) {
 			c.checkAddressMovesToNode2()
 		})
 	}
+}
+
+// This test checks that the failed stop command of a oneshot part is noticed however the part ceased to be a resource.
+// The resource "old" is deleted in maintenance mode, and its unit then becomes a part of the resource r0.
+func TestFailedStopOfFormerResourceIsNoticedAfterHandover(t *testing.T) {
+	const (
+		remove  = "crm -F configure delete old; crm_resource --refresh"
+		byHand  = "systemctl stop worker; crm_resource --refresh; crm_resource --wait; " + remove
+		reuseID = "crm configure primitive old ocf:pacemaker:Dummy; crm_resource --wait; "
+		restart = "systemctl restart quorate-lrmd; sleep 3"
+	)
+	for _, tc := range []struct{ name, agent, during, afterward string }{
+		{"restart", "worker", remove, restart},
+		{"alias", "helper", remove, "true"},
+		{"stopped by hand", "worker", byHand, "true"},
+		{"reused ID", "worker", remove, reuseID + restart},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
+			// The stop command works until the file /run/broken exists.
+			worker := addressUnit("oneshot", "/bin/sh -c '[ ! -e /run/broken ] && "+strings.TrimPrefix(deleteAddressCommand, "-")+"'")
+			c := startAppOnNode1(t, "2s", map[string]string{
+				"app.service":    idleService,
+				"worker.service": worker,
+				"/root/app":      "[Unit]\nWants=worker.service\nAfter=worker.service\n" + idleService,
+				"/root/part":     partOfApp + worker,
+			})
+			node := c.Node(1)
+			c.onAll("ln -s worker.service /etc/systemd/system/helper.service; systemctl daemon-reload")
+			c.crmConfigure(node, "primitive old systemd:"+tc.agent+" op monitor interval=2s\nlocation home1 old 100: node1")
+			c.awaitResourceOn("old", node)
+			c.awaitIdle()
+			c.run(node, "crm_attribute", "-n", "maintenance-mode", "-v", "true")
+			c.awaitIdle()
+			c.run(node, "sh", "-ec", tc.during)
+			c.awaitIdle()
+			c.onAll("cp /root/part /etc/systemd/system/worker.service; cp /root/app " + appFile + "; systemctl daemon-reload")
+			c.run(node, "systemctl", "start", "worker")
+			c.run(node, "crm_attribute", "-n", "maintenance-mode", "-v", "false")
+			c.awaitIdle()
+			c.run(node, "sh", "-ec", tc.afterward)
+			c.awaitMonitors()
+			c.run(node, "systemctl", "is-active", "worker")
+			c.run(node, "sh", "-ec", "touch /run/broken; "+standbyOfNode1)
+			c.checkAddressMovesToNode2()
+		})
+	}
+}
+
+// This test checks that a probe notices the running part of a crashed service, even if the part was once a resource
+// that an administrator stopped by hand.
+func TestProbeNoticesLeftoverPartThatWasOnceResource(t *testing.T) {
+	worker := addressUnit("oneshot", deleteAddressCommand)
+	c := startAppOnNode1(t, "2s", map[string]string{
+		"app.service":    idleService,
+		"worker.service": worker,
+		"/root/app":      "[Unit]\nWants=worker.service\nAfter=worker.service\n" + idleService,
+		"/root/part":     partOfApp + worker,
+	})
+	node := c.Node(1)
+	setMaintenance := func(value string) {
+		c.run(node, "crm_attribute", "-n", "maintenance-mode", "-v", value)
+		c.awaitMonitors()
+	}
+	c.crmConfigure(node, "primitive old systemd:worker op monitor interval=2s\nlocation home1 old 100: node1")
+	c.awaitResourceOn("old", node)
+	setMaintenance("true")
+	c.run(node, "sh", "-ec", "systemctl stop worker; crm_resource --refresh; crm_resource --wait; crm -F configure delete old; crm_resource --refresh")
+	c.onAll("cp /root/part /etc/systemd/system/worker.service; cp /root/app " + appFile + "; systemctl daemon-reload")
+	c.run(node, "systemctl", "start", "worker")
+	setMaintenance("false")
+	setMaintenance("true")
+	c.run(node, "sh", "-ec", crashApp)
+	c.run(node, "sh", "-ec", standbyOfNode1+"crm_resource --refresh -r r0")
+	c.awaitMonitors()
+	c.run(node, "crm_attribute", "-n", "maintenance-mode", "-v", "false")
+	c.checkAddressMovesToNode2()
 }

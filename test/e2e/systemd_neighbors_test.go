@@ -6,7 +6,6 @@ package e2e
 import (
 	"strings"
 	"testing"
-	"time"
 )
 
 // This test checks that a mount resource does not fail the stop of another unit if the mount starts during that stop.
@@ -35,7 +34,6 @@ func TestMountResourceThatStartsDuringStopCausesNoFencing(t *testing.T) {
 			c.awaitIdle()
 			for _, text := range tc.commits {
 				c.crmConfigure(node, text)
-				time.Sleep(2 * time.Second)
 				c.try(c.Node(2), "crm_resource", "--wait", "--timeout=40s")
 			}
 			if len(c.Fence().Records()) > 0 {
@@ -66,7 +64,9 @@ func TestRefreshOfStoppedUnmanagedResourceDoesNotFailItsTarget(t *testing.T) {
 			c.run(node, "crm_resource", "-r", "worker", "--meta", "-p", "maintenance", "-v", "true")
 			c.awaitIdle()
 			c.run(node, "sh", "-ec", "systemctl stop worker; "+tc.command)
-			time.Sleep(8 * time.Second)
+			c.awaitMonitors()
+			c.crmConfigure(node, "primitive r0 systemd:app.target op monitor interval=3s meta migration-threshold=1") // Force a new monitor.
+			c.awaitMonitors()
 			c.run(node, "systemctl", "start", "worker") // The administrator has finished the work.
 			if status := c.run(node, "crm_mon", "-1", "-f"); strings.Contains(status, "runs nothing") {
 				t.Errorf("the target failed because of another resource:\n%s", status)

@@ -823,6 +823,89 @@ func (*ForgetResponse) Descriptor() ([]byte, []int) {
 	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{10}
 }
 
+// SetUnitsRequest holds the agent types of all systemd, service and lsb resources in the
+// cluster's configuration.
+type SetUnitsRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Types         []string               `protobuf:"bytes,1,rep,name=types,proto3" json:"types,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SetUnitsRequest) Reset() {
+	*x = SetUnitsRequest{}
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[11]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SetUnitsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SetUnitsRequest) ProtoMessage() {}
+
+func (x *SetUnitsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[11]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SetUnitsRequest.ProtoReflect.Descriptor instead.
+func (*SetUnitsRequest) Descriptor() ([]byte, []int) {
+	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{11}
+}
+
+func (x *SetUnitsRequest) GetTypes() []string {
+	if x != nil {
+		return x.Types
+	}
+	return nil
+}
+
+// SetUnitsResponse is empty.
+type SetUnitsResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SetUnitsResponse) Reset() {
+	*x = SetUnitsResponse{}
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SetUnitsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SetUnitsResponse) ProtoMessage() {}
+
+func (x *SetUnitsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SetUnitsResponse.ProtoReflect.Descriptor instead.
+func (*SetUnitsResponse) Descriptor() ([]byte, []int) {
+	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{12}
+}
+
 // WatchRequest is empty.
 type WatchRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -832,7 +915,7 @@ type WatchRequest struct {
 
 func (x *WatchRequest) Reset() {
 	*x = WatchRequest{}
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[11]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -844,7 +927,7 @@ func (x *WatchRequest) String() string {
 func (*WatchRequest) ProtoMessage() {}
 
 func (x *WatchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[11]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -857,7 +940,7 @@ func (x *WatchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchRequest.ProtoReflect.Descriptor instead.
 func (*WatchRequest) Descriptor() ([]byte, []int) {
-	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{11}
+	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{13}
 }
 
 // WatchResponse is either a snapshot, which is sent once at the start, or a result.
@@ -876,7 +959,7 @@ type WatchResponse struct {
 
 func (x *WatchResponse) Reset() {
 	*x = WatchResponse{}
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[12]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -888,7 +971,7 @@ func (x *WatchResponse) String() string {
 func (*WatchResponse) ProtoMessage() {}
 
 func (x *WatchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[12]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -901,7 +984,7 @@ func (x *WatchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchResponse.ProtoReflect.Descriptor instead.
 func (*WatchResponse) Descriptor() ([]byte, []int) {
-	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{12}
+	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *WatchResponse) GetEvent() isWatchResponse_Event {
@@ -955,7 +1038,7 @@ type MetadataRequest struct {
 
 func (x *MetadataRequest) Reset() {
 	*x = MetadataRequest{}
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[13]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -967,7 +1050,7 @@ func (x *MetadataRequest) String() string {
 func (*MetadataRequest) ProtoMessage() {}
 
 func (x *MetadataRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[13]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -980,7 +1063,7 @@ func (x *MetadataRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MetadataRequest.ProtoReflect.Descriptor instead.
 func (*MetadataRequest) Descriptor() ([]byte, []int) {
-	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{13}
+	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *MetadataRequest) GetAgent() *Agent {
@@ -1000,7 +1083,7 @@ type MetadataResponse struct {
 
 func (x *MetadataResponse) Reset() {
 	*x = MetadataResponse{}
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[14]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1012,7 +1095,7 @@ func (x *MetadataResponse) String() string {
 func (*MetadataResponse) ProtoMessage() {}
 
 func (x *MetadataResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[14]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1025,7 +1108,7 @@ func (x *MetadataResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MetadataResponse.ProtoReflect.Descriptor instead.
 func (*MetadataResponse) Descriptor() ([]byte, []int) {
-	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{14}
+	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *MetadataResponse) GetXml() string {
@@ -1046,7 +1129,7 @@ type AgentsRequest struct {
 
 func (x *AgentsRequest) Reset() {
 	*x = AgentsRequest{}
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[15]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1058,7 +1141,7 @@ func (x *AgentsRequest) String() string {
 func (*AgentsRequest) ProtoMessage() {}
 
 func (x *AgentsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[15]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1071,7 +1154,7 @@ func (x *AgentsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AgentsRequest.ProtoReflect.Descriptor instead.
 func (*AgentsRequest) Descriptor() ([]byte, []int) {
-	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{15}
+	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *AgentsRequest) GetClass() string {
@@ -1098,7 +1181,7 @@ type ProvidersRequest struct {
 
 func (x *ProvidersRequest) Reset() {
 	*x = ProvidersRequest{}
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[16]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1110,7 +1193,7 @@ func (x *ProvidersRequest) String() string {
 func (*ProvidersRequest) ProtoMessage() {}
 
 func (x *ProvidersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[16]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1123,7 +1206,7 @@ func (x *ProvidersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProvidersRequest.ProtoReflect.Descriptor instead.
 func (*ProvidersRequest) Descriptor() ([]byte, []int) {
-	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{16}
+	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *ProvidersRequest) GetType() string {
@@ -1142,7 +1225,7 @@ type ClassesRequest struct {
 
 func (x *ClassesRequest) Reset() {
 	*x = ClassesRequest{}
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[17]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1154,7 +1237,7 @@ func (x *ClassesRequest) String() string {
 func (*ClassesRequest) ProtoMessage() {}
 
 func (x *ClassesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[17]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1167,7 +1250,7 @@ func (x *ClassesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClassesRequest.ProtoReflect.Descriptor instead.
 func (*ClassesRequest) Descriptor() ([]byte, []int) {
-	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{17}
+	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{19}
 }
 
 // NamesResponse is a sorted list of names.
@@ -1180,7 +1263,7 @@ type NamesResponse struct {
 
 func (x *NamesResponse) Reset() {
 	*x = NamesResponse{}
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[18]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1192,7 +1275,7 @@ func (x *NamesResponse) String() string {
 func (*NamesResponse) ProtoMessage() {}
 
 func (x *NamesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[18]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1205,7 +1288,7 @@ func (x *NamesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NamesResponse.ProtoReflect.Descriptor instead.
 func (*NamesResponse) Descriptor() ([]byte, []int) {
-	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{18}
+	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *NamesResponse) GetNames() []string {
@@ -1240,7 +1323,7 @@ type FenceRequest struct {
 
 func (x *FenceRequest) Reset() {
 	*x = FenceRequest{}
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[19]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1252,7 +1335,7 @@ func (x *FenceRequest) String() string {
 func (*FenceRequest) ProtoMessage() {}
 
 func (x *FenceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[19]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1265,7 +1348,7 @@ func (x *FenceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FenceRequest.ProtoReflect.Descriptor instead.
 func (*FenceRequest) Descriptor() ([]byte, []int) {
-	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{19}
+	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *FenceRequest) GetDevice() string {
@@ -1340,7 +1423,7 @@ type FenceResponse struct {
 
 func (x *FenceResponse) Reset() {
 	*x = FenceResponse{}
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[20]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1352,7 +1435,7 @@ func (x *FenceResponse) String() string {
 func (*FenceResponse) ProtoMessage() {}
 
 func (x *FenceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[20]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1365,7 +1448,7 @@ func (x *FenceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FenceResponse.ProtoReflect.Descriptor instead.
 func (*FenceResponse) Descriptor() ([]byte, []int) {
-	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{20}
+	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *FenceResponse) GetExitCode() int32 {
@@ -1405,7 +1488,7 @@ type ResetRequest struct {
 
 func (x *ResetRequest) Reset() {
 	*x = ResetRequest{}
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[21]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1417,7 +1500,7 @@ func (x *ResetRequest) String() string {
 func (*ResetRequest) ProtoMessage() {}
 
 func (x *ResetRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[21]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1430,7 +1513,7 @@ func (x *ResetRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResetRequest.ProtoReflect.Descriptor instead.
 func (*ResetRequest) Descriptor() ([]byte, []int) {
-	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{21}
+	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{23}
 }
 
 // ResetResponse is empty.
@@ -1442,7 +1525,7 @@ type ResetResponse struct {
 
 func (x *ResetResponse) Reset() {
 	*x = ResetResponse{}
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[22]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1454,7 +1537,7 @@ func (x *ResetResponse) String() string {
 func (*ResetResponse) ProtoMessage() {}
 
 func (x *ResetResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[22]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1467,7 +1550,7 @@ func (x *ResetResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResetResponse.ProtoReflect.Descriptor instead.
 func (*ResetResponse) Descriptor() ([]byte, []int) {
-	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{22}
+	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{24}
 }
 
 // AlertRequest is an event for one alert agent.
@@ -1487,7 +1570,7 @@ type AlertRequest struct {
 
 func (x *AlertRequest) Reset() {
 	*x = AlertRequest{}
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[23]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1499,7 +1582,7 @@ func (x *AlertRequest) String() string {
 func (*AlertRequest) ProtoMessage() {}
 
 func (x *AlertRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[23]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1512,7 +1595,7 @@ func (x *AlertRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AlertRequest.ProtoReflect.Descriptor instead.
 func (*AlertRequest) Descriptor() ([]byte, []int) {
-	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{23}
+	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *AlertRequest) GetId() string {
@@ -1552,7 +1635,7 @@ type AlertResponse struct {
 
 func (x *AlertResponse) Reset() {
 	*x = AlertResponse{}
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[24]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1564,7 +1647,7 @@ func (x *AlertResponse) String() string {
 func (*AlertResponse) ProtoMessage() {}
 
 func (x *AlertResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[24]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1577,7 +1660,7 @@ func (x *AlertResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AlertResponse.ProtoReflect.Descriptor instead.
 func (*AlertResponse) Descriptor() ([]byte, []int) {
-	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{24}
+	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{26}
 }
 
 // FeedRequest sets the watchdog's timeout.
@@ -1593,7 +1676,7 @@ type FeedRequest struct {
 
 func (x *FeedRequest) Reset() {
 	*x = FeedRequest{}
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[25]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1605,7 +1688,7 @@ func (x *FeedRequest) String() string {
 func (*FeedRequest) ProtoMessage() {}
 
 func (x *FeedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[25]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1618,7 +1701,7 @@ func (x *FeedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FeedRequest.ProtoReflect.Descriptor instead.
 func (*FeedRequest) Descriptor() ([]byte, []int) {
-	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{25}
+	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *FeedRequest) GetTimeout() *durationpb.Duration {
@@ -1645,7 +1728,7 @@ type FeedResponse struct {
 
 func (x *FeedResponse) Reset() {
 	*x = FeedResponse{}
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[26]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1657,7 +1740,7 @@ func (x *FeedResponse) String() string {
 func (*FeedResponse) ProtoMessage() {}
 
 func (x *FeedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[26]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1670,7 +1753,7 @@ func (x *FeedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FeedResponse.ProtoReflect.Descriptor instead.
 func (*FeedResponse) Descriptor() ([]byte, []int) {
-	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{26}
+	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *FeedResponse) GetName() string {
@@ -1699,7 +1782,7 @@ type VouchRequest struct {
 
 func (x *VouchRequest) Reset() {
 	*x = VouchRequest{}
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[27]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1711,7 +1794,7 @@ func (x *VouchRequest) String() string {
 func (*VouchRequest) ProtoMessage() {}
 
 func (x *VouchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[27]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1724,7 +1807,7 @@ func (x *VouchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VouchRequest.ProtoReflect.Descriptor instead.
 func (*VouchRequest) Descriptor() ([]byte, []int) {
-	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{27}
+	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *VouchRequest) GetSound() bool {
@@ -1773,7 +1856,7 @@ type VouchResponse struct {
 
 func (x *VouchResponse) Reset() {
 	*x = VouchResponse{}
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[28]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1785,7 +1868,7 @@ func (x *VouchResponse) String() string {
 func (*VouchResponse) ProtoMessage() {}
 
 func (x *VouchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[28]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1798,7 +1881,7 @@ func (x *VouchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VouchResponse.ProtoReflect.Descriptor instead.
 func (*VouchResponse) Descriptor() ([]byte, []int) {
-	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{28}
+	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *VouchResponse) GetWatcher() string {
@@ -1883,7 +1966,10 @@ const file_lrmd_v1_lrmd_proto_rawDesc = "" +
 	"\rForgetRequest\x12\x1a\n" +
 	"\bresource\x18\x01 \x01(\tR\bresource\x12\x16\n" +
 	"\x06disown\x18\x02 \x01(\bR\x06disown\"\x10\n" +
-	"\x0eForgetResponse\"\x0e\n" +
+	"\x0eForgetResponse\"'\n" +
+	"\x0fSetUnitsRequest\x12\x14\n" +
+	"\x05types\x18\x01 \x03(\tR\x05types\"\x12\n" +
+	"\x10SetUnitsResponse\"\x0e\n" +
 	"\fWatchRequest\"t\n" +
 	"\rWatchResponse\x12/\n" +
 	"\bsnapshot\x18\x01 \x01(\v2\x11.lrmd.v1.SnapshotH\x00R\bsnapshot\x12)\n" +
@@ -1942,11 +2028,12 @@ const file_lrmd_v1_lrmd_proto_rawDesc = "" +
 	"\x04slot\x18\x04 \x01(\tR\x04slot\x12\x1a\n" +
 	"\bdetached\x18\x05 \x01(\bR\bdetached\")\n" +
 	"\rVouchResponse\x12\x18\n" +
-	"\awatcher\x18\x01 \x01(\tR\awatcher2\x84\x06\n" +
+	"\awatcher\x18\x01 \x01(\tR\awatcher2\xc5\x06\n" +
 	"\bExecutor\x12<\n" +
 	"\aExecute\x12\x17.lrmd.v1.ExecuteRequest\x1a\x18.lrmd.v1.ExecuteResponse\x129\n" +
 	"\x06Cancel\x12\x16.lrmd.v1.CancelRequest\x1a\x17.lrmd.v1.CancelResponse\x129\n" +
-	"\x06Forget\x12\x16.lrmd.v1.ForgetRequest\x1a\x17.lrmd.v1.ForgetResponse\x128\n" +
+	"\x06Forget\x12\x16.lrmd.v1.ForgetRequest\x1a\x17.lrmd.v1.ForgetResponse\x12?\n" +
+	"\bSetUnits\x12\x18.lrmd.v1.SetUnitsRequest\x1a\x19.lrmd.v1.SetUnitsResponse\x128\n" +
 	"\x05Watch\x12\x15.lrmd.v1.WatchRequest\x1a\x16.lrmd.v1.WatchResponse0\x01\x12?\n" +
 	"\bMetadata\x12\x18.lrmd.v1.MetadataRequest\x1a\x19.lrmd.v1.MetadataResponse\x128\n" +
 	"\x06Agents\x12\x16.lrmd.v1.AgentsRequest\x1a\x16.lrmd.v1.NamesResponse\x12>\n" +
@@ -1970,7 +2057,7 @@ func file_lrmd_v1_lrmd_proto_rawDescGZIP() []byte {
 	return file_lrmd_v1_lrmd_proto_rawDescData
 }
 
-var file_lrmd_v1_lrmd_proto_msgTypes = make([]protoimpl.MessageInfo, 35)
+var file_lrmd_v1_lrmd_proto_msgTypes = make([]protoimpl.MessageInfo, 37)
 var file_lrmd_v1_lrmd_proto_goTypes = []any{
 	(*Agent)(nil),                 // 0: lrmd.v1.Agent
 	(*Op)(nil),                    // 1: lrmd.v1.Op
@@ -1983,93 +2070,97 @@ var file_lrmd_v1_lrmd_proto_goTypes = []any{
 	(*CancelResponse)(nil),        // 8: lrmd.v1.CancelResponse
 	(*ForgetRequest)(nil),         // 9: lrmd.v1.ForgetRequest
 	(*ForgetResponse)(nil),        // 10: lrmd.v1.ForgetResponse
-	(*WatchRequest)(nil),          // 11: lrmd.v1.WatchRequest
-	(*WatchResponse)(nil),         // 12: lrmd.v1.WatchResponse
-	(*MetadataRequest)(nil),       // 13: lrmd.v1.MetadataRequest
-	(*MetadataResponse)(nil),      // 14: lrmd.v1.MetadataResponse
-	(*AgentsRequest)(nil),         // 15: lrmd.v1.AgentsRequest
-	(*ProvidersRequest)(nil),      // 16: lrmd.v1.ProvidersRequest
-	(*ClassesRequest)(nil),        // 17: lrmd.v1.ClassesRequest
-	(*NamesResponse)(nil),         // 18: lrmd.v1.NamesResponse
-	(*FenceRequest)(nil),          // 19: lrmd.v1.FenceRequest
-	(*FenceResponse)(nil),         // 20: lrmd.v1.FenceResponse
-	(*ResetRequest)(nil),          // 21: lrmd.v1.ResetRequest
-	(*ResetResponse)(nil),         // 22: lrmd.v1.ResetResponse
-	(*AlertRequest)(nil),          // 23: lrmd.v1.AlertRequest
-	(*AlertResponse)(nil),         // 24: lrmd.v1.AlertResponse
-	(*FeedRequest)(nil),           // 25: lrmd.v1.FeedRequest
-	(*FeedResponse)(nil),          // 26: lrmd.v1.FeedResponse
-	(*VouchRequest)(nil),          // 27: lrmd.v1.VouchRequest
-	(*VouchResponse)(nil),         // 28: lrmd.v1.VouchResponse
-	nil,                           // 29: lrmd.v1.Op.ParamsEntry
-	nil,                           // 30: lrmd.v1.Instance.ParamsEntry
-	nil,                           // 31: lrmd.v1.Instance.ReloadedEntry
-	nil,                           // 32: lrmd.v1.Instance.ProbedEntry
-	nil,                           // 33: lrmd.v1.FenceRequest.ParamsEntry
-	nil,                           // 34: lrmd.v1.AlertRequest.EnvEntry
-	(*durationpb.Duration)(nil),   // 35: google.protobuf.Duration
-	(*timestamppb.Timestamp)(nil), // 36: google.protobuf.Timestamp
+	(*SetUnitsRequest)(nil),       // 11: lrmd.v1.SetUnitsRequest
+	(*SetUnitsResponse)(nil),      // 12: lrmd.v1.SetUnitsResponse
+	(*WatchRequest)(nil),          // 13: lrmd.v1.WatchRequest
+	(*WatchResponse)(nil),         // 14: lrmd.v1.WatchResponse
+	(*MetadataRequest)(nil),       // 15: lrmd.v1.MetadataRequest
+	(*MetadataResponse)(nil),      // 16: lrmd.v1.MetadataResponse
+	(*AgentsRequest)(nil),         // 17: lrmd.v1.AgentsRequest
+	(*ProvidersRequest)(nil),      // 18: lrmd.v1.ProvidersRequest
+	(*ClassesRequest)(nil),        // 19: lrmd.v1.ClassesRequest
+	(*NamesResponse)(nil),         // 20: lrmd.v1.NamesResponse
+	(*FenceRequest)(nil),          // 21: lrmd.v1.FenceRequest
+	(*FenceResponse)(nil),         // 22: lrmd.v1.FenceResponse
+	(*ResetRequest)(nil),          // 23: lrmd.v1.ResetRequest
+	(*ResetResponse)(nil),         // 24: lrmd.v1.ResetResponse
+	(*AlertRequest)(nil),          // 25: lrmd.v1.AlertRequest
+	(*AlertResponse)(nil),         // 26: lrmd.v1.AlertResponse
+	(*FeedRequest)(nil),           // 27: lrmd.v1.FeedRequest
+	(*FeedResponse)(nil),          // 28: lrmd.v1.FeedResponse
+	(*VouchRequest)(nil),          // 29: lrmd.v1.VouchRequest
+	(*VouchResponse)(nil),         // 30: lrmd.v1.VouchResponse
+	nil,                           // 31: lrmd.v1.Op.ParamsEntry
+	nil,                           // 32: lrmd.v1.Instance.ParamsEntry
+	nil,                           // 33: lrmd.v1.Instance.ReloadedEntry
+	nil,                           // 34: lrmd.v1.Instance.ProbedEntry
+	nil,                           // 35: lrmd.v1.FenceRequest.ParamsEntry
+	nil,                           // 36: lrmd.v1.AlertRequest.EnvEntry
+	(*durationpb.Duration)(nil),   // 37: google.protobuf.Duration
+	(*timestamppb.Timestamp)(nil), // 38: google.protobuf.Timestamp
 }
 var file_lrmd_v1_lrmd_proto_depIdxs = []int32{
 	0,  // 0: lrmd.v1.Op.agent:type_name -> lrmd.v1.Agent
-	35, // 1: lrmd.v1.Op.interval:type_name -> google.protobuf.Duration
-	35, // 2: lrmd.v1.Op.timeout:type_name -> google.protobuf.Duration
-	35, // 3: lrmd.v1.Op.start_delay:type_name -> google.protobuf.Duration
-	29, // 4: lrmd.v1.Op.params:type_name -> lrmd.v1.Op.ParamsEntry
+	37, // 1: lrmd.v1.Op.interval:type_name -> google.protobuf.Duration
+	37, // 2: lrmd.v1.Op.timeout:type_name -> google.protobuf.Duration
+	37, // 3: lrmd.v1.Op.start_delay:type_name -> google.protobuf.Duration
+	31, // 4: lrmd.v1.Op.params:type_name -> lrmd.v1.Op.ParamsEntry
 	1,  // 5: lrmd.v1.Result.op:type_name -> lrmd.v1.Op
-	36, // 6: lrmd.v1.Result.started:type_name -> google.protobuf.Timestamp
-	36, // 7: lrmd.v1.Result.ended:type_name -> google.protobuf.Timestamp
-	35, // 8: lrmd.v1.Result.queued:type_name -> google.protobuf.Duration
-	35, // 9: lrmd.v1.Result.ran:type_name -> google.protobuf.Duration
+	38, // 6: lrmd.v1.Result.started:type_name -> google.protobuf.Timestamp
+	38, // 7: lrmd.v1.Result.ended:type_name -> google.protobuf.Timestamp
+	37, // 8: lrmd.v1.Result.queued:type_name -> google.protobuf.Duration
+	37, // 9: lrmd.v1.Result.ran:type_name -> google.protobuf.Duration
 	2,  // 10: lrmd.v1.Snapshot.results:type_name -> lrmd.v1.Result
 	1,  // 11: lrmd.v1.Snapshot.recurring:type_name -> lrmd.v1.Op
 	1,  // 12: lrmd.v1.Snapshot.in_flight:type_name -> lrmd.v1.Op
 	4,  // 13: lrmd.v1.Snapshot.instances:type_name -> lrmd.v1.Instance
 	0,  // 14: lrmd.v1.Instance.agent:type_name -> lrmd.v1.Agent
-	30, // 15: lrmd.v1.Instance.params:type_name -> lrmd.v1.Instance.ParamsEntry
-	31, // 16: lrmd.v1.Instance.reloaded:type_name -> lrmd.v1.Instance.ReloadedEntry
-	32, // 17: lrmd.v1.Instance.probed:type_name -> lrmd.v1.Instance.ProbedEntry
+	32, // 15: lrmd.v1.Instance.params:type_name -> lrmd.v1.Instance.ParamsEntry
+	33, // 16: lrmd.v1.Instance.reloaded:type_name -> lrmd.v1.Instance.ReloadedEntry
+	34, // 17: lrmd.v1.Instance.probed:type_name -> lrmd.v1.Instance.ProbedEntry
 	1,  // 18: lrmd.v1.ExecuteRequest.op:type_name -> lrmd.v1.Op
-	35, // 19: lrmd.v1.CancelRequest.interval:type_name -> google.protobuf.Duration
+	37, // 19: lrmd.v1.CancelRequest.interval:type_name -> google.protobuf.Duration
 	3,  // 20: lrmd.v1.WatchResponse.snapshot:type_name -> lrmd.v1.Snapshot
 	2,  // 21: lrmd.v1.WatchResponse.result:type_name -> lrmd.v1.Result
 	0,  // 22: lrmd.v1.MetadataRequest.agent:type_name -> lrmd.v1.Agent
-	33, // 23: lrmd.v1.FenceRequest.params:type_name -> lrmd.v1.FenceRequest.ParamsEntry
-	35, // 24: lrmd.v1.FenceRequest.timeout:type_name -> google.protobuf.Duration
-	35, // 25: lrmd.v1.FenceRequest.deadline:type_name -> google.protobuf.Duration
-	34, // 26: lrmd.v1.AlertRequest.env:type_name -> lrmd.v1.AlertRequest.EnvEntry
-	35, // 27: lrmd.v1.AlertRequest.timeout:type_name -> google.protobuf.Duration
-	35, // 28: lrmd.v1.FeedRequest.timeout:type_name -> google.protobuf.Duration
-	35, // 29: lrmd.v1.FeedRequest.deadline:type_name -> google.protobuf.Duration
-	35, // 30: lrmd.v1.VouchRequest.deadline:type_name -> google.protobuf.Duration
+	35, // 23: lrmd.v1.FenceRequest.params:type_name -> lrmd.v1.FenceRequest.ParamsEntry
+	37, // 24: lrmd.v1.FenceRequest.timeout:type_name -> google.protobuf.Duration
+	37, // 25: lrmd.v1.FenceRequest.deadline:type_name -> google.protobuf.Duration
+	36, // 26: lrmd.v1.AlertRequest.env:type_name -> lrmd.v1.AlertRequest.EnvEntry
+	37, // 27: lrmd.v1.AlertRequest.timeout:type_name -> google.protobuf.Duration
+	37, // 28: lrmd.v1.FeedRequest.timeout:type_name -> google.protobuf.Duration
+	37, // 29: lrmd.v1.FeedRequest.deadline:type_name -> google.protobuf.Duration
+	37, // 30: lrmd.v1.VouchRequest.deadline:type_name -> google.protobuf.Duration
 	5,  // 31: lrmd.v1.Executor.Execute:input_type -> lrmd.v1.ExecuteRequest
 	7,  // 32: lrmd.v1.Executor.Cancel:input_type -> lrmd.v1.CancelRequest
 	9,  // 33: lrmd.v1.Executor.Forget:input_type -> lrmd.v1.ForgetRequest
-	11, // 34: lrmd.v1.Executor.Watch:input_type -> lrmd.v1.WatchRequest
-	13, // 35: lrmd.v1.Executor.Metadata:input_type -> lrmd.v1.MetadataRequest
-	15, // 36: lrmd.v1.Executor.Agents:input_type -> lrmd.v1.AgentsRequest
-	16, // 37: lrmd.v1.Executor.Providers:input_type -> lrmd.v1.ProvidersRequest
-	17, // 38: lrmd.v1.Executor.Classes:input_type -> lrmd.v1.ClassesRequest
-	19, // 39: lrmd.v1.Executor.Fence:input_type -> lrmd.v1.FenceRequest
-	21, // 40: lrmd.v1.Executor.Reset:input_type -> lrmd.v1.ResetRequest
-	23, // 41: lrmd.v1.Executor.Alert:input_type -> lrmd.v1.AlertRequest
-	25, // 42: lrmd.v1.Executor.Feed:input_type -> lrmd.v1.FeedRequest
-	27, // 43: lrmd.v1.Executor.Vouch:input_type -> lrmd.v1.VouchRequest
-	6,  // 44: lrmd.v1.Executor.Execute:output_type -> lrmd.v1.ExecuteResponse
-	8,  // 45: lrmd.v1.Executor.Cancel:output_type -> lrmd.v1.CancelResponse
-	10, // 46: lrmd.v1.Executor.Forget:output_type -> lrmd.v1.ForgetResponse
-	12, // 47: lrmd.v1.Executor.Watch:output_type -> lrmd.v1.WatchResponse
-	14, // 48: lrmd.v1.Executor.Metadata:output_type -> lrmd.v1.MetadataResponse
-	18, // 49: lrmd.v1.Executor.Agents:output_type -> lrmd.v1.NamesResponse
-	18, // 50: lrmd.v1.Executor.Providers:output_type -> lrmd.v1.NamesResponse
-	18, // 51: lrmd.v1.Executor.Classes:output_type -> lrmd.v1.NamesResponse
-	20, // 52: lrmd.v1.Executor.Fence:output_type -> lrmd.v1.FenceResponse
-	22, // 53: lrmd.v1.Executor.Reset:output_type -> lrmd.v1.ResetResponse
-	24, // 54: lrmd.v1.Executor.Alert:output_type -> lrmd.v1.AlertResponse
-	26, // 55: lrmd.v1.Executor.Feed:output_type -> lrmd.v1.FeedResponse
-	28, // 56: lrmd.v1.Executor.Vouch:output_type -> lrmd.v1.VouchResponse
-	44, // [44:57] is the sub-list for method output_type
-	31, // [31:44] is the sub-list for method input_type
+	11, // 34: lrmd.v1.Executor.SetUnits:input_type -> lrmd.v1.SetUnitsRequest
+	13, // 35: lrmd.v1.Executor.Watch:input_type -> lrmd.v1.WatchRequest
+	15, // 36: lrmd.v1.Executor.Metadata:input_type -> lrmd.v1.MetadataRequest
+	17, // 37: lrmd.v1.Executor.Agents:input_type -> lrmd.v1.AgentsRequest
+	18, // 38: lrmd.v1.Executor.Providers:input_type -> lrmd.v1.ProvidersRequest
+	19, // 39: lrmd.v1.Executor.Classes:input_type -> lrmd.v1.ClassesRequest
+	21, // 40: lrmd.v1.Executor.Fence:input_type -> lrmd.v1.FenceRequest
+	23, // 41: lrmd.v1.Executor.Reset:input_type -> lrmd.v1.ResetRequest
+	25, // 42: lrmd.v1.Executor.Alert:input_type -> lrmd.v1.AlertRequest
+	27, // 43: lrmd.v1.Executor.Feed:input_type -> lrmd.v1.FeedRequest
+	29, // 44: lrmd.v1.Executor.Vouch:input_type -> lrmd.v1.VouchRequest
+	6,  // 45: lrmd.v1.Executor.Execute:output_type -> lrmd.v1.ExecuteResponse
+	8,  // 46: lrmd.v1.Executor.Cancel:output_type -> lrmd.v1.CancelResponse
+	10, // 47: lrmd.v1.Executor.Forget:output_type -> lrmd.v1.ForgetResponse
+	12, // 48: lrmd.v1.Executor.SetUnits:output_type -> lrmd.v1.SetUnitsResponse
+	14, // 49: lrmd.v1.Executor.Watch:output_type -> lrmd.v1.WatchResponse
+	16, // 50: lrmd.v1.Executor.Metadata:output_type -> lrmd.v1.MetadataResponse
+	20, // 51: lrmd.v1.Executor.Agents:output_type -> lrmd.v1.NamesResponse
+	20, // 52: lrmd.v1.Executor.Providers:output_type -> lrmd.v1.NamesResponse
+	20, // 53: lrmd.v1.Executor.Classes:output_type -> lrmd.v1.NamesResponse
+	22, // 54: lrmd.v1.Executor.Fence:output_type -> lrmd.v1.FenceResponse
+	24, // 55: lrmd.v1.Executor.Reset:output_type -> lrmd.v1.ResetResponse
+	26, // 56: lrmd.v1.Executor.Alert:output_type -> lrmd.v1.AlertResponse
+	28, // 57: lrmd.v1.Executor.Feed:output_type -> lrmd.v1.FeedResponse
+	30, // 58: lrmd.v1.Executor.Vouch:output_type -> lrmd.v1.VouchResponse
+	45, // [45:59] is the sub-list for method output_type
+	31, // [31:45] is the sub-list for method input_type
 	31, // [31:31] is the sub-list for extension type_name
 	31, // [31:31] is the sub-list for extension extendee
 	0,  // [0:31] is the sub-list for field type_name
@@ -2080,7 +2171,7 @@ func file_lrmd_v1_lrmd_proto_init() {
 	if File_lrmd_v1_lrmd_proto != nil {
 		return
 	}
-	file_lrmd_v1_lrmd_proto_msgTypes[12].OneofWrappers = []any{
+	file_lrmd_v1_lrmd_proto_msgTypes[14].OneofWrappers = []any{
 		(*WatchResponse_Snapshot)(nil),
 		(*WatchResponse_Result)(nil),
 	}
@@ -2090,7 +2181,7 @@ func file_lrmd_v1_lrmd_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_lrmd_v1_lrmd_proto_rawDesc), len(file_lrmd_v1_lrmd_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   35,
+			NumMessages:   37,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

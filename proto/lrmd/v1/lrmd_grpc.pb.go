@@ -29,6 +29,7 @@ const (
 	Executor_Execute_FullMethodName   = "/lrmd.v1.Executor/Execute"
 	Executor_Cancel_FullMethodName    = "/lrmd.v1.Executor/Cancel"
 	Executor_Forget_FullMethodName    = "/lrmd.v1.Executor/Forget"
+	Executor_SetUnits_FullMethodName  = "/lrmd.v1.Executor/SetUnits"
 	Executor_Watch_FullMethodName     = "/lrmd.v1.Executor/Watch"
 	Executor_Metadata_FullMethodName  = "/lrmd.v1.Executor/Metadata"
 	Executor_Agents_FullMethodName    = "/lrmd.v1.Executor/Agents"
@@ -59,6 +60,9 @@ type ExecutorClient interface {
 	// Forget cancels all recurring operations of a resource and deletes its history. An
 	// empty name selects all resources. It is safe to retry.
 	Forget(ctx context.Context, in *ForgetRequest, opts ...grpc.CallOption) (*ForgetResponse, error)
+	// SetUnits replaces the list of the configured resources that can be systemd units. The
+	// executor keeps the list until it exits. It is safe to retry.
+	SetUnits(ctx context.Context, in *SetUnitsRequest, opts ...grpc.CallOption) (*SetUnitsResponse, error)
 	// Watch sends a snapshot and then each result. A reader that falls too far behind is
 	// disconnected with CUT_OFF and must start a new watch.
 	Watch(ctx context.Context, in *WatchRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[WatchResponse], error)
@@ -120,6 +124,16 @@ func (c *executorClient) Forget(ctx context.Context, in *ForgetRequest, opts ...
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(ForgetResponse)
 	err := c.cc.Invoke(ctx, Executor_Forget_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *executorClient) SetUnits(ctx context.Context, in *SetUnitsRequest, opts ...grpc.CallOption) (*SetUnitsResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(SetUnitsResponse)
+	err := c.cc.Invoke(ctx, Executor_SetUnits_FullMethodName, in, out, cOpts...)
 	if err != nil {
 		return nil, err
 	}
@@ -253,6 +267,9 @@ type ExecutorServer interface {
 	// Forget cancels all recurring operations of a resource and deletes its history. An
 	// empty name selects all resources. It is safe to retry.
 	Forget(context.Context, *ForgetRequest) (*ForgetResponse, error)
+	// SetUnits replaces the list of the configured resources that can be systemd units. The
+	// executor keeps the list until it exits. It is safe to retry.
+	SetUnits(context.Context, *SetUnitsRequest) (*SetUnitsResponse, error)
 	// Watch sends a snapshot and then each result. A reader that falls too far behind is
 	// disconnected with CUT_OFF and must start a new watch.
 	Watch(*WatchRequest, grpc.ServerStreamingServer[WatchResponse]) error
@@ -298,6 +315,9 @@ func (UnimplementedExecutorServer) Cancel(context.Context, *CancelRequest) (*Can
 }
 func (UnimplementedExecutorServer) Forget(context.Context, *ForgetRequest) (*ForgetResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method Forget not implemented")
+}
+func (UnimplementedExecutorServer) SetUnits(context.Context, *SetUnitsRequest) (*SetUnitsResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method SetUnits not implemented")
 }
 func (UnimplementedExecutorServer) Watch(*WatchRequest, grpc.ServerStreamingServer[WatchResponse]) error {
 	return status.Error(codes.Unimplemented, "method Watch not implemented")
@@ -400,6 +420,24 @@ func _Executor_Forget_Handler(srv interface{}, ctx context.Context, dec func(int
 	}
 	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
 		return srv.(ExecutorServer).Forget(ctx, req.(*ForgetRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Executor_SetUnits_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(SetUnitsRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(ExecutorServer).SetUnits(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Executor_SetUnits_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(ExecutorServer).SetUnits(ctx, req.(*SetUnitsRequest))
 	}
 	return interceptor(ctx, in, info, handler)
 }
@@ -595,6 +633,10 @@ var Executor_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "Forget",
 			Handler:    _Executor_Forget_Handler,
+		},
+		{
+			MethodName: "SetUnits",
+			Handler:    _Executor_SetUnits_Handler,
 		},
 		{
 			MethodName: "Metadata",

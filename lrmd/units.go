@@ -1,0 +1,27 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package lrmd
+
+import "context"
+
+// MayBeUnit reports whether the agent's class can run a resource as a systemd unit.
+func (a Agent) MayBeUnit() bool {
+	return a.Class == "systemd" || a.Class == "service" || a.Class == "lsb"
+}
+
+// A UnitSetter is an [Executor] that can be told which systemd units are resources. An executor cannot find that out by
+// itself, because a resource can be deleted without any operation.
+type UnitSetter interface {
+	// SetUnits replaces the list of the configured resources for which [Agent.MayBeUnit] is true. The list holds
+	// their agent types, and is kept until the executor exits.
+	SetUnits(ctx context.Context, types []string) error
+}
+
+// SetUnits passes the list to an executor that is a [UnitSetter]. It does nothing for any other executor.
+func SetUnits(ctx context.Context, e Executor, types []string) error {
+	if s, ok := e.(UnitSetter); ok {
+		return s.SetUnits(ctx, types)
+	}
+	return nil
+}
