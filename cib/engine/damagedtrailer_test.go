@@ -15,23 +15,31 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// trailerDamage holds the position of one damaged byte in the last line of cib.xml, counted from the word "quorate".
-// The control damages the digest itself, and the other case damages the label in front of it.
-var trailerDamage = map[string]int{"control": len("quorate sha256 "), "label": 0}
+// trailerDamage holds ways to damage the last line of cib.xml, which begins at the given index. The controls damage only
+// the digest.
+var trailerDamage = map[string]func(data []byte, line int) []byte{
+	"control with a flipped bit":  func(data []byte, line int) []byte { data[line+len(trailerLabel)] ^= 1; return data },
+	"control with a short digest": func(data []byte, line int) []byte { return data[:line+30] },
+	"flipped bit in the label":    func(data []byte, line int) []byte { data[line+len("<!-- ")] ^= 1; return data },
+	"zeros":                       func(data []byte, line int) []byte { clear(data[line:]); return data },
+	"line missing":                func(data []byte, line int) []byte { return data[:line] },
+	"line break":                  func(data []byte, line int) []byte { data[line+len("<!-- quorate")] = '\n'; return data },
+}
 
-// damageTrailer flips one bit in the last line of a node's cib.xml.
-func (c *blackoutCluster) damageTrailer(node, offset int) {
+const trailerLabel = "<!-- quorate sha256 "
+
+// damageTrailer damages the last line of a node's cib.xml.
+func (c *blackoutCluster) damageTrailer(node int, damage func(data []byte, line int) []byte) {
 	path := filepath.Join(c.dirs[node], "cib.xml")
 	data, err := os.ReadFile(path)
 	c.must(err)
-	data[bytes.LastIndex(data, []byte("quorate sha256 "))+offset] ^= 1
-	c.must(os.WriteFile(path, data, 0o600))
+	c.must(os.WriteFile(path, damage(data, bytes.LastIndex(data, []byte(trailerLabel))), 0o600))
 }
 
 // This test checks that a damaged cib.xml cannot outrank the majority's configuration. Node 3 is cut off, and accepts
-// three writes without quorum. The majority acknowledges one write. Node 3 then restarts with one flipped bit.
+// three writes without quorum. The majority acknowledges one write. Node 3 then restarts with the damage.
 func TestNodeWithDamagedTrailerLosesMerge(t *testing.T) {
-	for name, offset := range trailerDamage {
+	for name, damage := range trailerDamage {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				c := newBlackoutCluster(t)
@@ -42,7 +50,7 @@ func TestNodeWithDamagedTrailerLosesMerge(t *testing.T) {
 				}
 				c.must(create(t.Context(), c.engines[0], "acknowledged"))
 				c.must(c.engines[2].Close())
-				c.damageTrailer(2, offset)
+				c.damageTrailer(2, damage)
 				c.net.Heal()
 				c.start(2)
 				time.Sleep(2 * settleLatest)
@@ -55,10 +63,10 @@ func TestNodeWithDamagedTrailerLosesMerge(t *testing.T) {
 }
 
 // This test checks that a node whose cib.xml is damaged either recovers its logged writes or stops counting as a
-// voter. Node 3 misses two writes, and all nodes lose power. Node 2 then starts with one flipped bit, together with
+// voter. Node 3 misses two writes, and all nodes lose power. Node 2 then starts with the damage, together with
 // node 3.
 func TestNodeWithDamagedTrailerIsNoVoter(t *testing.T) {
-	for name, offset := range trailerDamage {
+	for name, damage := range trailerDamage {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				c := newBlackoutCluster(t)
@@ -68,7 +76,7 @@ func TestNodeWithDamagedTrailerIsNoVoter(t *testing.T) {
 				time.Sleep(2 * settleLatest)
 				c.must(create(t.Context(), c.engines[0], "acknowledged"))
 				c.losePower()
-				c.damageTrailer(1, offset)
+				c.damageTrailer(1, damage)
 				c.net.Kill(1)
 				c.start(1, 2)
 				time.Sleep(2 * settleLatest)
