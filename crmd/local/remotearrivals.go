@@ -32,6 +32,9 @@ func (l *Node) forgetArrivals(r *remote) {
 	for _, rsc := range r.history.Resources() {
 		if (lrm == nil || slices.Contains(expected, rsc.ID)) && !rsc.Active() && !history.IsPending(rsc.Last()) {
 			l.forgetOnRemote(r, rsc.ID)
+			if l.watchdog.resourcesMigrate {
+				r.history.Suspect(rsc.ID) // The node must not count as idle before the probe.
+			}
 		}
 	}
 	for _, id := range expected {
