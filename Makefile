@@ -60,9 +60,11 @@ demo: build
 
 # test runs the quick tests. Unit tests and simulations come first. The tests that start
 # real daemons follow, one package at a time. They bypass Go's test cache, because it does
-# not notice changes to the programs that these tests build.
+# not notice changes to the programs that these tests build. The slowest packages begin
+# first, so that no core is idle while they finish.
+SLOWEST = ./test/internal/stack ./crmd/core ./messaging/engine
 test:
-	$(GO) test -vet=off -timeout $(TEST_TIMEOUT) $$($(GO) list ./... | grep -v -e /test/e2e -e '/test/faults$$' -e '/test/sim$$')
+	$(GO) test -vet=off -timeout $(TEST_TIMEOUT) $(SLOWEST) $$($(GO) list ./... | grep -v -e /test/e2e -e '/test/faults$$' -e '/test/sim$$')
 	$(GO) test -vet=off -timeout $(TEST_TIMEOUT) -short ./test/sim
 	$(GO) test -vet=off -count=1 -p 1 -timeout $(TEST_TIMEOUT) ./test/e2e/... ./test/faults
 

@@ -152,6 +152,9 @@ func TestRingSurvivesMTUBlackHoleOnSlowOrLossyPath(t *testing.T) {
 		{"two links, delay of 340 ms", badPath{mtu: 1400, delay: 340 * ms, hasTwoLinks: true}, 6},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
+			if testing.Short() {
+				tc.seeds = 1 // The race detector makes each run several times slower.
+			}
 			for seed := range tc.seeds {
 				if members := playBadPath(t, tc.path, seed); members != nil {
 					t.Errorf("seed %d: the ring has shrunk to %v", seed, members)
