@@ -27,7 +27,9 @@ const (
 	// distinguishes otherwise identical messages. It is stored after all the fields that the
 	// sbd program reads.
 	stampOffset = 72
-	maxTimeout  = time.Hour
+	// addresseeOffset is the offset of the addressee's name within a mailbox sector.
+	addresseeOffset = stampOffset + 8
+	maxTimeout      = time.Hour
 )
 
 // ErrNoHeader means that a disk was never formatted or has been wiped.
@@ -141,6 +143,15 @@ type Slot struct {
 	// stamp is a number that distinguishes otherwise identical messages. The sbd program
 	// always writes 0 there.
 	stamp uint64
+	// addressee is the node that owned the slot when the message was sent. It is empty if the sbd program or
+	// an older release wrote the message.
+	addressee string
+}
+
+// isMisdirected reports whether the message was meant for a former owner of the slot. That happens if a write
+// stalls while the disk is reformatted.
+func (s Slot) isMisdirected() bool {
+	return s.addressee != "" && !strings.EqualFold(s.addressee, s.Node)
 }
 
 // maxStampSpread is an upper bound on how much the stamps (message numbers) from one [Sender] can differ. A Sender
@@ -182,17 +193,19 @@ func Parse(b []byte, sectorSize int) (Table, error) {
 		box := name[sectorSize:]
 		t.Slots = append(t.Slots, Slot{
 			Used:    name[0] != 0,
-			Node:    parseName(name),
+			Node:    parseName(name[1:]),
 			Message: Message(box[0]),
-			From:    parseName(box),
+			From:    parseName(box[1:]),
 			stamp:   binary.BigEndian.Uint64(box[stampOffset:]),
+
+			addressee: parseName(box[addresseeOffset:]),
 		})
 	}
 	return t, nil
 }
 
-func parseName(sector []byte) string {
-	name, _, _ := bytes.Cut(sector[1:1+maxName], []byte{0})
+func parseName(field []byte) string {
+	name, _, _ := bytes.Cut(field[:maxName], []byte{0})
 	return string(name)
 }
 
@@ -257,6 +270,9 @@ func (t Table) messageWrite(slot int, m Message, from string, stamp uint64) *Wri
 	w.Data[0] = byte(m)
 	copy(w.Data[1:1+maxName], from)
 	binary.BigEndian.PutUint64(w.Data[stampOffset:], stamp)
+	if m.Pill() {
+		copy(w.Data[addresseeOffset:addresseeOffset+maxName], t.Slots[slot].Node)
+	}
 	return w
 }
 

@@ -33,3 +33,31 @@ func TestFencingWaitsForOldTimeoutAfterReformat(t *testing.T) {
 		t.Error(err, w.violations)
 	}
 }
+
+// This test checks that a sender replaces a pill that was meant for a former owner of the slot. The target ignores
+// such a pill, so the sender must not count it.
+func TestSenderReplacesMisdirectedPill(t *testing.T) {
+	diskOf := func(node string) ([]byte, func() Reading) {
+		disk := image(DefaultTimeouts())
+		read := func() Reading {
+			table, err := Parse(disk, sector)
+			return Reading{Table: table, Err: err}
+		}
+		claim, err := read().Claim(node)
+		wantError(t, err, "")
+		copy(disk[claim.Offset:], claim.Data)
+		return disk, read
+	}
+	settings := Settings{Devices: []string{"/a"}, Node: "sender"}
+	for former, wantsWrite := range map[string]bool{"ONE": false, "three": true} {
+		_, readFormer := diskOf(former)
+		stalled := NewSender(settings, former, Reset, 1, 0).Read(readFormer())
+		disk, read := diskOf("one")
+		sender := NewSender(settings, "one", Reset, 100, 0)
+		sender.Read(read())
+		copy(disk[stalled.Offset:], stalled.Data)
+		if writes := sender.Read(read()) != nil; writes != wantsWrite {
+			t.Errorf("with a pill for %s in the slot, the sender writes again: %v, want %v", former, writes, wantsWrite)
+		}
+	}
+}

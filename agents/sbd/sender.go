@@ -100,7 +100,7 @@ func (d *delivery) needsWrite(m Message, r Reading, at int) bool {
 	case m == Test:
 		d.fault = errUnanswered
 		return !d.sent
-	case m == Clear || !d.sent || !slot.Message.Pill() || slot.stamp == 0:
+	case m == Clear || !d.sent || !slot.Message.Pill() || slot.stamp == 0 || slot.isMisdirected():
 		return true
 	case slot == d.pill && at == d.slotIndex:
 		d.until = r.Began

@@ -214,12 +214,12 @@ func (w *Watcher) releaseUnsafeSlot(r Reading, at int) *Write {
 // handlePoisonPill handles a poison pill in the mailbox. If the pill is new, the node fences itself. If the pill
 // was written before the node started, the node clears it, but only after the pill's sender has finished waiting
 // for msgwait. If the node cleared the pill sooner and rejoined the cluster, the sender could still declare the
-// running node fenced.
+// running node fenced. A pill for another node is cleared in the same way.
 func (w *Watcher) handlePoisonPill(d *diskState, r Reading, at int) (*Write, error) {
 	slot := r.Slots[at]
 	d.feedUntil = 0
 	switch {
-	case d.seenEmpty && !w.isLate(slot):
+	case d.seenEmpty && !w.isLate(slot) && !slot.isMisdirected():
 		w.end = Order{End: slot.Message, Why: fmt.Sprintf("%s from %s on %s", slot.Message, slot.From, w.settings.Devices[r.Disk])}
 		return nil, errors.New(w.end.Why)
 	case w.settings.CleanStart && !w.started:
