@@ -8,6 +8,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -76,7 +77,7 @@ func (t *tool) run(ctx context.Context, words []string) error {
 	}
 	switch words[0] {
 	case "create":
-		return forEachDevice(s.Devices, t.create)
+		return forEachDevice(s.Devices, func(path string) error { return t.create(ctx, path) })
 	case "allocate":
 		return forEachDevice(s.Devices, func(path string) error { return disks.Allocate(ctx, clock.Runtime(), path, words[1]) })
 	case "await":
@@ -120,18 +121,32 @@ func failure(devices []string, faults []error) error {
 	return nil
 }
 
-func (t *tool) create(path string) error {
+func (t *tool) create(ctx context.Context, path string) error {
 	seconds := func(n uint16) time.Duration { return time.Duration(n) * time.Second }
-	err := disks.Create(path, sbd.Timeouts{
+	timeouts := sbd.Timeouts{
 		Watchdog: seconds(t.watchdog),
 		Allocate: seconds(t.allocate),
 		Loop:     seconds(t.loop),
 		MsgWait:  cmp.Or(seconds(t.msgwait), 2*seconds(t.watchdog)),
-	}, t.force)
-	if err == nil {
-		t.Printf("%s has %d empty slots\n", path, sbd.MaxSlots)
 	}
-	return err
+	isDisruptive := t.force && isUsedWithOtherTimeouts(ctx, path, timeouts)
+	if err := disks.Create(path, timeouts, t.force); err != nil {
+		return err
+	}
+	t.Printf("%s has %d empty slots\n", path, sbd.MaxSlots)
+	if isDisruptive {
+		t.Errorf("warning: the timeouts of %s have changed, so a running node cannot use it until its stack restarts. "+
+			"With two_node or no-quorum-policy=ignore, such a node is reset when a peer stops. "+
+			"If such a cluster is running, restore the old timeouts, and stop all stacks before you change them.\n", path)
+	}
+	return nil
+}
+
+// isUsedWithOtherTimeouts reports whether a disk has allocated slots, and timeouts that differ from the given ones.
+func isUsedWithOtherTimeouts(ctx context.Context, path string, timeouts sbd.Timeouts) bool {
+	tables, faults := disks.Tables(ctx, clock.Runtime(), []string{path})
+	return faults[0] == nil && tables[0].Header.Timeouts != timeouts &&
+		slices.ContainsFunc(tables[0].Slots, func(s sbd.Slot) bool { return s.Used })
 }
 
 func (t *tool) dump(path string, table sbd.Table) {
