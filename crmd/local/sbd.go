@@ -50,6 +50,9 @@ type sbdState struct {
 	lastOutOfRisk     time.Duration // the last time at which all such orders were known to have ended
 	longest           time.Duration // the longest time that an SBD device may take to execute a fencing order
 	pills             []sentPill
+	// peersNeedQuorum is set if the absent nodes may believe that no partition can fence them without quorum. A change to
+	// no-quorum-policy=ignore clears it only once this node has had quorum, because the change may not have reached them.
+	peersNeedQuorum bool
 }
 
 // A sentPill describes a fence device run that sends an SBD poison pill.
@@ -283,7 +286,24 @@ func (l *Node) checkSBDWatcher(d fencing.Device, target string) error {
 	if at < 0 || !fencing.SendsPills(d.Agent) {
 		return nil
 	}
-	return l.checkSelfFencing(bySBD, all[at])
+	if err := l.checkSelfFencing(bySBD, all[at]); err != nil {
+		return err
+	}
+	if !l.Quorum.Quorate && !all[at].Ring && l.mailbox.peersNeedQuorum {
+		return fmt.Errorf("%s has no quorum, and %s keeps running if it has quorum and cannot read the SBD disks: "+
+			"restore quorum, or switch that node off and confirm that it is down with stonith_admin --confirm", l.name, target)
+	}
+	return nil
+}
+
+// noteSharedQuorumPolicy updates peersNeedQuorum. It must be called after each quorum view and each change of the configuration.
+func (l *Node) noteSharedQuorumPolicy() {
+	switch {
+	case l.whyWatchdogUnsafe() == "":
+		l.mailbox.peersNeedQuorum = true
+	case l.hasQuorum() || slices.Contains(l.Quorum.Flags, "2Node"):
+		l.mailbox.peersNeedQuorum = false
+	}
 }
 
 // usesSBDFencing reports whether the cluster itself may decide to send poison pills.

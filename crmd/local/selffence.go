@@ -58,6 +58,7 @@ func (l *Node) SyncRecords() {
 		return
 	}
 	l.noteUnseenNodes()
+	l.noteSharedQuorumPolicy()
 	l.syncOwnRecord(byWatchdog, l.wantedWatchdogRecord())
 	l.syncOwnRecord(bySBD, l.wantedSBDRecord())
 	l.records.inUse = l.syncPeerRecords() || l.isReliedOn(byWatchdog) || l.isReliedOn(bySBD)
