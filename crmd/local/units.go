@@ -14,14 +14,16 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// configuredUnits returns the sorted agent types of the resources and templates that can be systemd units.
+// configuredUnits returns the sorted agent types of the resources that can be systemd units.
 func configuredUnits(root *etree.Element) []string {
 	var types []string
-	for _, tag := range []string{"primitive", "template"} {
-		for e := range document.All(document.At(root, "configuration", "resources"), tag) {
-			if (lrmd.Agent{Class: document.Get(e, "class")}).MayBeUnit() {
-				types = append(types, document.Get(e, "type"))
-			}
+	resources := document.At(root, "configuration", "resources")
+	for e := range document.All(resources, "primitive") {
+		if id := document.Get(e, "template"); id != "" {
+			e = document.ChildWith(resources, "template", "id", id)
+		}
+		if (lrmd.Agent{Class: document.Get(e, "class")}).MayBeUnit() {
+			types = append(types, document.Get(e, "type"))
 		}
 	}
 	slices.Sort(types)

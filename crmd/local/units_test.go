@@ -17,6 +17,7 @@ func TestExecutorIsToldAboutConfiguredUnits(t *testing.T) {
 	l := nodeRunning(t, `<cib><configuration><crm_config/><nodes/><resources>
 		<primitive id="db" class="systemd" type="postgresql"/>
 		<template id="shared" class="service" type="worker"/>
+		<template id="unused" class="systemd" type="spare"/>
 		<group id="g">
 			<primitive id="ip" class="ocf" provider="heartbeat" type="IPaddr2"/>
 			<primitive id="web" class="lsb" type="apache2"/>
