@@ -33,7 +33,7 @@ func (s *resourceSet) contains(ctx context.Context, properties map[string]any) b
 	return isMarked && !neighborsIn(ctx).rulesOut(names...)
 }
 
-// neighbors gives an action the executor's view of the resources. That view is needed because a resource can be
+// neighbors holds the executor's view of the resources. That view is needed because a resource can be
 // deleted without a stop. No action runs in that case, so the unit stays in the [resourceSet] and keeps its drop-in file.
 type neighbors struct {
 	class   *Class

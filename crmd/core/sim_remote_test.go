@@ -163,6 +163,8 @@ func (n *simNode) executeRemoteAction(a step.Action) bool {
 	case step.Detach:
 		delete(n.sessions, a.On)
 		return true
+	case step.ExpectArrival: // The modeled remote executor ignores this request, as an older release does.
+		return true
 	case step.Execute:
 		on = a.On
 	case step.CancelOp:

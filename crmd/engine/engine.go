@@ -266,8 +266,14 @@ func (e *Engine) executeAction(a step.Action) {
 		e.enqueueJob(x.On, x.Resource, func(m *executorConn) { e.cancelOp(m, x) })
 	case step.ForgetRsc:
 		e.enqueueJob(x.On, x.Resource, func(m *executorConn) { e.forget(m, x) })
+	case step.ExpectArrival:
+		e.enqueueJob(x.On, x.Resource, func(m *executorConn) {
+			e.inform(m, "a migration", func() error { return lrmd.ExpectArrival(m.ctx, m.Executor, x.Resource) })
+		})
 	case step.SetUnits:
-		e.enqueueJob(x.On, "", func(m *executorConn) { e.setUnits(m, x) })
+		e.enqueueJob(x.On, "", func(m *executorConn) {
+			e.inform(m, "the configured systemd units", func() error { return lrmd.SetUnits(m.ctx, m.Executor, x.Types) })
+		})
 	case step.Metadata:
 		if m := e.machines[x.On]; m != nil {
 			e.wg.Go(func() { e.metadata(m, x) })

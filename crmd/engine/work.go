@@ -83,11 +83,11 @@ func (e *Engine) forget(m *executorConn, x step.ForgetRsc) {
 	e.post(step.Cancelled{Token: x.Token, Known: true, Err: err})
 }
 
-// setUnits only logs a failure. An older executor does not know the request, and an executor that has restarted gets
-// the list again after its snapshot.
-func (e *Engine) setUnits(m *executorConn, x step.SetUnits) {
-	if err := e.withRetries(m, func() error { return lrmd.SetUnits(m.ctx, m.Executor, x.Types) }); err != nil {
-		e.cfg.Log.Info("cannot tell an executor which systemd units are resources", "error", err)
+// inform sends a request whose answer the state machine does not need. It only logs a failure, because an executor of an
+// older release rejects such requests.
+func (e *Engine) inform(m *executorConn, subject string, send func() error) {
+	if err := e.withRetries(m, send); err != nil {
+		e.cfg.Log.Info("cannot inform an executor", "about", subject, "error", err)
 	}
 }
 

@@ -95,17 +95,6 @@ func (n *Node) Suspect(id string) {
 	}
 }
 
-// Suspects returns the resources that are only suspected to be active, in no particular order. See [Node.Suspect].
-func (n *Node) Suspects() []string {
-	var ids []string
-	for id, i := range n.instances {
-		if !i.Known() && !i.Failed && !i.Disowned {
-			ids = append(ids, id)
-		}
-	}
-	return ids
-}
-
 // InheritRole makes a resource count as promoted if a node_state element shows that the resource might be
 // promoted. The method is meant for a caller that writes a record on behalf of another node, and that does not
 // have the other node's history.

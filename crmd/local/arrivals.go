@@ -10,6 +10,7 @@ import (
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/crmd/history"
 	"github.com/quorate/quorate/crmd/peer"
+	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/crmd/wire"
 	"github.com/quorate/quorate/internal/value"
 	"github.com/quorate/quorate/transition/graph"
@@ -51,12 +52,17 @@ func (l *Node) noteMigrationOrder(m *wire.Invoke) {
 }
 
 // expectArrival lists a resource as possibly active on the target of its migration. If the migration is interrupted,
-// the scheduler then probes the target even if probes are turned off.
+// the scheduler then probes the target even if probes are turned off. A remote node's executor is told too, because its
+// record outlasts the status section.
 func (l *machine) expectArrival(migrateTo *graph.Action) {
 	if migrateTo.Primitive == nil {
 		return
 	}
-	l.history.ExpectArrival(history.Operation(migrateTo, ""))
+	op := history.Operation(migrateTo, "")
+	l.history.ExpectArrival(op)
+	if l.on != 0 && !l.leaving {
+		l.Emit(step.ExpectArrival{On: l.on, Resource: op.Resource})
+	}
 	if l.mayWriteHistory() {
 		l.listActive()
 	}

@@ -13,9 +13,9 @@ import (
 	"github.com/quorate/quorate/internal/activelist"
 )
 
-// A remote executor runs no part of a migration to its node before migrate_from. If the migration is interrupted, the
-// executor therefore reports the resource as stopped, even if the resource has arrived. Only the status section records
-// that an arrival is expected.
+// A remote executor runs no part of a migration to its node before migrate_from, so it is told when the migration is
+// ordered (see [machine.expectArrival]). It can miss that request, or run an older release. After an interrupted migration,
+// it then reports the resource as stopped even if the resource has arrived. This file handles that case.
 
 // forgetArrivals forces a probe of each resource that might have migrated to a remote node unnoticed. A resource qualifies
 // if it was migrating to the node when the node was cut off from its storage, or when the previous session ended. Every
@@ -32,9 +32,6 @@ func (l *Node) forgetArrivals(r *remote) {
 	for _, rsc := range r.history.Resources() {
 		if (lrm == nil || slices.Contains(expected, rsc.ID)) && !rsc.Active() && !history.IsPending(rsc.Last()) {
 			l.forgetOnRemote(r, rsc.ID)
-			if l.watchdog.resourcesMigrate {
-				r.history.Suspect(rsc.ID) // The node must not count as idle before the probe.
-			}
 		}
 	}
 	for _, id := range expected {

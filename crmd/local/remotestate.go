@@ -197,7 +197,7 @@ func (l *Node) eraseAttrsOfDrained(res lrmd.Result) {
 // unprobedOn returns the sorted names of the configured resources that may be active on a remote
 // node but are missing from its history. A refresh erases that history, and so does a disconnect.
 func (l *Node) unprobedOn(r *remote) []string {
-	names := slices.Concat(r.strays, r.history.Suspects())
+	names := slices.Clone(r.strays)
 	for _, rsc := range r.history.Unconfirmed() {
 		names = append(names, rsc.ID)
 	}

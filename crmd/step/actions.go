@@ -124,6 +124,11 @@ type (
 		Resource string
 		Disown   bool // the executor also stops counting the resource as active
 	}
+	// ExpectArrival tells a remote node's executor that a resource is migrating there. It has no answer.
+	ExpectArrival struct {
+		On       Machine
+		Resource string
+	}
 	// SetUnits tells an executor which systemd units are configured as resources. It has no answer.
 	SetUnits struct {
 		On    Machine
@@ -218,38 +223,39 @@ type (
 	Exit struct{ Err error }
 )
 
-func (JoinGroup) action()    {}
-func (LeaveGroup) action()   {}
-func (Send) action()         {}
-func (Write) action()        {}
-func (Attr) action()         {}
-func (StopCompute) action()  {}
-func (Compute) action()      {}
-func (Begin) action()        {}
-func (Confirm) action()      {}
-func (Abort) action()        {}
-func (Execute) action()      {}
-func (CancelOp) action()     {}
-func (ForgetRsc) action()    {}
-func (SetUnits) action()     {}
-func (Metadata) action()     {}
-func (RunFence) action()     {}
-func (Alert) action()        {}
-func (SetTimer) action()     {}
-func (StopTimer) action()    {}
-func (Reply) action()        {}
-func (Log) action()          {}
-func (StateChanged) action() {}
-func (RunEnded) action()     {}
-func (Note) action()         {}
-func (Draining) action()     {}
-func (Panic) action()        {}
-func (Exit) action()         {}
-func (Attach) action()       {}
-func (Detach) action()       {}
-func (CheckFence) action()   {}
-func (CheckAccess) action()  {}
-func (Feed) action()         {}
+func (JoinGroup) action()     {}
+func (LeaveGroup) action()    {}
+func (Send) action()          {}
+func (Write) action()         {}
+func (Attr) action()          {}
+func (StopCompute) action()   {}
+func (Compute) action()       {}
+func (Begin) action()         {}
+func (Confirm) action()       {}
+func (Abort) action()         {}
+func (Execute) action()       {}
+func (CancelOp) action()      {}
+func (ForgetRsc) action()     {}
+func (ExpectArrival) action() {}
+func (SetUnits) action()      {}
+func (Metadata) action()      {}
+func (RunFence) action()      {}
+func (Alert) action()         {}
+func (SetTimer) action()      {}
+func (StopTimer) action()     {}
+func (Reply) action()         {}
+func (Log) action()           {}
+func (StateChanged) action()  {}
+func (RunEnded) action()      {}
+func (Note) action()          {}
+func (Draining) action()      {}
+func (Panic) action()         {}
+func (Exit) action()          {}
+func (Attach) action()        {}
+func (Detach) action()        {}
+func (CheckFence) action()    {}
+func (CheckAccess) action()   {}
+func (Feed) action()          {}
 
 func (DescribeFence) action() {}
 

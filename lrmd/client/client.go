@@ -60,6 +60,12 @@ func (c *Client) Disown(ctx context.Context, resource string) error {
 	return c.errs.FromStatus(err)
 }
 
+// ExpectArrival implements [lrmd.MigrationTarget].
+func (c *Client) ExpectArrival(ctx context.Context, resource string) error {
+	_, err := c.api.ExpectArrival(ctx, &lrmdv1.ExpectArrivalRequest{Resource: resource})
+	return c.errs.FromStatus(err)
+}
+
 // SetUnits implements [lrmd.UnitSetter].
 func (c *Client) SetUnits(ctx context.Context, types []string) error {
 	_, err := c.api.SetUnits(ctx, &lrmdv1.SetUnitsRequest{Types: types})

@@ -6,6 +6,7 @@ package conformance
 import (
 	"context"
 	"errors"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -42,6 +43,7 @@ func Test(t *testing.T, open func(t *testing.T) Subject) {
 		"RecurringOperationReportsChanges":     testRecurringReportsChanges,
 		"CanceledRunReportsResult":             testCanceledRunReportsResult,
 		"ForgetEndsRecurringAndDropsHistory":   testForget,
+		"ExpectedArrivalIsStray":               testExpectArrival,
 		"SnapshotThenResults":                  testSnapshotThenResults,
 		"SentinelErrorsArePreserved":           testSentinelErrors,
 		"ListsAndMetadata":                     testListsAndMetadata,
@@ -306,6 +308,33 @@ func testForget(t *testing.T, s *session) {
 	}
 	if snap := s.watch().Snapshot(); len(snap.Results) != 0 {
 		t.Errorf("results remain after forgetting all resources: %+v", snap)
+	}
+}
+
+func testExpectArrival(t *testing.T, s *session) {
+	target, ok := s.Executor.(lrmd.MigrationTarget)
+	if !ok {
+		t.Skip("the executor does not implement the optional interface MigrationTarget")
+	}
+	s.Double.Answer("start", exitedWith(0))
+	s.Double.Answer("monitor", exitedWith(agents.NotRunning))
+	w := s.watch()
+	for _, op := range []lrmd.Op{Op("vm", "monitor", 0), Op("web", "start", 0)} {
+		s.execute(op)
+		s.next(w)
+		if err := target.ExpectArrival(s.ctx, op.Resource); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if snap := s.watch().Snapshot(); !slices.Equal(snap.Strays, []string{"vm"}) || len(snap.Results) != 1 {
+		t.Errorf("got the snapshot %+v, want the stopped vm as a stray and only the result of the running web", snap)
+	}
+	probe := Op("vm", "monitor", 0)
+	probe.UserData += "-second" // A request with the old key would count as a retry.
+	s.execute(probe)
+	s.next(w)
+	if strays := s.watch().Snapshot().Strays; len(strays) > 0 {
+		t.Errorf("the strays %v remain after a probe", strays)
 	}
 }
 

@@ -25,5 +25,15 @@ func (c *Core) Disown(now time.Duration, name string) []Output {
 	return c.takeOutputs()
 }
 
+// ExpectArrival deletes a resource's history and records that the resource may be active. See [lrmd.MigrationTarget].
+func (c *Core) ExpectArrival(name string) []Output {
+	if _, mayBeActive := c.instances[name]; !mayBeActive && name != "" {
+		c.instances.Suspect(name)
+		c.emit(Save{Change{Instance: &lrmd.Instance{Resource: name}}})
+		c.deleteHistory(name)
+	}
+	return c.takeOutputs()
+}
+
 // Instances returns the resources that may be active, including the disowned ones, in no particular order.
 func (c *Core) Instances() iter.Seq[lrmd.Instance] { return maps.Values(c.instances) }

@@ -16,3 +16,8 @@ func (e *Executor) Release(ctx context.Context) error {
 func (e *Executor) Disown(ctx context.Context, resource string) error {
 	return e.runInLoop(ctx, func() { e.apply(e.core.Disown(e.cfg.Clock.Now(), resource)) })
 }
+
+// ExpectArrival implements [lrmd.MigrationTarget].
+func (e *Executor) ExpectArrival(ctx context.Context, resource string) error {
+	return e.runInLoop(ctx, func() { e.apply(e.core.ExpectArrival(resource)) })
+}

@@ -19,20 +19,21 @@ import (
 // as root or reveal their parameters require administrator access.
 func Methods() ipc.MethodTable {
 	return ipc.MethodTable{
-		lrmdv1.Executor_Execute_FullMethodName:   ipc.AccessAdmin,
-		lrmdv1.Executor_Cancel_FullMethodName:    ipc.AccessAdmin,
-		lrmdv1.Executor_Forget_FullMethodName:    ipc.AccessAdmin,
-		lrmdv1.Executor_SetUnits_FullMethodName:  ipc.AccessAdmin,
-		lrmdv1.Executor_Watch_FullMethodName:     ipc.AccessAdmin,
-		lrmdv1.Executor_Fence_FullMethodName:     ipc.AccessAdmin,
-		lrmdv1.Executor_Reset_FullMethodName:     ipc.AccessAdmin,
-		lrmdv1.Executor_Alert_FullMethodName:     ipc.AccessAdmin,
-		lrmdv1.Executor_Feed_FullMethodName:      ipc.AccessAdmin,
-		lrmdv1.Executor_Vouch_FullMethodName:     ipc.AccessAdmin,
-		lrmdv1.Executor_Metadata_FullMethodName:  ipc.AccessRead,
-		lrmdv1.Executor_Agents_FullMethodName:    ipc.AccessRead,
-		lrmdv1.Executor_Providers_FullMethodName: ipc.AccessRead,
-		lrmdv1.Executor_Classes_FullMethodName:   ipc.AccessRead,
+		lrmdv1.Executor_Execute_FullMethodName:       ipc.AccessAdmin,
+		lrmdv1.Executor_Cancel_FullMethodName:        ipc.AccessAdmin,
+		lrmdv1.Executor_Forget_FullMethodName:        ipc.AccessAdmin,
+		lrmdv1.Executor_ExpectArrival_FullMethodName: ipc.AccessAdmin,
+		lrmdv1.Executor_SetUnits_FullMethodName:      ipc.AccessAdmin,
+		lrmdv1.Executor_Watch_FullMethodName:         ipc.AccessAdmin,
+		lrmdv1.Executor_Fence_FullMethodName:         ipc.AccessAdmin,
+		lrmdv1.Executor_Reset_FullMethodName:         ipc.AccessAdmin,
+		lrmdv1.Executor_Alert_FullMethodName:         ipc.AccessAdmin,
+		lrmdv1.Executor_Feed_FullMethodName:          ipc.AccessAdmin,
+		lrmdv1.Executor_Vouch_FullMethodName:         ipc.AccessAdmin,
+		lrmdv1.Executor_Metadata_FullMethodName:      ipc.AccessRead,
+		lrmdv1.Executor_Agents_FullMethodName:        ipc.AccessRead,
+		lrmdv1.Executor_Providers_FullMethodName:     ipc.AccessRead,
+		lrmdv1.Executor_Classes_FullMethodName:       ipc.AccessRead,
 	}
 }
 
@@ -88,6 +89,10 @@ func (s *service) Forget(ctx context.Context, req *lrmdv1.ForgetRequest) (*lrmdv
 		return &lrmdv1.ForgetResponse{}, lrmd.Disown(ctx, s.e, req.GetResource())
 	}
 	return &lrmdv1.ForgetResponse{}, s.e.Forget(ctx, req.GetResource())
+}
+
+func (s *service) ExpectArrival(ctx context.Context, req *lrmdv1.ExpectArrivalRequest) (*lrmdv1.ExpectArrivalResponse, error) {
+	return &lrmdv1.ExpectArrivalResponse{}, lrmd.ExpectArrival(ctx, s.e, req.GetResource())
 }
 
 func (s *service) SetUnits(ctx context.Context, req *lrmdv1.SetUnitsRequest) (*lrmdv1.SetUnitsResponse, error) {

@@ -823,6 +823,88 @@ func (*ForgetResponse) Descriptor() ([]byte, []int) {
 	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{10}
 }
 
+// ExpectArrivalRequest names the resource that is migrating.
+type ExpectArrivalRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Resource      string                 `protobuf:"bytes,1,opt,name=resource,proto3" json:"resource,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ExpectArrivalRequest) Reset() {
+	*x = ExpectArrivalRequest{}
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[11]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ExpectArrivalRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ExpectArrivalRequest) ProtoMessage() {}
+
+func (x *ExpectArrivalRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[11]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ExpectArrivalRequest.ProtoReflect.Descriptor instead.
+func (*ExpectArrivalRequest) Descriptor() ([]byte, []int) {
+	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{11}
+}
+
+func (x *ExpectArrivalRequest) GetResource() string {
+	if x != nil {
+		return x.Resource
+	}
+	return ""
+}
+
+// ExpectArrivalResponse is empty.
+type ExpectArrivalResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ExpectArrivalResponse) Reset() {
+	*x = ExpectArrivalResponse{}
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ExpectArrivalResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ExpectArrivalResponse) ProtoMessage() {}
+
+func (x *ExpectArrivalResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ExpectArrivalResponse.ProtoReflect.Descriptor instead.
+func (*ExpectArrivalResponse) Descriptor() ([]byte, []int) {
+	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{12}
+}
+
 // SetUnitsRequest holds the agent types of all systemd, service and lsb resources in the
 // cluster's configuration.
 type SetUnitsRequest struct {
@@ -834,7 +916,7 @@ type SetUnitsRequest struct {
 
 func (x *SetUnitsRequest) Reset() {
 	*x = SetUnitsRequest{}
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[11]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -846,7 +928,7 @@ func (x *SetUnitsRequest) String() string {
 func (*SetUnitsRequest) ProtoMessage() {}
 
 func (x *SetUnitsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[11]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -859,7 +941,7 @@ func (x *SetUnitsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetUnitsRequest.ProtoReflect.Descriptor instead.
 func (*SetUnitsRequest) Descriptor() ([]byte, []int) {
-	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{11}
+	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *SetUnitsRequest) GetTypes() []string {
@@ -878,7 +960,7 @@ type SetUnitsResponse struct {
 
 func (x *SetUnitsResponse) Reset() {
 	*x = SetUnitsResponse{}
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[12]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -890,7 +972,7 @@ func (x *SetUnitsResponse) String() string {
 func (*SetUnitsResponse) ProtoMessage() {}
 
 func (x *SetUnitsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[12]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -903,7 +985,7 @@ func (x *SetUnitsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetUnitsResponse.ProtoReflect.Descriptor instead.
 func (*SetUnitsResponse) Descriptor() ([]byte, []int) {
-	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{12}
+	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{14}
 }
 
 // WatchRequest is empty.
@@ -915,7 +997,7 @@ type WatchRequest struct {
 
 func (x *WatchRequest) Reset() {
 	*x = WatchRequest{}
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[13]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -927,7 +1009,7 @@ func (x *WatchRequest) String() string {
 func (*WatchRequest) ProtoMessage() {}
 
 func (x *WatchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[13]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -940,7 +1022,7 @@ func (x *WatchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchRequest.ProtoReflect.Descriptor instead.
 func (*WatchRequest) Descriptor() ([]byte, []int) {
-	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{13}
+	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{15}
 }
 
 // WatchResponse is either a snapshot, which is sent once at the start, or a result.
@@ -959,7 +1041,7 @@ type WatchResponse struct {
 
 func (x *WatchResponse) Reset() {
 	*x = WatchResponse{}
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[14]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -971,7 +1053,7 @@ func (x *WatchResponse) String() string {
 func (*WatchResponse) ProtoMessage() {}
 
 func (x *WatchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[14]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -984,7 +1066,7 @@ func (x *WatchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchResponse.ProtoReflect.Descriptor instead.
 func (*WatchResponse) Descriptor() ([]byte, []int) {
-	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{14}
+	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *WatchResponse) GetEvent() isWatchResponse_Event {
@@ -1038,7 +1120,7 @@ type MetadataRequest struct {
 
 func (x *MetadataRequest) Reset() {
 	*x = MetadataRequest{}
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[15]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1050,7 +1132,7 @@ func (x *MetadataRequest) String() string {
 func (*MetadataRequest) ProtoMessage() {}
 
 func (x *MetadataRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[15]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1063,7 +1145,7 @@ func (x *MetadataRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MetadataRequest.ProtoReflect.Descriptor instead.
 func (*MetadataRequest) Descriptor() ([]byte, []int) {
-	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{15}
+	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *MetadataRequest) GetAgent() *Agent {
@@ -1083,7 +1165,7 @@ type MetadataResponse struct {
 
 func (x *MetadataResponse) Reset() {
 	*x = MetadataResponse{}
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[16]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1095,7 +1177,7 @@ func (x *MetadataResponse) String() string {
 func (*MetadataResponse) ProtoMessage() {}
 
 func (x *MetadataResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[16]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1108,7 +1190,7 @@ func (x *MetadataResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MetadataResponse.ProtoReflect.Descriptor instead.
 func (*MetadataResponse) Descriptor() ([]byte, []int) {
-	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{16}
+	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *MetadataResponse) GetXml() string {
@@ -1129,7 +1211,7 @@ type AgentsRequest struct {
 
 func (x *AgentsRequest) Reset() {
 	*x = AgentsRequest{}
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[17]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1141,7 +1223,7 @@ func (x *AgentsRequest) String() string {
 func (*AgentsRequest) ProtoMessage() {}
 
 func (x *AgentsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[17]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1154,7 +1236,7 @@ func (x *AgentsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AgentsRequest.ProtoReflect.Descriptor instead.
 func (*AgentsRequest) Descriptor() ([]byte, []int) {
-	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{17}
+	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *AgentsRequest) GetClass() string {
@@ -1181,7 +1263,7 @@ type ProvidersRequest struct {
 
 func (x *ProvidersRequest) Reset() {
 	*x = ProvidersRequest{}
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[18]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1193,7 +1275,7 @@ func (x *ProvidersRequest) String() string {
 func (*ProvidersRequest) ProtoMessage() {}
 
 func (x *ProvidersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[18]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1206,7 +1288,7 @@ func (x *ProvidersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProvidersRequest.ProtoReflect.Descriptor instead.
 func (*ProvidersRequest) Descriptor() ([]byte, []int) {
-	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{18}
+	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *ProvidersRequest) GetType() string {
@@ -1225,7 +1307,7 @@ type ClassesRequest struct {
 
 func (x *ClassesRequest) Reset() {
 	*x = ClassesRequest{}
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[19]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1237,7 +1319,7 @@ func (x *ClassesRequest) String() string {
 func (*ClassesRequest) ProtoMessage() {}
 
 func (x *ClassesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[19]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1250,7 +1332,7 @@ func (x *ClassesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClassesRequest.ProtoReflect.Descriptor instead.
 func (*ClassesRequest) Descriptor() ([]byte, []int) {
-	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{19}
+	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{21}
 }
 
 // NamesResponse is a sorted list of names.
@@ -1263,7 +1345,7 @@ type NamesResponse struct {
 
 func (x *NamesResponse) Reset() {
 	*x = NamesResponse{}
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[20]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1275,7 +1357,7 @@ func (x *NamesResponse) String() string {
 func (*NamesResponse) ProtoMessage() {}
 
 func (x *NamesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[20]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1288,7 +1370,7 @@ func (x *NamesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NamesResponse.ProtoReflect.Descriptor instead.
 func (*NamesResponse) Descriptor() ([]byte, []int) {
-	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{20}
+	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *NamesResponse) GetNames() []string {
@@ -1323,7 +1405,7 @@ type FenceRequest struct {
 
 func (x *FenceRequest) Reset() {
 	*x = FenceRequest{}
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[21]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1335,7 +1417,7 @@ func (x *FenceRequest) String() string {
 func (*FenceRequest) ProtoMessage() {}
 
 func (x *FenceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[21]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1348,7 +1430,7 @@ func (x *FenceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FenceRequest.ProtoReflect.Descriptor instead.
 func (*FenceRequest) Descriptor() ([]byte, []int) {
-	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{21}
+	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *FenceRequest) GetDevice() string {
@@ -1423,7 +1505,7 @@ type FenceResponse struct {
 
 func (x *FenceResponse) Reset() {
 	*x = FenceResponse{}
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[22]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1435,7 +1517,7 @@ func (x *FenceResponse) String() string {
 func (*FenceResponse) ProtoMessage() {}
 
 func (x *FenceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[22]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1448,7 +1530,7 @@ func (x *FenceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FenceResponse.ProtoReflect.Descriptor instead.
 func (*FenceResponse) Descriptor() ([]byte, []int) {
-	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{22}
+	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *FenceResponse) GetExitCode() int32 {
@@ -1488,7 +1570,7 @@ type ResetRequest struct {
 
 func (x *ResetRequest) Reset() {
 	*x = ResetRequest{}
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[23]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1500,7 +1582,7 @@ func (x *ResetRequest) String() string {
 func (*ResetRequest) ProtoMessage() {}
 
 func (x *ResetRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[23]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1513,7 +1595,7 @@ func (x *ResetRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResetRequest.ProtoReflect.Descriptor instead.
 func (*ResetRequest) Descriptor() ([]byte, []int) {
-	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{23}
+	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{25}
 }
 
 // ResetResponse is empty.
@@ -1525,7 +1607,7 @@ type ResetResponse struct {
 
 func (x *ResetResponse) Reset() {
 	*x = ResetResponse{}
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[24]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1537,7 +1619,7 @@ func (x *ResetResponse) String() string {
 func (*ResetResponse) ProtoMessage() {}
 
 func (x *ResetResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[24]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1550,7 +1632,7 @@ func (x *ResetResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResetResponse.ProtoReflect.Descriptor instead.
 func (*ResetResponse) Descriptor() ([]byte, []int) {
-	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{24}
+	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{26}
 }
 
 // AlertRequest is an event for one alert agent.
@@ -1570,7 +1652,7 @@ type AlertRequest struct {
 
 func (x *AlertRequest) Reset() {
 	*x = AlertRequest{}
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[25]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1582,7 +1664,7 @@ func (x *AlertRequest) String() string {
 func (*AlertRequest) ProtoMessage() {}
 
 func (x *AlertRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[25]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1595,7 +1677,7 @@ func (x *AlertRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AlertRequest.ProtoReflect.Descriptor instead.
 func (*AlertRequest) Descriptor() ([]byte, []int) {
-	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{25}
+	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *AlertRequest) GetId() string {
@@ -1635,7 +1717,7 @@ type AlertResponse struct {
 
 func (x *AlertResponse) Reset() {
 	*x = AlertResponse{}
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[26]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1647,7 +1729,7 @@ func (x *AlertResponse) String() string {
 func (*AlertResponse) ProtoMessage() {}
 
 func (x *AlertResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[26]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1660,7 +1742,7 @@ func (x *AlertResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AlertResponse.ProtoReflect.Descriptor instead.
 func (*AlertResponse) Descriptor() ([]byte, []int) {
-	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{26}
+	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{28}
 }
 
 // FeedRequest sets the watchdog's timeout.
@@ -1676,7 +1758,7 @@ type FeedRequest struct {
 
 func (x *FeedRequest) Reset() {
 	*x = FeedRequest{}
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[27]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1688,7 +1770,7 @@ func (x *FeedRequest) String() string {
 func (*FeedRequest) ProtoMessage() {}
 
 func (x *FeedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[27]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1701,7 +1783,7 @@ func (x *FeedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FeedRequest.ProtoReflect.Descriptor instead.
 func (*FeedRequest) Descriptor() ([]byte, []int) {
-	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{27}
+	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *FeedRequest) GetTimeout() *durationpb.Duration {
@@ -1728,7 +1810,7 @@ type FeedResponse struct {
 
 func (x *FeedResponse) Reset() {
 	*x = FeedResponse{}
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[28]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1740,7 +1822,7 @@ func (x *FeedResponse) String() string {
 func (*FeedResponse) ProtoMessage() {}
 
 func (x *FeedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[28]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1753,7 +1835,7 @@ func (x *FeedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FeedResponse.ProtoReflect.Descriptor instead.
 func (*FeedResponse) Descriptor() ([]byte, []int) {
-	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{28}
+	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *FeedResponse) GetName() string {
@@ -1782,7 +1864,7 @@ type VouchRequest struct {
 
 func (x *VouchRequest) Reset() {
 	*x = VouchRequest{}
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[29]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1794,7 +1876,7 @@ func (x *VouchRequest) String() string {
 func (*VouchRequest) ProtoMessage() {}
 
 func (x *VouchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[29]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1807,7 +1889,7 @@ func (x *VouchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VouchRequest.ProtoReflect.Descriptor instead.
 func (*VouchRequest) Descriptor() ([]byte, []int) {
-	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{29}
+	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *VouchRequest) GetSound() bool {
@@ -1856,7 +1938,7 @@ type VouchResponse struct {
 
 func (x *VouchResponse) Reset() {
 	*x = VouchResponse{}
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[30]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1868,7 +1950,7 @@ func (x *VouchResponse) String() string {
 func (*VouchResponse) ProtoMessage() {}
 
 func (x *VouchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[30]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1881,7 +1963,7 @@ func (x *VouchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VouchResponse.ProtoReflect.Descriptor instead.
 func (*VouchResponse) Descriptor() ([]byte, []int) {
-	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{30}
+	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *VouchResponse) GetWatcher() string {
@@ -1966,7 +2048,10 @@ const file_lrmd_v1_lrmd_proto_rawDesc = "" +
 	"\rForgetRequest\x12\x1a\n" +
 	"\bresource\x18\x01 \x01(\tR\bresource\x12\x16\n" +
 	"\x06disown\x18\x02 \x01(\bR\x06disown\"\x10\n" +
-	"\x0eForgetResponse\"'\n" +
+	"\x0eForgetResponse\"2\n" +
+	"\x14ExpectArrivalRequest\x12\x1a\n" +
+	"\bresource\x18\x01 \x01(\tR\bresource\"\x17\n" +
+	"\x15ExpectArrivalResponse\"'\n" +
 	"\x0fSetUnitsRequest\x12\x14\n" +
 	"\x05types\x18\x01 \x03(\tR\x05types\"\x12\n" +
 	"\x10SetUnitsResponse\"\x0e\n" +
@@ -2028,11 +2113,12 @@ const file_lrmd_v1_lrmd_proto_rawDesc = "" +
 	"\x04slot\x18\x04 \x01(\tR\x04slot\x12\x1a\n" +
 	"\bdetached\x18\x05 \x01(\bR\bdetached\")\n" +
 	"\rVouchResponse\x12\x18\n" +
-	"\awatcher\x18\x01 \x01(\tR\awatcher2\xc5\x06\n" +
+	"\awatcher\x18\x01 \x01(\tR\awatcher2\x95\a\n" +
 	"\bExecutor\x12<\n" +
 	"\aExecute\x12\x17.lrmd.v1.ExecuteRequest\x1a\x18.lrmd.v1.ExecuteResponse\x129\n" +
 	"\x06Cancel\x12\x16.lrmd.v1.CancelRequest\x1a\x17.lrmd.v1.CancelResponse\x129\n" +
-	"\x06Forget\x12\x16.lrmd.v1.ForgetRequest\x1a\x17.lrmd.v1.ForgetResponse\x12?\n" +
+	"\x06Forget\x12\x16.lrmd.v1.ForgetRequest\x1a\x17.lrmd.v1.ForgetResponse\x12N\n" +
+	"\rExpectArrival\x12\x1d.lrmd.v1.ExpectArrivalRequest\x1a\x1e.lrmd.v1.ExpectArrivalResponse\x12?\n" +
 	"\bSetUnits\x12\x18.lrmd.v1.SetUnitsRequest\x1a\x19.lrmd.v1.SetUnitsResponse\x128\n" +
 	"\x05Watch\x12\x15.lrmd.v1.WatchRequest\x1a\x16.lrmd.v1.WatchResponse0\x01\x12?\n" +
 	"\bMetadata\x12\x18.lrmd.v1.MetadataRequest\x1a\x19.lrmd.v1.MetadataResponse\x128\n" +
@@ -2057,7 +2143,7 @@ func file_lrmd_v1_lrmd_proto_rawDescGZIP() []byte {
 	return file_lrmd_v1_lrmd_proto_rawDescData
 }
 
-var file_lrmd_v1_lrmd_proto_msgTypes = make([]protoimpl.MessageInfo, 37)
+var file_lrmd_v1_lrmd_proto_msgTypes = make([]protoimpl.MessageInfo, 39)
 var file_lrmd_v1_lrmd_proto_goTypes = []any{
 	(*Agent)(nil),                 // 0: lrmd.v1.Agent
 	(*Op)(nil),                    // 1: lrmd.v1.Op
@@ -2070,97 +2156,101 @@ var file_lrmd_v1_lrmd_proto_goTypes = []any{
 	(*CancelResponse)(nil),        // 8: lrmd.v1.CancelResponse
 	(*ForgetRequest)(nil),         // 9: lrmd.v1.ForgetRequest
 	(*ForgetResponse)(nil),        // 10: lrmd.v1.ForgetResponse
-	(*SetUnitsRequest)(nil),       // 11: lrmd.v1.SetUnitsRequest
-	(*SetUnitsResponse)(nil),      // 12: lrmd.v1.SetUnitsResponse
-	(*WatchRequest)(nil),          // 13: lrmd.v1.WatchRequest
-	(*WatchResponse)(nil),         // 14: lrmd.v1.WatchResponse
-	(*MetadataRequest)(nil),       // 15: lrmd.v1.MetadataRequest
-	(*MetadataResponse)(nil),      // 16: lrmd.v1.MetadataResponse
-	(*AgentsRequest)(nil),         // 17: lrmd.v1.AgentsRequest
-	(*ProvidersRequest)(nil),      // 18: lrmd.v1.ProvidersRequest
-	(*ClassesRequest)(nil),        // 19: lrmd.v1.ClassesRequest
-	(*NamesResponse)(nil),         // 20: lrmd.v1.NamesResponse
-	(*FenceRequest)(nil),          // 21: lrmd.v1.FenceRequest
-	(*FenceResponse)(nil),         // 22: lrmd.v1.FenceResponse
-	(*ResetRequest)(nil),          // 23: lrmd.v1.ResetRequest
-	(*ResetResponse)(nil),         // 24: lrmd.v1.ResetResponse
-	(*AlertRequest)(nil),          // 25: lrmd.v1.AlertRequest
-	(*AlertResponse)(nil),         // 26: lrmd.v1.AlertResponse
-	(*FeedRequest)(nil),           // 27: lrmd.v1.FeedRequest
-	(*FeedResponse)(nil),          // 28: lrmd.v1.FeedResponse
-	(*VouchRequest)(nil),          // 29: lrmd.v1.VouchRequest
-	(*VouchResponse)(nil),         // 30: lrmd.v1.VouchResponse
-	nil,                           // 31: lrmd.v1.Op.ParamsEntry
-	nil,                           // 32: lrmd.v1.Instance.ParamsEntry
-	nil,                           // 33: lrmd.v1.Instance.ReloadedEntry
-	nil,                           // 34: lrmd.v1.Instance.ProbedEntry
-	nil,                           // 35: lrmd.v1.FenceRequest.ParamsEntry
-	nil,                           // 36: lrmd.v1.AlertRequest.EnvEntry
-	(*durationpb.Duration)(nil),   // 37: google.protobuf.Duration
-	(*timestamppb.Timestamp)(nil), // 38: google.protobuf.Timestamp
+	(*ExpectArrivalRequest)(nil),  // 11: lrmd.v1.ExpectArrivalRequest
+	(*ExpectArrivalResponse)(nil), // 12: lrmd.v1.ExpectArrivalResponse
+	(*SetUnitsRequest)(nil),       // 13: lrmd.v1.SetUnitsRequest
+	(*SetUnitsResponse)(nil),      // 14: lrmd.v1.SetUnitsResponse
+	(*WatchRequest)(nil),          // 15: lrmd.v1.WatchRequest
+	(*WatchResponse)(nil),         // 16: lrmd.v1.WatchResponse
+	(*MetadataRequest)(nil),       // 17: lrmd.v1.MetadataRequest
+	(*MetadataResponse)(nil),      // 18: lrmd.v1.MetadataResponse
+	(*AgentsRequest)(nil),         // 19: lrmd.v1.AgentsRequest
+	(*ProvidersRequest)(nil),      // 20: lrmd.v1.ProvidersRequest
+	(*ClassesRequest)(nil),        // 21: lrmd.v1.ClassesRequest
+	(*NamesResponse)(nil),         // 22: lrmd.v1.NamesResponse
+	(*FenceRequest)(nil),          // 23: lrmd.v1.FenceRequest
+	(*FenceResponse)(nil),         // 24: lrmd.v1.FenceResponse
+	(*ResetRequest)(nil),          // 25: lrmd.v1.ResetRequest
+	(*ResetResponse)(nil),         // 26: lrmd.v1.ResetResponse
+	(*AlertRequest)(nil),          // 27: lrmd.v1.AlertRequest
+	(*AlertResponse)(nil),         // 28: lrmd.v1.AlertResponse
+	(*FeedRequest)(nil),           // 29: lrmd.v1.FeedRequest
+	(*FeedResponse)(nil),          // 30: lrmd.v1.FeedResponse
+	(*VouchRequest)(nil),          // 31: lrmd.v1.VouchRequest
+	(*VouchResponse)(nil),         // 32: lrmd.v1.VouchResponse
+	nil,                           // 33: lrmd.v1.Op.ParamsEntry
+	nil,                           // 34: lrmd.v1.Instance.ParamsEntry
+	nil,                           // 35: lrmd.v1.Instance.ReloadedEntry
+	nil,                           // 36: lrmd.v1.Instance.ProbedEntry
+	nil,                           // 37: lrmd.v1.FenceRequest.ParamsEntry
+	nil,                           // 38: lrmd.v1.AlertRequest.EnvEntry
+	(*durationpb.Duration)(nil),   // 39: google.protobuf.Duration
+	(*timestamppb.Timestamp)(nil), // 40: google.protobuf.Timestamp
 }
 var file_lrmd_v1_lrmd_proto_depIdxs = []int32{
 	0,  // 0: lrmd.v1.Op.agent:type_name -> lrmd.v1.Agent
-	37, // 1: lrmd.v1.Op.interval:type_name -> google.protobuf.Duration
-	37, // 2: lrmd.v1.Op.timeout:type_name -> google.protobuf.Duration
-	37, // 3: lrmd.v1.Op.start_delay:type_name -> google.protobuf.Duration
-	31, // 4: lrmd.v1.Op.params:type_name -> lrmd.v1.Op.ParamsEntry
+	39, // 1: lrmd.v1.Op.interval:type_name -> google.protobuf.Duration
+	39, // 2: lrmd.v1.Op.timeout:type_name -> google.protobuf.Duration
+	39, // 3: lrmd.v1.Op.start_delay:type_name -> google.protobuf.Duration
+	33, // 4: lrmd.v1.Op.params:type_name -> lrmd.v1.Op.ParamsEntry
 	1,  // 5: lrmd.v1.Result.op:type_name -> lrmd.v1.Op
-	38, // 6: lrmd.v1.Result.started:type_name -> google.protobuf.Timestamp
-	38, // 7: lrmd.v1.Result.ended:type_name -> google.protobuf.Timestamp
-	37, // 8: lrmd.v1.Result.queued:type_name -> google.protobuf.Duration
-	37, // 9: lrmd.v1.Result.ran:type_name -> google.protobuf.Duration
+	40, // 6: lrmd.v1.Result.started:type_name -> google.protobuf.Timestamp
+	40, // 7: lrmd.v1.Result.ended:type_name -> google.protobuf.Timestamp
+	39, // 8: lrmd.v1.Result.queued:type_name -> google.protobuf.Duration
+	39, // 9: lrmd.v1.Result.ran:type_name -> google.protobuf.Duration
 	2,  // 10: lrmd.v1.Snapshot.results:type_name -> lrmd.v1.Result
 	1,  // 11: lrmd.v1.Snapshot.recurring:type_name -> lrmd.v1.Op
 	1,  // 12: lrmd.v1.Snapshot.in_flight:type_name -> lrmd.v1.Op
 	4,  // 13: lrmd.v1.Snapshot.instances:type_name -> lrmd.v1.Instance
 	0,  // 14: lrmd.v1.Instance.agent:type_name -> lrmd.v1.Agent
-	32, // 15: lrmd.v1.Instance.params:type_name -> lrmd.v1.Instance.ParamsEntry
-	33, // 16: lrmd.v1.Instance.reloaded:type_name -> lrmd.v1.Instance.ReloadedEntry
-	34, // 17: lrmd.v1.Instance.probed:type_name -> lrmd.v1.Instance.ProbedEntry
+	34, // 15: lrmd.v1.Instance.params:type_name -> lrmd.v1.Instance.ParamsEntry
+	35, // 16: lrmd.v1.Instance.reloaded:type_name -> lrmd.v1.Instance.ReloadedEntry
+	36, // 17: lrmd.v1.Instance.probed:type_name -> lrmd.v1.Instance.ProbedEntry
 	1,  // 18: lrmd.v1.ExecuteRequest.op:type_name -> lrmd.v1.Op
-	37, // 19: lrmd.v1.CancelRequest.interval:type_name -> google.protobuf.Duration
+	39, // 19: lrmd.v1.CancelRequest.interval:type_name -> google.protobuf.Duration
 	3,  // 20: lrmd.v1.WatchResponse.snapshot:type_name -> lrmd.v1.Snapshot
 	2,  // 21: lrmd.v1.WatchResponse.result:type_name -> lrmd.v1.Result
 	0,  // 22: lrmd.v1.MetadataRequest.agent:type_name -> lrmd.v1.Agent
-	35, // 23: lrmd.v1.FenceRequest.params:type_name -> lrmd.v1.FenceRequest.ParamsEntry
-	37, // 24: lrmd.v1.FenceRequest.timeout:type_name -> google.protobuf.Duration
-	37, // 25: lrmd.v1.FenceRequest.deadline:type_name -> google.protobuf.Duration
-	36, // 26: lrmd.v1.AlertRequest.env:type_name -> lrmd.v1.AlertRequest.EnvEntry
-	37, // 27: lrmd.v1.AlertRequest.timeout:type_name -> google.protobuf.Duration
-	37, // 28: lrmd.v1.FeedRequest.timeout:type_name -> google.protobuf.Duration
-	37, // 29: lrmd.v1.FeedRequest.deadline:type_name -> google.protobuf.Duration
-	37, // 30: lrmd.v1.VouchRequest.deadline:type_name -> google.protobuf.Duration
+	37, // 23: lrmd.v1.FenceRequest.params:type_name -> lrmd.v1.FenceRequest.ParamsEntry
+	39, // 24: lrmd.v1.FenceRequest.timeout:type_name -> google.protobuf.Duration
+	39, // 25: lrmd.v1.FenceRequest.deadline:type_name -> google.protobuf.Duration
+	38, // 26: lrmd.v1.AlertRequest.env:type_name -> lrmd.v1.AlertRequest.EnvEntry
+	39, // 27: lrmd.v1.AlertRequest.timeout:type_name -> google.protobuf.Duration
+	39, // 28: lrmd.v1.FeedRequest.timeout:type_name -> google.protobuf.Duration
+	39, // 29: lrmd.v1.FeedRequest.deadline:type_name -> google.protobuf.Duration
+	39, // 30: lrmd.v1.VouchRequest.deadline:type_name -> google.protobuf.Duration
 	5,  // 31: lrmd.v1.Executor.Execute:input_type -> lrmd.v1.ExecuteRequest
 	7,  // 32: lrmd.v1.Executor.Cancel:input_type -> lrmd.v1.CancelRequest
 	9,  // 33: lrmd.v1.Executor.Forget:input_type -> lrmd.v1.ForgetRequest
-	11, // 34: lrmd.v1.Executor.SetUnits:input_type -> lrmd.v1.SetUnitsRequest
-	13, // 35: lrmd.v1.Executor.Watch:input_type -> lrmd.v1.WatchRequest
-	15, // 36: lrmd.v1.Executor.Metadata:input_type -> lrmd.v1.MetadataRequest
-	17, // 37: lrmd.v1.Executor.Agents:input_type -> lrmd.v1.AgentsRequest
-	18, // 38: lrmd.v1.Executor.Providers:input_type -> lrmd.v1.ProvidersRequest
-	19, // 39: lrmd.v1.Executor.Classes:input_type -> lrmd.v1.ClassesRequest
-	21, // 40: lrmd.v1.Executor.Fence:input_type -> lrmd.v1.FenceRequest
-	23, // 41: lrmd.v1.Executor.Reset:input_type -> lrmd.v1.ResetRequest
-	25, // 42: lrmd.v1.Executor.Alert:input_type -> lrmd.v1.AlertRequest
-	27, // 43: lrmd.v1.Executor.Feed:input_type -> lrmd.v1.FeedRequest
-	29, // 44: lrmd.v1.Executor.Vouch:input_type -> lrmd.v1.VouchRequest
-	6,  // 45: lrmd.v1.Executor.Execute:output_type -> lrmd.v1.ExecuteResponse
-	8,  // 46: lrmd.v1.Executor.Cancel:output_type -> lrmd.v1.CancelResponse
-	10, // 47: lrmd.v1.Executor.Forget:output_type -> lrmd.v1.ForgetResponse
-	12, // 48: lrmd.v1.Executor.SetUnits:output_type -> lrmd.v1.SetUnitsResponse
-	14, // 49: lrmd.v1.Executor.Watch:output_type -> lrmd.v1.WatchResponse
-	16, // 50: lrmd.v1.Executor.Metadata:output_type -> lrmd.v1.MetadataResponse
-	20, // 51: lrmd.v1.Executor.Agents:output_type -> lrmd.v1.NamesResponse
-	20, // 52: lrmd.v1.Executor.Providers:output_type -> lrmd.v1.NamesResponse
-	20, // 53: lrmd.v1.Executor.Classes:output_type -> lrmd.v1.NamesResponse
-	22, // 54: lrmd.v1.Executor.Fence:output_type -> lrmd.v1.FenceResponse
-	24, // 55: lrmd.v1.Executor.Reset:output_type -> lrmd.v1.ResetResponse
-	26, // 56: lrmd.v1.Executor.Alert:output_type -> lrmd.v1.AlertResponse
-	28, // 57: lrmd.v1.Executor.Feed:output_type -> lrmd.v1.FeedResponse
-	30, // 58: lrmd.v1.Executor.Vouch:output_type -> lrmd.v1.VouchResponse
-	45, // [45:59] is the sub-list for method output_type
-	31, // [31:45] is the sub-list for method input_type
+	11, // 34: lrmd.v1.Executor.ExpectArrival:input_type -> lrmd.v1.ExpectArrivalRequest
+	13, // 35: lrmd.v1.Executor.SetUnits:input_type -> lrmd.v1.SetUnitsRequest
+	15, // 36: lrmd.v1.Executor.Watch:input_type -> lrmd.v1.WatchRequest
+	17, // 37: lrmd.v1.Executor.Metadata:input_type -> lrmd.v1.MetadataRequest
+	19, // 38: lrmd.v1.Executor.Agents:input_type -> lrmd.v1.AgentsRequest
+	20, // 39: lrmd.v1.Executor.Providers:input_type -> lrmd.v1.ProvidersRequest
+	21, // 40: lrmd.v1.Executor.Classes:input_type -> lrmd.v1.ClassesRequest
+	23, // 41: lrmd.v1.Executor.Fence:input_type -> lrmd.v1.FenceRequest
+	25, // 42: lrmd.v1.Executor.Reset:input_type -> lrmd.v1.ResetRequest
+	27, // 43: lrmd.v1.Executor.Alert:input_type -> lrmd.v1.AlertRequest
+	29, // 44: lrmd.v1.Executor.Feed:input_type -> lrmd.v1.FeedRequest
+	31, // 45: lrmd.v1.Executor.Vouch:input_type -> lrmd.v1.VouchRequest
+	6,  // 46: lrmd.v1.Executor.Execute:output_type -> lrmd.v1.ExecuteResponse
+	8,  // 47: lrmd.v1.Executor.Cancel:output_type -> lrmd.v1.CancelResponse
+	10, // 48: lrmd.v1.Executor.Forget:output_type -> lrmd.v1.ForgetResponse
+	12, // 49: lrmd.v1.Executor.ExpectArrival:output_type -> lrmd.v1.ExpectArrivalResponse
+	14, // 50: lrmd.v1.Executor.SetUnits:output_type -> lrmd.v1.SetUnitsResponse
+	16, // 51: lrmd.v1.Executor.Watch:output_type -> lrmd.v1.WatchResponse
+	18, // 52: lrmd.v1.Executor.Metadata:output_type -> lrmd.v1.MetadataResponse
+	22, // 53: lrmd.v1.Executor.Agents:output_type -> lrmd.v1.NamesResponse
+	22, // 54: lrmd.v1.Executor.Providers:output_type -> lrmd.v1.NamesResponse
+	22, // 55: lrmd.v1.Executor.Classes:output_type -> lrmd.v1.NamesResponse
+	24, // 56: lrmd.v1.Executor.Fence:output_type -> lrmd.v1.FenceResponse
+	26, // 57: lrmd.v1.Executor.Reset:output_type -> lrmd.v1.ResetResponse
+	28, // 58: lrmd.v1.Executor.Alert:output_type -> lrmd.v1.AlertResponse
+	30, // 59: lrmd.v1.Executor.Feed:output_type -> lrmd.v1.FeedResponse
+	32, // 60: lrmd.v1.Executor.Vouch:output_type -> lrmd.v1.VouchResponse
+	46, // [46:61] is the sub-list for method output_type
+	31, // [31:46] is the sub-list for method input_type
 	31, // [31:31] is the sub-list for extension type_name
 	31, // [31:31] is the sub-list for extension extendee
 	0,  // [0:31] is the sub-list for field type_name
@@ -2171,7 +2261,7 @@ func file_lrmd_v1_lrmd_proto_init() {
 	if File_lrmd_v1_lrmd_proto != nil {
 		return
 	}
-	file_lrmd_v1_lrmd_proto_msgTypes[14].OneofWrappers = []any{
+	file_lrmd_v1_lrmd_proto_msgTypes[16].OneofWrappers = []any{
 		(*WatchResponse_Snapshot)(nil),
 		(*WatchResponse_Result)(nil),
 	}
@@ -2181,7 +2271,7 @@ func file_lrmd_v1_lrmd_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_lrmd_v1_lrmd_proto_rawDesc), len(file_lrmd_v1_lrmd_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   37,
+			NumMessages:   39,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -26,20 +26,21 @@ import (
 const _ = grpc.SupportPackageIsVersion9
 
 const (
-	Executor_Execute_FullMethodName   = "/lrmd.v1.Executor/Execute"
-	Executor_Cancel_FullMethodName    = "/lrmd.v1.Executor/Cancel"
-	Executor_Forget_FullMethodName    = "/lrmd.v1.Executor/Forget"
-	Executor_SetUnits_FullMethodName  = "/lrmd.v1.Executor/SetUnits"
-	Executor_Watch_FullMethodName     = "/lrmd.v1.Executor/Watch"
-	Executor_Metadata_FullMethodName  = "/lrmd.v1.Executor/Metadata"
-	Executor_Agents_FullMethodName    = "/lrmd.v1.Executor/Agents"
-	Executor_Providers_FullMethodName = "/lrmd.v1.Executor/Providers"
-	Executor_Classes_FullMethodName   = "/lrmd.v1.Executor/Classes"
-	Executor_Fence_FullMethodName     = "/lrmd.v1.Executor/Fence"
-	Executor_Reset_FullMethodName     = "/lrmd.v1.Executor/Reset"
-	Executor_Alert_FullMethodName     = "/lrmd.v1.Executor/Alert"
-	Executor_Feed_FullMethodName      = "/lrmd.v1.Executor/Feed"
-	Executor_Vouch_FullMethodName     = "/lrmd.v1.Executor/Vouch"
+	Executor_Execute_FullMethodName       = "/lrmd.v1.Executor/Execute"
+	Executor_Cancel_FullMethodName        = "/lrmd.v1.Executor/Cancel"
+	Executor_Forget_FullMethodName        = "/lrmd.v1.Executor/Forget"
+	Executor_ExpectArrival_FullMethodName = "/lrmd.v1.Executor/ExpectArrival"
+	Executor_SetUnits_FullMethodName      = "/lrmd.v1.Executor/SetUnits"
+	Executor_Watch_FullMethodName         = "/lrmd.v1.Executor/Watch"
+	Executor_Metadata_FullMethodName      = "/lrmd.v1.Executor/Metadata"
+	Executor_Agents_FullMethodName        = "/lrmd.v1.Executor/Agents"
+	Executor_Providers_FullMethodName     = "/lrmd.v1.Executor/Providers"
+	Executor_Classes_FullMethodName       = "/lrmd.v1.Executor/Classes"
+	Executor_Fence_FullMethodName         = "/lrmd.v1.Executor/Fence"
+	Executor_Reset_FullMethodName         = "/lrmd.v1.Executor/Reset"
+	Executor_Alert_FullMethodName         = "/lrmd.v1.Executor/Alert"
+	Executor_Feed_FullMethodName          = "/lrmd.v1.Executor/Feed"
+	Executor_Vouch_FullMethodName         = "/lrmd.v1.Executor/Vouch"
 )
 
 // ExecutorClient is the client API for Executor service.
@@ -60,6 +61,9 @@ type ExecutorClient interface {
 	// Forget cancels all recurring operations of a resource and deletes its history. An
 	// empty name selects all resources. It is safe to retry.
 	Forget(ctx context.Context, in *ForgetRequest, opts ...grpc.CallOption) (*ForgetResponse, error)
+	// ExpectArrival records that a live migration may bring a resource to this node. Its old
+	// results are deleted, and it counts as a stray until it has a new one. It is safe to retry.
+	ExpectArrival(ctx context.Context, in *ExpectArrivalRequest, opts ...grpc.CallOption) (*ExpectArrivalResponse, error)
 	// SetUnits replaces the list of the configured resources that can be systemd units. The
 	// executor keeps the list until it exits. It is safe to retry.
 	SetUnits(ctx context.Context, in *SetUnitsRequest, opts ...grpc.CallOption) (*SetUnitsResponse, error)
@@ -124,6 +128,16 @@ func (c *executorClient) Forget(ctx context.Context, in *ForgetRequest, opts ...
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(ForgetResponse)
 	err := c.cc.Invoke(ctx, Executor_Forget_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *executorClient) ExpectArrival(ctx context.Context, in *ExpectArrivalRequest, opts ...grpc.CallOption) (*ExpectArrivalResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(ExpectArrivalResponse)
+	err := c.cc.Invoke(ctx, Executor_ExpectArrival_FullMethodName, in, out, cOpts...)
 	if err != nil {
 		return nil, err
 	}
@@ -267,6 +281,9 @@ type ExecutorServer interface {
 	// Forget cancels all recurring operations of a resource and deletes its history. An
 	// empty name selects all resources. It is safe to retry.
 	Forget(context.Context, *ForgetRequest) (*ForgetResponse, error)
+	// ExpectArrival records that a live migration may bring a resource to this node. Its old
+	// results are deleted, and it counts as a stray until it has a new one. It is safe to retry.
+	ExpectArrival(context.Context, *ExpectArrivalRequest) (*ExpectArrivalResponse, error)
 	// SetUnits replaces the list of the configured resources that can be systemd units. The
 	// executor keeps the list until it exits. It is safe to retry.
 	SetUnits(context.Context, *SetUnitsRequest) (*SetUnitsResponse, error)
@@ -315,6 +332,9 @@ func (UnimplementedExecutorServer) Cancel(context.Context, *CancelRequest) (*Can
 }
 func (UnimplementedExecutorServer) Forget(context.Context, *ForgetRequest) (*ForgetResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method Forget not implemented")
+}
+func (UnimplementedExecutorServer) ExpectArrival(context.Context, *ExpectArrivalRequest) (*ExpectArrivalResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method ExpectArrival not implemented")
 }
 func (UnimplementedExecutorServer) SetUnits(context.Context, *SetUnitsRequest) (*SetUnitsResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method SetUnits not implemented")
@@ -420,6 +440,24 @@ func _Executor_Forget_Handler(srv interface{}, ctx context.Context, dec func(int
 	}
 	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
 		return srv.(ExecutorServer).Forget(ctx, req.(*ForgetRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Executor_ExpectArrival_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ExpectArrivalRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(ExecutorServer).ExpectArrival(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Executor_ExpectArrival_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(ExecutorServer).ExpectArrival(ctx, req.(*ExpectArrivalRequest))
 	}
 	return interceptor(ctx, in, info, handler)
 }
@@ -633,6 +671,10 @@ var Executor_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "Forget",
 			Handler:    _Executor_Forget_Handler,
+		},
+		{
+			MethodName: "ExpectArrival",
+			Handler:    _Executor_ExpectArrival_Handler,
 		},
 		{
 			MethodName: "SetUnits",

@@ -4,6 +4,7 @@
 package safety
 
 import (
+	"strings"
 	"syscall"
 	"testing"
 	"time"
@@ -46,4 +47,41 @@ func TestFailedMigrationToRemoteNodeDuringShutdown(t *testing.T) {
 		}
 		t.Logf("active on %v after %d fencings; actions: %q", c.activeNodes(), c.fencings(), c.read("actions.log"))
 	})
+}
+
+// This test checks that a remote node remembers an interrupted migration although the status section is lost. Maintenance
+// begins while the service migrates to node4, so migrate_from never runs. All stacks then restart, and the remote daemon
+// stops before node4 has been probed. The test prevents that probe with a node attribute. Node4 must be fenced before the
+// service starts elsewhere.
+func TestRemoteNodeRemembersInterruptedMigration(t *testing.T) {
+	c := newCluster(t, 3, "token: 5000")
+	c.write("ocf/test/hooked", 0o755, strings.ReplaceAll(hookedAgent, "@DIR@", c.dir))
+	key := string(lab.NewKey())
+	for n := 1; n <= 4; n++ {
+		c.write(name(n)+"/etc/pacemaker/authkey", 0o600, key)
+	}
+	c.start(1, 2, 3)
+	c.startRemotedOnNode4()
+	c.awaitOnline(1, 2, 3)
+	c.loadConfig(1, fenceDevice+remoteNode4+hookedService+"meta allow-migrate=true\nlocation home svc 100: node1")
+	c.awaitService(1)
+	c.awaitText("actions.log", "monitor node4")
+	c.awaitIdle(1)
+	c.write("hook-migrate_to-node1", 0o644, awaitResume)
+	c.loadConfig(1, "location far svc 200: node4")
+	c.awaitCreation("ran-migrate_to-node1")
+	c.run(1, "crm_attribute -n maintenance-mode -v true")
+	c.run(1, "crm_attribute -N node4 -n resource-discovery-enabled -v false")
+	c.write("resume", 0o644, "")
+	c.awaitCreation("active-node4")
+	c.awaitIdle(1)
+	c.restartThreeStacks()
+	c.awaitOutput(1, "crm_mon -1", "node4")
+	c.signalProcesses(4, "remoted", syscall.SIGTERM)
+	c.awaitOutput(1, "cibadmin -Q --xpath //node_state[@id='node4']", `in_ccm="false"`)
+	c.run(1, "crm_attribute -n maintenance-mode -v false")
+	c.awaitCreation("active-node1")
+	if c.fencings() == 0 {
+		t.Errorf("the service runs on %v, and node4 was not fenced\n%s", c.activeNodes(), c.run(1, "crm_mon -1f"))
+	}
 }

@@ -126,7 +126,7 @@ type jobKey struct {
 }
 
 // A job is a function that makes one request to an executor. It returns the event that reports the result to the
-// controller. If the executor stays unreachable, the job is called with a nil executor.
+// controller, or nil if the request has no answer. If the executor stays unreachable, the job is called with a nil executor.
 type job func(*executor) (step.Event, error)
 
 func (c *controller) execute(a step.Execute) {
@@ -168,6 +168,15 @@ func (c *controller) forget(a step.ForgetRsc) {
 	})
 }
 
+func (c *controller) expectArrival(a step.ExpectArrival) {
+	c.enqueue(jobKey{a.On, a.Resource}, func(e *executor) (step.Event, error) {
+		if e != nil {
+			e.apply(e.core.ExpectArrival(a.Resource))
+		}
+		return nil, nil
+	})
+}
+
 func (c *controller) metadata(a step.Metadata) {
 	c.after(c.w.randomBetween(time.Millisecond, 30*time.Millisecond), func() {
 		got := step.GotMetadata{On: a.On, Agent: a.Agent, Text: agentMetadata}
@@ -203,7 +212,9 @@ func (c *controller) runJob(key jobKey, attempt int) {
 		if len(c.jobs[key]) > 0 {
 			c.runJob(key, 0)
 		}
-		c.step(ev)
+		if ev != nil {
+			c.step(ev)
+		}
 	}
 	again := func() {
 		if attempt < maxExecutorCalls && (key.on == 0 || c.sessions[key.on] != nil) {

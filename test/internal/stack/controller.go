@@ -311,6 +311,8 @@ func (c *controller) delegateAction(a step.Action) {
 		c.cancelOp(a)
 	case step.ForgetRsc:
 		c.forget(a)
+	case step.ExpectArrival:
+		c.expectArrival(a)
 	case step.Metadata:
 		c.metadata(a)
 	case step.RunFence:

@@ -117,18 +117,3 @@ func TestRecordedArrivalIsProbedAfterTakeoverWithoutProbes(t *testing.T) {
 		remoteCase{"holder is lost and source is refreshed", text + holder + refresh},
 		remoteCase{"holder and source are lost", text + holder + source})
 }
-
-// This test checks that a remote node does not count as idle if its daemon stops before a possible arrival has been
-// probed there. The batch limit and the slow probes of aa delay the probe of vm for eight seconds.
-func TestRemoteNodeWithUnprobedArrivalIsNotIdle(t *testing.T) {
-	const text = "cluster batch-limit=3\nremote\nresource name=aa monitor=8s prefer=node1\n" + returnToRemote +
-		"move resource=vm to=node3 after=0s\ncold-start orderly=yes after=10s\n"
-	withoutRemoteProbes := func(root *etree.Element) {
-		document.Add(document.Section(root, "constraints"), "rsc_location",
-			"id", "aa-not-on-far", "rsc-pattern", "^aa", "node", "far", "score", "-INFINITY", "resource-discovery", "never")
-	}
-	playRemoteCases(t, withoutRemoteProbes, "",
-		remoteCase{"control with a stop after the probe", text + "shutdown node=far for=100s after=30s"},
-		remoteCase{"daemon stops before the probe", text + "shutdown node=far for=100s after=4s"},
-		remoteCase{"daemon stops after a second attachment", text + "kill node=host:far daemon=crmd after=3s\nshutdown node=far for=100s after=3s"})
-}
