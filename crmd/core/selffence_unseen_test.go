@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/quorate/quorate/crmd/step"
 )
 
 // This test checks that a node with an outdated CIB does not report a poison pill as a successful fencing. The
@@ -102,18 +104,29 @@ func TestIsolatedNodeKeepsSBDWatcherAfterControllerRestart(t *testing.T) {
 }
 
 // This test checks that node3 starts no resources if it boots in isolation and without an SBD watcher, even with
-// no-quorum-policy=ignore. Node3 has no way to tell the other nodes that a poison pill would not reset it.
+// no-quorum-policy=ignore. Node3 has no way to tell the other nodes that a poison pill would not reset it. It
+// must not fence them either, so the administrator switches them off and confirms that. In the control case, node3
+// has a watcher and starts the resource.
 func TestIsolatedNodeStartsNothingWithoutSBDWatcher(t *testing.T) {
-	c := withSBD(t, withOption(fencedConfig(), "no-quorum-policy", "ignore"), "lrmd")
-	n := c.nodes[2]
-	stored := n.root
-	c.crash(2)
-	c.runFor(time.Minute)
-	c.part, n.sbd.watcher = map[int]int{2: 1}, ""
-	c.bootWithoutController(2)
-	n.root = stored
-	n.startCRM()
-	if c.runFor(2 * time.Minute); c.fenced["node1"] == 0 || c.runningOn("r0") != "" {
-		c.fatalf("fenced %v; r0 runs on %q", c.fenced, c.runningOn("r0"))
+	for _, tc := range []struct{ watcher, host string }{{"", ""}, {"lrmd", "node3"}} {
+		c := withSBD(t, withOption(fencedConfig(), "no-quorum-policy", "ignore"), "lrmd")
+		n := c.nodes[2]
+		stored := n.root
+		c.crash(2)
+		c.runFor(time.Minute)
+		c.part, n.sbd.watcher = map[int]int{2: 1}, tc.watcher
+		c.bootWithoutController(2)
+		n.root = stored
+		n.startCRM()
+		if c.runFor(2 * time.Minute); c.fenced["node1"] > 0 {
+			c.fatalf("node3 has fenced node1, which has quorum and might have lost its disks")
+		}
+		for _, peer := range []int{0, 1} {
+			c.crash(peer)
+			n.handleEvent(step.ConfirmFenced{Token: step.Token(7777 + peer), Node: c.nodes[peer].name})
+		}
+		if c.runFor(2 * time.Minute); c.runningOn("r0") != tc.host {
+			c.fatalf("with the watcher %q, r0 runs on %q, want %q", tc.watcher, c.runningOn("r0"), tc.host)
+		}
 	}
 }

@@ -50,15 +50,17 @@ type sbdState struct {
 	lastOutOfRisk     time.Duration // the last time at which all such orders were known to have ended
 	longest           time.Duration // the longest time that an SBD device may take to execute a fencing order
 	pills             []sentPill
-	// peersNeedQuorum is set if the absent nodes may believe that no partition can fence them without quorum. A change to
-	// no-quorum-policy=ignore clears it only once this node has had quorum, because the change may not have reached them.
-	peersNeedQuorum bool
+	// peersIgnoreQuorum is set if this controller has had quorum since no-quorum-policy was last set to "ignore". Otherwise
+	// the absent nodes may have missed that setting, or may have changed it.
+	peersIgnoreQuorum bool
 }
 
 // A sentPill describes a fence device run that sends an SBD poison pill.
 type sentPill struct {
 	run    wire.FenceRun
 	device fencing.Device
+	// sawOrder is set if the target was in the ring when the run was ordered.
+	sawOrder bool
 }
 
 // configureSBD reads the SBD settings from the CIB. It deliberately ignores stonith-enabled. A client can request a
@@ -244,11 +246,12 @@ func (l *Node) AdmitsFenceRun(from messaging.MemberID, f *wire.FenceRun) bool {
 		if d.ID != f.Device || !fencing.SendsPills(d.Agent) {
 			continue
 		}
-		if err := l.checkSBDWatcher(d, f.Target); err != nil {
+		sawOrder := l.isInRing(f.Target)
+		if err := l.checkSBDWatcher(d, f.Target, sawOrder); err != nil {
 			l.FenceRan(f.ID, f.Op, &fencing.Failure{Cause: fencing.NotItsTarget, Err: err})
 			return false
 		}
-		m.pills = append(m.pills[max(len(m.pills)+1-maxPills, 0):], sentPill{run: *f, device: d})
+		m.pills = append(m.pills[max(len(m.pills)+1-maxPills, 0):], sentPill{run: *f, device: d, sawOrder: sawOrder})
 	}
 	return true
 }
@@ -256,7 +259,8 @@ func (l *Node) AdmitsFenceRun(from messaging.MemberID, f *wire.FenceRun) bool {
 // CheckedInVain returns an error if the fence device being checked uses SBD and its target is not
 // known to watch the SBD disks. The device could not fence that target even if the check succeeded.
 func (l *Node) CheckedInVain() error {
-	return l.checkSBDWatcher(l.prover.round[0].Device, l.prover.round[0].Target)
+	check := l.prover.round[0]
+	return l.checkSBDWatcher(check.Device, check.Target, l.isInRing(check.Target))
 }
 
 // SentInVain returns an error if a fence device has sent an SBD poison pill that the target might never read. That
@@ -271,7 +275,7 @@ func (l *Node) SentInVain(id string) error {
 		case !l.hasCurrentRecords(&p.run):
 			return fmt.Errorf("the CIB on %s is too old to verify that %s watches the SBD disks", l.name, p.run.Target)
 		default:
-			return l.checkSBDWatcher(p.device, p.run.Target)
+			return l.checkSBDWatcher(p.device, p.run.Target, p.sawOrder)
 		}
 	}
 	return nil
@@ -279,8 +283,8 @@ func (l *Node) SentInVain(id string) error {
 
 // checkSBDWatcher returns an error if d is an SBD device and there is no evidence that the target
 // watches the SBD disks. Remote nodes cannot give such evidence, so they are assumed to run the sbd
-// daemon.
-func (l *Node) checkSBDWatcher(d fencing.Device, target string) error {
+// daemon. A target that has seen the fencing order resets itself even if it cannot read the disks.
+func (l *Node) checkSBDWatcher(d fencing.Device, target string, sawOrder bool) error {
 	all := l.clusterNodes()
 	at := slices.IndexFunc(all, func(n *peer.Node) bool { return strings.EqualFold(n.Name, target) })
 	if at < 0 || !fencing.SendsPills(d.Agent) {
@@ -289,21 +293,29 @@ func (l *Node) checkSBDWatcher(d fencing.Device, target string) error {
 	if err := l.checkSelfFencing(bySBD, all[at]); err != nil {
 		return err
 	}
-	if !l.Quorum.Quorate && !all[at].Ring && l.mailbox.peersNeedQuorum {
+	if !sawOrder && l.mayPeersSurviveWithoutDisks() {
 		return fmt.Errorf("%s has no quorum, and %s keeps running if it has quorum and cannot read the SBD disks: "+
 			"restore quorum, or switch that node off and confirm that it is down with stonith_admin --confirm", l.name, target)
 	}
 	return nil
 }
 
-// noteSharedQuorumPolicy updates peersNeedQuorum. It must be called after each quorum view and each change of the configuration.
+// mayPeersSurviveWithoutDisks reports whether the absent nodes could keep running after they have lost the SBD disks. They
+// do so if they have quorum and believe that no other partition can fence them; see [Node.notePartitionRisk].
+func (l *Node) mayPeersSurviveWithoutDisks() bool {
+	q := &l.Quorum
+	return !q.Quorate && !slices.Contains(q.Flags, "2Node") && !l.mailbox.peersIgnoreQuorum && l.mayHaveQuorumWithout(q.TotalVotes)
+}
+
+// noteSharedQuorumPolicy updates peersIgnoreQuorum. It must be called after each quorum view and each change of the configuration.
 func (l *Node) noteSharedQuorumPolicy() {
-	switch {
-	case l.whyWatchdogUnsafe() == "":
-		l.mailbox.peersNeedQuorum = true
-	case l.hasQuorum() || slices.Contains(l.Quorum.Flags, "2Node"):
-		l.mailbox.peersNeedQuorum = false
-	}
+	m := &l.mailbox
+	m.peersIgnoreQuorum = l.Options.Text("no-quorum-policy") == "ignore" && (m.peersIgnoreQuorum || l.hasQuorum())
+}
+
+func (l *Node) isInRing(name string) bool {
+	n := l.Peers.ByName(name)
+	return n != nil && n.Ring
 }
 
 // usesSBDFencing reports whether the cluster itself may decide to send poison pills.

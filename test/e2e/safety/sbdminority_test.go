@@ -4,6 +4,7 @@
 package safety
 
 import (
+	"syscall"
 	"testing"
 	"time"
 )
@@ -37,4 +38,48 @@ func TestPillFromNodeThatMayIgnoreQuorum(t *testing.T) {
 	c.powerOff(2)
 	c.powerOff(3)
 	c.awaitService(1)
+}
+
+func (c *sbdCluster) shutDown(node int) {
+	c.stopPacemaker(node)
+	c.signal(node, "messagingd", syscall.SIGTERM)
+	c.powerOff(node)
+}
+
+// This test checks that a node does not trust a poison pill because of a no-quorum-policy that the cluster has since
+// changed. Node1 is shut down while the policy is "ignore", and the other nodes then set it to "stop". They lose the
+// SBD disk and their link to node1, and keep running because they have quorum. When node1 boots, it must not start the
+// service. In the control case, the policy is changed before node1 is shut down.
+func TestPillFromNodeThatMissedEndOfIgnorePolicy(t *testing.T) {
+	bin := fakeWatchdogPrograms(t)
+	withControl(t, func(t *testing.T, missesChange bool) {
+		c := newSBDCluster(t, bin, 3, []string{"a"})
+		c.run(1, "crm_attribute -n no-quorum-policy -v ignore")
+		c.run(1, "crm_resource --wait")
+		if !missesChange {
+			c.run(1, "crm_attribute -n no-quorum-policy -v stop")
+			c.run(1, "crm_resource --wait")
+		}
+		c.shutDown(1)
+		c.run(2, "crm_attribute -n no-quorum-policy -v stop")
+		c.checkNotReset(3, shortFencingTimeout+3*time.Second)
+		c.failDisk(2, "a")
+		c.failDisk(3, "a")
+		c.cutOffFromPeers(1)
+		c.boot(1)
+		c.checkSplit(60*time.Second, 1, 2, 3)
+	})
+}
+
+// This test checks that a partition without quorum can fence one of its own members by SBD. The member reads the pill
+// and is reset, so it is no longer in the ring when the fence agent returns. The three absent nodes could have quorum.
+func TestPillForMemberOfPartitionWithoutQuorum(t *testing.T) {
+	c := newSBDCluster(t, fakeWatchdogPrograms(t), 5, []string{"a"})
+	for n := 3; n <= 5; n++ {
+		c.shutDown(n)
+	}
+	c.awaitOutput(1, "crm_mon -1", "WITHOUT quorum")
+	c.spawn(1, "quorate", "stonith_admin", "--reboot", "node2")
+	c.awaitReset(2)
+	c.awaitOutput(1, "crm_mon -1", "OFFLINE: [ node2")
 }
