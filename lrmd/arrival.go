@@ -8,8 +8,8 @@ import "context"
 // A MigrationTarget is an [Executor] that can be told about an incoming live migration. The executor runs no part of a
 // migration before migrate_from, so it would otherwise keep reporting the resource as stopped.
 type MigrationTarget interface {
-	// ExpectArrival deletes the results of a resource, and lists the resource in the Strays field of [Snapshot] until it has
-	// a new result. It cancels no operation, and does nothing if the resource already counts as possibly active.
+	// ExpectArrival records the resource as an [Instance] with an unknown agent, unless it already has a record. The record lasts
+	// until a new result shows the resource's state. The old results are kept, so the resource is a stray only after they are deleted.
 	ExpectArrival(ctx context.Context, resource string) error
 }
 

@@ -214,7 +214,7 @@ func (l *Node) onRemoteSnapshot(r *remote, snap lrmd.Snapshot) {
 		}
 	}
 	if !r.shown {
-		l.forgetArrivals(r)
+		l.forgetArrivals(r, snap)
 	}
 	l.writeRemoteState(r)
 	for _, m := range r.waiting {

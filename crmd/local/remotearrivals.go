@@ -11,16 +11,17 @@ import (
 	"github.com/quorate/quorate/crmd/history"
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/internal/activelist"
+	"github.com/quorate/quorate/lrmd"
 )
 
-// A remote executor runs no part of a migration to its node before migrate_from, so it is told when the migration is
-// ordered (see [machine.expectArrival]). It can miss that request, or run an older release. After an interrupted migration,
-// it then reports the resource as stopped even if the resource has arrived. This file handles that case.
+// A remote executor runs no part of a migration to its node before migrate_from. If the migration is interrupted, the
+// executor's results therefore show the resource as stopped, even if the resource has arrived. Both the status section and
+// the executor record that an arrival is expected (see [machine.expectArrival]), but either record can be missing.
 
 // forgetArrivals forces a probe of each resource that might have migrated to a remote node unnoticed. A resource qualifies
 // if it was migrating to the node when the node was cut off from its storage, or when the previous session ended. Every
 // inactive resource qualifies if the status section has lost the node's history.
-func (l *Node) forgetArrivals(r *remote) {
+func (l *Node) forgetArrivals(r *remote, snap lrmd.Snapshot) {
 	state := l.NodeState(r.name)
 	lrm := document.Child(state, "lrm")
 	expected := strings.Fields(document.Get(state, activelist.ArrivalsAttr))
@@ -32,6 +33,9 @@ func (l *Node) forgetArrivals(r *remote) {
 	for _, rsc := range r.history.Resources() {
 		if (lrm == nil || slices.Contains(expected, rsc.ID)) && !rsc.Active() && !history.IsPending(rsc.Last()) {
 			l.forgetOnRemote(r, rsc.ID)
+			if slices.ContainsFunc(snap.Instances, func(i lrmd.Instance) bool { return i.Resource == rsc.ID && !i.Disowned }) {
+				r.strays = append(r.strays, rsc.ID) // The executor's next snapshot will list it too.
+			}
 		}
 	}
 	for _, id := range expected {

@@ -43,7 +43,7 @@ func Test(t *testing.T, open func(t *testing.T) Subject) {
 		"RecurringOperationReportsChanges":     testRecurringReportsChanges,
 		"CanceledRunReportsResult":             testCanceledRunReportsResult,
 		"ForgetEndsRecurringAndDropsHistory":   testForget,
-		"ExpectedArrivalIsStray":               testExpectArrival,
+		"ExpectedArrivalIsRecorded":            testExpectArrival,
 		"SnapshotThenResults":                  testSnapshotThenResults,
 		"SentinelErrorsArePreserved":           testSentinelErrors,
 		"ListsAndMetadata":                     testListsAndMetadata,
@@ -326,8 +326,14 @@ func testExpectArrival(t *testing.T, s *session) {
 			t.Fatal(err)
 		}
 	}
-	if snap := s.watch().Snapshot(); !slices.Equal(snap.Strays, []string{"vm"}) || len(snap.Results) != 1 {
-		t.Errorf("got the snapshot %+v, want the stopped vm as a stray and only the result of the running web", snap)
+	if snap := s.watch().Snapshot(); len(snap.Results) != 2 || len(snap.Instances) != 2 || !snap.Instances[1].Known() {
+		t.Errorf("got the snapshot %+v, want both results, an instance for vm, and the unchanged instance of web", snap)
+	}
+	if err := s.Executor.Forget(s.ctx, "vm"); err != nil {
+		t.Fatal(err)
+	}
+	if strays := s.watch().Snapshot().Strays; !slices.Equal(strays, []string{"vm"}) {
+		t.Errorf("the strays are %v after the results of vm were deleted, want vm", strays)
 	}
 	probe := Op("vm", "monitor", 0)
 	probe.UserData += "-second" // A request with the old key would count as a retry.

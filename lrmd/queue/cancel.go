@@ -113,17 +113,13 @@ func (c *Core) resourceNames() []string {
 	return slices.Compact(names)
 }
 
-func (c *Core) deleteHistory(name string) {
+func (c *Core) forget(now time.Duration, name string) {
 	for k := range c.history {
 		if k.Resource == name {
 			delete(c.history, k)
 		}
 	}
 	c.emit(Save{Change{Forgotten: name}})
-}
-
-func (c *Core) forget(now time.Duration, name string) {
-	c.deleteHistory(name)
 	r := c.resources[name]
 	if r == nil {
 		return

@@ -25,12 +25,11 @@ func (c *Core) Disown(now time.Duration, name string) []Output {
 	return c.takeOutputs()
 }
 
-// ExpectArrival deletes a resource's history and records that the resource may be active. See [lrmd.MigrationTarget].
+// ExpectArrival records that a resource may be active. See [lrmd.MigrationTarget].
 func (c *Core) ExpectArrival(name string) []Output {
 	if _, mayBeActive := c.instances[name]; !mayBeActive && name != "" {
 		c.instances.Suspect(name)
 		c.emit(Save{Change{Instance: &lrmd.Instance{Resource: name}}})
-		c.deleteHistory(name)
 	}
 	return c.takeOutputs()
 }

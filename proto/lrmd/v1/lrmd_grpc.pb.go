@@ -61,8 +61,8 @@ type ExecutorClient interface {
 	// Forget cancels all recurring operations of a resource and deletes its history. An
 	// empty name selects all resources. It is safe to retry.
 	Forget(ctx context.Context, in *ForgetRequest, opts ...grpc.CallOption) (*ForgetResponse, error)
-	// ExpectArrival records that a live migration may bring a resource to this node. Its old
-	// results are deleted, and it counts as a stray until it has a new one. It is safe to retry.
+	// ExpectArrival records that a live migration may bring a resource to this node. The resource
+	// is listed as an instance until a new result shows its state. It is safe to retry.
 	ExpectArrival(ctx context.Context, in *ExpectArrivalRequest, opts ...grpc.CallOption) (*ExpectArrivalResponse, error)
 	// SetUnits replaces the list of the configured resources that can be systemd units. The
 	// executor keeps the list until it exits. It is safe to retry.
@@ -281,8 +281,8 @@ type ExecutorServer interface {
 	// Forget cancels all recurring operations of a resource and deletes its history. An
 	// empty name selects all resources. It is safe to retry.
 	Forget(context.Context, *ForgetRequest) (*ForgetResponse, error)
-	// ExpectArrival records that a live migration may bring a resource to this node. Its old
-	// results are deleted, and it counts as a stray until it has a new one. It is safe to retry.
+	// ExpectArrival records that a live migration may bring a resource to this node. The resource
+	// is listed as an instance until a new result shows its state. It is safe to retry.
 	ExpectArrival(context.Context, *ExpectArrivalRequest) (*ExpectArrivalResponse, error)
 	// SetUnits replaces the list of the configured resources that can be systemd units. The
 	// executor keeps the list until it exits. It is safe to retry.
