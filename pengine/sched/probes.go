@@ -51,7 +51,7 @@ func (s *scheduler) scheduleProbes() {
 			if s.failedRemote(n) {
 				s.fenceNode(n, "the connection is unrecoverable", false)
 			}
-		case n.Unclean || n.NoProbes:
+		case n.Unclean, n.NoProbes && len(n.Unprobed) == 0:
 		default:
 			probeAll(s.rscs, n)
 		}
@@ -74,7 +74,7 @@ func (p primitive) createProbe(n *node) bool {
 	if len(r.children) > 0 {
 		return probeAll(r.children, n)
 	}
-	if r.Probed.Has(n) || !r.isDiscoverable(n) {
+	if r.Probed.Has(n) || !r.isDiscoverable(n) || r.isExemptFromProbeOn(n) {
 		return false
 	}
 	top := r.top()
@@ -115,9 +115,16 @@ func (r *rsc) isDiscoverable(n *node) bool {
 		return false
 	case r.isReportedBy(n):
 		return true
-	case !r.s.c.Options.StartupProbes:
-		return false
 	}
+	return r.s.c.Options.StartupProbes && r.constraintsAllowProbe(n)
+}
+
+// isExemptFromProbeOn reports whether the node attribute resource-discovery-enabled rules out a probe of r. Like the other
+// settings that turn probes off, it does not apply to a resource that the node has reported as possibly active.
+func (r *rsc) isExemptFromProbeOn(n *node) bool { return n.NoProbes && !r.isReportedBy(n) }
+
+// constraintsAllowProbe reports whether the resource-discovery settings of r's constraints allow a probe on a node.
+func (r *rsc) constraintsAllowProbe(n *node) bool {
 	exclusive := r.Is(status.ExclusiveProbes) || r.top().Is(status.ExclusiveProbes)
 	switch a := r.allowed.get(n); {
 	case a == nil:

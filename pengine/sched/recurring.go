@@ -219,7 +219,7 @@ func (r *rsc) recurInactive(n *node, op recurringOp) {
 			}
 			continue
 		}
-		if r.mayLackSoftwareOn(o) {
+		if r.mayLackSoftwareOn(o) || r.isLeftMigratingTo(o) {
 			continue
 		}
 		m := r.s.opAction(r, op.key, op.name, o, len(r.findExact(op.key, o)) > 0)
@@ -234,6 +234,12 @@ func (r *rsc) recurInactive(n *node, op recurringOp) {
 			m.clear(runnable)
 		}
 	}
+}
+
+// isLeftMigratingTo reports whether an unmanaged resource has an unfinished migration to a node. A monitor for the Stopped
+// role would find the resource there and fail. The result is always false for a CIB that comes from Pacemaker.
+func (r *rsc) isLeftMigratingTo(n *node) bool {
+	return !r.Is(status.Managed) && r.s.c.IsRunByQuorate() && r.s.c.MayHaveMigratedTo(r.Resource, n)
 }
 
 // mayLackSoftwareOn reports whether the resource's software might be missing on a node. That is the case if a

@@ -60,7 +60,7 @@ func (s *scheduler) updateWithheldActions() bool {
 	s.withholdDependentsOfUnattended()
 	var needs requirements
 	for _, n := range s.nodes {
-		if !s.c.Options.FencingEnabled || n.NoProbes && !s.c.IsUnknownInMaintenance(n) || !s.mayRunUnseen(n) {
+		if !s.c.Options.FencingEnabled || !s.mayRunUnseen(n) {
 			continue
 		}
 		if needs == nil {
@@ -168,8 +168,10 @@ func (s *scheduler) hiddenOn(n *node, needs requirements) (hidden, startOnly []*
 			}
 			place := r.allowed.get(n)
 			allowed := place != nil && place.score >= 0
-			awaitsProbe := r.mayBeActiveOn(n) && (allowed || inUse || unfenced)
-			mayRun := awaitsProbe || (unfenced || awaitsReport) && (allowed || r.mayHaveBeenAllowedOn(n))
+			awaitsProbe := r.mayBeActiveOn(n) && (unfenced || (allowed || inUse) && !r.isExemptFromProbeOn(n))
+			// If probes are turned off, only the report can show that a ban had not taken effect yet.
+			ignoresBan := (n.NoProbes || !s.c.Options.StartupProbes) && r.launcher == nil && r.constraintsAllowProbe(n)
+			mayRun := awaitsProbe || (unfenced || awaitsReport) && (allowed || ignoresBan || r.mayHaveBeenAllowedOn(n))
 			mustStart := slices.Contains(prerequisites, r) || (needed[r] || beside[r]) && !allowed && !awaitsProbe
 			switch {
 			case !mayRun:

@@ -43,6 +43,11 @@ func MigrationsTo(section, target *etree.Element) []string {
 	return ids
 }
 
+// MayHaveMigratedTo reports whether r is among the resources that [MigrationsTo] returns for a node.
+func (c *Cluster) MayHaveMigratedTo(r *Resource, n *Node) bool {
+	return slices.Contains(MigrationsTo(c.statusXML, document.ChildWith(c.statusXML, "node_state", "uname", n.Name)), r.ID)
+}
+
 // isUnsettled reports whether a migration might be unfinished. That is the case if the migrate_to is still the
 // resource's last operation on the source, or if the migrate_to is newer than the resource's last operation on the
 // target.

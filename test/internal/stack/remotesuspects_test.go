@@ -42,12 +42,7 @@ func TestIdleRemoteNodeWithoutDiscoveryIsNotFenced(t *testing.T) {
 		shutdown = "shutdown node=far for=200s after=100s\nwrite after=150s"
 		disable  = "connection do=disable after=100s\nwrite after=100s"
 	)
-	withoutDiscovery := func(root *etree.Element) {
-		node := document.Add(document.Section(root, "nodes"), "node", "id", "far", "uname", "far", "type", "remote")
-		document.Add(document.Add(node, "instance_attributes", "id", "far-attrs"), "nvpair",
-			"id", "far-discovery", "name", "resource-discovery-enabled", "value", "false")
-	}
-	playRemoteCases(t, withoutDiscovery, "the fence agent starts",
+	playRemoteCases(t, disableDiscoveryOfFar, "the fence agent starts",
 		remoteCase{"control without a restart", webLeftRemote + shutdown},
 		remoteCase{"control without live migration", strings.Replace(webLeftRemote, "kind=vm ", "", 1) + restartAllStacks + shutdown},
 		remoteCase{"node shuts down", webLeftRemote + restartAllStacks + shutdown},
