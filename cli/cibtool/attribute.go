@@ -187,8 +187,9 @@ func (f *attrFlags) execute(ctx context.Context, io *cli.IO, found *[]queryResul
 		return err
 	}
 	// Bring the local copy of the CIB up to date, because the change is computed from that copy. An update needs
-	// the current ID of the nvpair, and a deletion with --pattern needs the current list of attribute names.
-	if f.scope != "status" && (f.isUpdate() || f.remove && f.pattern != "") {
+	// the current ID of the nvpair, and a deletion with --pattern needs the current list of attribute names. So does
+	// the deletion of a cluster option, which may be set under another name.
+	if f.scope != "status" && (f.isUpdate() || f.remove && (f.pattern != "" || f.scope == "crm_config")) {
 		if err := cibsource.Sync(ctx, store, "crm_attribute"); err != nil {
 			return operationError("crm_attribute", err)
 		}

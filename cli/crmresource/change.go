@@ -6,6 +6,7 @@ package crmresource
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/beevik/etree"
 
@@ -365,8 +366,11 @@ func (k *invocation) deleteParameter() error {
 		for _, nv := range found {
 			// Make the XPath expression match the nvpair's name too. An nvpair with an id-ref has no ID that the
 			// expression could select. Without the name, the expression would therefore match all nvpairs in the
-			// same attribute set.
+			// same attribute set. Leave out the set's ancestors, because another client may move the resource into a group.
 			path := document.Path(nv) + "[@name=" + xpath.Literal(k.o.arg) + "]"
+			if set := nv.Parent(); document.ID(set) != "" {
+				path = "/cib/configuration/" + strings.TrimPrefix(path, document.Path(set.Parent()))
+			}
 			if err := k.write(cib.Request{Op: cib.OpDelete, XPath: path}); err != nil {
 				return err
 			}

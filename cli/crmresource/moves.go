@@ -57,8 +57,18 @@ func (k *invocation) move() error {
 	case there && !k.o.force:
 		return exit.Errorf(exit.Exists, "crm_resource: Error performing operation: %s", exit.Exists)
 	}
-	if _, err := k.lifetime(); err != nil { // validate the lifetime before removing a ban
+	s, bansSource := k.constraintResourceID(), k.o.force && !there && len(places) == 1
+	// Check everything before removing a ban.
+	if _, err := k.lifetime(); err != nil {
 		return err
+	}
+	if err := k.checkConstraintID("cli-prefer-" + s); err != nil {
+		return err
+	}
+	if bansSource {
+		if err := k.checkConstraintID(k.banID(places[0])); err != nil {
+			return err
+		}
 	}
 	// Remove any ban of the resource from the destination node. Do not remove the existing cli-prefer constraint
 	// here; the code below overwrites it in a single write. The scheduler runs after each write, so it could move
@@ -66,9 +76,8 @@ func (k *invocation) move() error {
 	if err := k.removeCLIConstraints(k.n, false); err != nil {
 		return err
 	}
-	s := k.constraintResourceID()
 	ids := ruleIDs{"cli-prefer-rule-" + s, "cli-prefer-expr-" + s, "cli-prefer-lifetime-end-" + s}
-	if err := k.writeLocation("cli-prefer-"+s, "INFINITY", k.n, ids); err != nil || !k.o.force || there || len(places) != 1 {
+	if err := k.writeLocation("cli-prefer-"+s, "INFINITY", k.n, ids); err != nil || !bansSource {
 		return err
 	}
 	return k.banFrom(places[0])
@@ -115,7 +124,10 @@ func (k *invocation) ban() error {
 }
 
 func (k *invocation) banFrom(n *status.Node) error {
-	id := fmt.Sprintf("cli-ban-%s-on-%s", k.constraintResourceID(), n.Name)
+	id := k.banID(n)
+	if err := k.checkConstraintID(id); err != nil {
+		return err
+	}
 	if err := k.writeLocation(id, "-INFINITY", n, ruleIDs{id + "-rule", id + "-expr", id + "-lifetime"}); err != nil {
 		return err
 	}
@@ -229,21 +241,52 @@ func pathIfUnchanged(loc *etree.Element) string {
 
 // isCLIConstraint reports whether a location constraint belongs to the selected resource and was created by --move
 // or --ban. If n is not nil, the constraint must also apply to node n. If the current command is --move,
-// isCLIConstraint returns false for the cli-prefer constraint, because --move overwrites that constraint instead
-// of deleting it.
+// isCLIConstraint returns false for the cli-prefer constraint that the command is going to overwrite.
+//
+// The ID alone does not show the owner, because a constraint keeps its ID when its resource is renamed, grouped or cloned.
 func (k *invocation) isCLIConstraint(loc *etree.Element, n *status.Node) bool {
 	id := document.ID(loc)
 	if k.r == nil { // the user gave --clear --expired and named no resource
 		return strings.HasPrefix(id, "cli-")
 	}
 	subject := k.constraintResourceID()
+	isOwn := document.Get(loc, "rsc") == subject
 	switch {
-	case id == "cli-prefer-"+subject:
-		return k.o.verb != "move" && (n == nil || k.o.force || locationNode(loc) == n.Name)
-	case n != nil:
-		return id == fmt.Sprintf("cli-ban-%s-on-%s", subject, n.Name)
+	case k.isForAnotherResource(loc):
+		return false
+	case id == "cli-prefer-"+subject && k.o.verb == "move":
+		return false
+	case id == "cli-prefer-"+subject, isOwn && strings.HasPrefix(id, "cli-prefer-"):
+		return n == nil || k.o.force || k.o.verb == "move" || locationNode(loc) == n.Name
+	case n == nil:
+		return isOwn && strings.HasPrefix(id, "cli-ban-")
 	}
-	return strings.HasPrefix(id, "cli-ban-"+subject+"-on-") && document.Get(loc, "rsc") == subject
+	return id == k.banID(n) || isOwn && strings.HasPrefix(id, "cli-ban-") && strings.HasSuffix(id, "-on-"+n.Name)
+}
+
+func (k *invocation) banID(n *status.Node) string {
+	return fmt.Sprintf("cli-ban-%s-on-%s", k.constraintResourceID(), n.Name)
+}
+
+// isForAnotherResource reports whether a constraint names a resource that is neither the selected one nor its group or clone.
+func (k *invocation) isForAnotherResource(loc *etree.Element) bool {
+	owner := document.Get(loc, "rsc")
+	for r := k.r; r != nil; r = r.Parent {
+		if owner == r.XMLID() {
+			return false
+		}
+	}
+	return owner != ""
+}
+
+// checkConstraintID returns an error if writing a constraint with the given ID would overwrite that of another resource.
+func (k *invocation) checkConstraintID(id string) error {
+	loc := document.ByID(document.Section(k.root, "constraints"), "rsc_location", id)
+	if loc == nil || !k.isForAnotherResource(loc) {
+		return nil
+	}
+	return exit.Errorf(exit.Exists, "crm_resource: the constraint %s belongs to the resource %s: give it another ID with "+
+		"crm configure rename, or remove it with crm_resource --clear --resource %[2]s", id, document.Get(loc, "rsc"))
 }
 
 // locationNode returns the name of the node in a constraint created by --move or --ban.

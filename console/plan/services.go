@@ -101,6 +101,10 @@ func (b *builder) chooseTargetNode(s *view.Service) (string, error) {
 // applies to the promoted role.
 func setLocation(id string, s *view.Service, node, score string) func(*config.Config) error {
 	return func(c *config.Config) error {
+		old := document.ByID(document.Section(c.Root(), "constraints"), "rsc_location", id)
+		if owner := document.Get(old, "rsc"); owner != "" && owner != s.ID {
+			return fmt.Errorf("the constraint %s belongs to the resource %s: rename or remove that constraint first", id, owner)
+		}
 		explain.Edit{Kind: explain.RemoveConstraint, ID: id}.Apply(c.Root())
 		e := document.Add(document.Section(c.Root(), "constraints"),
 			"rsc_location", "id", id, "rsc", s.ID, "node", node, "score", score)

@@ -51,14 +51,42 @@ func (c *Config) transferConstraints(from []string, to *etree.Element) {
 
 // groupReplaces reports whether a group makes a constraint between its members redundant. An ordering constraint
 // is redundant unless the group has ordered=false. A colocation constraint is redundant unless the group has
-// collocated=false.
+// collocated=false. A constraint that contradicts the group is never redundant.
 func (c *Config) groupReplaces(group, con *etree.Element) bool {
 	option, ok := map[string]string{"rsc_order": "ordered", "rsc_colocation": "collocated"}[con.Tag]
-	if !ok {
+	if !ok || contradictsGroup(con, group) {
 		return false
 	}
 	_, pair := rule.PrecedenceOf(c.root, group, "meta_attributes").Source(option)
 	return pair == nil || value.True(document.Get(pair, "value"))
+}
+
+// contradictsGroup reports whether a constraint between a group's members may demand something that the group does not: a
+// separation, another order, or an order of other actions than starts.
+func contradictsGroup(con, group *etree.Element) bool {
+	if con.Tag == "rsc_colocation" {
+		score, _ := value.Score(document.Get(con, "score"))
+		return score < 0
+	}
+	var positions []int
+	add := func(id string) {
+		positions = append(positions, slices.IndexFunc(group.ChildElements(), func(e *etree.Element) bool { return document.ID(e) == id }))
+	}
+	for e := range document.All(con, "") {
+		if e.Tag == "resource_ref" {
+			add(document.ID(e))
+		}
+		for _, attr := range []string{"action", "first-action", "then-action"} {
+			if action := document.Get(e, attr); action != "" && action != "start" {
+				return true
+			}
+		}
+	}
+	if len(positions) == 0 {
+		add(document.Get(con, "first"))
+		add(document.Get(con, "then"))
+	}
+	return !slices.IsSorted(positions)
 }
 
 // mergeMembersInSets rewrites the resource sets of constraints, replacing the members of a group with the group

@@ -1,0 +1,146 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package cibsource_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cib/patch"
+	"github.com/quorate/quorate/cli/cibsource"
+)
+
+// twoResources is a configuration with two nodes and two stopped resources.
+const twoResources = `<configuration><crm_config><cluster_property_set id="o">` +
+	`<nvpair id="f" name="stonith-enabled" value="false"/></cluster_property_set></crm_config>` +
+	`<nodes><node id="1" uname="node1"/><node id="2" uname="node2"/></nodes>` +
+	`<resources><primitive id="db" class="lsb" type="x"/><primitive id="web" class="lsb" type="y"/></resources></configuration>`
+
+// runAll runs commands one after the other, and returns the resulting CIB. Every command must succeed.
+func runAll(t *testing.T, store cib.Store, lines ...string) (result string) {
+	t.Helper()
+	for _, line := range lines {
+		result = runOvertaken(t, store, line, "")
+	}
+	return result
+}
+
+// This test checks that moving a resource leaves the ban of another resource alone. The banned resource is renamed,
+// and a new resource takes its former ID. In the control, the new resource has a different ID.
+func TestMoveKeepsBanOfRenamedResource(t *testing.T) {
+	for _, tc := range []struct{ name, id, command, refusal string }{
+		{"control", "db-new", "--move -N node1", ""},
+		{"move", "db", "--move -N node1", ""},
+		{"clear", "db", "--clear -N node1", ""},
+		{"ban", "db", "--ban -N node1", "belongs to the resource db-old"},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
+			store := storeWith(t, twoResources)
+			runAll(t, store, "crm_resource -r db --ban -N node1", "crm configure rename db db-old")
+			runOvertaken(t, store, "cibadmin --create -o resources -p", `<primitive id="`+tc.id+`" class="lsb" type="z"/>`)
+			out, code := runOn(t, &startingDaemon{Store: store, outdated: store}, "crm_resource -r "+tc.id+" "+tc.command, "")
+			if (code != 0) != (tc.refusal != "") || !strings.Contains(out, tc.refusal) {
+				t.Errorf("got the exit code %d and the output %q, want the refusal %q", code, out, tc.refusal)
+			}
+			result := runAll(t, store, "crm_resource --list")
+			if !strings.Contains(result, `rsc="db-old" role="Started" node="node1" score="-INFINITY"`) {
+				t.Errorf("the ban of db-old is lost:\n%s", result)
+			}
+		})
+	}
+}
+
+// This test checks that --clear removes a ban after crm has transferred the ban to another ID.
+func TestClearRemovesTransferredBan(t *testing.T) {
+	const ban = "crm_resource -r db --ban -N node1"
+	for name, lines := range map[string][]string{
+		"control": {ban, "crm_resource -r db --clear"},
+		"rename":  {ban, "crm configure rename db db2", "crm_resource -r db2 --clear"},
+		"node":    {ban, "crm configure rename db db2", "crm_resource -r db2 --clear -N node1"},
+		"move":    {ban, "crm configure rename db db2", "crm_resource -r db2 --move -N node1"},
+		"group":   {ban, "crm configure group g db web", "crm_resource -r g --clear", "crm_resource -r db --clear"},
+		"clone":   {ban, "crm configure clone c db", "crm_resource -r c --clear", "crm_resource -r db --clear"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			if result := runAll(t, storeWith(t, twoResources), lines...); strings.Contains(result, "-INFINITY") {
+				t.Errorf("the command succeeded, but the ban remains:\n%s", result)
+			}
+		})
+	}
+}
+
+// This test checks that the deletion of a meta attribute takes effect if another client moves the resource into a
+// group while the command runs. In the control, the other client groups a different resource.
+func TestParameterDeletionSurvivesConcurrentGrouping(t *testing.T) {
+	for name, member := range map[string]string{"control": "web", "grouped": "db"} {
+		t.Run(name, func(t *testing.T) {
+			store := storeWith(t, twoResources)
+			runAll(t, store, "crm_resource -r db --meta -p is-managed -v false")
+			before, err := cibsource.Read(t.Context(), store)
+			if err != nil {
+				t.Fatal(err)
+			}
+			after := document.Clone(before)
+			resources := document.Section(after, "resources")
+			document.Add(resources, "group", "id", "g").AddChild(document.ByID(resources, "primitive", member))
+			diff := patch.Make(before, after)
+			patch.IgnoreStatusVersion(diff, before)
+			grouping := cib.Request{Op: cib.OpApplyPatch, Data: document.Compact(diff)}
+			wantText(t, runOvertaken(t, store, "crm_resource -r db --meta -d is-managed", "", grouping), `<group id="g"`, "is-managed")
+		})
+	}
+}
+
+// This test checks that deleting a cluster option takes effect if the local copy of the CIB is outdated. The option
+// has two names. In the controls, the local copy is current or has the option under the name that the cluster uses.
+func TestOptionDeletionWithOutdatedSynonym(t *testing.T) {
+	config := func(name, value string) string {
+		return `<configuration><crm_config><cluster_property_set id="o"><nvpair id="f" name="` + name + `" value="` + value +
+			`"/></cluster_property_set></crm_config></configuration>`
+	}
+	for _, tc := range []struct{ name, local, cluster string }{
+		{"control with current copy", config("fencing-enabled", "false"), config("fencing-enabled", "false")},
+		{"control with same name", config("stonith-enabled", "true"), config("stonith-enabled", "false")},
+		{"local copy lacks the option", config("batch-limit", "5"), config("fencing-enabled", "false")},
+		{"local copy has the other name", config("fencing-enabled", "true"), config("stonith-enabled", "false")},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
+			store := storeWith(t, tc.cluster)
+			out, code := runOn(t, &startingDaemon{Store: store, outdated: storeWith(t, tc.local)}, "crm_attribute -D -n stonith-enabled", "")
+			root, err := cibsource.Read(t.Context(), store)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if result := string(document.Compact(root)); code != 0 || strings.Contains(result, `-enabled" value="false"`) {
+				t.Errorf("the command failed or left fencing disabled, with the output %q:\n%s", out, result)
+			}
+		})
+	}
+}
+
+// This test checks that grouping two resources does not delete a constraint that the group contradicts.
+// In the control, the group implies the constraint, so the constraint may be deleted.
+func TestGroupingKeepsContradictingConstraint(t *testing.T) {
+	for name, constraint := range map[string]string{
+		"control":         "order kept Mandatory: db web",
+		"opposite order":  "order kept Mandatory: web db",
+		"stop then start": "order kept Mandatory: db:stop web:start",
+		"anti-colocation": "colocation kept -inf: web db",
+	} {
+		t.Run(name, func(t *testing.T) {
+			store := storeWith(t, twoResources)
+			runOvertaken(t, store, "crm -f -", "configure\n"+constraint+"\ncommit\n")
+			out, code := runOn(t, &startingDaemon{Store: store, outdated: store}, "crm configure group g db web", "")
+			root, err := cibsource.Read(t.Context(), store)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if isKept := document.ByID(root, "", "kept") != nil; isKept == (name == "control") {
+				t.Errorf("constraint kept: %t, exit code %d: %s", isKept, code, out)
+			}
+		})
+	}
+}
