@@ -227,6 +227,8 @@ func (c *cluster) runFence(n *simNode, e step.RunFence) {
 			c.setDiskCutOff(e.Run.Target, e.Run.Action != "on")
 		} else if e.Device.Agent == harmlessAgent || strings.HasPrefix(e.Device.Agent, "fence_heuristics_") {
 			c.tracef("%s leaves %s running", e.Device.ID, e.Run.Target)
+		} else if e.Run.Target == c.withoutDisks {
+			c.tracef("%s cannot read its poison pill", e.Run.Target)
 		} else if c.devicesLie && c.inRingWith(n, e.Run.Target) {
 			c.tracef("%s ran %s against %s in vain", n.name, e.Device.ID, e.Run.Target)
 			c.falseSuccessAt = c.now

@@ -72,6 +72,7 @@ type cluster struct {
 	// If devicesLie is set, the fence devices report success without acting. The device named by
 	// deadDevice always times out.
 	devicesLie     bool
+	withoutDisks   string // the node that cannot read its poison pills
 	deadDevice     string
 	falseSuccessAt time.Duration // when a device last reported a false success
 	settled        bool          // stops the periodic configuration changes

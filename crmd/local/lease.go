@@ -123,11 +123,12 @@ func (l *Node) renewLease(a *wire.Ask) (regained bool) {
 		e.until = e.from + leaseLength(l.Timeouts)
 	}
 	stale := l.Now.Mono-e.sentAt > feedInterval
+	awaited := e.echoed && l.noteDeliveredOrders(e.echoedAt)
 	e.waiting = false
 	e.echoed = true
 	e.echoedAt, e.echoedLimit = e.sentAt, e.sentLimit
-	if first || stale {
-		l.requestEcho() // The lease is missing or old, so do not wait for the next tick.
+	if first || stale || awaited {
+		l.requestEcho() // The lease is missing or old, or a pill needs proof, so do not wait for the next tick.
 	}
 	return l.hasValidLease() && !wasHeard
 }

@@ -59,8 +59,10 @@ type sbdState struct {
 type sentPill struct {
 	run    wire.FenceRun
 	device fencing.Device
-	// sawOrder is set if the target was in the ring when the run was ordered.
-	sawOrder bool
+	// The field ring identifies the ring in which the run was ordered, and is zero if the target was not a member.
+	ring      messaging.RingID
+	orderedAt time.Duration
+	sawOrder  bool // echoes have proved that the order has reached the target
 }
 
 // configureSBD reads the SBD settings from the CIB. It deliberately ignores stonith-enabled. A client can request a
@@ -246,14 +248,32 @@ func (l *Node) AdmitsFenceRun(from messaging.MemberID, f *wire.FenceRun) bool {
 		if d.ID != f.Device || !fencing.SendsPills(d.Agent) {
 			continue
 		}
-		sawOrder := l.isInRing(f.Target)
-		if err := l.checkSBDWatcher(d, f.Target, sawOrder); err != nil {
+		isMember := l.isInRing(f.Target)
+		if err := l.checkSBDWatcher(d, f.Target, isMember); err != nil {
 			l.FenceRan(f.ID, f.Op, &fencing.Failure{Cause: fencing.NotItsTarget, Err: err})
 			return false
 		}
-		m.pills = append(m.pills[max(len(m.pills)+1-maxPills, 0):], sentPill{run: *f, device: d, sawOrder: sawOrder})
+		pill := sentPill{run: *f, device: d, orderedAt: l.Now.Mono}
+		if isMember {
+			pill.ring = l.Quorum.Ring
+			l.requestEcho()
+		}
+		m.pills = append(m.pills[max(len(m.pills)+1-maxPills, 0):], pill)
 	}
 	return true
+}
+
+// noteDeliveredOrders marks the poison pills whose orders must have reached their targets. It is called when an echo returns,
+// with the time at which the previous echo was requested. As for a lease, one echo alone is no proof. The result is true if
+// some pill needs another echo.
+func (l *Node) noteDeliveredOrders(previousEcho time.Duration) (needsEcho bool) {
+	for i := range l.mailbox.pills {
+		if p := &l.mailbox.pills[i]; !p.sawOrder && p.ring == l.Quorum.Ring && l.Ring.Seq <= p.ring.Seq {
+			p.sawOrder = previousEcho >= p.orderedAt
+			needsEcho = needsEcho || !p.sawOrder
+		}
+	}
+	return needsEcho
 }
 
 // CheckedInVain returns an error if the fence device being checked uses SBD and its target is not
