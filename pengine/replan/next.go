@@ -234,8 +234,9 @@ func (n *planner) mustWait(a *graph.Action) bool {
 	case a.Kind == graph.PseudoEvent || n.isAlreadyRunning(a):
 		return false
 	case isFencing(a):
-		// A fencing action waits only for another fencing action against the same node.
-		return n.hasRunningAction(a.OnNode, func(o *trackedAction) bool { return isFencing(o.src) && n.isCarriedOver(o) })
+		// A fencing action waits only for another fencing action against the same node, or for the end of a reconnection.
+		return n.hasRunningAction(a.OnNode, func(o *trackedAction) bool { return isFencing(o.src) && n.isCarriedOver(o) }) ||
+			n.isReconnecting(a.OnNode)
 	case isProbe(a) && n.hasRunningAction(a.OnNode, func(o *trackedAction) bool { return isFencing(o.src) }):
 		// The node has rejoined the cluster while a fencing action against it is still running, so the node might
 		// go down at any moment. Do not delay the probes, which show what resources run on the node. If the node
@@ -253,6 +254,17 @@ func (n *planner) mustWait(a *graph.Action) bool {
 		return true // stopping the connection is the equivalent of a shutdown for a remote node
 	}
 	return n.blockedNodes[a.OnNode] || n.isBlocked(a)
+}
+
+// isReconnecting reports whether the connection of a remote node is in the last step of a migration that the new graph
+// abandons. The scheduler considers such a node unreachable, although it is about to be connected again.
+func (n *planner) isReconnecting(node string) bool {
+	for _, a := range n.l.acts {
+		if a.state == Running && a.src.Operation == "migrate_from" && a.src.OfConnection() && a.src.Primitive.ID == node && n.isCarriedOver(a) {
+			return true
+		}
+	}
+	return false
 }
 
 // hasRunningAction reports whether any running action on the node satisfies the given
