@@ -248,7 +248,7 @@ func activationsOfUnprobed(list []*rsc, guest *node, mayBeOutdated bool, actions
 		if r.cannotRunInGuest() || !mayBeOutdated && (r.knownOn(guest) || r.s.c.IsRecordedStopped(r.Resource, guest)) {
 			continue
 		}
-		mayBeReported := r.isReportedBy(guest) || r.s.c.IsUntracked(guest) && r.mayHaveBeenAllowedOn(guest)
+		mayBeReported := r.isReportedBy(guest) || r.s.c.IsUntracked(guest) && r.mayHaveBeenAllowedOn(guest, true)
 		if a := r.allowed.get(guest); (a == nil || a.probe == status.ProbeNever) && !mayBeReported {
 			continue
 		}

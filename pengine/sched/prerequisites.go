@@ -150,7 +150,7 @@ func (s *scheduler) connectBeforeProbing() {
 		return place == nil || place.score < 0
 	}
 	forEachStuck(func(start *action, n *node) {
-		s.skipProbes(start, n, func(r *rsc) bool { return avoids(r, n) && (isIdle(n) || !r.mayHaveBeenAllowedOn(n)) })
+		s.skipProbes(start, n, func(r *rsc) bool { return avoids(r, n) && (isIdle(n) || !r.mayHaveBeenAllowedOn(n, true)) })
 	})
 	forEachStuck(func(start *action, _ *node) { s.skipOptionalOrders(start) })
 	// On an idle node, any probe can be skipped. On any other node, a resource might be running even if its score

@@ -15,13 +15,13 @@ import (
 
 // mayHaveBeenAllowedOn reports whether r might have been allowed on a node before the status section was lost. The
 // current score of r cannot answer that question, because the score also depends on transient attributes and on
-// the placement of other resources.
-func (r *rsc) mayHaveBeenAllowedOn(n *node) bool {
+// the placement of other resources. Unless trustsBans is set, a fixed ban is an answer only if it has resource-discovery=never.
+func (r *rsc) mayHaveBeenAllowedOn(n *node, trustsBans bool) bool {
 	place, isExclusive := r.allowed.get(n), r.Is(status.ExclusiveProbes) || r.top().Is(status.ExclusiveProbes)
 	isAdmitted := place != nil && (!isExclusive || place.probe == status.ProbeExclusive)
 	for x := r; x != nil; x = x.parent {
 		for _, l := range x.locations {
-			if l.alwaysBans(n) {
+			if l.alwaysBans(n) && (trustsBans || l.probe == status.ProbeNever) {
 				return false
 			}
 			isAdmitted = isAdmitted || l.usesAttributes && (!isExclusive || l.probe == status.ProbeExclusive)
@@ -35,15 +35,19 @@ func (l *location) alwaysBans(n *node) bool {
 	return !l.usesAttributes && l.role == status.RoleUnknown && slices.Contains(l.nodes, place{n, -infinity})
 }
 
-// neededToConnect returns the resources that the connection to node n needs in order to start, including the
-// connection itself. These resources must not wait for the node's report of active resources.
-func (s *scheduler) neededToConnect(n *node, needs requirements) map[*rsc]bool {
+// neededToConnect returns the resources that the connections to the given nodes need in order to start, including the
+// connections themselves. These resources must not wait for those nodes' reports of active resources.
+func (s *scheduler) neededToConnect(needs requirements, nodes ...*node) map[*rsc]bool {
 	needed := map[*rsc]bool{}
-	for _, r := range needs.of(s.of[n.Connection]) {
-		r.addDependencies(needed, needs)
+	for _, n := range nodes {
+		for _, r := range needs.of(s.of[n.Connection]) {
+			r.addDependencies(needed, needs)
+		}
 	}
-	if n.Connection != nil {
-		needed[s.of[n.Connection]] = true
+	for _, n := range nodes { // Add these last, because addDependencies skips the resources that are already in the set.
+		if n.Connection != nil {
+			needed[s.of[n.Connection]] = true
+		}
 	}
 	return needed
 }

@@ -160,7 +160,7 @@ func (s *scheduler) hiddenOn(n *node, needs requirements) (hidden, startOnly []*
 	// probed there. Wait for that report, unless the node is being fenced.
 	fencing := s.fencingOf(n)
 	awaitsReport := (n.HistoryLost(s.c) || n.IsGuest() && s.c.IsUntracked(n)) && (fencing == nil || !fencing.belongsInGraph())
-	needed, beside := s.neededToConnect(n, needs), s.besideConnections()
+	needed, neededByAny, beside := s.neededToConnect(needs, n), s.neededToConnect(needs, s.nodes...), s.besideConnections()
 	for _, top := range s.rscs {
 		for _, r := range top.primitives() {
 			if r.knownOn(n) || r.activeOn(n) || r.isExcludedFromRemote(n) {
@@ -169,9 +169,9 @@ func (s *scheduler) hiddenOn(n *node, needs requirements) (hidden, startOnly []*
 			place := r.allowed.get(n)
 			allowed := place != nil && place.score >= 0
 			awaitsProbe := r.mayBeActiveOn(n) && (unfenced || (allowed || inUse) && !r.isExemptFromProbeOn(n))
-			// If probes are turned off, only the report can show that a ban had not taken effect yet.
-			ignoresBan := (n.NoProbes || !s.c.Options.StartupProbes) && r.launcher == nil && r.constraintsAllowProbe(n)
-			mayRun := awaitsProbe || (unfenced || awaitsReport) && (allowed || ignoresBan || r.mayHaveBeenAllowedOn(n))
+			// If r is not probed, only the report can show that a ban had not taken effect yet.
+			trustsBans := r.isDiscoverable(n) && !n.NoProbes || r.launcher != nil || neededByAny[r]
+			mayRun := awaitsProbe || (unfenced || awaitsReport) && (allowed || r.mayHaveBeenAllowedOn(n, trustsBans))
 			mustStart := slices.Contains(prerequisites, r) || (needed[r] || beside[r]) && !allowed && !awaitsProbe
 			switch {
 			case !mayRun:
