@@ -133,6 +133,19 @@ func (l *Node) renewLease(a *wire.Ask) (regained bool) {
 	return l.hasValidLease() && !wasHeard
 }
 
+// noteDeliveredOrders marks the poison pills whose orders must have reached their targets. It is called when an echo returns,
+// with the time at which the previous echo was requested. As for a lease, one echo alone proves nothing. The result is true if
+// some pill needs another echo.
+func (l *Node) noteDeliveredOrders(previousEcho time.Duration) (needsEcho bool) {
+	for i := range l.mailbox.pills {
+		if p := &l.mailbox.pills[i]; !p.sawOrder && p.ring == l.Quorum.Ring && l.Ring.Seq <= p.ring.Seq {
+			p.sawOrder = previousEcho >= p.orderedAt
+			needsEcho = needsEcho || !p.sawOrder
+		}
+	}
+	return needsEcho
+}
+
 // forgetEchoes discards the echoes of a ring membership that has ended. The current lease
 // stays valid until it expires.
 func (l *Node) forgetEchoes() {

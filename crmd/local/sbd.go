@@ -263,19 +263,6 @@ func (l *Node) AdmitsFenceRun(from messaging.MemberID, f *wire.FenceRun) bool {
 	return true
 }
 
-// noteDeliveredOrders marks the poison pills whose orders must have reached their targets. It is called when an echo returns,
-// with the time at which the previous echo was requested. As for a lease, one echo alone is no proof. The result is true if
-// some pill needs another echo.
-func (l *Node) noteDeliveredOrders(previousEcho time.Duration) (needsEcho bool) {
-	for i := range l.mailbox.pills {
-		if p := &l.mailbox.pills[i]; !p.sawOrder && p.ring == l.Quorum.Ring && l.Ring.Seq <= p.ring.Seq {
-			p.sawOrder = previousEcho >= p.orderedAt
-			needsEcho = needsEcho || !p.sawOrder
-		}
-	}
-	return needsEcho
-}
-
 // CheckedInVain returns an error if the fence device being checked uses SBD and its target is not
 // known to watch the SBD disks. The device could not fence that target even if the check succeeded.
 func (l *Node) CheckedInVain() error {
