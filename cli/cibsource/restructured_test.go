@@ -144,3 +144,85 @@ func TestGroupingKeepsContradictingConstraint(t *testing.T) {
 		})
 	}
 }
+
+// runScript runs commands that must succeed, except for the last one. It returns the resulting constraints, and the
+// output and exit code of the last command.
+func runScript(t *testing.T, config string, lines ...string) (constraints, out string, code int) {
+	t.Helper()
+	store := storeWith(t, config)
+	for i, line := range lines {
+		if out, code = runOn(t, &startingDaemon{Store: store, outdated: store}, line, ""); code != 0 && i < len(lines)-1 {
+			t.Fatalf("setup: %s: %s", line, out)
+		}
+	}
+	root, err := cibsource.Read(t.Context(), store)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(document.Compact(document.Section(root, "constraints"))), out, code
+}
+
+// This test checks that a command leaves a ban alone if the ban applies to another node.
+func TestCommandKeepsUnrelatedBan(t *testing.T) {
+	for _, tc := range []struct {
+		name, node1, kept string
+		lines             []string
+	}{
+		{
+			"control", "vm-at-node2", "-INFINITY",
+			[]string{"crm_resource -r db --ban -N vm-at-node2", "crm_resource -r db --move -N node2"},
+		},
+		{
+			"node name ends like another", "vm-on-node2", "-INFINITY",
+			[]string{"crm_resource -r db --ban -N vm-on-node2", "crm_resource -r db --move -N node2"},
+		},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
+			if got, out, _ := runScript(t, strings.Replace(twoResources, "node1", tc.node1, 1), tc.lines...); !strings.Contains(got, tc.kept) {
+				t.Errorf("the ban is lost: %s\n%s", got, out)
+			}
+		})
+	}
+}
+
+// This test checks that a successful command removes the ban or preference that it is meant to remove or replace.
+func TestCommandRemovesTransferredConstraint(t *testing.T) {
+	const ban, move = "crm_resource -r db --ban -N node1", "crm_resource -r db --move -N node1"
+	for name, lines := range map[string][]string{
+		"control":           {ban, "crm configure group g db web", "crm_resource -r db --clear -N node1"},
+		"clear of a member": {ban, "crm configure group g db web", "crm_resource -r db --clear"},
+		"move after rename": {move, "crm configure rename db db2", "crm_resource -r db2 --move -N node2"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			got, out, code := runScript(t, twoResources, lines...)
+			if code != 0 || strings.Contains(got, `node="node1"`) {
+				t.Errorf("the command failed or left the old constraint: %s\n%s", got, out)
+			}
+		})
+	}
+}
+
+// This test checks that grouping does not delete a resource set that separates the members.
+func TestGroupingKeepsSeparatingSet(t *testing.T) {
+	const set = `<resource_ref id="db"/><resource_ref id="web"/></resource_set></rsc_colocation>`
+	for name, constraint := range map[string]string{
+		"control":          `<rsc_colocation id="kept" score="-INFINITY"><resource_set id="s">` + set,
+		"score on the set": `<rsc_colocation id="kept"><resource_set id="s" score="-INFINITY">` + set,
+	} {
+		t.Run(name, func(t *testing.T) {
+			config := strings.Replace(twoResources, "</configuration>", "<constraints>"+constraint+"</constraints></configuration>", 1)
+			if got, out, code := runScript(t, config, "crm configure group g db web"); !strings.Contains(got, "kept") {
+				t.Errorf("the constraint is lost, with the exit code %d and the output %q", code, out)
+			}
+		})
+	}
+}
+
+// This test checks that crm does not silently commit a group whose order is the opposite of a mandatory constraint.
+func TestGroupingReportsOrderCycle(t *testing.T) {
+	config := strings.Replace(twoResources, "</configuration>", `<constraints><rsc_order id="kept" first="web" then="db"/></constraints></configuration>`, 1)
+	got, out, code := runScript(t, config, "crm configure group g db web")
+	if !strings.Contains(out, "kept may contradict") {
+		t.Errorf("crm has committed a cycle without a warning, with the exit code %d: %s", code, got)
+	}
+}

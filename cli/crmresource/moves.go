@@ -259,9 +259,10 @@ func (k *invocation) isCLIConstraint(loc *etree.Element, n *status.Node) bool {
 	case id == "cli-prefer-"+subject, isOwn && strings.HasPrefix(id, "cli-prefer-"):
 		return n == nil || k.o.force || k.o.verb == "move" || locationNode(loc) == n.Name
 	case n == nil:
-		return isOwn && strings.HasPrefix(id, "cli-ban-")
+		return isOwn && strings.HasPrefix(id, "cli-ban-") || id == fmt.Sprintf("cli-ban-%s-on-%s", subject, locationNode(loc))
 	}
-	return id == k.banID(n) || isOwn && strings.HasPrefix(id, "cli-ban-") && strings.HasSuffix(id, "-on-"+n.Name)
+	isBan := strings.HasPrefix(id, "cli-ban-") && strings.HasSuffix(id, "-on-"+n.Name) // This excludes the ban of a running restart.
+	return id == k.banID(n) || isOwn && isBan && locationNode(loc) == n.Name
 }
 
 func (k *invocation) banID(n *status.Node) string {

@@ -35,7 +35,8 @@ var resourceAttributes = []struct {
 // new group. It changes each constraint that refers to exactly one listed resource.
 //
 // A constraint might instead refer to several listed resources and to no other resource. Such a constraint is
-// deleted if the group makes it redundant (see [Config.groupReplaces]). All other constraints are left unchanged.
+// deleted if the group makes it redundant (see [Config.groupReplaces]), unless it contradicts the group.
+// All other constraints are left unchanged.
 func (c *Config) transferConstraints(from []string, to *etree.Element) {
 	for _, con := range c.section("constraints", false).ChildElements() {
 		named := slices.Compact(slices.Sorted(slices.Values(grammar.Mentions(grammar.ObjectOf(con, "")))))
@@ -44,17 +45,22 @@ func (c *Config) transferConstraints(from []string, to *etree.Element) {
 		case len(listed) == 1:
 			renameReferences(con, listed[0], document.ID(to))
 		case len(listed) > 1 && len(listed) == len(named) && c.groupReplaces(to, con):
-			c.dropDangling(con)
+			if contradictsGroup(con, to) {
+				c.note("the constraint %s may contradict the group %s; change or delete one of them",
+					document.ID(con), document.ID(to))
+			} else {
+				c.dropDangling(con)
+			}
 		}
 	}
 }
 
 // groupReplaces reports whether a group makes a constraint between its members redundant. An ordering constraint
 // is redundant unless the group has ordered=false. A colocation constraint is redundant unless the group has
-// collocated=false. A constraint that contradicts the group is never redundant.
+// collocated=false.
 func (c *Config) groupReplaces(group, con *etree.Element) bool {
 	option, ok := map[string]string{"rsc_order": "ordered", "rsc_colocation": "collocated"}[con.Tag]
-	if !ok || contradictsGroup(con, group) {
+	if !ok {
 		return false
 	}
 	_, pair := rule.PrecedenceOf(c.root, group, "meta_attributes").Source(option)
@@ -65,8 +71,10 @@ func (c *Config) groupReplaces(group, con *etree.Element) bool {
 // separation, another order, or an order of other actions than starts.
 func contradictsGroup(con, group *etree.Element) bool {
 	if con.Tag == "rsc_colocation" {
-		score, _ := value.Score(document.Get(con, "score"))
-		return score < 0
+		return slices.ContainsFunc(slices.Collect(document.All(con, "")), func(e *etree.Element) bool {
+			score, _ := value.Score(document.Get(e, "score"))
+			return score < 0
+		})
 	}
 	var positions []int
 	add := func(id string) {
