@@ -257,10 +257,11 @@ func (n *planner) mustWait(a *graph.Action) bool {
 }
 
 // isReconnecting reports whether the connection of a remote node is in the last step of a migration that the new graph
-// abandons. The scheduler considers such a node unreachable, although it is about to be connected again.
+// abandons, or was when the scheduler began. The scheduler considers such a node unreachable, although it is being connected again.
 func (n *planner) isReconnecting(node string) bool {
 	for _, a := range n.l.acts {
-		if a.state == Running && a.src.Operation == "migrate_from" && a.src.OfConnection() && a.src.Primitive.ID == node && n.isCarriedOver(a) {
+		isArrival := a.src.Operation == "migrate_from" && a.src.OfConnection() && a.src.Primitive.ID == node
+		if isArrival && (a.state == Running && n.isCarriedOver(a) || a.outcomeUnknown && !n.hasCounterpart[a]) {
 			return true
 		}
 	}

@@ -100,7 +100,9 @@ func (h *entry) handleMigrateToSuccess() {
 		}
 		return
 	}
-	if t != nil && t.Online && h.isUnknownOn(target) {
+	// A connection needs no probe on the target, because it is not established there before migrate_from.
+	isHandover := r.Is(IsConnection) && from == nil && !sourceNewer && h.isRecordedByQuorate()
+	if t != nil && t.Online && h.isUnknownOn(target) && !isHandover {
 		// The resource has left the source node, and its state on the target node is unknown, so schedule a
 		// recovery. If the resource has in fact arrived safely, the recovery does not affect it. The probe on the
 		// target then finds the resource running, which aborts the transition before the resource is stopped.
