@@ -24,7 +24,11 @@ type Client struct {
 	errs ipc.ErrorTable
 }
 
-var _ lrmd.Executor = (*Client)(nil)
+var (
+	_ lrmd.Executor        = (*Client)(nil)
+	_ lrmd.MigrationTarget = (*Client)(nil)
+	_ lrmd.UnitSetter      = (*Client)(nil)
+)
 
 // Dial returns a client for the daemon that listens at path. It does not connect until
 // the first call.
