@@ -3,7 +3,13 @@
 
 package sched_test
 
-import "testing"
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/quorate/quorate/pengine/internal/terse"
+)
 
 // This test checks that two clones with a mandatory anti-colocation never share a node. The dependent clone is
 // interleaved, but each of its instances must still avoid every instance of the primary clone.
@@ -26,5 +32,54 @@ colocation apart b a -INFINITY`)
 		if running["ap"] == running["bp"] {
 			t.Errorf("%s must run exactly one of the clones: %v", n.Name, running)
 		}
+	}
+}
+
+// This test checks that a resource is neither started nor promoted beside an anti-colocated resource that cannot leave.
+// The resource "a" prefers n1, where "b" is active.
+func TestPrimaryAvoidsDependentThatCannotLeave(t *testing.T) {
+	const (
+		running   = "ran n1 b start\n"
+		managed   = "primitive b\n" + running
+		blocked   = managed + "ran n1 b stop rc=1\n"
+		unmanaged = "primitive b meta.is-managed=false\n" + running
+		apart     = "colocation apart b a -INFINITY\n"
+		plain     = "primitive a\nlocation home a n1 INFINITY\n"
+		onlyN1    = "location away a n2 -INFINITY\n"
+		promoted  = "clone a meta.promotable=true\n  primitive ap\nran n1 ap start\nran n2 ap start\n" +
+			"colocation apart b a -INFINITY with-rsc-role=Promoted\n"
+	)
+	for _, tc := range []struct{ name, text, want string }{
+		{"control with a managed resource", plain + managed + apart, "start a on n1"},
+		{"control with an optional constraint", plain + blocked + "colocation apart b a -100\n", "start a on n1"},
+		{"failed stop", plain + blocked + apart, "start a on n2"},
+		{"no other node", plain + onlyN1 + blocked + apart, ""},
+		{"unmanaged", plain + onlyN1 + unmanaged + apart, ""},
+		{"unmanaged and stopped by hand", plain + unmanaged + "ran n1 b monitor rc=7 interval=10s\n" + apart, "start a on n1"},
+		{"already there", plain + "ran n1 a start\n" + blocked + apart, ""},
+		{"same site", plain + blocked + "colocation apart b a -INFINITY node-attribute=site\n", ""},
+		{
+			"blocked group member",
+			plain + "group g\n  primitive first\n  primitive b\nran n1 first start\n" + running + "ran n1 b stop rc=1\n" +
+				"colocation apart g a -INFINITY\n",
+			"start a on n2",
+		},
+		{"clone", "clone a\n  primitive ap\n" + blocked + apart, "start ap on n2"},
+		{"control with a promotion", promoted + managed, "promote ap on n1"},
+		{"promotion", promoted + blocked, "promote ap on n2"},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
+			root, err := terse.CIB("option dc-version=2.1.5-quorate stonith-enabled=false enable-startup-probes=false\n" +
+				"node n1 attr.site=x transient.master-ap=1000000\nnode n2 attr.site=x transient.master-ap=5\n" + tc.text)
+			if err != nil {
+				t.Fatal(err)
+			}
+			steps := slices.DeleteFunc(runnableSteps(afterResults(t, root).Result.Graph), func(step string) bool {
+				return !strings.HasPrefix(strings.Fields(step)[1], "a")
+			})
+			if got := strings.ReplaceAll(strings.Join(steps, ", "), ":0", ""); got != tc.want {
+				t.Errorf("the actions of a are %q, want %q", got, tc.want)
+			}
+		})
 	}
 }

@@ -38,7 +38,8 @@ func (s *scheduler) applyHealth() {
 }
 
 // applyNodeCriteria applies the node scores that do not depend on other resources: shutdown locks,
-// locations, stickiness, migration thresholds and exclusive discovery.
+// locations, stickiness, migration thresholds and exclusive discovery. It also applies those that depend only on
+// resources that cannot move.
 func (s *scheduler) applyNodeCriteria() {
 	if s.c.Options.ShutdownLock {
 		for _, r := range s.rscs {
@@ -50,6 +51,7 @@ func (s *scheduler) applyNodeCriteria() {
 	}
 	for _, r := range s.rscs {
 		r.applyStickiness()
+		r.avoidImmovableDependents()
 	}
 	for _, n := range s.nodes {
 		failures := n.HasFailCounts()

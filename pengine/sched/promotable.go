@@ -183,6 +183,9 @@ func (r *rsc) setInstancePriority(k *rsc) {
 	for _, c := range k.thisWithColocations() {
 		k.v.applyColocation(k, c.primary, c, true)
 	}
+	if k.isPromotionExcluded(chosen) {
+		k.Priority = -infinity
+	}
 	k.promotionPriority = k.Priority
 	if next == status.RolePromoted {
 		k.promotionPriority = infinity
