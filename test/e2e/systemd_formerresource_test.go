@@ -85,7 +85,8 @@ func TestFailedStopOfFormerResourceIsNoticedAfterHandover(t *testing.T) {
 		remove  = "crm -F configure delete old; crm_resource --refresh"
 		byHand  = "systemctl stop worker; crm_resource --refresh; crm_resource --wait; " + remove
 		reuseID = "crm configure primitive old ocf:pacemaker:Dummy; crm_resource --wait; "
-		restart = "systemctl restart quorate-lrmd; sleep 3"
+		restart = "systemctl restart quorate-lrmd; " +
+			`timeout 30 sh -c 'until journalctl -u quorate-crmd | grep -q "the executor restarted"; do sleep 0.1; done'`
 	)
 	for _, tc := range []struct{ name, agent, during, afterward string }{
 		{"restart", "worker", remove, restart},
