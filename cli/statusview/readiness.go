@@ -10,9 +10,11 @@ import (
 )
 
 // writeFencingReadiness shows whether nodes can be fenced. It lists only the nodes that cannot be
-// fenced, unless details were requested.
+// fenced, unless details were requested. The list needs the result of a check, except in a cluster that has
+// resources but no fence device. Such a cluster recovers nothing, so the status has to say why.
 func (v *View) writeFencingReadiness(s sink) {
-	if !fencing.Checked(v.Cluster) {
+	lacksDevices := v.Cluster.IsRunByQuorate() && !v.Cluster.HaveFencing && len(v.Cluster.Resources) > 0
+	if !lacksDevices && !fencing.Checked(v.Cluster) {
 		return
 	}
 	chosen := v.showOptions().Nodes
