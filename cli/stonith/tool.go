@@ -195,7 +195,11 @@ func (o *options) askController(ctx context.Context, io *cli.IO, c crmd.Controll
 	defer cancel()
 	switch o.verb {
 	case "confirm":
-		return c.ConfirmFenced(ctx, o.arg)
+		if err := c.ConfirmFenced(ctx, o.arg); err != nil {
+			return err
+		}
+		o.warnIfUnknownNode(ctx, io)
+		return nil
 	case "list-registered":
 		return o.listDevices(ctx, io, c, "")
 	case "list":
@@ -215,6 +219,20 @@ func (o *options) warnIfNoQuorum(ctx context.Context, io *cli.IO, c crmd.Control
 		_, _ = fmt.Fprintf(io.Stderr, "stonith_admin: warning: this partition has no quorum, "+
 			"so its configuration of the fence devices might be outdated. Check afterward that %s is really down\n",
 			quote.Line(o.arg))
+	}
+}
+
+// warnIfUnknownNode prints a warning if the confirmed name belongs to no node in the CIB. The confirmation still succeeds,
+// because a node that has never joined may have no entry. Nothing is printed if the CIB cannot be read promptly.
+func (o *options) warnIfUnknownNode(ctx context.Context, io *cli.IO) {
+	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
+	defer cancel()
+	root, err := cibsource.Load(ctx, io)
+	if err != nil || o.quiet || o.as == "xml" {
+		return
+	}
+	if text := fencing.UnknownNode(root, o.arg); text != "" {
+		_, _ = fmt.Fprintf(io.Stderr, "stonith_admin: warning: the confirmation may have had no effect, because %s\n", quote.Line(text))
 	}
 }
 

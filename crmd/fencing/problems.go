@@ -142,16 +142,21 @@ func describeNodes(c *status.Cluster) string {
 	return "the nodes are " + strings.Join(names, ", ")
 }
 
+// UnknownNode returns a message that lists the known nodes if no node has the given name. Otherwise it returns "".
+func UnknownNode(root *etree.Element, name string) string {
+	c, err := status.Unpack(root, status.Settings{})
+	if err != nil || len(c.Nodes) == 0 || c.FindNode(name) != nil {
+		return ""
+	}
+	return fmt.Sprintf("there is no node named %s: %s", name, describeNodes(c))
+}
+
 // Hint explains why the configuration makes it impossible to fence a node, or returns "". If no node has the given
 // name, the hint lists the known nodes. If every topology level of the node refers to a missing device, the hint
 // lists the missing devices.
 func Hint(root *etree.Element, name string) string {
-	c, err := status.Unpack(root, status.Settings{})
-	switch {
-	case err != nil || len(c.Nodes) == 0:
-		return ""
-	case c.FindNode(name) == nil:
-		return fmt.Sprintf("there is no node named %s: %s", name, describeNodes(c))
+	if text := UnknownNode(root, name); text != "" || root == nil {
+		return text
 	}
 	ids := levelsFor(root, name)
 	if len(ids) == 0 {
