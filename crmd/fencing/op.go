@@ -174,7 +174,8 @@ func (l *level) advance() {
 }
 
 // pickRunner chooses the node that runs a step. It prefers nodes on which the device is started, and otherwise
-// follows the order of runners.
+// follows the order of runners. To restore the power, it first tries the node that has switched the device off, because
+// that node is known to reach the device, and an "on" step that times out is not repeated.
 //
 // For watchdog and SBD fencing, it avoids nodes of older releases, which do not check that the target is able to
 // reset itself. If that check fails on a newer node, the step is not tried elsewhere.
@@ -189,6 +190,8 @@ func (l *level) pickRunner(st *step, target string, runners []Runner) (string, b
 			return self
 		case st.needsEvidence() && r.SkipsRecords:
 			return 2
+		case st.lenient && l.hasRun(st.device, r.Name):
+			return -1
 		case st.device.Active[r.Name]:
 			return 0
 		}
@@ -206,6 +209,11 @@ func (l *level) pickRunner(st *step, target string, runners []Runner) (string, b
 		}
 	}
 	return "", false
+}
+
+// hasRun reports whether a node has completed an earlier step of the level with the given device.
+func (l *level) hasRun(d Device, node string) bool {
+	return slices.ContainsFunc(l.steps[:l.at], func(st step) bool { return st.device.ID == d.ID && st.node == node })
 }
 
 // delayOf returns the minimum and the maximum delay before a device runs. The delay is the sum of two parts.
