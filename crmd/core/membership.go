@@ -237,6 +237,7 @@ func (c *Core) onQuorum(q messaging.QuorumView) {
 		wasUnconfirmed := v.Record(n).Is(nodes.Unconfirmed)
 		v.Record(n).Depart(nodes.RingLeft, v.Now.Mono)
 		v.Fences.Lost(n.Name)
+		v.Fences.ResetFailures(n.Name)
 		if c.dc != nil {
 			c.dc.NodeGone(n, messaging.ReasonNodeDown)
 		}

@@ -71,13 +71,18 @@ func (f *fencer) reconcile() {
 // notePlan records which nodes a new transition graph fences. It also tells the nodes not to start fence agents that
 // are no longer needed.
 func (f *fencer) notePlan(g *graph.Graph) {
-	isFirst := f.planned == nil
+	isFirst, earlier := f.planned == nil, f.planned
 	f.planned = map[string]bool{}
 	for _, s := range g.Synapses {
 		for _, a := range s.Actions {
 			if a.Operation == "stonith" && a.Attr("CRM_meta_stonith_action") != "on" {
 				f.planned[strings.ToLower(a.OnNode)] = true
 			}
+		}
+	}
+	for target := range earlier {
+		if !f.planned[target] {
+			f.Fences.ResetFailures(target)
 		}
 	}
 	f.overtaken.keepOnly(func(target string) bool { return f.planned[target] || f.coordinator.TakesDown(target) })

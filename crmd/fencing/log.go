@@ -331,9 +331,8 @@ func (l *Log) countFailure(now time.Duration, key backoffKey) {
 	l.failures[key] = f
 }
 
-// ResetFailures forgets the failed attempts to fence a target. Call it when the target has
-// rejoined the cluster. If the target is lost again, the count of failed attempts then
-// starts from zero.
+// ResetFailures forgets the failed attempts to fence a target, so that they do not delay a fencing that has another cause.
+// Call it when the target has left the ring or rejoined the cluster, or no longer has to be fenced.
 func (l *Log) ResetFailures(target string) { delete(l.failures, backoffKeyOf("off", target)) }
 
 // resultOf returns the result of a finished operation. An abandoned operation has no result.

@@ -4,6 +4,7 @@
 package sched
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 	"strings"
@@ -95,18 +96,32 @@ func (s *scheduler) priorityDelay(n *node) int {
 			continue
 		}
 		members++
+		priority := s.nodePriority(o)
 		if members == 1 {
-			top, lowest = o.Priority, o.Priority
+			top, lowest = priority, priority
 		}
 		if o.Online {
 			online++
 		}
-		top, lowest = max(top, o.Priority), min(lowest, o.Priority)
+		top, lowest = max(top, priority), min(lowest, priority)
 	}
-	if online > members/2 || lowest == top || n.Priority < top {
+	if online > members/2 || lowest == top || s.nodePriority(n) < top {
 		return 0
 	}
 	return int(seconds(s.c.Options.PriorityFencingDelayMS))
+}
+
+// nodePriority returns the total priority of a node's resources. It includes the active resources whose history a refresh has
+// erased. Their role is unknown until they have been probed, so a promoted instance gets no extra point.
+func (s *scheduler) nodePriority(n *node) int {
+	priority := n.Priority
+	for _, id := range n.Unprobed {
+		r := cmp.Or(s.c.FindResource(id, status.MatchExact), s.c.FindResource(id+":0", status.MatchExact))
+		if r != nil && !slices.ContainsFunc(n.Running, func(o *status.Resource) bool { return o.PrintableID() == id }) {
+			priority += int(r.Priority)
+		}
+	}
+	return priority
 }
 
 func seconds(ms uint) uint {
