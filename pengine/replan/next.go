@@ -252,8 +252,19 @@ func (n *planner) mustWait(a *graph.Action) bool {
 		return n.isBlocked(a) || n.migrationNodes[a.OnNode] || n.hasRunningAction(a.OnNode, n.isCarriedOver)
 	case a.Operation == "stop" && a.Primitive != nil && n.migrationNodes[a.Primitive.ID]:
 		return true // stopping the connection is the equivalent of a shutdown for a remote node
+	case a.Operation == "migrate_to" && n.mustArrivalWait(a):
+		return true
 	}
 	return n.blockedNodes[a.OnNode] || n.isBlocked(a)
+}
+
+// mustArrivalWait reports whether the migrate_from that follows a migrate_to has to wait for another plan. The migration must
+// not begin in that case, because it would activate the resource on a target that may be going down.
+func (n *planner) mustArrivalWait(to *graph.Action) bool {
+	id := identityOf(to)
+	id.operation, id.node = "migrate_from", to.Attr("CRM_meta_migrate_target")
+	from := n.byIdentity[id]
+	return from != nil && n.mustWait(from)
 }
 
 // isReconnecting reports whether the connection of a remote node is in the last step of a migration that the new graph

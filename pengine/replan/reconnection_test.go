@@ -36,3 +36,44 @@ func TestFencingOfRemoteNodeWaitsForItsReconnection(t *testing.T) {
 		}
 	}
 }
+
+// This test checks that a migration does not begin while its second step has to wait. That is the case if an action of
+// the previous transition is taking the target down, and the new plan does not expect that action.
+func TestMigrationWaitsWhileItsTargetIsTakenDown(t *testing.T) {
+	stopOf := func(connection string) *graph.Action {
+		return &graph.Action{
+			ID: 1, Kind: graph.RscOp, Operation: "stop", OperationKey: connection + "_stop_0", OnNode: "n1",
+			Primitive: &graph.Primitive{ID: connection, Class: "ocf", Provider: "pacemaker", Type: "remote"},
+		}
+	}
+	for _, tc := range []struct {
+		name, target, router string
+		running              *graph.Action
+		wantsMigration       bool
+	}{
+		{"control with another connection", "far", "n1", stopOf("other"), true},
+		{"the connection stops", "far", "n1", stopOf("far"), false},
+		{"the node is fenced", "n2", "", &graph.Action{ID: 1, Kind: graph.CrmEvent, Operation: "stonith", OnNode: "n2"}, false},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
+			root := ownCIB(t, "node n1\nnode n2\nprimitive far ocf:pacemaker:remote\nprimitive other ocf:pacemaker:remote\nprimitive vm")
+			ledger := replan.NewLedger(&graph.Graph{Synapses: []*graph.Synapse{{Actions: []*graph.Action{tc.running}}}})
+			ledger.Fired(1, graph.Key{ActionID: 1, TransitionID: 2, UUID: "11111111-2222-3333-4444-555555555555"}, root)
+			ledger.Show(root)
+			step := func(id int, operation, node, router string) []*graph.Action {
+				return []*graph.Action{{
+					ID: id, Kind: graph.RscOp, Operation: operation, OperationKey: "vm_" + operation + "_0", OnNode: node, RouterNode: router,
+					Primitive:  &graph.Primitive{ID: "vm", Class: "ocf", Provider: "pacemaker", Type: "Dummy"},
+					Attributes: []graph.Attr{{Name: "CRM_meta_migrate_target", Value: tc.target}},
+				}}
+			}
+			plan := ledger.Next(root, &graph.Graph{Synapses: []*graph.Synapse{
+				{Actions: step(1, "migrate_to", "n1", "")},
+				{ID: 1, Actions: step(2, "migrate_from", tc.target, tc.router), Inputs: []graph.Input{{ActionID: 1}}},
+			}})
+			if migrates := anyHas(namesOf(firstActions(t, plan.Graph, plan.Running)), "migrate_to"); migrates != tc.wantsMigration {
+				t.Errorf("the migration begins: %v, want %v", migrates, tc.wantsMigration)
+			}
+		})
+	}
+}
