@@ -3,7 +3,10 @@
 
 package sched_test
 
-import "testing"
+import (
+	"fmt"
+	"testing"
+)
 
 func TestAttemptToConnectDoesNotCountAsLoad(t *testing.T) {
 	const config = `primitive far ocf:pacemaker:remote
@@ -63,5 +66,25 @@ xml status <node_state id="far" uname="far" remote_node="true" kind="remote" `
 	w := scheduleOnTwoNodes(t, "lost", config+`in_ccm="true" absent="false"><lrm id="far"><lrm_resources/></lrm></node_state>`+"\nran far p start")
 	w.checkOrder(t, "stonith-far-reboot@far", "p_start_0@n2")
 	w = scheduleOnTwoNodes(t, "lost", config+`in_ccm="false" absent="true" node_fenced="1"/>`)
+	w.checkAbsent(t, "stonith-far")
+}
+
+// This test checks that no resource moves to a remote node that has been disconnected, although the stop of its connection
+// has not been recorded yet. A node that is absent counts as idle, so a resource that migrated there would be forgotten.
+func TestResourceDoesNotMoveToRemoteNodeWhoseConnectionIsStopping(t *testing.T) {
+	const config = `primitive far ocf:pacemaker:remote
+primitive p meta.allow-migrate=true
+location connection far n1 100
+location home p far 100
+location second p n2 50
+ran n1 far start
+ran n2 p start
+xml status <node_state id="far" uname="far" remote_node="true" %s><lrm id="far"><lrm_resources/></lrm></node_state>
+ran far p stop`
+	w := scheduleOnTwoNodes(t, "", fmt.Sprintf(config, `in_ccm="true" absent="false"`))
+	w.checkOrder(t, "p_migrate_to_0@n2", "p_migrate_from_0@far")
+	w = scheduleOnTwoNodes(t, "", fmt.Sprintf(config, `in_ccm="false" absent="true"`))
+	w.checkAbsent(t, "p_migrate_to_0")
+	w.checkAbsent(t, "p_stop_0")
 	w.checkAbsent(t, "stonith-far")
 }

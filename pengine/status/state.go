@@ -355,9 +355,9 @@ func (c *Cluster) determineRemoteOnline(n *Node) {
 	}
 	if r.Role == RoleStarted {
 		n.Online = !r.Is(StartPending) || !n.awaitsConnection(r) || n.hasActiveHistory(c)
-		if n.RemoteAbsent && n.RemoteFenced && !n.hasActiveHistory(c) {
-			// The history shows the connection as started, but the node has been fenced since then.
-			// Keep the node offline, so that the cluster does not unfence it yet.
+		if n.RemoteAbsent && !n.hasActiveHistory(c) {
+			// The history shows the connection as started, but the node has been fenced or disconnected since then.
+			// Keep the node offline, so that the cluster neither unfences it yet nor moves resources to it.
 			n.Online = false
 		}
 		if r.NextRole == RoleStopped {
