@@ -19,8 +19,11 @@ func (r *rsc) avoidImmovableDependents() {
 		k.avoidImmovableDependents()
 	}
 	for _, c := range r.withThis {
-		if c.primaryRole == status.RolePromoted {
-			continue // see [rsc.isPromotionExcluded]
+		if c.primaryRole == status.RolePromoted { // see [rsc.isPromotionExcluded]
+			continue
+		}
+		if !slices.ContainsFunc(r.primitives(), func(p *rsc) bool { return p.canHaveRole(c.primaryRole) }) {
+			continue
 		}
 		for _, n := range c.excludedNodes() {
 			if !slices.ContainsFunc(r.primitives(), func(p *rsc) bool { return p.activeOn(n) }) {
@@ -80,10 +83,20 @@ func (r *rsc) isImmovableIn(role status.Role) bool {
 		return false
 	case r.Is(status.IsConnection) && r.InBundle(): // The connection may run on another node than its replica.
 		return false
+	case !r.canHaveRole(role):
+		return false
 	case role == status.RolePromoted:
 		return r.hasLastingRole(taskDemote)
 	case role == status.RoleUnpromoted && r.Role == status.RolePromoted:
 		return false
 	}
 	return r.hasLastingRole(taskStop)
+}
+
+// canHaveRole reports whether an active primitive can match the role that a colocation names.
+func (r *rsc) canHaveRole(role status.Role) bool {
+	if role == status.RolePromoted || role == status.RoleUnpromoted {
+		return r.top().Is(status.Promotable)
+	}
+	return role != status.RoleStopped
 }

@@ -52,6 +52,7 @@ func TestPrimaryAvoidsDependentThatCannotLeave(t *testing.T) {
 	for _, tc := range []struct{ name, text, want string }{
 		{"control with a managed resource", plain + managed + apart, "start a on n1"},
 		{"control with an optional constraint", plain + blocked + "colocation apart b a -100\n", "start a on n1"},
+		{"control with the stopped role", plain + blocked + "colocation apart b a -INFINITY rsc-role=Stopped\n", "start a on n1"},
 		{"failed stop", plain + blocked + apart, "start a on n2"},
 		{"no other node", plain + onlyN1 + blocked + apart, ""},
 		{"unmanaged", plain + onlyN1 + unmanaged + apart, ""},
@@ -79,6 +80,32 @@ func TestPrimaryAvoidsDependentThatCannotLeave(t *testing.T) {
 			})
 			if got := strings.ReplaceAll(strings.Join(steps, ", "), ":0", ""); got != tc.want {
 				t.Errorf("the actions of a are %q, want %q", got, tc.want)
+			}
+		})
+	}
+}
+
+// This test checks that an anti-colocation of a bundle's unpromoted role does not keep a resource away from the host
+// of the promoted replica. The resource can run only there. In the control case, the bundle is managed.
+func TestPrimaryStartsBesideUnmanagedPromotedReplica(t *testing.T) {
+	const rest = `
+  primitive bp
+xml status <node_state id="b-0" uname="b-0" remote_node="true" in_ccm="true" absent="false"><lrm id="b-0"><lrm_resources/></lrm></node_state>
+ran n1 b-podman-0 start
+ran n1 b-0 start
+ran b-0 bp promote
+location away a n2 -INFINITY
+colocation apart b a -INFINITY rsc-role=Unpromoted`
+	const bundle = "bundle b podman.image=i podman.replicas=1 podman.promoted-max=1 network.control-port=9999"
+	for name, text := range map[string]string{"control": bundle + rest, "unmanaged": bundle + " meta.is-managed=false" + rest} {
+		t.Run(name, func(t *testing.T) {
+			root, err := terse.CIB("option dc-version=2.1.5-quorate stonith-enabled=false enable-startup-probes=false\n" +
+				"node n1\nnode n2\nprimitive a\n" + text)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if steps := runnableSteps(afterResults(t, root).Result.Graph); !slices.Contains(steps, "start a on n1") {
+				t.Errorf("the actions are %q, want a start of a on n1", steps)
 			}
 		})
 	}
