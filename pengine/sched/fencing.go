@@ -111,10 +111,20 @@ func (s *scheduler) priorityDelay(n *node) int {
 	return int(seconds(s.c.Options.PriorityFencingDelayMS))
 }
 
-// nodePriority returns the total priority of a node's resources. It includes the active resources whose history a refresh has
-// erased. Their role is unknown until they have been probed, so a promoted instance gets no extra point.
+// nodePriority returns the total priority of the resources on a cluster node and in its guests.
 func (s *scheduler) nodePriority(n *node) int {
-	priority := n.Priority
+	priority := n.Priority + s.unprobedPriority(n)
+	for _, guest := range s.nodes {
+		if guest.IsGuest() && slices.Contains(guest.Connection.Launcher.ActiveOn, n) {
+			priority += s.unprobedPriority(guest)
+		}
+	}
+	return priority
+}
+
+// unprobedPriority returns the total priority of a node's active resources whose history a refresh has erased. Their role
+// is unknown until they have been probed, so a promoted instance gets no extra point.
+func (s *scheduler) unprobedPriority(n *node) (priority int) {
 	for _, id := range n.Unprobed {
 		r := cmp.Or(s.c.FindResource(id, status.MatchExact), s.c.FindResource(id+":0", status.MatchExact))
 		if r != nil && !slices.ContainsFunc(n.Running, func(o *status.Resource) bool { return o.PrintableID() == id }) {
