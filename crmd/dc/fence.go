@@ -71,7 +71,7 @@ func (f *fencer) reconcile() {
 // notePlan records which nodes a new transition graph fences. It also tells the nodes not to start fence agents that
 // are no longer needed.
 func (f *fencer) notePlan(g *graph.Graph) {
-	isFirst, earlier := f.planned == nil, f.planned
+	isFirst := f.planned == nil
 	f.planned = map[string]bool{}
 	for _, s := range g.Synapses {
 		for _, a := range s.Actions {
@@ -80,11 +80,7 @@ func (f *fencer) notePlan(g *graph.Graph) {
 			}
 		}
 	}
-	for target := range earlier {
-		if !f.planned[target] {
-			f.Fences.ResetFailures(target)
-		}
-	}
+	f.Fences.KeepFailuresOf(f.planned)
 	f.overtaken.keepOnly(func(target string) bool { return f.planned[target] || f.coordinator.TakesDown(target) })
 	if f.Speakers.Version() >= wire.RecallSince {
 		for _, r := range f.coordinator.RecallUnplanned(f.eligibleRunners()) {

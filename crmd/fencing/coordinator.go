@@ -337,7 +337,7 @@ func (c *Coordinator) run(m callContext, o *op, st *step, node string) {
 		Node: node, Device: st.device, Target: o.req.Target, Action: st.action,
 		Timeout: device.Options.Timeout(st.action, o.req.Timeout), Digest: device.Digest(),
 	}
-	st.node, st.digest = node, r.Digest
+	st.digest = r.Digest
 	c.setConditions(m, o, &r)
 	if !o.req.NoDelay {
 		r.DelayBase, r.DelayLimit = o.delayOf(m.now, device, st)

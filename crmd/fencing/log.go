@@ -4,6 +4,7 @@
 package fencing
 
 import (
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -332,8 +333,13 @@ func (l *Log) countFailure(now time.Duration, key backoffKey) {
 }
 
 // ResetFailures forgets the failed attempts to fence a target, so that they do not delay a fencing that has another cause.
-// Call it when the target has left the ring or rejoined the cluster, or no longer has to be fenced.
+// Call it when the target has left the ring or rejoined the cluster.
 func (l *Log) ResetFailures(target string) { delete(l.failures, backoffKeyOf("off", target)) }
+
+// KeepFailuresOf forgets the failed attempts to fence all targets except the given ones, whose names must be in lower case.
+func (l *Log) KeepFailuresOf(targets map[string]bool) {
+	maps.DeleteFunc(l.failures, func(key backoffKey, _ failureStreak) bool { return !key.on && !targets[key.target] })
+}
 
 // resultOf returns the result of a finished operation. An abandoned operation has no result.
 func (l *Log) resultOf(id string) (Event, bool) {

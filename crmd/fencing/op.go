@@ -238,7 +238,7 @@ func (o *op) delayOf(now time.Duration, d Device, st *step) (base, limit time.Du
 // recordRun records that a node is running the current step.
 func (o *op) recordRun(node, runID string, deadline time.Duration) {
 	l := o.levels[0]
-	l.tried[node] = true
+	l.tried[node], l.currentStep().node = true, node
 	o.node, o.runID, o.device, o.deadline = node, runID, l.currentStep().device.ID, deadline
 }
 

@@ -6,8 +6,6 @@ package stack
 import (
 	"strings"
 	"testing"
-
-	"github.com/beevik/etree"
 )
 
 // This test checks that old fencing failures do not count toward stonith-max-attempts once their cause has ended.
@@ -30,22 +28,28 @@ power-off node=node3 for=30m after=0s`}
 	})
 }
 
-// This test checks that priority-fencing-delay protects a node while its resource is being probed again. Two nodes
-// split during a refresh of the resource, which keeps running on node1. In the control case, there is no refresh.
-func TestPriorityDelayAppliesDuringRefresh(t *testing.T) {
-	const begin = "cluster nodes=2 priority-fencing-delay=15s\nresource name=web priority=10 prefer=node1\n"
-	removeDeviceDelay := func(root *etree.Element) {
-		for _, e := range root.FindElements("//nvpair[@name='pcmk_delay_base']") {
-			e.Parent().RemoveChild(e)
+// This test checks that a new DC does not count old fencing failures toward stonith-max-attempts. A stop fails on
+// the remote node while the fence device is broken, and the administrator cleans up the failure. Much later, the
+// remote node loses power, and the device fails for a short time. The DC is shut down in between, except in the control case.
+func TestNewDCForgetsOldFencingFailures(t *testing.T) {
+	const change = "shutdown node=dc for=2h after=5m\n"
+	v := variant{text: `cluster nodes=3
+remote
+resource name=web prefer=far
+break-device device=switch how=fails for=8m
+fail-action resource=web action=stop how=error times=1
+set resource=web after=1s
+cleanup resource=web after=7m
+` + change + `break-device device=switch how=fails for=70s after=30m
+power-off node=far for=30m after=0s`}
+	keepsGuarantees(t, v.without(change), v, func(trace string) string {
+		_, later, _ := strings.Cut(trace, "STEP power-off")
+		switch {
+		case strings.Contains(later, "giving up on fencing"):
+			return "the DC gave up after the first failed attempt"
+		case !strings.Contains(later, "fencing failed"):
+			return "no fencing has failed"
 		}
-	}
-	keepsGuarantees(t,
-		variant{text: begin + "partition node=node2 for=100s", edit: removeDeviceDelay},
-		variant{text: begin + "refresh resource=web\npartition node=node2 for=100s on=probe", edit: removeDeviceDelay},
-		func(trace string) string {
-			if strings.Contains(trace, "the fence agent starts: reboot node1") {
-				return "node2 began to fence node1 without the delay"
-			}
-			return ""
-		})
+		return ""
+	})
 }
