@@ -311,6 +311,12 @@ func (n *Node) Restore(snap lrmd.Snapshot, state *etree.Element) {
 			n.restoreResult(Pending(op, time.Time{}), old)
 		}
 	}
+	// A recurring operation that has not run yet needs a record too, or the scheduler could not cancel it.
+	for _, op := range snap.Recurring {
+		if !slices.ContainsFunc(results, func(res lrmd.Result) bool { return res.Op.UserData == op.UserData }) {
+			n.restoreResult(Pending(op, time.Time{}), old)
+		}
+	}
 	for _, r := range n.resources {
 		n.copyInstance(r)
 		clear(r.Recurring)
