@@ -34,9 +34,10 @@ func scheduleWithActiveList(t *testing.T, firstNode, list, text string) waitingG
 func TestRemovedResourceIsStoppedEvenIfNeverProbed(t *testing.T) {
 	const listed = "gone/ocf/pacemaker/Dummy"
 	for name, history := range map[string]string{
-		"no history":    "",
-		"pending probe": "ran n1 gone monitor rc=193 status=-1",
-		"pending stop":  "ran n1 gone stop rc=193 status=-1",
+		"no history":      "",
+		"pending probe":   "ran n1 gone monitor rc=193 status=-1",
+		"pending monitor": "ran n1 gone monitor rc=193 status=-1 interval=10s",
+		"pending stop":    "ran n1 gone stop rc=193 status=-1",
 	} {
 		t.Run(name, func(t *testing.T) {
 			if w := scheduleWithActiveList(t, "", listed, history); w["gone_stop_0@n1"] == nil {

@@ -111,7 +111,7 @@ func (c *Cluster) withAssumedHistories(n *Node, state *etree.Element) *etree.Ele
 		return state
 	}
 	showsState := func(op *etree.Element) bool {
-		return !isPendingEntry(op) || !isProbeEntry(op) && document.Get(op, "operation") != "stop"
+		return !isPendingEntry(op) || !slices.Contains([]string{"monitor", "stop"}, document.Get(op, "operation"))
 	}
 	state = document.Clone(state)
 	list := document.At(state, "lrm", "lrm_resources")
