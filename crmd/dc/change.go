@@ -99,6 +99,11 @@ func (t *transitions) onRecord(uuid, rsc string, o *etree.Element) {
 	key, err := graph.ParseKey(document.Get(o, "transition-key"))
 	if status == -1 {
 		t.noteSubmission(key)
+		// No transition waits for a monitor with a start delay, so a plan may have been made without its record. That
+		// plan could not cancel the monitor, as it must when maintenance begins, for example.
+		if r, id := t.findAction(key); document.Get(o, "interval") != "0" && (r == nil || r.ledger.State(id) >= replan.Done) {
+			t.schedule("a monitor is waiting for its first run: " + document.ID(o))
+		}
 		return
 	}
 	if document.Get(o, "transition-key") == "" {
