@@ -99,10 +99,8 @@ func (t *transitions) onRecord(uuid, rsc string, o *etree.Element) {
 	key, err := graph.ParseKey(document.Get(o, "transition-key"))
 	if status == -1 {
 		t.noteSubmission(key)
-		// No transition waits for a monitor with a start delay, so a plan may have been made without its record. That
-		// plan could not cancel the monitor, as it must when maintenance begins, for example.
-		if r, id := t.findAction(key); document.Get(o, "interval") != "0" && (r == nil || r.ledger.State(id) >= replan.Done) {
-			t.schedule("a monitor is waiting for its first run: " + document.ID(o))
+		if document.Get(o, "interval") != "0" {
+			t.onPendingMonitor(key, document.ID(o))
 		}
 		return
 	}
@@ -127,6 +125,20 @@ func (t *transitions) onRecord(uuid, rsc string, o *etree.Element) {
 		ev.op = op
 	}
 	t.onEvent(ev)
+}
+
+// onPendingMonitor handles the pending record of a recurring operation. No transition waits for a monitor with a start
+// delay, so the DC may have planned again before the record arrived. That plan could not cancel the monitor, as it must when
+// maintenance begins. The scheduler therefore runs once more if the transition that ordered the monitor is outdated.
+//
+// The new run does not make any transition outdated. It may order the monitor again, as it does if the node's clock is far
+// behind, and the resulting record must not trigger yet another run.
+func (t *transitions) onPendingMonitor(key graph.Key, record string) {
+	r, id := t.findAction(key)
+	isAwaited := r != nil && r.ledger.State(id) < replan.Done
+	if !isAwaited && (key.UUID != t.uuid || key.TransitionID <= t.outdated) {
+		t.requestRun("a monitor was recorded late: " + record)
+	}
 }
 
 // An event is the result of one resource operation, as recorded in the CIB.

@@ -46,7 +46,7 @@ func (t *transitions) startTransition(g *graph.Graph, reply pengine.Reply, previ
 		g, opts.Running = t.continueRun(r, previous, g)
 	}
 	r.index(g)
-	t.last, t.run = id, r
+	t.last, t.run, t.outdated = id, r, min(t.outdated, id)
 	t.noteMaintenance(g)
 	t.Input(fsa.InPESuccess, "a graph was computed")
 	t.Log(step.Info, fmt.Sprintf("Processing graph %d derived from %s", id, source),

@@ -4,6 +4,7 @@
 package dc
 
 import (
+	"math"
 	"time"
 
 	"github.com/quorate/quorate/crmd/step"
@@ -19,8 +20,17 @@ const (
 	maxDoublings    = 9
 )
 
-// schedule requests a scheduler run.
+// schedule requests a scheduler run because the plans so far are outdated.
 func (t *transitions) schedule(why string) {
+	t.outdated = t.last
+	if t.computing != 0 {
+		t.outdated = math.MaxInt // The number of the plan that is being computed is not known yet.
+	}
+	t.requestRun(why)
+}
+
+// requestRun requests a scheduler run.
+func (t *transitions) requestRun(why string) {
 	if !t.pending {
 		t.pending, t.why, t.since = true, why, t.Now.Mono
 		if delay := t.Options.Duration("transition-delay"); delay > 0 {

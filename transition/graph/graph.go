@@ -112,9 +112,10 @@ func (a *Action) Parameters() map[string]string {
 
 // StartsLater reports whether the action is a recurring operation with a start delay. Such an action counts as
 // complete as soon as it is initiated, because the delay can be too long to wait for. For example, interval-origin
-// can delay the first run of the operation by a day.
+// can delay the first run of the operation by a day. The cancellation of such an operation has the same attributes, but
+// is not delayed.
 func (a *Action) StartsLater() bool {
-	return isPositive(a.Attr("CRM_meta_interval")) && isPositive(a.Attr("CRM_meta_start_delay"))
+	return a.Operation != "cancel" && isPositive(a.Attr("CRM_meta_interval")) && isPositive(a.Attr("CRM_meta_start_delay"))
 }
 
 func isPositive(ms string) bool {

@@ -12,13 +12,15 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
+// delayMonitor gives the monitor of the resource "web" a start delay.
+func delayMonitor(root *etree.Element) {
+	document.Set(document.ByID(root, "primitive", "web").FindElement(".//op[@name='monitor']"), "start-delay", "10s")
+}
+
 // This test checks that maintenance mode cancels a monitor that is waiting for its start delay, even if the monitor is recorded
 // only after the maintenance has begun. The monitor is ordered between two periods of maintenance, while a daemon of its node
 // hangs. In the control case, no daemon hangs.
 func TestMaintenanceCancelsMonitorThatIsRecordedLate(t *testing.T) {
-	delayMonitor := func(root *etree.Element) {
-		document.Set(document.ByID(root, "primitive", "web").FindElement(".//op[@name='monitor']"), "start-delay", "10s")
-	}
 	for _, daemon := range []string{"crmd", "cibd"} {
 		t.Run(daemon, func(t *testing.T) {
 			scenario := func(fault string) variant {
@@ -34,4 +36,25 @@ func TestMaintenanceCancelsMonitorThatIsRecordedLate(t *testing.T) {
 			})
 		})
 	}
+}
+
+// This test checks that the DC does not plan endlessly if a delayed monitor seems overdue as soon as it is recorded, because
+// the clock of its node is an hour behind. In the control case, the clock is right.
+func TestDelayedMonitorOnNodeWithSlowClockCausesNoLoop(t *testing.T) {
+	const clock = "step-clock node=node3 by=-1h\n"
+	v := variant{text: "cluster nodes=3\nresource name=web prefer=node3\n" + clock + "crash-service resource=web after=20s", edit: delayMonitor}
+	keepsGuarantees(t, v.without(clock), v, func(trace string) string {
+		if strings.Count(trace, "Initiating monitor operation web_monitor_10000") > 10 {
+			return "the monitor was ordered again and again"
+		}
+		return ""
+	})
+}
+
+// This test checks that a delayed monitor resumes after a maintenance that ends before the monitor's cancellation has finished.
+// The cancellation is slow because the remote node is briefly cut off, except in the control case.
+func TestDelayedMonitorResumesAfterSlowCancellation(t *testing.T) {
+	const outage = "partition node=far,far for=8s after=20s\n"
+	v := variant{text: "cluster nodes=3\nremote\nresource name=web prefer=far\n" + outage + "maintenance for=3s", edit: delayMonitor}
+	keepsGuarantees(t, v.without(outage), v, nil)
 }
