@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"testing"
 	"time"
+
+	"github.com/quorate/quorate/cib"
 )
 
 // This test checks that a node that has disarmed its watchdog does not count as fenced. The nodes shut down one
@@ -16,6 +18,20 @@ func TestWatchdogFencingFailsAfterLastNodeDisarms(t *testing.T) {
 	for name, setManaged := range map[string]func(c *cluster, managed bool){
 		"is-managed":       func(c *cluster, managed bool) { c.setMeta("r0", "is-managed", fmt.Sprint(managed)) },
 		"maintenance-mode": func(c *cluster, managed bool) { c.nodes[0].changeOption("maintenance-mode", fmt.Sprint(!managed)) },
+		"misspelled is-managed": func(c *cluster, managed bool) {
+			c.setMeta("r0", "is-managed", map[bool]string{false: "flase", true: "true"}[managed])
+		},
+		"orphan": func(c *cluster, managed bool) {
+			if managed {
+				c.modify("resources", `<primitive id="r0" class="ocf" provider="pacemaker" type="Dummy"/>`)
+				return
+			}
+			c.nodes[0].changeOption("stop-orphan-resources", "false")
+			c.runFor(time.Second)
+			c.nodes[0].write(0, func(o *simNode) (cib.Version, error) {
+				return o.apply(cib.Request{Op: cib.OpDeleteAll, XPath: "//configuration//*[@id='r0' or @rsc='r0']"})
+			})
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := armedCluster(t, watchdogConfig())

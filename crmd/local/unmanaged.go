@@ -12,6 +12,7 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/crmd/wire"
 	"github.com/quorate/quorate/internal/value"
+	"github.com/quorate/quorate/pengine/status"
 )
 
 // This file keeps watchdog fencing safe while resources are unmanaged or in maintenance. Watchdog fencing normally
@@ -31,16 +32,16 @@ type unmanagedState struct {
 
 // noteUnmanagedSettings records whether the configuration has any setting that can make a resource unmanaged. A
 // resource's or node's setting can be conditional on a rule. Such a setting is treated as always in effect,
-// because this node is not notified when the rule begins to apply.
+// because this node is not notified when the rule begins to apply. Likewise, stop-orphan-resources=false counts even if
+// there is no orphan.
 func (l *Node) noteUnmanagedSettings() {
-	l.unmanaged.configured = l.Options.Bool("maintenance-mode")
+	l.unmanaged.configured = l.Options.Bool("maintenance-mode") || !l.Options.Bool("stop-orphan-resources")
 	for pair := range document.All(document.Resolved(l.Root, document.Child(l.Root, "configuration")), "nvpair") {
-		on, valid := value.Bool(document.Get(pair, "value"))
-		switch document.Get(pair, "name") {
+		switch v := document.Get(pair, "value"); document.Get(pair, "name") {
 		case "maintenance":
-			l.unmanaged.configured = l.unmanaged.configured || valid && on
+			l.unmanaged.configured = l.unmanaged.configured || value.True(v)
 		case "is-managed":
-			l.unmanaged.configured = l.unmanaged.configured || valid && !on
+			l.unmanaged.configured = l.unmanaged.configured || status.MeansUnmanaged(v)
 		}
 	}
 	l.noteUnmanaged()

@@ -85,6 +85,11 @@ func (c *Cluster) unpackResources(locationOnly bool) {
 	}
 }
 
+// MeansUnmanaged reports whether a value of the is-managed meta-attribute makes a resource unmanaged. An invalid value does.
+func MeansUnmanaged(isManaged string) bool {
+	return !value.True(isManaged) && !strings.EqualFold(isManaged, "default") && !strings.EqualFold(isManaged, "#default")
+}
+
 // linkLauncher sets a resource's Launcher field. The launcher is the VM or container resource that
 // the "container" meta-attribute names.
 func (c *Cluster) linkLauncher(r *Resource) {
@@ -265,8 +270,8 @@ func (c *Cluster) unpackMeta(r *Resource) {
 	}
 	v, has = r.Meta["allow-migrate"]
 	set(value.True(v) || !has && remote, Migratable)
-	if v, has = r.Meta["is-managed"]; has && !strings.EqualFold(v, "default") {
-		set(value.True(v), Managed)
+	if v, has = r.Meta["is-managed"]; has && MeansUnmanaged(v) {
+		r.Clear(Managed)
 	}
 	if isTrue("maintenance") || c.Options.Maintenance {
 		r.Clear(Managed)
