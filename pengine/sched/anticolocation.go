@@ -76,7 +76,7 @@ func (c *colocation) excludedNodes() (excluded []*node) {
 }
 
 // isImmovableIn reports whether a primitive has the given role, and the cluster cannot end that role. An unmanaged
-// resource that has failed does not count unless it is blocked, because it has usually been stopped by hand.
+// resource that has failed is ignored unless it is blocked, because it has usually been stopped by hand.
 func (r *rsc) isImmovableIn(role status.Role) bool {
 	switch {
 	case r.Is(status.Managed), r.Is(status.Failed) && !r.Is(status.Blocked):

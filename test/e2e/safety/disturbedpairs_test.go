@@ -4,6 +4,7 @@
 package safety
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -129,7 +130,7 @@ func (c *cluster) checkSettlesAndIsMonitored() {
 	lab.Until(c.t, 40*time.Second, "the cluster settles", func() error {
 		isSafe()
 		if _, err := c.try(1, "crm_resource --wait -T 2s"); err != nil || len(active("up-app-*")) != 1 {
-			return fmt.Errorf("%v\n%s\n%s", err, c.read("actions.log"), c.run(1, "crm_mon -1f"))
+			return errors.Join(err, errors.New(c.read("actions.log")+"\n"+c.run(1, "crm_mon -1f")))
 		}
 		return nil
 	})

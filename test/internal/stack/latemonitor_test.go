@@ -12,7 +12,7 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// delayMonitor gives the monitor of the resource "web" a start delay.
+// delayMonitor adds a start delay to the monitor of the resource "web".
 func delayMonitor(root *etree.Element) {
 	document.Set(document.ByID(root, "primitive", "web").FindElement(".//op[@name='monitor']"), "start-delay", "10s")
 }
