@@ -37,11 +37,11 @@ type unmanagedState struct {
 func (l *Node) noteUnmanagedSettings() {
 	l.unmanaged.configured = l.Options.Bool("maintenance-mode") || !l.Options.Bool("stop-orphan-resources")
 	for pair := range document.All(document.Resolved(l.Root, document.Child(l.Root, "configuration")), "nvpair") {
-		switch v := document.Get(pair, "value"); document.Get(pair, "name") {
+		switch v, hasValue := document.Lookup(pair, "value"); document.Get(pair, "name") {
 		case "maintenance":
 			l.unmanaged.configured = l.unmanaged.configured || value.True(v)
 		case "is-managed":
-			l.unmanaged.configured = l.unmanaged.configured || status.MeansUnmanaged(v)
+			l.unmanaged.configured = l.unmanaged.configured || hasValue && status.MeansUnmanaged(v)
 		}
 	}
 	l.noteUnmanaged()
