@@ -409,7 +409,10 @@ func (m *Machine) timeout(a *graph.Action) (time.Duration, bool) {
 	if a.Kind == graph.CrmEvent && a.Operation == "stonith" {
 		return 0, false
 	}
-	wait := millis(a.Attr("CRM_meta_timeout")) + millis(a.Attr("CRM_meta_start_delay"))
+	wait := millis(a.Attr("CRM_meta_timeout"))
+	if a.Operation != "cancel" { // A cancellation has the attributes of its monitor, but is not delayed.
+		wait += millis(a.Attr("CRM_meta_start_delay"))
+	}
 	return wait + m.delay, true
 }
 

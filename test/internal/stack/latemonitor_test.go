@@ -4,6 +4,7 @@
 package stack
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -12,9 +13,11 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// delayMonitor adds a start delay to the monitor of the resource "web".
+// delayMonitor adds a start delay to each monitor of the resource "web".
 func delayMonitor(root *etree.Element) {
-	document.Set(document.ByID(root, "primitive", "web").FindElement(".//op[@name='monitor']"), "start-delay", "10s")
+	for _, op := range document.ByID(root, "primitive", "web").FindElements(".//op[@name='monitor']") {
+		document.Set(op, "start-delay", "10s")
+	}
 }
 
 // This test checks that maintenance mode cancels a monitor that is waiting for its start delay, even if the monitor is recorded
@@ -57,4 +60,20 @@ func TestDelayedMonitorResumesAfterSlowCancellation(t *testing.T) {
 	const outage = "partition node=far,far for=8s after=20s\n"
 	v := variant{text: "cluster nodes=3\nremote\nresource name=web prefer=far\n" + outage + "maintenance for=3s", edit: delayMonitor}
 	keepsGuarantees(t, v.without(outage), v, nil)
+}
+
+// This test checks that the DC does not plan endlessly for the delayed monitors of a promotable clone on nodes with slow clocks.
+func TestDelayedMonitorsOfCloneOnSlowClocksCauseNoLoop(t *testing.T) {
+	const clocks = "step-clock node=node3 by=-1h\nstep-clock node=node2 by=-1h\n"
+	v := variant{
+		text: "cluster nodes=3\nresource name=web kind=promotable\nresource name=slow start=40s\n" + clocks +
+			"disable resource=slow for=3s after=20s\nmaintenance for=3s after=5s\nkill node=dc daemon=crmd after=60s\nwrite after=60s",
+		edit: delayMonitor,
+	}
+	keepsGuarantees(t, v.without(clocks), v, func(trace string) string {
+		if n := strings.Count(trace, "Initiating monitor operation web"); n > 80 {
+			return fmt.Sprint("monitors were ordered ", n, " times")
+		}
+		return ""
+	})
 }
