@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/test/e2e/bare"
+	"github.com/quorate/quorate/test/e2e/lab"
 )
 
 // smallCIBDisks puts the CIB directory of each node on a small file system of its own.
@@ -77,7 +78,7 @@ func TestStatusCommandsWorkOnFullCIBDisks(t *testing.T) {
 	}
 }
 
-// This test checks that no acknowledged write is lost while daemons are killed, disks fill up, a disk is replaced
+// This test checks that no acknowledged write is lost while daemons are killed, a disk fills up, a file is truncated
 // and all nodes lose power. Clients write on all nodes throughout.
 func TestWritesSurviveKillsAndFullDisks(t *testing.T) {
 	c := newCluster(t, 3)
@@ -86,6 +87,16 @@ func TestWritesSurviveKillsAndFullDisks(t *testing.T) {
 	c.awaitOnline(1, 2, 3)
 	c.loadConfig(1, noFencing)
 	var acknowledged sync.Map
+	var total atomic.Int64
+	awaitWrites := func() {
+		goal := total.Load() + 20
+		lab.Until(t, limit, "20 more writes are acknowledged", func() error {
+			if missing := goal - total.Load(); missing > 0 {
+				return fmt.Errorf("%d are missing", missing)
+			}
+			return nil
+		})
+	}
 	write := func(round int, faults func()) {
 		var stop atomic.Bool
 		var writers sync.WaitGroup
@@ -95,39 +106,37 @@ func TestWritesSurviveKillsAndFullDisks(t *testing.T) {
 					key := fmt.Sprintf("k%d-%d-%d", round, n, i)
 					if _, err := c.try(n, "crm_attribute -N node1 -l forever -v 1 -n "+key); err == nil {
 						acknowledged.Store(key, true)
+						total.Add(1)
 					}
-					time.Sleep(50 * time.Millisecond)
 				}
 			})
 		}
+		defer writers.Wait()
+		defer stop.Store(true)
 		faults()
-		stop.Store(true)
-		writers.Wait()
 	}
 	write(0, func() {
 		c.fillCIBDisks(2)
 		for _, nodes := range [][]int{{1}, {2, 3}, {1, 2, 3}, {1, 3}, {2}} {
-			time.Sleep(2 * time.Second)
+			awaitWrites()
 			c.killCIBOf(nodes...)
 		}
-		time.Sleep(2 * time.Second)
+		awaitWrites()
 		c.powerOff(1, 2, 3)
 	})
 	c.check(os.Remove(c.cibFiller(2)))
 	c.start(2, 3)
 	c.awaitOnline(2, 3)
-	write(1, func() { time.Sleep(2 * time.Second); c.powerOff(2, 3) })
+	write(1, func() { awaitWrites(); c.powerOff(2, 3) })
 	c.check(os.Truncate(c.path(name(2), "var/lib/pacemaker/cib/cib.xml"), 100))
 	c.start(1, 2)
 	c.pause(5 * time.Second)
 	c.start(3)
 	c.awaitOnline(1, 2, 3)
-	out, count := c.run(1, "cibadmin -Q -o nodes"), 0
+	out := c.run(1, "cibadmin -Q -o nodes")
 	for key := range acknowledged.Range {
-		count++
 		if !strings.Contains(out, fmt.Sprintf("name=%q", key)) {
 			t.Errorf("the acknowledged write %s is lost", key)
 		}
 	}
-	t.Log("acknowledged writes:", count)
 }
