@@ -16,14 +16,19 @@ type procedureWalk struct {
 	emptied bool
 }
 
-func (w *procedureWalk) settle() {
-	for range 25 {
-		for _, n := range w.nodes {
-			w.run(n, -1)
-			w.deliverNext(n)
-			w.save(n)
-		}
+// newProcedureWalk starts the given number of five machines, and makes one write.
+func newProcedureWalk(t *testing.T, seed uint64, size int) *procedureWalk {
+	w := &procedureWalk{simCluster: newSimCluster(t, seed, 5)}
+	w.quiet = true
+	for _, n := range w.nodes[size:] {
+		n.absent = true
 	}
+	for _, n := range w.nodes[:size] {
+		w.start(n)
+	}
+	w.drain()
+	w.commit(w.nodes[0], 1)
+	return w
 }
 
 func (w *procedureWalk) listed() (all, running int) {
@@ -83,7 +88,7 @@ func (w *procedureWalk) next(n *node) string {
 	case (r == 15 || r == 16) && n.absent && running == all:
 		n.absent = false
 		w.reload()
-		w.settle()
+		w.runRounds(25)
 		w.start(n)
 		return "add"
 	case r == 17 && n.core == nil && !n.absent && !w.emptied && all > 2:
@@ -120,23 +125,14 @@ func (w *procedureWalk) checkTrust() string {
 func TestWritesSurviveMaintenanceProcedures(t *testing.T) {
 	failures, writes := 0, 0
 	for seed := range seedCount() {
-		w := &procedureWalk{simCluster: newSimCluster(t, seed, 5)}
-		w.quiet = true
 		size := 2 + int(seed%4)
-		for _, n := range w.nodes[size:] {
-			n.absent = true
-		}
-		for _, n := range w.nodes[:size] {
-			w.start(n)
-		}
-		w.drain()
-		w.commit(w.nodes[0], 1)
+		w := newProcedureWalk(t, seed, size)
 		for range 250 {
 			n := w.nodes[w.rng.IntN(len(w.nodes))]
 			step := w.next(n)
 			if step != "" {
 				w.steps = append(w.steps, fmt.Sprint(step, " ", n.id))
-				w.settle()
+				w.runRounds(25)
 			}
 			all, running := w.listed()
 			if step == "" {
@@ -167,17 +163,8 @@ func TestWritesSurviveMaintenanceProcedures(t *testing.T) {
 func TestWritesSurviveInterruptedNodeListChanges(t *testing.T) {
 	failures, writes := 0, 0
 	for seed := range seedCount() {
-		w := &procedureWalk{simCluster: newSimCluster(t, seed, 5)}
-		w.quiet = true
 		size := 2 + int(seed%4)
-		for _, n := range w.nodes[size:] {
-			n.absent = true
-		}
-		for _, n := range w.nodes[:size] {
-			w.start(n)
-		}
-		w.drain()
-		w.commit(w.nodes[0], 1)
+		w := newProcedureWalk(t, seed, size)
 		w.lossy = true
 		for range 120 {
 			n := w.nodes[w.rng.IntN(len(w.nodes))]

@@ -43,8 +43,11 @@ func grownCluster(t *testing.T, from, to, failing int, failsBefore bool) *simClu
 
 // drainWithFailingDisks is like drain, but runs a fixed number of rounds, so that it returns even if a disk keeps
 // failing.
-func (w *simCluster) drainWithFailingDisks() {
-	for range 200 {
+func (w *simCluster) drainWithFailingDisks() { w.runRounds(200) }
+
+// runRounds lets each node run, receive one message and save its CIB, as many times as given.
+func (w *simCluster) runRounds(rounds int) {
+	for range rounds {
 		for _, n := range w.nodes {
 			w.run(n, -1)
 			w.deliverNext(n)

@@ -55,12 +55,7 @@ func TestLastNodeLeavesNoServiceBehindTrustedWatchdog(t *testing.T) {
 				}
 				c.runFor(time.Second)
 			}
-			c.crash(0)
-			c.crash(1)
-			c.nodes[2].noBus, c.part = true, map[int]int{2: 9}
-			c.runFor(time.Minute)
-			c.boot(0)
-			c.boot(1)
+			c.rebootWithoutNode3()
 			c.runFor(6 * time.Minute)
 		})
 	}

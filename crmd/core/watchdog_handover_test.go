@@ -70,12 +70,7 @@ func TestManualMoveToLastNodeIsSafeWithWatchdog(t *testing.T) {
 				move()
 			}
 			stop(c.nodes[2])
-			c.crash(0)
-			c.crash(1)
-			c.nodes[2].noBus, c.part = true, map[int]int{2: 9}
-			c.runFor(time.Minute)
-			c.boot(0)
-			c.boot(1)
+			c.rebootWithoutNode3()
 			c.runFor(time.Minute)
 			c.refreshAndEndMaintenance()
 		})

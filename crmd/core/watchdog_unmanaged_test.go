@@ -46,12 +46,7 @@ func TestWatchdogFencingFailsAfterLastNodeDisarms(t *testing.T) {
 				}
 				c.runFor(time.Second)
 			}
-			c.crash(0)
-			c.crash(1)
-			c.nodes[2].noBus, c.part = true, map[int]int{2: 9}
-			c.runFor(time.Minute)
-			c.boot(0)
-			c.boot(1)
+			c.rebootWithoutNode3()
 			c.runFor(time.Minute)
 			setManaged(c, true)
 			if c.runFor(2 * time.Minute); c.runningOn("r0") != "node3" || c.resets > 0 {
@@ -84,4 +79,14 @@ func TestIdleNodeSurvivesIsolationAfterMaintenance(t *testing.T) {
 	if c.runFor(time.Minute); c.resets > 0 {
 		c.fatalf("%d nodes were reset", c.resets)
 	}
+}
+
+// rebootWithoutNode3 switches node1 and node2 off, and boots them a minute later while node3 is out of reach.
+func (c *cluster) rebootWithoutNode3() {
+	c.crash(0)
+	c.crash(1)
+	c.nodes[2].noBus, c.part = true, map[int]int{2: 9}
+	c.runFor(time.Minute)
+	c.boot(0)
+	c.boot(1)
 }

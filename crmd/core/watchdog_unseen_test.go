@@ -115,12 +115,7 @@ func TestManualMoveIsSafeWithWatchdogDespiteCIBLag(t *testing.T) {
 	c.startRefresh("r0")
 	c.runFor(30 * time.Second)
 	stop(c.nodes[2], 0)
-	c.crash(0)
-	c.crash(1)
-	c.nodes[2].noBus, c.part = true, map[int]int{2: 9}
-	c.runFor(time.Minute)
-	c.boot(0)
-	c.boot(1)
+	c.rebootWithoutNode3()
 	c.runFor(time.Minute)
 	c.refreshAndEndMaintenance()
 }
