@@ -255,17 +255,19 @@ func (r *resource) write(x *xmlText) {
 }
 
 func (r *resource) writeOperations(x *xmlText) {
-	x.add(`<op id="%s-monitor" name="monitor" interval="10s"%s/>`, r.name, r.onFailAttr("monitor", false))
+	delay := r.startDelayAttr("monitor")
+	x.add(`<op id="%s-monitor" name="monitor" interval="10s"%s/>`, r.name, r.onFailAttr("monitor", false)+delay)
 	if r.kind == "promotable" {
-		x.add(`<op id="%s-promoted" name="monitor" interval="9s" role="Promoted"%s/>`, r.name, r.onFailAttr("monitor", true))
+		x.add(`<op id="%s-promoted" name="monitor" interval="9s" role="Promoted"%s/>`, r.name, r.onFailAttr("monitor", true)+delay)
 	}
 	if interval := r.line.text("second-monitor", ""); interval != "" {
 		x.add(`<op id="%s-second" name="monitor" interval="%s"/>`, r.name, interval)
 	}
 	for _, action := range []string{"start", "stop", "promote", "demote", "migrate_to", "migrate_from"} {
-		if d, onFail := r.duration(action), r.onFailAttr(action, action == "promote"); d > 0 || onFail != "" {
+		attrs := r.onFailAttr(action, action == "promote") + r.startDelayAttr(action)
+		if d := r.duration(action); d > 0 || attrs != "" {
 			timeout := d + 20*time.Second
-			x.add(`<op id="%s-%s" name="%[2]s" interval="0" timeout="%dms"%s/>`, r.name, action, timeout.Milliseconds(), onFail)
+			x.add(`<op id="%s-%s" name="%[2]s" interval="0" timeout="%dms"%s/>`, r.name, action, timeout.Milliseconds(), attrs)
 		}
 	}
 }

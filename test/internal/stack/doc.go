@@ -35,6 +35,7 @@
 //   - [GenerateUnmanaged] makes a resource unmanaged, or puts a node into maintenance.
 //   - [GenerateFailures] makes several actions fail.
 //   - [GenerateDegraded] makes the monitors report "degraded" instead of success.
+//   - [GenerateDelays] gives operations a start delay.
 //   - [GenerateRoutine] creates a long series of everyday commands.
 //
 // A scenario is written as text:
@@ -55,6 +56,7 @@
 //	resource  name kind=primitive|vm|clone|unique|promotable copies group guest after beside
 //	          prefer max notify priority on-fail failure-timeout migration-threshold ticket,
 //	          on-fail-of=ACTIONS if on-fail applies to more than the monitors, second-monitor=INTERVAL,
+//	          start-delay=DURATION for the actions in start-delay-of=ACTIONS,
 //	          degraded=yes if every monitor reports the running service as degraded,
 //	          pull=yes if migrate_from moves the service instead of migrate_to, and the name
 //	          of an action with the time that it takes
@@ -155,6 +157,7 @@
 //	go test ./test/internal/stack -run Replay -replay unmanaged:1234 # a seed of GenerateUnmanaged
 //	go test ./test/internal/stack -run Replay -replay failures:1234  # a seed of GenerateFailures
 //	go test ./test/internal/stack -run Replay -replay degraded:1234  # a seed of GenerateDegraded
+//	go test ./test/internal/stack -run Replay -replay delays:1234    # a seed of GenerateDelays
 //	QUORATE_SIM_MUTANTS=1 go test ./test/internal/stack -run Mutants -timeout 0
 //
 // When many seeds are run, the test groups the failures by signature and prints a shrunk scenario for

@@ -26,8 +26,7 @@ var (
 	toShrink  = flag.Int("shrink", 1, "how many failures of each signature to shrink")
 	only      = flag.String("only", "", "run only scenarios that match this `regexp`; a dot matches newlines too")
 	replay    = flag.String("replay", "", "a `seed or file` whose scenario TestReplay runs with a trace; "+
-		"fencing:SEED, routine:SEED, late:SEED, options:SEED, remote:SEED, unmanaged:SEED, failures:SEED and degraded:SEED "+
-		"name other generators")
+		"a prefix, as in fencing:SEED, names another generator")
 )
 
 // A family is a scenario generator together with the default number of seeds to test. The number is in the field
@@ -46,7 +45,7 @@ func TestRandomScenariosKeepTheGuarantees(t *testing.T) {
 	family{generate: Generate, quick: 450, short: 20}.test(t)
 }
 
-// The names of the next eight tests contain "Random" on purpose, so that a long run with "-run Random" covers all
+// The names of the following tests contain "Random" on purpose, so that a long run with "-run Random" covers all
 // families of scenarios.
 func TestRandomFencingScenariosKeepTheGuarantees(t *testing.T) {
 	family{generate: GenerateFencing, quick: 35, short: 4}.test(t)
@@ -82,6 +81,10 @@ func TestRandomExecutorRestartsKeepTheGuarantees(t *testing.T) {
 
 func TestRandomDegradedServicesKeepTheGuarantees(t *testing.T) {
 	family{generate: GenerateDegraded, quick: 30, short: 4}.test(t)
+}
+
+func TestRandomStartDelaysKeepTheGuarantees(t *testing.T) {
+	family{generate: GenerateDelays, quick: 40, short: 4}.test(t)
 }
 
 func (fam family) test(t *testing.T) {
@@ -185,6 +188,7 @@ func TestReplay(t *testing.T) {
 		"": Generate, "fencing:": GenerateFencing, "routine:": GenerateRoutine, "late:": GenerateLateAnswers,
 		"options:": GenerateOptions, "remote:": GenerateRemoteStorage, "unmanaged:": GenerateUnmanaged,
 		"failures:": GenerateFailures, "degraded:": GenerateDegraded, "restarts:": GenerateRestarts,
+		"delays:": GenerateDelays,
 	}
 	var s Scenario
 	prefix := strings.TrimRight(*replay, "0123456789")
