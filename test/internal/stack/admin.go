@@ -219,6 +219,24 @@ func (w *world) disable(l Line) {
 	})
 }
 
+// deleteResource deletes a resource and its location constraints. If the step has a duration, deleteResource creates the
+// resource again after that time.
+func (w *world) deleteResource(l Line) {
+	r, m := w.pickResource(l), w.adminNode(l, cibDaemon)
+	if r == nil || m == nil {
+		return
+	}
+	path := fmt.Sprintf(`//rsc_location[@rsc='%s'] | //resources/*[@id='%[1]s']`, r.topLevelID())
+	w.submit(m.cib, cib.Request{Op: cib.OpDeleteAll, XPath: path}, func() {})
+	if l.has("for") {
+		w.afterFault(length(l), func() {
+			var x xmlText
+			r.write(&x)
+			w.configure(l, "", "<resources>"+x.String()+"</resources>")
+		})
+	}
+}
+
 // setParameter changes the resource parameter "size", which forces a restart. If the step has the
 // argument "reload", setParameter changes the reloadable parameter "tune" instead.
 func (w *world) setParameter(l Line) {

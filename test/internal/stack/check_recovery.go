@@ -365,7 +365,8 @@ func (w *world) missingRecoveryOf(r *resource, root *etree.Element, able []*mach
 	if slices.ContainsFunc(w.machines, func(m *machine) bool { return w.isInMaintenance(m) && m.mayRun(r) }) {
 		return ""
 	}
-	disabled := rc.setting(r.name+"-target-role") == "Stopped"
+	deleted := rc.settings[r.name+"-meta"] == nil
+	disabled := deleted || rc.setting(r.name+"-target-role") == "Stopped"
 	for _, m := range w.machines {
 		if !m.isHealthy() || m.managingNode().bus.ring != able[0].bus.ring {
 			continue
@@ -375,6 +376,8 @@ func (w *world) missingRecoveryOf(r *resource, root *etree.Element, able []*mach
 			case s.spec != r || s.leaked:
 			case s.dead || s.sick:
 				return "a failed resource is not recovered"
+			case deleted:
+				return "a deleted resource is not stopped"
 			case disabled:
 				return "a disabled resource is not stopped"
 			case !s.forgotten && s.size != rc.setting(r.name+"-size"):

@@ -36,6 +36,7 @@
 //   - [GenerateFailures] makes several actions fail.
 //   - [GenerateDegraded] makes the monitors report "degraded" instead of success.
 //   - [GenerateDelays] gives operations a start delay.
+//   - [GenerateDeletions] deletes a resource, and creates it again.
 //   - [GenerateRoutine] creates a long series of everyday commands.
 //
 // A scenario is written as text:
@@ -93,7 +94,7 @@
 //	fence node action       maintenance for                   standby node for
 //	move resource to        ban resource node for             disable resource for
 //	set resource reload     ticket revoke                     add-node, remove-node node
-//	restart-lrmd node
+//	restart-lrmd node       delete resource for
 //	unmanage resource node for                                connection do for
 //	terminate node
 //
@@ -150,14 +151,7 @@
 //	go test ./test/internal/stack                                    # the first seeds of each generator
 //	go test ./test/internal/stack -run Random -timeout 0 -seeds 50000 -first 1
 //	go test ./test/internal/stack -run Replay -replay 1234           # a seed or a file, with a trace
-//	go test ./test/internal/stack -run Replay -replay fencing:1234   # a seed of GenerateFencing
-//	go test ./test/internal/stack -run Replay -replay routine:1234   # a seed of GenerateRoutine
-//	go test ./test/internal/stack -run Replay -replay late:1234      # a seed of GenerateLateAnswers
-//	go test ./test/internal/stack -run Replay -replay remote:1234    # a seed of GenerateRemoteStorage
-//	go test ./test/internal/stack -run Replay -replay unmanaged:1234 # a seed of GenerateUnmanaged
-//	go test ./test/internal/stack -run Replay -replay failures:1234  # a seed of GenerateFailures
-//	go test ./test/internal/stack -run Replay -replay degraded:1234  # a seed of GenerateDegraded
-//	go test ./test/internal/stack -run Replay -replay delays:1234    # a seed of GenerateDelays
+//	go test ./test/internal/stack -run Replay -replay fencing:1234   # a seed of GenerateFencing; TestReplay lists the other prefixes
 //	QUORATE_SIM_MUTANTS=1 go test ./test/internal/stack -run Mutants -timeout 0
 //
 // When many seeds are run, the test groups the failures by signature and prints a shrunk scenario for

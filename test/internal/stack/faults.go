@@ -39,6 +39,7 @@ func stepTable() map[string]func(*world, Line) {
 		"standby":       (*world).standby,
 		"move":          (*world).move,
 		"ban":           (*world).ban,
+		"delete":        (*world).deleteResource,
 		"disable":       (*world).disable,
 		"set":           (*world).setParameter,
 		"ticket":        (*world).setTicket,

@@ -15,10 +15,9 @@ func GenerateUnmanaged(seed uint64) Scenario {
 	g := &generator{rng: rand.New(rand.NewPCG(seed, 8))} //nolint:gosec // a seed must be repeatable
 	s := oneOf(g, Generate, Generate, Generate, GenerateRoutine)(g.rng.Uint64())
 	var resources []string
-	firstStep := 0
-	for i, l := range s {
+	for _, l := range s {
 		if l.Verb == "resource" {
-			resources, firstStep = append(resources, l.text("name", "")), i+1
+			resources = append(resources, l.text("name", ""))
 		}
 	}
 	resource := oneOf(g, resources...)
@@ -27,12 +26,22 @@ func GenerateUnmanaged(seed uint64) Scenario {
 		l = Line{Verb: "unmanage"}.withArg("node", oneOf(g, "host:"+resource, "host:"+resource, "spare:"+resource, "dc"))
 	}
 	l = l.withArg("for", oneOf(g, "3s", "20s", "1m", "4m")).withArg("after", g.maybeOneOf(30, "20ms", "1s"))
+	return append(g.withStep(s, l), Line{Verb: "crash-service"}.withArg("resource", resource).withArg("healed", "yes"))
+}
+
+// withStep inserts a step at a random position among the steps of a scenario.
+func (g *generator) withStep(s Scenario, step Line) Scenario {
+	firstStep := 0
+	for i, l := range s {
+		if l.Verb == "resource" {
+			firstStep = i + 1
+		}
+	}
 	// A step with the argument "on" waits for an event that the preceding step causes. Do not insert the
-	// "unmanage" step between those two steps.
+	// new step between those two steps.
 	at := firstStep + g.rng.IntN(len(s)-firstStep)
 	for at > firstStep && s[at].has("on") {
 		at--
 	}
-	s = slices.Insert(s, at, l)
-	return append(s, Line{Verb: "crash-service"}.withArg("resource", resource).withArg("healed", "yes"))
+	return slices.Insert(s, at, step)
 }

@@ -87,6 +87,10 @@ func TestRandomStartDelaysKeepTheGuarantees(t *testing.T) {
 	family{generate: GenerateDelays, quick: 40, short: 4}.test(t)
 }
 
+func TestRandomDeletionsKeepTheGuarantees(t *testing.T) {
+	family{generate: GenerateDeletions, quick: 40, short: 4}.test(t)
+}
+
 func (fam family) test(t *testing.T) {
 	t.Helper()
 	count := *seedCount
@@ -188,7 +192,7 @@ func TestReplay(t *testing.T) {
 		"": Generate, "fencing:": GenerateFencing, "routine:": GenerateRoutine, "late:": GenerateLateAnswers,
 		"options:": GenerateOptions, "remote:": GenerateRemoteStorage, "unmanaged:": GenerateUnmanaged,
 		"failures:": GenerateFailures, "degraded:": GenerateDegraded, "restarts:": GenerateRestarts,
-		"delays:": GenerateDelays,
+		"delays:": GenerateDelays, "deletions:": GenerateDeletions,
 	}
 	var s Scenario
 	prefix := strings.TrimRight(*replay, "0123456789")
