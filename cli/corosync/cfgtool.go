@@ -250,6 +250,9 @@ func (c *cfgtool) reload(ctx context.Context) int {
 	}
 	for _, k := range report.Kept {
 		c.io.Errorf("This change takes effect only after a restart: %s\n", k)
+		if strings.HasPrefix(k, "totem.cluster_name:") {
+			c.io.Errorf("Nodes with different cluster names cannot communicate. Stop all nodes before you start any of them again.\n")
+		}
 	}
 	c.io.Printf("Done\n")
 	return exitOK

@@ -144,7 +144,7 @@ func (e *Engine) handleQuorumActions(as []quorum.Action) {
 		case *quorum.Agreed:
 			e.saveAgreedDevice(a.Terms)
 		case *quorum.Unconfirmed:
-			e.cfg.Log.Warn("the quorum device has changed, and some nodes may still use the former one. "+
+			e.cfg.Log.Warn("the quorum device or the cluster name has changed, and some nodes may still use the former one. "+
 				"While any of those nodes is absent, this partition might have no quorum. "+
 				"Start those nodes with the same corosync.conf, or reload the configuration. If they are down, "+
 				"run 'corosync-cmapctl -s quorum.cancel_wait_for_all u8 1'", "nodes", plainIDs(a.Nodes))

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"math"
 	"os"
 
 	"github.com/quorate/quorate/internal/atomicfile"
@@ -25,8 +26,14 @@ type deviceRecord struct {
 	Votes   uint32 `json:"votes"`
 }
 
+// formerClusterDevice is the ID that stands for the quorum device of a cluster with another name.
+const formerClusterDevice = math.MaxUint64
+
 // load returns the ID and votes of the quorum device that the file records. It returns the zero value if the file
-// does not exist or belongs to another cluster.
+// does not exist.
+//
+// If the cluster has been renamed, load returns an ID that matches no device, so that the renaming counts as a change
+// of the device. An arbitration server votes separately for each name, and nodes with different names cannot meet.
 func (f deviceFile) load() (quorum.DeviceTerms, error) {
 	var r deviceRecord
 	data, err := os.ReadFile(f.path)
@@ -36,8 +43,8 @@ func (f deviceFile) load() (quorum.DeviceTerms, error) {
 	switch {
 	case err != nil && !errors.Is(err, fs.ErrNotExist):
 		return quorum.DeviceTerms{}, fmt.Errorf("node: read %s: %w", f.path, err)
-	case r.Cluster != f.cluster:
-		return quorum.DeviceTerms{}, nil
+	case r.ID != 0 && r.Cluster != f.cluster:
+		r.ID = formerClusterDevice
 	}
 	return quorum.DeviceTerms{ID: r.ID, Votes: min(r.Votes, quorum.MaxVotes)}, nil
 }

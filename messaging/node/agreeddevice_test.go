@@ -12,7 +12,7 @@ import (
 	"github.com/quorate/quorate/messaging/quorum"
 )
 
-func TestQuorumDeviceFileFromOtherClusterIsIgnored(t *testing.T) {
+func TestRenamedClusterCountsAsChangeOfQuorumDevice(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "quorum_device")
 	own, other := deviceFile{path, "own"}, deviceFile{path, "other"}
 	if got, err := own.load(); err != nil || got != (quorum.DeviceTerms{}) {
@@ -25,8 +25,8 @@ func TestQuorumDeviceFileFromOtherClusterIsIgnored(t *testing.T) {
 	if got, err := own.load(); err != nil || got != want {
 		t.Errorf("got %v, %v; want %v", got, err, want)
 	}
-	if got, err := other.load(); err != nil || got != (quorum.DeviceTerms{}) {
-		t.Errorf("for another cluster: got %v, %v; want no terms and no error", got, err)
+	if got, err := other.load(); err != nil || got.ID == 0 || got.ID == want.ID || got.Votes != want.Votes {
+		t.Errorf("for another cluster: got %v, %v; want another device with %d votes", got, err, want.Votes)
 	}
 	if err := os.WriteFile(path, []byte("{"), 0o600); err != nil {
 		t.Fatal(err)

@@ -58,6 +58,11 @@ func configureArbitration(s Source, c *conf.Config, cfg *engine.Config, dir stri
 			return err
 		}
 		cfg.Tracker, cfg.Quorum.Tracked = t, votes
+		if len(c.Nodes) > 0 && votes > cfg.Quorum.ExpectedVotes {
+			s.Log.Warn("this node expects more votes than are configured, because it remembers a larger cluster. "+
+				"If you have removed nodes, delete the file on all nodes and restart them",
+				"remembered", votes, "configured", cfg.Quorum.ExpectedVotes, "file", t.path)
+		}
 	}
 	saved := deviceFile{path: filepath.Join(dir, "quorum_device"), cluster: c.ClusterName}
 	agreed, err := saved.load()

@@ -103,7 +103,7 @@ func (c *Core) recalculate(out []Action) []Action {
 
 func (c *Core) decide(out []Action, total uint32) []Action {
 	self := c.nodes[c.cfg.Self]
-	if c.cfg.WaitForAll && c.wfa {
+	if c.waitsForAll() && c.wfa {
 		if total != self.info.Expected {
 			c.quorate = false
 			return append(out, &Waiting{total, self.info.Expected})
@@ -147,7 +147,7 @@ func (c *Core) Result() Result {
 	r := Result{
 		Quorate: c.quorate, ExpectedVotes: c.nodes[c.cfg.Self].info.Expected, Highest: c.highestExpected(), TotalVotes: total,
 		Quorum:     c.quorum,
-		WaitForAll: c.wfa && c.cfg.WaitForAll,
+		WaitForAll: c.wfa && c.waitsForAll(),
 		Nodes:      map[messaging.NodeID]uint32{},
 		Devices:    map[messaging.NodeID]Flags{},
 		DeviceCast: c.device&FlagDeviceCast != 0,
@@ -168,7 +168,7 @@ func (c *Core) Result() Result {
 	}{
 		{c.cfg.TwoNode, "2Node"},
 		{c.quorate, "Quorate"},
-		{c.cfg.WaitForAll, "WaitForAll"},
+		{c.waitsForAll(), "WaitForAll"},
 		{c.cfg.LastManStanding, "LastManStanding"},
 		{c.cfg.AutoTieBreaker, "AutoTieBreaker"},
 		{c.cfg.AllowDownscale, "AllowDownscale"},
@@ -204,7 +204,7 @@ func (c *Core) KeepsQuorum(stayed []messaging.NodeID) bool {
 		}
 		rest.members, rest.nodes[id] = append(rest.members, id), &n
 	}
-	rest.accepted = rest.isAccepted(c.canShrink() && c.cfg.WaitForAll)
+	rest.accepted = rest.isAccepted(c.ignoresRestartedNodes())
 	rest.recalculate(nil)
 	return rest.quorate
 }

@@ -143,6 +143,9 @@ func (c *Core) confirmAbsentNodes() {
 // node saves a device, the node must also have quorum or have at least one peer in its ring.
 func (c *Core) saveAgreedDevice(out []Action) []Action {
 	d, terms := &c.deviceChange, c.cfg.deviceTerms()
+	if c.peersMayShrink {
+		terms.Votes = MaxVotes // The next start needs the safeguards too.
+	}
 	if terms.ID == 0 || d.agreed == terms || len(d.unconfirmed) > 0 || d.agreed.ID == 0 && len(c.members) == 1 && !c.quorate {
 		return out
 	}

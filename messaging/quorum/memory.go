@@ -62,7 +62,7 @@ func (c *Core) adoptLatestView(latest Info) {
 	if c.target >= expected {
 		c.target = 0
 	}
-	c.wfa = c.cfg.WaitForAll && waits
+	c.wfa = c.waitsForAll() && waits
 	c.setAllExpected(expected)
 }
 

@@ -49,7 +49,8 @@ type Core struct {
 	accepted bool // this partition satisfies the quorum rules, or an administrator has overridden them
 	round    round
 
-	deviceChange deviceChange
+	deviceChange   deviceChange
+	peersMayShrink bool // another node may still use last_man_standing or allow_downscale, which this node has dropped
 }
 
 type node struct {
@@ -66,7 +67,7 @@ func New(cfg Config) (*Core, error) {
 		cfg.ExpectedVotes = max(cfg.Votes, 1)
 	}
 	c := &Core{
-		cfg: cfg, nodes: map[messaging.NodeID]*node{}, wfa: cfg.WaitForAll, first: true, quorate: cfg.Off,
+		cfg: cfg, nodes: map[messaging.NodeID]*node{}, first: true, quorate: cfg.Off, peersMayShrink: cfg.stoppedShrinking(),
 		barrier: cfg.ExpectedVotes, full: cfg.ExpectedVotes, tracked: cfg.Tracked, deviceChange: newDeviceChange(cfg),
 	}
 	expected := cfg.ExpectedVotes
@@ -77,7 +78,7 @@ func New(cfg Config) (*Core, error) {
 	c.nodes[cfg.Self] = &node{info: Info{Votes: cfg.Votes, Expected: expected}, member: true}
 	c.members = []messaging.NodeID{cfg.Self}
 	c.device = initialDeviceFlags(cfg.Device)
-	c.accepted = !c.usesRules()
+	c.accepted, c.wfa = !c.usesRules(), c.waitsForAll()
 	return c, nil
 }
 
@@ -103,7 +104,7 @@ func (c *Core) Info() Info {
 	for _, f := range []struct {
 		on  bool
 		bit Flags
-	}{{c.quorate, FlagQuorate}, {c.cfg.WaitForAll && !c.quorate, FlagWaitForAll}, {c.first, FlagFirst}} {
+	}{{c.quorate, FlagQuorate}, {c.waitsForAll() && !c.quorate, FlagWaitForAll}, {c.first, FlagFirst}} {
 		if f.on {
 			in.Flags |= f.bit
 		}
@@ -141,6 +142,9 @@ func (c *Core) Synced(seq uint64, members []messaging.NodeID, infos map[messagin
 	}
 	c.ring, c.between = seq, false
 	c.compareDevices(slices.DeleteFunc(slices.Clone(c.members), func(id messaging.NodeID) bool { _, ok := infos[id]; return !ok }))
+	if c.hasAllVotes() {
+		c.confirmEndOfShrinking()
+	}
 	out := c.saveAgreedDevice(c.countNewMembership())
 	if nodes := c.deviceChange.unconfirmed; len(nodes) > 0 {
 		out = append(out, &Unconfirmed{slices.Clone(nodes)})
@@ -161,20 +165,13 @@ func (c *Core) countNewMembership() []Action {
 	latest := c.latestQuorateInfo()
 	c.adoptLatestView(latest)
 	c.adoptLatestRules(latest)
-	// With last_man_standing or allow_downscale, ignore the votes of members that have just restarted. Such a
-	// member might have belonged to another partition before the restart, and might have agreed to lower that
-	// partition's expected votes. That partition might still be quorate without the member. If the member's votes
-	// counted in the local partition, both partitions could be quorate.
-	//
-	// This precaution applies only with wait_for_all. Without that option, a majority of freshly started nodes must
-	// be able to reach quorum.
-	c.accepted = c.isAccepted(c.canShrink() && c.cfg.WaitForAll)
+	c.accepted = c.isAccepted(c.ignoresRestartedNodes())
 	out := c.recalculate(nil)
 	c.restrictVoters()
 	// With wait_for_all, an inquorate node normally has to wait until all nodes are present again. Make an
 	// exception if this node lacks only the quorum device's vote, and other members of its ring already have that
 	// vote. This node then becomes quorate as soon as the device votes for it too.
-	c.wfa = c.cfg.WaitForAll && !c.quorate && (c.wfa || !c.accepted || c.orderedTotal() < c.quorum)
+	c.wfa = c.waitsForAll() && !c.quorate && (c.wfa || !c.accepted || c.orderedTotal() < c.quorum)
 	if c.quorate {
 		c.base = max(c.base, latest.Base)
 	} else {
@@ -243,6 +240,7 @@ func (c *Core) shouldRestoreExpected() bool {
 func (c *Core) CancelWaitForAll() []Action {
 	c.wfa = false
 	c.confirmAbsentNodes()
+	c.confirmEndOfShrinking()
 	c.accepted = c.accepted || c.isAccepted(false)
 	return c.saveAgreedDevice(c.recalculate(nil))
 }

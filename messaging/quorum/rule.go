@@ -64,12 +64,12 @@ func (c *Core) usesRules() bool { return !c.cfg.Off && !c.cfg.TwoNode && c.cfg.D
 func (c *Core) canShrink() bool { return c.cfg.LastManStanding || c.cfg.AllowDownscale }
 
 // needsRule reports whether the cluster needs a quorum [Rule] from the start. This is the case if
-// auto_tie_breaker, last_man_standing or allow_downscale is enabled.
+// auto_tie_breaker, last_man_standing or allow_downscale is enabled, or if a peer may still use one of the last two.
 //
 // Without those options, a cluster creates its first rule on demand. That happens when an administrator lowers the
 // expected votes, or when a reload adds a node or changes a node's votes. It also happens when a node starts with
 // a longer nodelist than the other members have.
-func (c *Core) needsRule() bool { return c.cfg.AutoTieBreaker || c.canShrink() }
+func (c *Core) needsRule() bool { return c.cfg.AutoTieBreaker || c.canShrink() || c.peersMayShrink }
 
 // isAccepted reports whether this partition has enough votes under the current quorum [Rule]. If a new rule has been
 // proposed, the partition needs enough votes under both rules, because other nodes may already have switched to the

@@ -37,11 +37,7 @@ func TestLastManStandingWithNodeOfOlderRelease(t *testing.T) {
 		"add rule ip test in ip saddr "+right+" ip daddr "+left+" drop")
 
 	c.pause(25 * time.Second)
-	isQuorate := func(node int) bool {
-		out, _ := c.try(node, "corosync-quorumtool -s") // The tool fails on a node without quorum.
-		return strings.Contains(out, "Quorate:          Yes")
-	}
-	if first, second := isQuorate(1), isQuorate(3); !first || second {
+	if first, second := c.hasQuorum(1), c.hasQuorum(3); !first || second {
 		t.Errorf("node1 has quorum: %t; node3 has quorum: %t; want only node1", first, second)
 	}
 }
