@@ -74,6 +74,26 @@ func TestPoisonPillNeedsMajorityOfDisks(t *testing.T) {
 	}
 }
 
+// A pill on a minority of the disks cannot complete a fencing. It would only reset the target, or keep it from starting.
+func TestFailingFencingDoesNotKeepNodeFromStarting(t *testing.T) {
+	for disks := 2; disks <= 3; disks++ {
+		w := newSimCluster(1, disks)
+		for i := 1; i < disks; i++ {
+			w.nodes[0].paths[i].lost = true
+		}
+		n := w.nodes[1]
+		n.boot()
+		for range 5 {
+			if w.deliver(Reset) == nil {
+				t.Fatalf("%d disks: the fencing succeeded with one disk", disks)
+			}
+		}
+		if !n.runs || len(n.ends) > 0 {
+			t.Errorf("%d disks: the node runs: %t; its self-fencing record is %v", disks, n.runs, n.ends)
+		}
+	}
+}
+
 func TestConcurrentSendersDoNotDelayEachOther(t *testing.T) {
 	w := newSimCluster(1, 3)
 	w.nodes[2].send(w.nodes[1], Off, func(error) {})

@@ -38,6 +38,7 @@ type Sender struct {
 type delivery struct {
 	fault    error         // why delivery is incomplete; nil once a test or clear message has succeeded
 	lastRead time.Duration // when the mailbox was last read
+	hasSlot  bool          // the last read found the mailbox
 	sent     bool
 	// The fields below describe the poison pill on this disk: the pill's content, the index of its slot, and the
 	// period during which every read has found the pill.
@@ -68,7 +69,7 @@ func (s *Sender) Read(r Reading) *Write {
 	if d.fault == nil {
 		return nil
 	}
-	if err != nil {
+	if d.hasSlot = err == nil; !d.hasSlot {
 		d.fault, d.sent = err, false
 		return nil
 	}
@@ -76,7 +77,9 @@ func (s *Sender) Read(r Reading) *Write {
 		s.timeouts = r.Header.Timeouts
 	}
 	d.lastRead = r.Ended
-	if !d.needsWrite(s.message, r, at) {
+	// A pill on a minority of the disks cannot complete the fencing. Each failing attempt would only reset the target
+	// again, or keep it from starting.
+	if !d.needsWrite(s.message, r, at) || s.message.Pill() && !s.reachesMajority() {
 		return nil
 	}
 	d.sent = true
@@ -85,6 +88,17 @@ func (s *Sender) Read(r Reading) *Write {
 	}
 	s.stamp++
 	return r.messageWrite(at, s.message, s.settings.Node, s.stamp)
+}
+
+// reachesMajority reports whether the target's mailbox has been found on a majority of the disks.
+func (s *Sender) reachesMajority() bool {
+	found := 0
+	for _, d := range s.disks {
+		if d.hasSlot {
+			found++
+		}
+	}
+	return found >= Majority(len(s.disks))
 }
 
 // needsWrite records the content of the mailbox and reports whether the message must be
