@@ -118,3 +118,26 @@ func rebootInLevelProblems(c *status.Cluster, devices []Device) []string {
 	slices.Sort(list)
 	return slices.Compact(list)
 }
+
+// oldPillProblems returns a warning for each fence_sbd device that the cluster would ask to switch a node off. That agent
+// takes any poison pill in the slot as proof that the node is off, including one that an earlier fencing has left on a
+// single disk. It then reports success without writing a pill or waiting. Only a reboot with method=cycle skips that check.
+func oldPillProblems(c *status.Cluster, devices []Device) []string {
+	var list []string
+	for _, n := range c.Nodes {
+		for _, level := range Levels(c.Root, devices, n.Name) {
+			action := c.Options.FencingAction
+			if len(level) > 1 {
+				action = "off"
+			}
+			for _, d := range level {
+				if d.Agent == "fence_sbd" && (d.Options.Verb(action) != "reboot" || strings.EqualFold(d.Params["method"], "onoff")) {
+					list = append(list, d.ID+": fence_sbd can mistake an old poison pill for a completed fencing unless it reboots "+
+						"with method=cycle, and this configuration makes it switch nodes off: use fence_quorate_sbd instead")
+				}
+			}
+		}
+	}
+	slices.Sort(list)
+	return slices.Compact(list)
+}

@@ -33,7 +33,8 @@ func Problems(root *etree.Element, now time.Time) []string {
 		list = append(list, d.warnSharedPlug(c, devices)...)
 	}
 	return slices.Concat(list, topologyProblems(c, devices), levelOrderProblems(c, devices), missingLevelProblems(c, devices),
-		ignoredLevelProblems(c, devices), rebootInLevelProblems(c, devices), reservationProblems(c, devices))
+		ignoredLevelProblems(c, devices), rebootInLevelProblems(c, devices), reservationProblems(c, devices),
+		oldPillProblems(c, devices))
 }
 
 func (d *Device) problems(c *status.Cluster) []string {

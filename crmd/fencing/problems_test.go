@@ -54,6 +54,39 @@ func TestConfigurationMistakesCauseWarnings(t *testing.T) {
 	}
 }
 
+func TestWarningIfFenceSBDSwitchesNodesOff(t *testing.T) {
+	const level = `<fencing-topology><fencing-level id="l" index="1" target-pattern=".*" devices="pdu,sbd"/></fencing-topology>`
+	for _, c := range []struct {
+		agent, action, param, topology string
+		warns                          bool
+	}{
+		{"fence_sbd", "reboot", "method=cycle", "", false},
+		{"fence_sbd", "off", "method=cycle", "", true},
+		{"fence_sbd", "off", "pcmk_off_action=reboot", "", false},
+		{"fence_sbd", "reboot", "method=onoff", "", true},
+		{"fence_sbd", "reboot", "pcmk_reboot_action=off", "", true},
+		{"fence_sbd", "reboot", "method=cycle", level, true},
+		{"fence_quorate_sbd", "off", "method=cycle", level, false},
+	} {
+		root := device(t, "", c.topology)
+		addPair := func(set *etree.Element, name, value string) {
+			pair := set.CreateElement("nvpair")
+			pair.CreateAttr("name", name)
+			pair.CreateAttr("value", value)
+		}
+		addPair(document.Section(root, "crm_config").CreateElement("cluster_property_set"), "stonith-action", c.action)
+		sbd := document.Section(root, "resources").CreateElement("primitive")
+		sbd.CreateAttr("id", "sbd")
+		sbd.CreateAttr("class", "stonith")
+		sbd.CreateAttr("type", c.agent)
+		name, value, _ := strings.Cut(c.param, "=")
+		addPair(sbd.CreateElement("instance_attributes"), name, value)
+		if got := strings.Join(Problems(root, wall), "\n"); strings.Contains(got, "old poison pill") != c.warns {
+			t.Errorf("%+v: got the warnings %q", c, got)
+		}
+	}
+}
+
 func TestHintListsKnownNodes(t *testing.T) {
 	root := device(t, "", "")
 	if got, want := Hint(root, "node1.example.com"), "there is no node named node1.example.com: the nodes are node1, node2, rem1"; got != want {
