@@ -250,12 +250,19 @@ func (c *cfgtool) reload(ctx context.Context) int {
 	}
 	for _, k := range report.Kept {
 		c.io.Errorf("This change takes effect only after a restart: %s\n", k)
-		if strings.HasPrefix(k, "totem.cluster_name:") {
-			c.io.Errorf("Nodes with different cluster names cannot communicate. Stop all nodes before you start any of them again.\n")
+		if separatesNodes(k) {
+			c.io.Errorf("Nodes that differ in that setting may be unable to communicate. Stop all nodes before you start any of them again.\n")
 		}
 	}
 	c.io.Printf("Done\n")
 	return exitOK
+}
+
+// separatesNodes reports whether a change can keep the nodes that have applied it from reaching the others. The argument
+// has the form "KEY: OLD → NEW".
+func separatesNodes(change string) bool {
+	key, _, _ := strings.Cut(change, ":")
+	return key == "totem.cluster_name" || key == "totem.ip_version" || strings.HasSuffix(key, ".mcastport")
 }
 
 func (c *cfgtool) shutdown(ctx context.Context) int {

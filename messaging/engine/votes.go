@@ -197,10 +197,10 @@ func (e *Engine) handleOperation(s *cpg.Service) {
 			e.handleQuorumActions(e.votes.Confirmed(s.From, op.Rule.ID))
 		}
 	case opCancelWFA:
-		awaitedDevice := e.votes.IsDeviceUnconfirmed()
+		awaitedChange := e.votes.IsDeviceUnconfirmed() || e.votes.PeersMayShrink()
 		e.handleQuorumActions(e.votes.CancelWaitForAll())
 		e.cfg.Log.Info("wait_for_all cancelled", "node", uint32(s.From))
-		if e.cfg.Quorum.LastManStanding || e.cfg.Quorum.AllowDownscale || awaitedDevice {
+		if e.cfg.Quorum.LastManStanding || e.cfg.Quorum.AllowDownscale || awaitedChange {
 			e.warnIfAbsentNodesCountDifferently("wait_for_all")
 		}
 	case opKill:

@@ -23,6 +23,8 @@ type Memory struct {
 	// The Mixed flag indicates a rolling upgrade. It is true if this node's last quorate ring included a node with
 	// an older Quorate release that does not support quorum rules (see [Rule]).
 	Mixed bool
+	// PeersMayShrink is the result of [Core.PeersMayShrink].
+	PeersMayShrink bool
 }
 
 // isInformed reports whether the node that sent this Info can be trusted to remember the quorum

@@ -50,7 +50,7 @@ type Core struct {
 	round    round
 
 	deviceChange   deviceChange
-	peersMayShrink bool // another node may still use last_man_standing or allow_downscale, which this node has dropped
+	peersMayShrink bool // see shrinkingpeers.go
 }
 
 type node struct {
@@ -100,7 +100,10 @@ func (c *Core) Info() Info {
 	in.Flags, in.Tie, in.Epoch = c.device, c.tie, c.epoch
 	in.Base, in.Expected = c.base, c.expected
 	in.Device, in.IsDeviceAgreed = c.cfg.deviceTerms(), c.isDeviceAgreed()
-	in.Memory = &Memory{Rule: c.rule, Next: c.next, Informed: c.informed, Target: c.target, Full: c.fullVotes(), Mixed: c.mixed}
+	in.Memory = &Memory{
+		Rule: c.rule, Next: c.next, Informed: c.informed, Target: c.target, Full: c.fullVotes(), Mixed: c.mixed,
+		PeersMayShrink: c.peersMayShrink,
+	}
 	for _, f := range []struct {
 		on  bool
 		bit Flags
@@ -142,9 +145,7 @@ func (c *Core) Synced(seq uint64, members []messaging.NodeID, infos map[messagin
 	}
 	c.ring, c.between = seq, false
 	c.compareDevices(slices.DeleteFunc(slices.Clone(c.members), func(id messaging.NodeID) bool { _, ok := infos[id]; return !ok }))
-	if c.hasAllVotes() {
-		c.confirmEndOfShrinking()
-	}
+	c.noteShrinkingPeers()
 	out := c.saveAgreedDevice(c.countNewMembership())
 	if nodes := c.deviceChange.unconfirmed; len(nodes) > 0 {
 		out = append(out, &Unconfirmed{slices.Clone(nodes)})

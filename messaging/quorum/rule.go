@@ -64,7 +64,7 @@ func (c *Core) usesRules() bool { return !c.cfg.Off && !c.cfg.TwoNode && c.cfg.D
 func (c *Core) canShrink() bool { return c.cfg.LastManStanding || c.cfg.AllowDownscale }
 
 // needsRule reports whether the cluster needs a quorum [Rule] from the start. This is the case if
-// auto_tie_breaker, last_man_standing or allow_downscale is enabled, or if a peer may still use one of the last two.
+// auto_tie_breaker, last_man_standing or allow_downscale is enabled, or if a peer may use one of the last two.
 //
 // Without those options, a cluster creates its first rule on demand. That happens when an administrator lowers the
 // expected votes, or when a reload adds a node or changes a node's votes. It also happens when a node starts with

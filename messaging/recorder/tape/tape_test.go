@@ -228,7 +228,7 @@ func TestAllMutatingCallsAreRecorded(t *testing.T) {
 		texts[name] = true
 	}
 	quiet := map[string]string{
-		"votes":  "CheckExpected CheckVotes DeviceAlive DeviceDecides Hopeless Info IsDeviceUnconfirmed KeepsQuorum Result",
+		"votes":  "CheckExpected CheckVotes DeviceAlive DeviceDecides Hopeless Info IsDeviceUnconfirmed KeepsQuorum PeersMayShrink Result",
 		"lease":  "Margin On Until Valid",
 		"links":  "Alive Choose Down GroupSettled Late MTU Reached Route SafeMTU Settled States Up Uses",
 		"reload": "Catching Open Stamp Wants",

@@ -72,7 +72,7 @@ func TestRollingRenameWithArbiterKeepsOneQuorum(t *testing.T) {
 func TestRollingRenameWithArbiterAndWatchdogsKeepsOneInstance(t *testing.T) {
 	bin := fakeWatchdogPrograms(t)
 	withControl(t, func(t *testing.T, renames bool) {
-		c := restartNode1WithNewSetting(t, bin, "property stonith-watchdog-timeout=10s\n", renames)
+		c := restartNode1WithNewSetting(t, bin, watchdogsOnly, renames)
 		c.checkOneInstanceWithWatchdogs(2, 50*time.Second)
 	})
 }
@@ -82,16 +82,14 @@ func TestRollingRenameWithArbiterAndWatchdogsKeepsOneInstance(t *testing.T) {
 // alone. Both are then started while they cannot reach node1. In the control case, the option stays in the files.
 func TestRemovalOfLastManStandingKeepsOneQuorum(t *testing.T) {
 	withControl(t, func(t *testing.T, removes bool) {
-		const provider = "provider: corosync_votequorum\n"
-		const options = "last_man_standing: 1\nlast_man_standing_window: 1000\nauto_tie_breaker: 1\nwait_for_all: 1\n"
 		c := newCluster(t, 3)
-		c.editNodeList([]string{provider, provider + options}, 1, 2, 3)
+		c.editNodeList([]string{votequorumLine, votequorumLine + lastManLines}, 1, 2, 3)
 		c.start(1, 2, 3)
 		c.awaitOnline(1, 2, 3)
 		c.loadConfig(1, fenceDevice+service+"\nlocation home svc 100: node1")
 		c.awaitService(1)
 		if removes {
-			c.editNodeList([]string{options, ""}, 1, 2, 3)
+			c.editNodeList([]string{lastManLines, ""}, 1, 2, 3)
 			c.run(1, "corosync-cfgtool -R")
 		}
 		c.stop(3)
@@ -109,10 +107,9 @@ func TestRemovalOfLastManStandingKeepsOneQuorum(t *testing.T) {
 // With allow_downscale, that takes the step that the log describes. The control case has only wait_for_all.
 func TestColdStartAfterRemovalWithDownscale(t *testing.T) {
 	withControl(t, func(t *testing.T, downscales bool) {
-		const provider = "provider: corosync_votequorum\n"
 		options := "wait_for_all: 1\n" + map[bool]string{true: "allow_downscale: 1\n"}[downscales]
 		c := newCluster(t, 4)
-		c.editNodeList([]string{provider, provider + options}, 1, 2, 3, 4)
+		c.editNodeList([]string{votequorumLine, votequorumLine + options}, 1, 2, 3, 4)
 		c.start(1, 2, 3, 4)
 		c.awaitOnline(1, 2, 3, 4)
 		c.loadConfig(1, fenceDevice+service+"\nlocation home svc 100: node1")

@@ -9,15 +9,22 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// This file keeps quorum safe while last_man_standing or allow_downscale is being removed. Those options are read only
-// at startup, so a node that restarts without them has peers that can still lower the expected votes. The node therefore
-// keeps the safeguards of the options until it has been in a ring of all nodes in which no member has them.
+// This file keeps quorum safe while only some nodes have last_man_standing or allow_downscale. Those options are read only
+// at startup, so the nodes differ while one is being added or removed. A node without them then has peers that can
+// lower the expected votes, and needs the same safeguards as those peers. It keeps the safeguards, across restarts too, until
+// it has been in a ring of all nodes in which no member has such an option.
+//
+// Lowering the expected votes needs the confirmation of a majority, whose members have all seen the option. Any other majority
+// contains one of them, which passes the knowledge on.
 
 // stoppedShrinking reports whether the node starts without last_man_standing and allow_downscale, although the cluster
 // was last known to use one of them. If the quorum device has changed too, the rules in devicechange.go apply instead.
 func (c *Config) stoppedShrinking() bool {
 	return c.AgreedDevice == DeviceTerms{ID: c.DeviceID, Votes: MaxVotes} && c.deviceTerms().Votes != MaxVotes
 }
+
+// PeersMayShrink reports whether another node may use last_man_standing or allow_downscale, although this node does not.
+func (c *Core) PeersMayShrink() bool { return c.peersMayShrink }
 
 // waitsForAll reports whether wait_for_all is in effect.
 func (c *Core) waitsForAll() bool { return c.cfg.WaitForAll || c.peersMayShrink }
@@ -29,8 +36,24 @@ func (c *Core) waitsForAll() bool { return c.cfg.WaitForAll || c.peersMayShrink 
 //
 // This precaution applies only with wait_for_all. Without that option, a majority of freshly started nodes must be
 // able to reach quorum.
+//
+// A node without those options keeps its quorum while it knows of no rule, because only a rule lowers the expected votes.
 func (c *Core) ignoresRestartedNodes() bool {
-	return c.canShrink() && c.cfg.WaitForAll || c.peersMayShrink
+	return c.canShrink() && c.cfg.WaitForAll || c.peersMayShrink && (c.rule.exists() || !c.quorate)
+}
+
+// noteShrinkingPeers updates peersMayShrink from the announcements of a new ring's members.
+func (c *Core) noteShrinkingPeers() {
+	for _, id := range c.members {
+		in := c.nodes[id].info
+		shrinks := c.cfg.DeviceID != 0 && in.Device == DeviceTerms{ID: c.cfg.DeviceID, Votes: MaxVotes}
+		if id != c.cfg.Self && !c.canShrink() && (shrinks || in.Memory != nil && in.Memory.PeersMayShrink) {
+			c.peersMayShrink = true
+		}
+	}
+	if votes, _ := c.nodeVotes(); votes+c.cfg.Device.Votes >= c.highestFullVotes() {
+		c.confirmEndOfShrinking()
+	}
 }
 
 // confirmEndOfShrinking drops the safeguards unless a member may still lower the expected votes. The caller must know
