@@ -204,7 +204,7 @@ func (c *Core) KeepsQuorum(stayed []messaging.NodeID) bool {
 		}
 		rest.members, rest.nodes[id] = append(rest.members, id), &n
 	}
-	rest.accepted = rest.isAccepted(c.ignoresRestartedNodes())
+	rest.accepted = rest.isAccepted(rest.ignoresRestartedNodes())
 	rest.recalculate(nil)
 	return rest.quorate
 }

@@ -36,10 +36,16 @@ func (c *Core) waitsForAll() bool { return c.cfg.WaitForAll || c.peersMayShrink 
 //
 // This precaution applies only with wait_for_all. Without that option, a majority of freshly started nodes must be
 // able to reach quorum.
-//
-// A node without those options keeps its quorum while it knows of no rule, because only a rule lowers the expected votes.
 func (c *Core) ignoresRestartedNodes() bool {
-	return c.canShrink() && c.cfg.WaitForAll || c.peersMayShrink && (c.rule.exists() || !c.quorate)
+	return (c.canShrink() && c.cfg.WaitForAll || c.peersMayShrink) && !c.majorityKnowsNoRule()
+}
+
+// majorityKnowsNoRule reports whether no member knows a rule, and the members that have had quorum since they started are
+// a majority. No other partition can then have lowered the expected votes, because one of those members would have had to
+// confirm that. All members reach the same result, so a node that joins them shares their quorum.
+func (c *Core) majorityKnowsNoRule() bool {
+	witnesses := slices.DeleteFunc(slices.Clone(c.members), func(id messaging.NodeID) bool { return c.nodes[id].info.Epoch == 0 })
+	return !c.rule.exists() && 2*c.votesOf(witnesses) > c.nodes[c.cfg.Self].info.Expected
 }
 
 // noteShrinkingPeers updates peersMayShrink from the announcements of a new ring's members.

@@ -111,34 +111,53 @@ func TestCancelingWaitForAllCompletesRemovalOfLastManStanding(t *testing.T) {
 }
 
 // This test checks that at most one partition has quorum while each node has last_man_standing or not, depending on when
-// it last started. Nodes restart and the network splits at random.
+// it last started. The members of a ring must also agree. At random, nodes restart or pause, the network splits, and rings
+// end before they have confirmed a rule.
 func TestNoSplitBrainWithMixedLastManStanding(t *testing.T) {
 	for seed := range uint64(3000) {
-		r := rand.New(rand.NewPCG(seed, 1)) //nolint:gosec // a seed must be repeatable
-		size := messaging.NodeID(3 + r.IntN(3))
-		b, all := newTestCluster(), idsUpTo(size)
-		b.startWithRecords(t, size, r.IntN(2) == 0, all...)
-		b.installView(all)
-		var isCutOff [6]bool
-		for step := range 20 {
-			id := all[r.IntN(len(all))]
-			if r.IntN(2) == 0 {
-				b.startWithRecords(t, size, r.IntN(2) == 0, id)
-			}
-			isCutOff[id] = r.IntN(2) == 0
-			var quorate []nodeIDs
-			for _, side := range []bool{false, true} {
-				ring := slices.DeleteFunc(slices.Clone(all), func(id messaging.NodeID) bool { return isCutOff[id] == side })
+		runMixedLastManStanding(t, seed)
+	}
+	// In this seed, a node pauses while the others get the option, and then meets two of them after their restart.
+	runMixedLastManStanding(t, 34699)
+}
+
+func runMixedLastManStanding(t *testing.T, seed uint64) {
+	t.Helper()
+	const paused = 2
+	r := rand.New(rand.NewPCG(seed, 2)) //nolint:gosec // a seed must be repeatable
+	size := messaging.NodeID(3 + r.IntN(3))
+	b, all := newTestCluster(), idsUpTo(size)
+	b.startWithRecords(t, size, r.IntN(4) == 0, all...)
+	b.installView(all)
+	sideOf := map[messaging.NodeID]int{}
+	for step := range 20 {
+		id := all[r.IntN(len(all))]
+		if r.IntN(2) == 0 {
+			b.startWithRecords(t, size, r.IntN(3) != 0, id)
+		}
+		sideOf[id] = []int{0, 0, 0, 1, 1, paused}[r.IntN(6)]
+		var quorate []nodeIDs
+		for side := range 2 {
+			ring := slices.DeleteFunc(slices.Clone(all), func(id messaging.NodeID) bool { return sideOf[id] != side })
+			switch {
+			case len(ring) == 0:
+			case r.IntN(5) == 0:
+				b.synchronize(ring, ring)
+			default:
 				b.installView(ring)
 				b.finishRounds(ring, b.each(ring, (*Core).WindowExpired))
-				if slices.ContainsFunc(ring, func(id messaging.NodeID) bool { return b.cores[id].Result().Quorate }) {
-					quorate = append(quorate, ring)
-				}
 			}
-			if len(quorate) > 1 {
-				t.Errorf("seed %d, step %d: both of %v have quorum", seed, step, quorate)
-				break
+			waiting := slices.DeleteFunc(slices.Clone(ring), func(id messaging.NodeID) bool { return b.cores[id].Result().Quorate })
+			if len(waiting) == len(ring) {
+				continue
 			}
+			if len(waiting) > 0 {
+				t.Fatalf("seed %d, step %d: %v have no quorum in the quorate ring %v", seed, step, waiting, ring)
+			}
+			quorate = append(quorate, ring)
+		}
+		if len(quorate) > 1 {
+			t.Fatalf("seed %d, step %d: both of %v have quorum", seed, step, quorate)
 		}
 	}
 }
