@@ -72,3 +72,22 @@ func TestOrderingHoldsWhenResourceDefinitionChanges(t *testing.T) {
 		}
 	}
 }
+
+// This test checks that the instances which a lower clone-max removes from a globally unique clone stop before the
+// resource that the clone depends on. Their histories must be deleted afterward.
+func TestRemovedUniqueInstanceKeepsItsOrders(t *testing.T) {
+	for name, child := range map[string]string{"primitive": pairPrimitive("b1"), "group": pairGroup("bg", "b")} {
+		for _, cloneMax := range []string{"0", "1", "2"} {
+			t.Run(name+"/"+cloneMax, func(t *testing.T) {
+				p := newOrderedPair(t, pairPrimitive("a")+pairClone("b", child, "globally-unique", "true"), "start", "start", "")
+				p.settle()
+				setPair(document.ByID(p.root, "clone", "b"), "meta_attributes", "b-meta", "clone-max", cloneMax)
+				p.disableFirst()
+				p.settle()
+				if document.ByID(p.root, "lrm_resource", "b1:2") != nil {
+					t.Error("the history of the removed instance b1:2 remains")
+				}
+			})
+		}
+	}
+}

@@ -450,18 +450,22 @@ func (c *Cluster) unpackClone(r *Resource) error {
 
 // addInstance adds an instance to a clone. Instances beyond clone-max are marked as removed.
 func (c *Cluster) addInstance(r *Resource) *Resource {
-	removed := r.instances >= r.CloneMax
-	k, err := c.unpackResource(r.ChildXML, r, strconv.Itoa(r.instances))
+	return c.addNumberedInstance(r, r.instances)
+}
+
+// addNumberedInstance is like addInstance, but gives the instance a specific number that is not yet in use.
+func (c *Cluster) addNumberedInstance(r *Resource, number int) *Resource {
+	k, err := c.unpackResource(r.ChildXML, r, strconv.Itoa(number))
 	if err != nil {
 		return nil
 	}
-	r.instances++
+	r.instances = max(r.instances, number+1)
 	k.place = len(r.Children)
 	r.Children = append(r.Children, k)
 	if r.indexed {
 		c.index(k)
 	}
-	if removed {
+	if number >= r.CloneMax {
 		k.SetAll(Removed)
 	}
 	k.Meta["clone-max"] = strconv.Itoa(r.CloneMax)

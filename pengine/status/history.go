@@ -160,7 +160,11 @@ func (c *Cluster) resourceOfHistory(n *Node, id string) *Resource {
 	r := c.FindResource(id, MatchHistory)
 	switch {
 	case r == nil:
-		if zero := c.FindResource(StripInstance(id)+":0", MatchHistory); zero != nil && !zero.Is(Unique) {
+		zero := c.FindResource(StripInstance(id)+":0", MatchHistory)
+		if zero != nil && zero.Is(Unique) {
+			return c.removedUniqueInstance(zero, id)
+		}
+		if zero != nil {
 			r, parent = zero, zero.Top(false)
 		}
 	case r.Variant != Primitive:
@@ -179,6 +183,24 @@ func (c *Cluster) resourceOfHistory(n *Node, id string) *Resource {
 		r.setHistoryID(id)
 	}
 	return r
+}
+
+// removedUniqueInstance adds the instance with the given ID to a globally unique clone whose clone-max has been lowered.
+// The argument zero is the same primitive in the clone's first instance. As a part of its clone, the removed instance
+// obeys the clone's orders while it stops. Pacemaker treats it as a separate resource, which has no orders.
+//
+// The result is nil if the ID has no instance number, or if removed resources are left running.
+func (c *Cluster) removedUniqueInstance(zero *Resource, id string) *Resource {
+	clone := zero.Top(false)
+	number, err := strconv.Atoi(strings.TrimPrefix(id, StripInstance(id)+":"))
+	isSurplus := err == nil && clone.Variant == Clone && number >= clone.CloneMax && id == StripInstance(id)+":"+strconv.Itoa(number)
+	if !isSurplus || zero.Variant != Primitive || !c.Options.StopRemovedResources || !c.IsRunByQuorate() {
+		return nil
+	}
+	if k := c.addNumberedInstance(clone, number); k != nil {
+		return k.Find(id, MatchExact)
+	}
+	return nil
 }
 
 // anonymousInstance decides which instance of an anonymous clone the operation history on node n belongs to. It
