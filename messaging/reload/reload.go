@@ -19,13 +19,14 @@ const (
 	MaxFault  = 512 // bytes per error
 )
 
-// Errors of a reload, in addition to [messaging.ErrRefused]. All of them mean that
+// Errors of a reload, in addition to [messaging.ErrRefused]. All of them except ErrRing mean that
 // nothing was changed on any node.
 var (
 	// ErrBusy indicates that another reload is in progress.
 	ErrBusy = fmt.Errorf("%w: another reload is under way", messaging.ErrAgain)
-	// ErrRing indicates that the membership changed or is changing.
-	ErrRing = fmt.Errorf("%w: the membership changed during the reload, so nothing was reloaded", messaging.ErrAgain)
+	// ErrRing indicates that the membership changed or is changing. Nodes that received the last vote before
+	// the change have applied the reload.
+	ErrRing = fmt.Errorf("%w: the membership changed during the reload, which may have reached only some nodes", messaging.ErrAgain)
 	// ErrTime indicates that a node did not answer in time.
 	ErrTime = fmt.Errorf("%w: timed out", messaging.ErrRefused)
 )

@@ -1,0 +1,189 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package safety
+
+import (
+	"os"
+	"regexp"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/test/e2e/lab"
+)
+
+// editRingFiles replaces a regular expression in the corosync.conf of the given nodes.
+func (c *cluster) editRingFiles(pattern, replacement string, nodes ...int) {
+	for _, n := range nodes {
+		file := name(n) + "/etc/corosync/corosync.conf"
+		c.write(file, 0o644, regexp.MustCompile(pattern).ReplaceAllString(c.read(file), replacement))
+	}
+}
+
+// startWithServiceOnNode3 starts three nodes with power fencing, and empties the log of actions.
+func (c *cluster) startWithServiceOnNode3() {
+	c.recordFenceTargets()
+	c.start(1, 2, 3)
+	c.awaitOnline(1, 2, 3)
+	c.loadConfig(1, fenceDevice+service+preferNode3)
+	c.awaitService(3)
+	c.awaitIdle(1)
+	c.write("actions.log", 0o644, "")
+}
+
+// checkNoFencingOrStop waits, and then fails the test if a node was fenced or a service was stopped.
+func (c *cluster) checkNoFencingOrStop(period time.Duration) {
+	c.t.Helper()
+	c.pause(period)
+	if actions := c.read("actions.log"); c.fencings() > 0 || strings.Contains(actions, "stop") {
+		c.t.Fatalf("fencings: %q, actions: %q", c.read("fencing.log"), actions)
+	}
+}
+
+// startWithTwoLinks is like startWithServiceOnNode3, but gives each node a second link. It then drops the packets that match
+// an nft expression, unless that is empty.
+func (c *cluster) startWithTwoLinks(failure string) {
+	c.editRingFiles(`ring0_addr: 127.0.0.(\d+)`, "$0\nring1_addr: 127.0.1.$1", 1, 2, 3)
+	c.editRingFiles("udpu", "knet", 1, 2, 3)
+	c.startWithServiceOnNode3()
+	if failure != "" {
+		c.dropPackets(failure)
+	}
+	c.checkNoFencingOrStop(4 * time.Second)
+}
+
+// requireLastLinkKept fails the test unless a reload is rejected because it removes the last working link.
+func (c *cluster) requireLastLinkKept() {
+	c.t.Helper()
+	out, err := c.try(1, "corosync-cfgtool -R")
+	if err == nil || !strings.Contains(out+err.Error(), "reachable only over links that the new file removes") {
+		c.t.Fatalf("the reload was not rejected for the removed link: %v\n%s", err, out)
+	}
+}
+
+const failedPortOfNode3 = "ip saddr 127.0.0.13 drop; ip daddr 127.0.0.13"
+
+// This test checks that no node is fenced if an administrator tries to give up a failed network in one reload. Every node
+// needs a ring0_addr, so the administrator moves the failed link 0 to the network of link 1, and removes link 1.
+func TestGivingUpFailedLinkFencesNoNode(t *testing.T) {
+	for title, failure := range map[string]string{"control": "", "failed port": failedPortOfNode3, "failed switch": "ip daddr 127.0.0.0/24"} {
+		t.Run(title, func(t *testing.T) {
+			c := newCluster(t, 3)
+			c.startWithTwoLinks(failure)
+			c.editRingFiles(`ring0_addr: .*\nring1_addr`, "ring0_addr", 1, 2, 3)
+			if failure == "" {
+				c.run(1, "corosync-cfgtool -R")
+			} else {
+				c.requireLastLinkKept()
+			}
+			c.checkNoFencingOrStop(12 * time.Second)
+		})
+	}
+}
+
+// This test checks that an administrator can replace link 1 with link 2 while the port of node3 on link 0 is down. A single
+// reload is rejected, and the two reloads that the error suggests succeed.
+func TestReplacingLastWorkingLinkFencesNoNode(t *testing.T) {
+	c := newCluster(t, 3)
+	c.startWithTwoLinks(failedPortOfNode3)
+	c.editRingFiles("ring1_addr: 127.0.1.", "ring2_addr: 127.0.2.", 1, 2, 3)
+	c.requireLastLinkKept()
+	c.editRingFiles(`ring2_addr: 127.0.2.(\d+)`, "$0\nring1_addr: 127.0.1.$1", 1, 2, 3)
+	c.run(1, "corosync-cfgtool -R")
+	c.editRingFiles(`\nring1_addr: .*`, "", 1, 2, 3)
+	c.awaitOutput(1, "corosync-cfgtool -R", "Done")
+	c.checkNoFencingOrStop(12 * time.Second)
+}
+
+// This test checks that a reload which changes the timers by a large factor disturbs nothing.
+func TestLargeChangeOfTimersFencesNoNode(t *testing.T) {
+	for title, timers := range map[string]string{
+		"token":     "token: 60000",
+		"heartbeat": "token: 60000\nheartbeat_interval: 10000",
+	} {
+		t.Run(title, func(t *testing.T) {
+			c := newCluster(t, 3)
+			c.startWithServiceOnNode3()
+			for range 2 {
+				c.editRingFiles("version: 2", "version: 2\n"+timers, 1, 2, 3)
+				c.run(1, "corosync-cfgtool -R")
+				c.checkNoFencingOrStop(5 * time.Second)
+				c.editRingFiles("\n"+timers, "", 1, 2, 3)
+				c.run(2, "corosync-cfgtool -R")
+				c.checkNoFencingOrStop(5 * time.Second)
+			}
+		})
+	}
+}
+
+// This test checks that the survivors are not reset if a node fails while the token timeouts differ. The new file
+// is on all nodes, but only node2 has read it, because that node was restarted before the reload.
+func TestLossWhileTokenTimeoutsDifferResetsNoSurvivor(t *testing.T) {
+	bin := fakeWatchdogPrograms(t)
+	for title, tc := range map[string]struct{ before, after string }{
+		"raised":  {"token: 1000", "token: 20000"},
+		"lowered": {"token: 20000", "token: 1000"},
+	} {
+		t.Run(title, func(t *testing.T) {
+			c := fakeWatchdogCluster(t, bin, tc.before)
+			c.editRingFiles(tc.before, tc.after, 1, 2, 3)
+			c.stop(2)
+			c.start(2)
+			c.awaitOnline(1, 2, 3)
+			c.awaitIdle(1)
+			c.pause(3 * time.Second)
+			c.cutOffFromPeers(3)
+			c.checkSurvivors(30 * time.Second)
+		})
+	}
+}
+
+// This test checks that a node which misses a reload is not taken for reset too early, and that it rejoins. The
+// reload lowers the token timeout and changes the key while the node with the service is cut off.
+func TestNodeThatMissesNewKeyAndTimersIsResetInTime(t *testing.T) {
+	c := fakeWatchdogCluster(t, fakeWatchdogPrograms(t), "token: 4000")
+	c.write("slow-stop", 0o644, "15")
+	c.editRingFiles("token: 4000", "token: 800", 1, 2, 3)
+	key := string(lab.NewKey())
+	for n := 1; n <= 3; n++ {
+		c.check(os.Remove(c.path(name(n), "etc/corosync/authkey")))
+		c.write(name(n)+"/etc/corosync/authkey", 0o400, key)
+	}
+	c.cutOffFromPeers(1)
+	c.awaitOutput(2, "corosync-cfgtool -R", "")
+	c.checkOneInstanceWithWatchdogs(3, 30*time.Second)
+	c.awaitService(2, 3)
+}
+
+// This test checks that watchdog fencing still works for a node whose ID and address were changed while it was stopped.
+func TestNodeWithNewIDIsResetBeforeTakeover(t *testing.T) {
+	c := fakeWatchdogCluster(t, fakeWatchdogPrograms(t))
+	c.stop(1)
+	c.editRingFiles("nodeid: 1\nring0_addr: 127.0.0.11", "nodeid: 7\nring0_addr: 127.0.0.17", 1, 2, 3)
+	c.run(2, "corosync-cfgtool -R")
+	c.start(1)
+	c.awaitOnline(2, 1, 3)
+	c.awaitService(1)
+	c.awaitIdle(2)
+	c.write("slow-stop", 0o644, "15")
+	c.cutOffFromPeers(7)
+	c.checkOneInstanceWithWatchdogs(3, 22*time.Second)
+	c.awaitService(2, 3)
+}
+
+// This test checks that a restart of messagingd right after a change of the key and all addresses disturbs nothing.
+func TestMessagingCrashAfterNewKeyAndAddressesFencesNoNode(t *testing.T) {
+	c := newCluster(t, 3, "token: 3000")
+	c.startWithServiceOnNode3()
+	c.editRingFiles(`ring0_addr: 127.0.0.`, "ring0_addr: 127.0.2.", 1, 2, 3)
+	key := string(lab.NewKey())
+	for n := 1; n <= 3; n++ {
+		c.check(os.Remove(c.path(name(n), "etc/corosync/authkey")))
+		c.write(name(n)+"/etc/corosync/authkey", 0o400, key)
+	}
+	c.run(1, "corosync-cfgtool -R")
+	c.signalProcesses(3, "messagingd", syscall.SIGKILL)
+	c.checkNoFencingOrStop(15 * time.Second)
+}
