@@ -5,54 +5,94 @@ package safety
 
 import "testing"
 
-// removeSecondReplica is a step that lowers the number of replicas from two to one.
-const removeSecondReplica = `|edit replicas="2" replicas="1"`
+// Parts of the scripts in this file. The replica box-1 is promoted and runs on node1.
+const (
+	secondReplicaLeads = "bundle box podman image=i replicas=2 promoted-max=1 network ip-range-start=127.0.0.21 add-host=false primitive db\n" +
+		"location first box 200: node3\nlocation second box 100: node1\nlocation top box role=Promoted 100: node1\n"
+	awaitSecondReplica = "|file top.db.box-podman-1@node1|idle"
+	removeReplica      = `|edit replicas="2" replicas="1"|idle`
+	ledBySecondReplica = walkDatabase + secondReplicaLeads + "order led Mandatory: box:promote lead:start" + awaitSecondReplica +
+		"|file up.lead.*|sh echo 3 >slow.stop.lead"
+)
 
-// promotedSecondReplica returns the configuration of a bundle with two replicas, of which the second is promoted.
-// The arguments are the value of replicas-per-host and further parameters for the primitive.
-func promotedSecondReplica(perHost, params string) string {
-	return "primitive db ocf:test:traced params many=1 " + params + " op monitor interval=3s op monitor interval=2s role=Promoted\n" +
-		"bundle box podman image=i replicas=2 replicas-per-host=" + perHost + " promoted-max=1 " +
-		"network ip-range-start=127.0.0.21 primitive db\n" +
-		"location lead box role=Promoted 500: box-1\nlocation deputy box role=Promoted 100: box-0\n"
+// This test checks that a replica still counts as promoted after it has been removed from its bundle. The
+// replica's host is in maintenance, so the replica keeps running in the promoted role. The cluster must not
+// promote another replica.
+func TestRemovedReplicaBlocksPromotionDuringMaintenance(t *testing.T) {
+	const removed = tracedDatabase + secondReplicaLeads + awaitSecondReplica + "|crm node maintenance node1|idle" + removeReplica
+	runWalkCases(t, map[string]string{
+		"control":        removed + "|sleep 4",
+		"refresh":        removed + refreshAll + "|sleep 4",
+		"refresh bundle": removed + "|crm resource refresh box|idle|sleep 4",
+		"cleanup":        removed + "|crm resource cleanup|idle|sleep 4",
+	})
 }
 
-// removalCases returns scripts that remove the promoted replica, with and without a refresh in maintenance mode.
-// The controls allow one replica per host, and the other cases allow two.
-func removalCases(params, rest string) map[string]string {
+// This test checks that a resource that depends on a promoted replica stops before that replica does. The replica
+// is removed from its bundle in maintenance mode, so it is stopped when the maintenance ends.
+func TestRemovedReplicaStopsAfterDependent(t *testing.T) {
+	// Patch the agent to report a violation if a promoted instance is stopped while the dependent resource is
+	// still running.
+	const watch = `|sh sed -i '/^stop)$/a if has top.$r.$m && has up.lead.*; then note VIOLATION: lead still runs; fi' ocf/test/traced`
+	const removed = ledBySecondReplica + watch + beginMaintenance + removeReplica
+	runWalkCases(t, map[string]string{
+		"control": removed + endMaintenance,
+		"refresh": removed + refreshAll + endMaintenance,
+	})
+}
+
+// This test checks that the IP address of a replica is stopped after the replica has been removed from its bundle,
+// even if a refresh happens before the stop.
+func TestAddressOfRemovedReplicaIsStopped(t *testing.T) {
 	const (
-		atOnce      = "|file top.db.box-podman-1@*" + removeSecondReplica + "|idle"
-		withRefresh = "|file top.db.box-podman-1@*" + beginMaintenance + removeSecondReplica + refreshAll + endMaintenance
+		removed = tracedDatabase + secondReplicaLeads + awaitSecondReplica + beginMaintenance + removeReplica
+		stopped = endMaintenance + "|sleep 3|sh ! ls up.box-ip-127.0.0.22.*"
 	)
-	return map[string]string{
-		"control":                   promotedSecondReplica("1", params) + rest + atOnce,
-		"control with refresh":      promotedSecondReplica("1", params) + rest + withRefresh,
-		"two per host":              promotedSecondReplica("2", params) + rest + atOnce,
-		"two per host with refresh": promotedSecondReplica("2", params) + rest + withRefresh,
-	}
+	runWalkCases(t, map[string]string{"control": removed + stopped, "refresh": removed + refreshAll + stopped})
 }
 
-// This test checks that the remaining replica of a bundle is promoted only after a removed replica has been demoted.
-func TestRemovedReplicaIsDemotedBeforeAnotherIsPromoted(t *testing.T) {
-	runNestedCases(t, removalCases("", "|sh echo 8 >slow.demote.db"))
+// This test checks the order of actions after an administrator sets promoted-max=0 on a bundle. The cluster must
+// first stop the resource that depends on the promoted role, and only then demote the replica.
+func TestDependentStopsBeforeDemotionWhenPromotedMaxIsZero(t *testing.T) {
+	runWalkCases(t, map[string]string{
+		"control": ledBySecondReplica + "|crm resource demote box|event demote db|idle",
+		"zero":    ledBySecondReplica + `|edit promoted-max="1" promoted-max="0"|event demote db|idle`,
+	})
 }
 
-// This test checks that a removed replica keeps the orders of its bundle. The resource "app" is ordered after the
-// bundle's promotion, so it must stop before the removed replica is demoted.
-func TestDependentStopsBeforeRemovedReplicaIsDemoted(t *testing.T) {
-	const app = "primitive app ocf:test:traced\norder o Mandatory: box:promote app:start|sh echo 4 >slow.stop.app"
-	runNestedCases(t, removalCases("leads=up.app", app))
+// This test checks that no other instance is promoted after a guest node with a promoted instance has been deleted
+// from the configuration. The guest's host is in maintenance, so the instance in the guest stays promoted.
+func TestInstanceInDeletedGuestCountsAsPromoted(t *testing.T) {
+	const deleted = tracedGuest + tracedDatabase + "clone dbs db meta promotable=true\nlocation top dbs role=Promoted 100: g" +
+		"|file top.db.vm@node3|idle|crm node maintenance node3|idle|crm resource meta vm delete remote-node|idle"
+	runWalkCases(t, map[string]string{"control": deleted + "|sleep 4", "refresh": deleted + "|crm resource refresh dbs|idle|sleep 4"})
 }
 
-// This test checks the same order for a clone whose promoted instance is removed by lowering clone-max. In the
-// control, the instances are anonymous.
-func TestDependentStopsBeforeRemovedInstanceIsDemoted(t *testing.T) {
+// This test checks that a bundle does not get a second promoted replica while the host of its promoted replica is
+// in maintenance. The cases refresh all resources, rename the bundle, or remove the replica and then restart or
+// power off the host.
+func TestBundleIsNotPromotedTwiceDuringHostMaintenance(t *testing.T) {
+	const held = tracedDatabase + secondReplicaLeads + awaitSecondReplica + "|crm node maintenance node1|idle"
+	runWalkCases(t, map[string]string{
+		"refresh without removal": held + refreshAll + "|sleep 4",
+		"stack restarts":          held + removeReplica + "|stop 1|start 1|sleep 12",
+		"host dies":               held + removeReplica + "|off 1|event fenced node1|file top.db.box-podman-0*",
+		"renamed":                 held + renameBundle + "|sleep 8",
+	})
+}
+
+// This test checks the order of actions after an administrator sets promotable=false on a clone. The cluster must
+// first stop the resource that depends on the promoted role, and only then demote the instance.
+func TestDependentStopsBeforeDemotionWhenPromotableIsFalse(t *testing.T) {
 	const (
-		clone = "primitive db ocf:test:traced params many=1 leads=up.app op monitor interval=3s op monitor interval=2s role=Promoted\n" +
-			"clone dbs db meta promotable=true clone-max=2 globally-unique="
-		rest = "\nlocation lead dbs role=Promoted 100: node2\nlocation first dbs 100: node1\nlocation second dbs 50: node2\n" +
-			"primitive app ocf:test:traced\norder o Mandatory: dbs:promote app:start|sh echo 4 >slow.stop.app" +
-			"|crm resource meta dbs set clone-max 1|idle|event demote db"
+		change = "|file up.lead.*|sh echo 3 >slow.stop.lead|crm resource meta dbs set promotable false|event demote db|idle"
+		steps  = "\norder led Mandatory: dbs:promote lead:start" + change
 	)
-	runNestedCases(t, map[string]string{"control": clone + "false" + rest, "unique": clone + "true" + rest})
+	runWalkCases(t, map[string]string{
+		"interleaved": walkDatabase + "clone dbs db meta promotable=true\nclone leads lead meta interleave=true clone-max=1\n" +
+			"order led Mandatory: dbs:promote leads:start\ncolocation with inf: leads dbs:Promoted" + change,
+		"primitive":     walkDatabase + "clone dbs db meta promotable=true" + steps,
+		"notifications": walkDatabase + "clone dbs db meta promotable=true notify=true" + steps,
+		"group":         walkDatabase + "group both db\nclone dbs both meta promotable=true" + steps,
+	})
 }
