@@ -132,7 +132,10 @@ func (c *Core) restrictVoters() {
 // ruleOfOlderRelease builds a [Rule] from the expected votes and tie breaker that a node has announced. It is needed
 // for nodes whose Quorate release is too old to send a Rule.
 func (c *Core) ruleOfOlderRelease(in Info) Rule {
-	r := Rule{ID: RuleID{Ring: in.Epoch}, Expected: in.Expected, Tie: in.Tie}
+	r := Rule{ID: RuleID{Ring: in.Epoch}, Expected: in.Expected}
+	if c.cfg.AutoTieBreaker {
+		r.Tie = in.Tie // Older releases announce a tie breaker even if they do not use it.
+	}
 	if in.Base == 0 {
 		return r
 	}

@@ -151,12 +151,12 @@ func (c *Core) fullVotes() uint32 {
 // During a rolling upgrade there can be two tie breakers, because nodes with an older Quorate release choose their
 // own (see Core.olderTie). The partition must then contain both.
 //
-// A node that has taken over the safeguards of its peers' last_man_standing also follows their tie breaker.
+// The rule decides whether there is a tie breaker, so that the members agree while auto_tie_breaker is being added or removed.
 func (c *Core) hasTieBreaker(r Rule) bool {
 	if c.olderTie != 0 && !slices.Contains(c.members, c.olderTie) {
 		return false
 	}
-	return (c.cfg.AutoTieBreaker || c.peersMayShrink) && slices.Contains(c.members, r.Tie) && c.nodes[r.Tie].info.isInformed()
+	return slices.Contains(c.members, r.Tie) && c.nodes[r.Tie].info.isInformed()
 }
 
 // winsTie reports whether this partition has exactly half of the votes and the tie breaker.
