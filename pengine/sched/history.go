@@ -104,24 +104,33 @@ func (r *rsc) agentChanged(e *etree.Element, n *node, active bool) bool {
 	return true
 }
 
+// keepHistoryUntilStopped prevents the deletion of an active resource's history while its stop is blocked. A removed clone
+// instance would be forgotten. A resource whose agent has changed would be probed with the new agent, and the node would
+// then lose its record of the old agent.
+func (r *rsc) keepHistoryUntilStopped(n *node) {
+	if !r.activeOn(n) || !r.s.c.IsRunByQuorate() {
+		return
+	}
+	for _, deletion := range r.findTask(taskDelete, n, true) {
+		order(r.taskAction(taskStop, n, false), deletion, relUnrunnableFirstBlocks)
+	}
+}
+
 func (r *rsc) checkHistory(e *etree.Element, n *node) {
 	s := r.s
 	if r.Is(status.Removed) {
 		if !r.top().isAnonymousClone() {
 			r.cleanUp(n, false)
 		}
+		if r.Parent != nil {
+			r.keepHistoryUntilStopped(n)
+		}
 		return
 	}
 	active := r.activeOn(n)
 	if r.agentChanged(e, n, active) {
 		r.cleanUp(n, false)
-		if active && s.c.IsRunByQuorate() {
-			// Do not delete the history while the stop is blocked. The deletion would lead to a probe with the new
-			// agent, and the node would then lose its record of the old agent.
-			for _, deletion := range r.findTask(taskDelete, n, true) {
-				order(r.taskAction(taskStop, n, false), deletion, relUnrunnableFirstBlocks)
-			}
-		}
+		r.keepHistoryUntilStopped(n)
 	}
 	if !active {
 		return

@@ -27,8 +27,17 @@ func (s *scheduler) scheduleActions() {
 	}
 }
 
-// clearRemovedFailCounts clears the fail counts of a removed resource.
+// clearRemovedFailCounts clears the fail counts of a removed resource, or of the removed instances of a globally unique
+// clone. The instances of an anonymous clone share their fail counts.
 func (s *scheduler) clearRemovedFailCounts(r *rsc) {
+	if r.bundle != nil && r.bundle.child != nil {
+		s.clearRemovedFailCounts(r.bundle.child)
+	}
+	if r.Variant == status.Clone && r.Is(status.Unique) && s.c.IsRunByQuorate() {
+		for _, k := range r.primitives() {
+			s.clearRemovedFailCounts(k)
+		}
+	}
 	if !r.Is(status.Removed) {
 		return
 	}

@@ -185,24 +185,6 @@ func (c *Cluster) resourceOfHistory(n *Node, id string) *Resource {
 	return r
 }
 
-// removedUniqueInstance adds the instance with the given ID to a globally unique clone whose clone-max has been lowered.
-// The argument zero is the same primitive in the clone's first instance. As a part of its clone, the removed instance
-// obeys the clone's orders while it stops. Pacemaker treats it as a separate resource, which has no orders.
-//
-// The result is nil if the ID has no instance number, or if removed resources are left running.
-func (c *Cluster) removedUniqueInstance(zero *Resource, id string) *Resource {
-	clone := zero.Top(false)
-	number, err := strconv.Atoi(strings.TrimPrefix(id, StripInstance(id)+":"))
-	isSurplus := err == nil && clone.Variant == Clone && number >= clone.CloneMax && id == StripInstance(id)+":"+strconv.Itoa(number)
-	if !isSurplus || zero.Variant != Primitive || !c.Options.StopRemovedResources || !c.IsRunByQuorate() {
-		return nil
-	}
-	if k := c.addNumberedInstance(clone, number); k != nil {
-		return k.Find(id, MatchExact)
-	}
-	return nil
-}
-
 // anonymousInstance decides which instance of an anonymous clone the operation history on node n belongs to. It
 // prefers an instance that is migrating to or from n, then an instance that is already on n, and then an inactive
 // instance. If there is no such instance, it creates one and marks it as removed.
@@ -248,38 +230,6 @@ func (c *Cluster) anonymousInstance(n *Node, clone *Resource, id string) *Resour
 		}
 	}
 	return found
-}
-
-// createRemovedResource creates a resource that has a history but is no longer configured.
-func (c *Cluster) createRemovedResource(e *etree.Element, n *Node) *Resource {
-	x := etree.NewElement("primitive")
-	for _, a := range e.Attr {
-		document.Set(x, a.Key, a.Value)
-	}
-	id := document.ID(e)
-	r, err := c.unpackResource(x, nil, "")
-	if err != nil {
-		return nil
-	}
-	if isConnection(x) {
-		node := c.FindNode(id)
-		if node == nil {
-			node = c.createNode(id, id, "remote", 0)
-		}
-		c.linkConnection(r)
-		node.Shutdown = true
-	}
-	if _, has := document.Lookup(e, "container"); has {
-		r.Set(RemovedLaunched)
-	}
-	r.Set(Removed)
-	c.addTopLevel(r)
-	if !c.Options.StopRemovedResources {
-		r.Clear(Managed)
-	} else {
-		r.Ban(nil, -Infinity, "removed from the configuration")
-	}
-	return r
 }
 
 // applyState updates a resource and its node after the resource's history has been unpacked.
