@@ -130,25 +130,16 @@ func (e *Engine) validateDraft(d *Draft) (out []string) {
 			out = append(out, fmt.Sprintf("node %d is a member of the ring and not in the new nodelist: stop it first", id))
 		}
 	}
-	for _, n := range c.Nodes {
-		if slices.Contains(e.ringSet, n.ID) && losesLastLink(n, c.Links, e.links.States()) {
-			out = append(out, fmt.Sprintf("node %d is reachable only over links that the new file removes: "+
-				"first repair another link, or add one in a separate reload", n.ID))
+	for _, id := range e.ringSet {
+		if losesLastLink(id, &e.cfg, c, e.links.States()) {
+			out = append(out, fmt.Sprintf("node %d is reachable only over links that the new file removes or moves: "+
+				"first repair another link, or add one in a separate reload", id))
 		}
 	}
 	if err := e.checkRaisedVotes(c.Quorum); err != nil {
 		out = append(out, fmt.Sprintf("%s: start the missing nodes first", err))
 	}
 	return out
-}
-
-// losesLastLink reports whether a new configuration removes every link on which a peer is heard. The peer would count as
-// down at once, and be fenced. The first two arguments are from the new configuration.
-func losesLastLink(peer Node, links []Link, states []link.State) bool {
-	working := slices.DeleteFunc(slices.Clone(states), func(s link.State) bool { return s.Peer != peer.ID || !s.Up })
-	return len(working) > 0 && !slices.ContainsFunc(working, func(s link.State) bool {
-		return peer.Addrs[s.Link].IsValid() && slices.ContainsFunc(links, func(l Link) bool { return l.Number == s.Link })
-	})
 }
 
 // checkRaisedVotes returns an error if new settings raise the expected votes so far that this

@@ -12,28 +12,35 @@ import (
 )
 
 func TestLosesLastLink(t *testing.T) {
-	for _, tc := range []struct {
-		name          string
-		working, kept []int
-		want          bool
-	}{
-		{"a spare link is removed", []int{0, 1}, []int{0}, false},
-		{"a failed link is removed", []int{0}, []int{0}, false},
-		{"the only working link is removed", []int{1}, []int{0}, true},
-		{"the only working link is replaced", []int{1}, []int{0, 2}, true},
-		{"no link works", nil, []int{0}, false},
-	} {
-		peer := Node{ID: 2, Addrs: map[int]netip.Addr{}}
-		var links []Link
-		for _, number := range tc.kept {
-			peer.Addrs[number] = netip.AddrFrom4([4]byte{127, 0, byte(number), 2}) //nolint:gosec // link numbers are small
-			links = append(links, Link{Number: number})
+	type networks = map[int]byte // by link number
+	config := func(links networks) *Config {
+		c := &Config{Nodes: []Node{{ID: 2, Addrs: map[int]netip.Addr{}}}}
+		for number, network := range links {
+			c.Nodes[0].Addrs[number] = netip.AddrFrom4([4]byte{127, 0, network, 2})
+			c.Links = append(c.Links, Link{Number: number, Local: netip.AddrFrom4([4]byte{127, 0, network, 1})})
 		}
-		states := []link.State{{Peer: 3, Link: 0, Up: true}}
+		return c
+	}
+	for _, tc := range []struct {
+		name    string
+		working []int
+		next    networks
+		want    bool
+	}{
+		{"a spare link is removed", []int{0, 1}, networks{0: 10}, false},
+		{"two working links are exchanged", []int{0, 1}, networks{0: 11, 1: 10}, false},
+		{"a failed link is removed", []int{0}, networks{0: 10}, false},
+		{"a failed link moves", []int{1}, networks{0: 12, 1: 11}, false},
+		{"the only working link is removed", []int{1}, networks{0: 10}, true},
+		{"the only working link is replaced", []int{1}, networks{0: 10, 2: 12}, true},
+		{"the only working link is exchanged with the failed one", []int{1}, networks{0: 11, 1: 10}, true},
+		{"no link works", nil, networks{0: 10}, false},
+	} {
+		states := []link.State{{Peer: 3, Link: 0, Up: true}, {Peer: 3, Link: 1}}
 		for number := range 2 {
 			states = append(states, link.State{Peer: 2, Link: number, Up: slices.Contains(tc.working, number)})
 		}
-		if got := losesLastLink(peer, links, states); got != tc.want {
+		if got := losesLastLink(2, config(networks{0: 10, 1: 11}), config(tc.next), states); got != tc.want {
 			t.Errorf("%s: losesLastLink = %t, want %t", tc.name, got, tc.want)
 		}
 	}

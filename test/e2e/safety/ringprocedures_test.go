@@ -54,7 +54,7 @@ func (c *cluster) startWithTwoLinks(failure string) {
 	c.checkNoFencingOrStop(4 * time.Second)
 }
 
-// requireLastLinkKept fails the test unless a reload is rejected because it removes the last working link.
+// requireLastLinkKept fails the test unless a reload is rejected because it removes or moves the last working link.
 func (c *cluster) requireLastLinkKept() {
 	c.t.Helper()
 	out, err := c.try(1, "corosync-cfgtool -R")

@@ -1,0 +1,99 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package safety
+
+import (
+	"strings"
+	"testing"
+)
+
+// Steps for the tests in this file.
+const (
+	unmanageBox = "|crm resource unmanage box|idle"
+	manageBox   = "|crm resource manage box"
+	firstLeads  = "|file top.db.box-podman-0@*|sleep 3"
+)
+
+// This test checks that the remaining replica takes over safely if a removed replica meets a fault or a command while
+// its bundle is unmanaged.
+func TestHeldReplicaIsReplacedSafely(t *testing.T) {
+	const held = tracedDatabase + secondReplicaLeads + awaitSecondReplica + unmanageBox + removeReplica +
+		"|sh echo 5 >slow.stop.box-podman-1"
+	const gone = manageBox + firstLeads + "|idle|sh ! ls up.box-podman-1.*"
+	runNestedCases(t, map[string]string{
+		"control":         held + gone,
+		"host dies":       held + "|off 1|event fenced node1|sleep 2" + gone,
+		"refresh":         held + refreshAll + gone,
+		"stack restarts":  held + "|stop 1|start 1|sleep 8" + gone + "|never fencing",
+		"connection dies": held + "|sh kill -9 $(cat up.box-podman-1.node1); echo >up.box-podman-1.node1; : >up.box-podman-1.node1|sleep 6" + gone,
+	})
+}
+
+// This test checks that a removed replica on a remote node is not forgotten when the cluster node that holds its
+// connection is lost. The replica is still promoted, so no other replica may be promoted before it has stopped.
+func TestHeldReplicaSurvivesLossOfConnectionHolder(t *testing.T) {
+	const (
+		ready = tracedRemote + tracedDatabase +
+			"bundle box podman image=i replicas=2 promoted-max=1 network ip-range-start=127.0.0.21 add-host=false primitive db\n" +
+			"location first box 2000: node1\nlocation second box 1000: node4\nlocation not2 box -inf: node2\nlocation not3 box -inf: node3\n" +
+			"location top box role=Promoted 500: box-1\nlocation deputy box role=Promoted 100: box-0" +
+			"|file top.db.box-podman-1@node4|idle|sh echo 5 >slow.stop.box-podman-1"
+		lost = "|off 3|event fenced node3|sleep 6"
+	)
+	runNestedCases(t, map[string]string{
+		"control without loss":    ready + unmanageBox + removeReplica + manageBox + firstLeads,
+		"control without removal": ready + unmanageBox + lost + manageBox + "|sleep 12",
+		"unmanaged":               ready + unmanageBox + removeReplica + lost + manageBox + firstLeads,
+		"maintenance mode":        ready + beginMaintenance + removeReplica + "|off 3|sleep 8" + endMaintenance + firstLeads,
+		"managed":                 ready + `|sh echo 20 >slow.demote.db|edit replicas="2" replicas="1"|event demote db` + lost + firstLeads,
+	})
+}
+
+// This test checks that the container of a removed replica does not stop under a dependent while only the bundle's
+// primitive is unmanaged. In the control, the bundle is unmanaged.
+func TestRemovedReplicaWithUnmanagedPrimitiveKeepsRunning(t *testing.T) {
+	const watch = `|sh sed -i '/^stop)$/a if has top.db.$r@$m && has up.app.*; then note VIOLATION: app still runs; fi' ocf/heartbeat/podman`
+	box := strings.Replace(promotedSecondReplica("1", "leads=up.app"), " primitive db", " add-host=false primitive db", 1) +
+		"primitive app ocf:test:traced\n" +
+		"order o Mandatory: box:promote app:start|file top.db.box-podman-1@*|file up.app.*|sh echo 4 >slow.stop.app" + watch
+	runNestedCases(t, map[string]string{
+		"control":   box + unmanageBox + removeSecondReplica + "|sleep 10",
+		"primitive": box + "|crm_resource -r db --meta -p is-managed -v false|idle" + removeSecondReplica + "|sleep 10",
+	})
+}
+
+// This test checks that clearing the fail count of a removed instance does not hide its failed stop or demotion.
+func TestFailureOfRemovedInstanceIsRecovered(t *testing.T) {
+	const (
+		ready  = "|file top.db.node2" + tellInstancesApart
+		remove = "|crm resource meta dbs set clone-max 1"
+		blocks = "primitive db ocf:test:traced params many=1 op monitor interval=3s op monitor interval=2s role=Promoted " +
+			"op demote interval=0 on-fail=block\n"
+	)
+	blocking := blocks + uniquePair[len(tracedDatabase):] + ready + "|sh touch fail.demote.db"
+	runNestedCases(t, map[string]string{
+		"demotion":         uniquePair + ready + "|sh touch fail.demote.db" + remove + "|file top.db.node1|idle|never fencing",
+		"stop":             uniquePair + ready + "|sh touch fail.stop.db" + remove + "|event fenced node2|file top.db.node1",
+		"blocked demotion": blocking + remove + "|event demote db node2 fails|sleep 8",
+	})
+}
+
+// This test checks that no other replica is promoted beside a removed replica whose host has stopped its stack while the
+// bundle was unmanaged. In the control, the replica is not removed.
+func TestHeldReplicaOnStoppedHostIsNotForgotten(t *testing.T) {
+	const (
+		held    = tracedDatabase + secondReplicaLeads + awaitSecondReplica + unmanageBox
+		stopped = "|stop 1|sleep 3" + manageBox + "|sleep 14"
+	)
+	runNestedCases(t, map[string]string{"control": held + stopped, "removed": held + removeReplica + stopped})
+}
+
+// This test checks that a deleted resource is stopped even if its ID looks like that of a part of an unmanaged bundle.
+func TestDeletedNamesakeOfReplicaPartIsStopped(t *testing.T) {
+	script := func(id string) string {
+		return tracedService + serviceBundle + "primitive " + id + " ocf:test:traced|file up." + id + ".*" + unmanageBox +
+			"|crm_resource -D -t primitive -r " + id + "|idle|sleep 3|sh ! ls up." + id + ".*"
+	}
+	runNestedCases(t, map[string]string{"control": script("box-ip-web"), "namesake": script("box-ip-db")})
+}
