@@ -52,7 +52,7 @@ func (c *Cluster) createRemovedResource(e *etree.Element, n *Node) *Resource {
 // unmanaged or in maintenance. The instance in the container still belongs to the bundle, and would otherwise be killed.
 func (c *Cluster) inheritFromFormerBundle(r *Resource) {
 	for _, b := range c.Resources {
-		if b.Variant != BundleVariant || b.Is(Managed) || !isReplicaPartID(b.ID, r.ID) || !c.IsRunByQuorate() {
+		if b.Variant != BundleVariant || b.Is(Managed) || !isReplicaPart(b.ID, r.ID, document.Get(r.XML, "type")) || !c.IsRunByQuorate() {
 			continue
 		}
 		r.Clear(Managed)
@@ -62,21 +62,20 @@ func (c *Cluster) inheritFromFormerBundle(r *Resource) {
 	}
 }
 
-// isReplicaPartID reports whether id has the form that a bundle gives to a replica's container, connection or address.
-func isReplicaPartID(bundle, id string) bool {
-	rest, ok := strings.CutPrefix(id, bundle+"-")
-	if !ok {
+// isReplicaPart reports whether a resource has the ID and the agent that a bundle gives to a replica's container, connection
+// or address.
+func isReplicaPart(bundle, id, agent string) bool {
+	prefix, characters := bundle+"-", "0123456789"
+	switch {
+	case agent == "IPaddr2":
+		prefix, characters = prefix+"ip-", characters+"abcdefABCDEF." // Dots replace the colons of an IPv6 address.
+	case slices.Contains(containerRuntimes, agent):
+		prefix += agent + "-"
+	case agent != "remote":
 		return false
 	}
-	kind, suffix, hasKind := strings.Cut(rest, "-")
-	switch {
-	case kind == "ip":
-		return suffix != "" && strings.Trim(suffix, "0123456789abcdefABCDEF.") == "" // Dots replace the colons of IPv6.
-	case hasKind && slices.Contains(containerRuntimes, kind):
-		rest = suffix
-	}
-	_, err := strconv.ParseUint(rest, 10, 32)
-	return err == nil
+	rest, ok := strings.CutPrefix(id, prefix)
+	return ok && rest != "" && strings.Trim(rest, characters) == "" && (agent != "IPaddr2" || strings.Contains(rest, "."))
 }
 
 // removedUniqueInstance adds the instance with the given ID to a globally unique clone whose clone-max has been lowered.

@@ -3,15 +3,28 @@
 
 package status
 
-import "testing"
+import (
+	"strings"
+	"testing"
+)
 
-func TestIsReplicaPartID(t *testing.T) {
-	for id, want := range map[string]bool{
-		"box-1": true, "box-podman-12": true, "box-docker-0": true, "box-ip-192.0.2.7": true, "box-ip-2001.db8..7": true,
-		"box": false, "boxes-1": false, "box-2-1": false, "box-podman": false, "box-backup-1": false, "box-ip": false, "box-ip-main": false,
+func TestIsReplicaPart(t *testing.T) {
+	for resource, want := range map[string]bool{
+		"box-1 remote":               true,
+		"box-podman-12 podman":       true,
+		"box-docker-0 docker":        true,
+		"box-ip-192.0.2.7 IPaddr2":   true,
+		"box-ip-2001.db8..7 IPaddr2": true,
+		"box-1 Dummy":                false,
+		"boxes-1 remote":             false,
+		"box-2-1 remote":             false,
+		"box-podman- podman":         false,
+		"box-docker-0 podman":        false,
+		"box-ip-db IPaddr2":          false,
 	} {
-		if got := isReplicaPartID("box", id); got != want {
-			t.Errorf("isReplicaPartID(box, %s) = %t, want %t", id, got, want)
+		id, agent, _ := strings.Cut(resource, " ")
+		if got := isReplicaPart("box", id, agent); got != want {
+			t.Errorf("isReplicaPart(box, %s, %s) = %t, want %t", id, agent, got, want)
 		}
 	}
 }

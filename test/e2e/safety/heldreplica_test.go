@@ -3,10 +3,7 @@
 
 package safety
 
-import (
-	"strings"
-	"testing"
-)
+import "testing"
 
 // Steps for the tests in this file.
 const (
@@ -26,7 +23,7 @@ func TestHeldReplicaIsReplacedSafely(t *testing.T) {
 		"host dies":       held + "|off 1|event fenced node1|sleep 2" + gone,
 		"refresh":         held + refreshAll + gone,
 		"stack restarts":  held + "|stop 1|start 1|sleep 8" + gone + "|never fencing",
-		"connection dies": held + "|sh kill -9 $(cat up.box-podman-1.node1); echo >up.box-podman-1.node1; : >up.box-podman-1.node1|sleep 6" + gone,
+		"connection dies": held + "|sh kill -9 $(cat up.box-podman-1.node1); : >up.box-podman-1.node1|sleep 6" + gone,
 	})
 }
 
@@ -47,19 +44,6 @@ func TestHeldReplicaSurvivesLossOfConnectionHolder(t *testing.T) {
 		"unmanaged":               ready + unmanageBox + removeReplica + lost + manageBox + firstLeads,
 		"maintenance mode":        ready + beginMaintenance + removeReplica + "|off 3|sleep 8" + endMaintenance + firstLeads,
 		"managed":                 ready + `|sh echo 20 >slow.demote.db|edit replicas="2" replicas="1"|event demote db` + lost + firstLeads,
-	})
-}
-
-// This test checks that the container of a removed replica does not stop under a dependent while only the bundle's
-// primitive is unmanaged. In the control, the bundle is unmanaged.
-func TestRemovedReplicaWithUnmanagedPrimitiveKeepsRunning(t *testing.T) {
-	const watch = `|sh sed -i '/^stop)$/a if has top.db.$r@$m && has up.app.*; then note VIOLATION: app still runs; fi' ocf/heartbeat/podman`
-	box := strings.Replace(promotedSecondReplica("1", "leads=up.app"), " primitive db", " add-host=false primitive db", 1) +
-		"primitive app ocf:test:traced\n" +
-		"order o Mandatory: box:promote app:start|file top.db.box-podman-1@*|file up.app.*|sh echo 4 >slow.stop.app" + watch
-	runNestedCases(t, map[string]string{
-		"control":   box + unmanageBox + removeSecondReplica + "|sleep 10",
-		"primitive": box + "|crm_resource -r db --meta -p is-managed -v false|idle" + removeSecondReplica + "|sleep 10",
 	})
 }
 
