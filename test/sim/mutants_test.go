@@ -144,7 +144,7 @@ var mutants = []mutant{
 	{"a silent device stalls synchronization", "engine/device.go", "if a.needsDevice && e.ring == ring {", "if a == nil && e.ring == ring {", "", "^TestMembershipChangeWaitsForQuorumDevice$"},
 	{"two_node has no effect", "quorum/count.go", "	if c.cfg.TwoNode && nodes <= 2 {", "	if false && nodes <= 2 {", "two_node", ""},
 	{"wait_for_all has no effect", "quorum/memory.go", "c.wfa = c.waitsForAll() && waits", "c.wfa = false", "wait for all", ""},
-	{"each half has the tie breaker", "quorum/rule.go", " && slices.Contains(c.members, r.Tie) && c.nodes[r.Tie].info.isInformed()", "", "auto_tie_breaker", ""},
+	{"each half has the tie breaker", "quorum/rule.go", "slices.Contains(c.members, r.Tie) && c.nodes[r.Tie].info.isInformed()", "r.Tie != 0", "auto_tie_breaker", ""},
 	{"the tie breaker is always the lowest", "quorum/rule.go", "return slices.Max(c.members)", "return slices.Min(c.members)", "auto_tie_breaker", ""},
 	{"the last of the list decides", "quorum/rule.go", "for _, id := range c.cfg.TieBreakers {", "for _, id := range slices.Backward(c.cfg.TieBreakers) {", "auto_tie_breaker", ""},
 	{"each node uses its own rule", "quorum/memory.go", "c.rule, c.next = newerRule(c.rule, m.Rule), newerRule(c.next, m.Next)", "_ = m.Rule", "", interruptionTest},
