@@ -226,6 +226,7 @@ func (w *world) deleteResource(l Line) {
 	if r == nil || m == nil {
 		return
 	}
+	r.mayBeDeleted = true
 	path := fmt.Sprintf(`//rsc_location[@rsc='%s'] | //resources/*[@id='%[1]s']`, r.topLevelID())
 	w.submit(m.cib, cib.Request{Op: cib.OpDeleteAll, XPath: path}, func() {})
 	if l.has("for") {

@@ -365,7 +365,7 @@ func (w *world) missingRecoveryOf(r *resource, root *etree.Element, able []*mach
 	if slices.ContainsFunc(w.machines, func(m *machine) bool { return w.isInMaintenance(m) && m.mayRun(r) }) {
 		return ""
 	}
-	deleted := rc.settings[r.name+"-meta"] == nil
+	deleted := r.mayBeDeleted && rc.settings[r.name+"-meta"] == nil
 	disabled := deleted || rc.setting(r.name+"-target-role") == "Stopped"
 	for _, m := range w.machines {
 		if !m.isHealthy() || m.managingNode().bus.ring != able[0].bus.ring {

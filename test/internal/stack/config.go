@@ -41,6 +41,8 @@ type resource struct {
 	// endedWithoutStop is set when an instance has crashed or lost power. The cluster cannot notice
 	// that at once, so dependent resources may keep running for a while.
 	endedWithoutStop bool
+	// mayBeDeleted is set once a step has asked for the resource's deletion.
+	mayBeDeleted bool
 }
 
 func readConfig(s Scenario) *config {
