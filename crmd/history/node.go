@@ -202,6 +202,9 @@ func (n *Node) Add(res lrmd.Result, origin Origin, meta *Metadata) []*etree.Elem
 	for _, e := range records {
 		r.store(e)
 	}
+	if r.lock != "" && r.Active() {
+		r.lock = "0" // Even a pending start ends the lock, because the resource may be active from then on.
+	}
 	if res.Status == lrmd.StatusPending {
 		return records
 	}

@@ -59,9 +59,6 @@ func (c *Cluster) unpackResourceHistory(n *Node, e *etree.Element) *Resource {
 			return nil
 		}
 	}
-	if c.Options.ShutdownLock {
-		c.shutdownLock(e, r, n)
-	}
 	saved := r.Role
 	r.Role = RoleUnknown
 	SortOps(ops)
@@ -77,6 +74,9 @@ func (c *Cluster) unpackResourceHistory(n *Node, e *etree.Element) *Resource {
 	start, stop := findLastStartAndStop(ops)
 	c.recordRecurringOps(n, r, start, stop, ops)
 	c.applyState(r, n, onFail)
+	if c.Options.ShutdownLock {
+		c.shutdownLock(e, r, n)
+	}
 	if role, ok := r.TargetRole(); ok && (r.NextRole == RoleUnknown || role < r.NextRole) {
 		r.SetNextRole(role, "target-role")
 	}
@@ -140,9 +140,11 @@ func (c *Cluster) isAwaitingStartDelay(r *Resource, n *Node, op *etree.Element, 
 	return c.Now.Before(late)
 }
 
+// shutdownLock applies the shutdown lock in a resource's history on a node. It ignores the lock if the resource may
+// be active on that node, because clearing a lock deletes the history that says so.
 func (c *Cluster) shutdownLock(e *etree.Element, r *Resource, n *Node) {
 	at, ok := unixAttr(e, "shutdown-lock")
-	if !ok || at.Unix() == 0 {
+	if !ok || at.Unix() == 0 || slices.Contains(r.ActiveOn, n) {
 		return
 	}
 	limit := c.Options.ShutdownLockLimitMS
