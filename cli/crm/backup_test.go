@@ -89,3 +89,11 @@ func TestLoadUsesInputOrderForSetsOfOptions(t *testing.T) {
 		t.Errorf("the edit gave\n%s", got)
 	}
 }
+
+func TestSetWarnsThatValueIsOverridden(t *testing.T) {
+	d := running(t, "rsc_defaults x: priority=1\nrsc_defaults y: priority=2\n")
+	d.configure("set x.priority 3")
+	if !strings.Contains(d.out.String(), "the set y takes precedence") {
+		t.Errorf("set printed only\n%s", &d.out)
+	}
+}

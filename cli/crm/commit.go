@@ -193,7 +193,7 @@ func (sh *shell) mergeChanges(conf *config.Config, now *etree.Element, mode comm
 		case !force:
 			lines = append(lines, fmt.Sprintf("somebody else changed %s in the meantime", c),
 				"  theirs: "+cmp.Or(config.View(now).Line(c.Object, sh.isHidden), "(deleted)"),
-				"  yours:  "+cmp.Or(conf.Line(c.Object, sh.isHidden), "(deleted)"))
+				"  yours:  "+cmp.Or(conf.ConflictLine(c, sh.isHidden), "(deleted)"))
 		case c.Gone:
 			sh.warn("%s: one user changed this object while another deleted it; it stays deleted", c)
 		default:

@@ -235,6 +235,9 @@ func (sh *shell) editSession(ctx context.Context, confirm bool, edit func() erro
 		return err
 	}
 	err := edit()
+	if sh.session == s {
+		sh.printNotes()
+	}
 	s.edited = s.edited || confirm && err == nil
 	return err
 }

@@ -92,6 +92,9 @@ func (c *Config) Set(path, value string) error {
 		if owners := pairOwners(o.Element, rest); nv.Parent().Parent() != o.Element && len(owners) > 1 {
 			return fmt.Errorf("%s is ambiguous, because %s is set in all of these objects: %s", path, rest, strings.Join(owners, " "))
 		}
+		if member := nv.Parent().Parent(); member != o.Element && grammar.IsResource(member) {
+			c.note("%s has no %s of its own, so the value changes only for %s", o.ID, rest, document.ID(member))
+		}
 		c.statePair(nv, value)
 		return nil
 	}

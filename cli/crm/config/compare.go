@@ -40,12 +40,12 @@ func (c *Config) Rebase(now *etree.Element) (*Config, []merge.Conflict) {
 	own := c.withNodeIDsOf(now)
 	root, conflicts := merge.Diff(own.base, own.root).Apply(now)
 	root, overwritten := own.applyStated(root)
-	for _, conflict := range overwritten {
+	next.root = root
+	for _, conflict := range slices.Concat(overwritten, own.restoreRedirectedConstraints(next), own.restoreOverriddenValues(next)) {
 		if !slices.Contains(conflicts, conflict) {
 			conflicts = append(conflicts, conflict)
 		}
 	}
-	next.root = root
 	return next, c.addUnseenConflicts(conflicts)
 }
 
@@ -123,6 +123,20 @@ func (c *Config) Line(id string, hide func(string) bool) string {
 		return ""
 	}
 	return grammar.Text(c.Context(), o, grammar.Style{Hide: hide, OneLine: true})
+}
+
+// ConflictLine formats c's side of a conflict on one line. It returns "" if c has deleted the object.
+func (c *Config) ConflictLine(conflict merge.Conflict, hide func(string) bool) string {
+	if line := c.Line(conflict.Object, hide); line != "" || conflict.Gone {
+		return line
+	}
+	// The two sides can have the same option in different sets.
+	for _, o := range c.Objects() {
+		if isOptions(o) && document.ChildWith(o.Element, "nvpair", "name", conflict.Name) != nil {
+			return c.Line(o.ID, hide)
+		}
+	}
+	return ""
 }
 
 // Diff returns the old form of each changed object, prefixed with "-", and its new form, prefixed

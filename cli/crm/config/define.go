@@ -26,19 +26,37 @@ func (c *Config) Define(list []string) error {
 	if err := c.Unmask([]grammar.Object{o}); err != nil {
 		return err
 	}
-	typed := slices.Collect(document.Children(o.Element, "nvpair")) // only option sets contain nvpairs directly
+	typed := optionsIn([]grammar.Object{o})
 	if err := c.state(o, c.create); err != nil {
 		return err
 	}
-	for _, nv := range typed {
-		if set, ok := c.Find(o.ID); ok {
-			c.noteOverridden(set.Element, document.Get(nv, "name"), document.Get(nv, "value"))
-		}
-	}
+	c.noteOverriddenOptions(typed)
 	if o.Kind.Name == "node" || o.Kind.Name == "bundle" || c.remoteNodeOf(o.Element) != "" {
 		c.markRemoteNodes()
 	}
 	return nil
+}
+
+// An option is a value in a set of options (property, rsc_defaults or op_defaults).
+type option struct{ set, name, value string }
+
+// optionsIn returns the options that the listed objects define.
+func optionsIn(list []grammar.Object) (out []option) {
+	for _, o := range list {
+		for nv := range document.Children(o.Element, "nvpair") { // only sets of options contain nvpairs directly
+			out = append(out, option{o.ID, document.Get(nv, "name"), document.Get(nv, "value")})
+		}
+	}
+	return out
+}
+
+// noteOverriddenOptions adds a note for each listed option that another set overrides.
+func (c *Config) noteOverriddenOptions(list []option) {
+	for _, o := range list {
+		if set, ok := c.Find(o.set); ok {
+			c.noteOverridden(set.Element, o.name, o.value)
+		}
+	}
 }
 
 // dropSynonyms prevents an option from being set under two different names. It takes an existing attribute set and

@@ -86,11 +86,13 @@ func ReadXML(r io.Reader) ([]grammar.Object, error) {
 // (property, rsc_defaults and op_defaults) are merged instead of replaced. If Update fails, the configuration is
 // unchanged.
 func (c *Config) Update(list []grammar.Object) error {
+	loaded := optionsIn(list)
 	update := func(o grammar.Object) error { return c.applyOne(o, true) }
 	if err := c.apply(c.flatten(list, false), func(o grammar.Object) error { return c.state(o, update) }); err != nil {
 		return err
 	}
 	c.orderOptionSets(list)
+	c.noteOverriddenOptions(loaded)
 	return nil
 }
 
@@ -332,6 +334,7 @@ func (c *Config) Push(list []grammar.Object, nodes bool) error {
 	before, stated := document.Clone(c.root), maps.Clone(c.stated)
 	old := slices.DeleteFunc(c.Objects(), func(o grammar.Object) bool { return o.Kind.Name == "node" && !nodes })
 	list = c.flatten(list, false)
+	loaded := optionsIn(list)
 	push := func(o grammar.Object) error { return c.applyOne(o, !c.omitsRuleOrScore(o)) }
 	if err := c.apply(list, func(o grammar.Object) error { return c.state(o, push) }); err != nil {
 		return err
@@ -342,6 +345,7 @@ func (c *Config) Push(list []grammar.Object, nodes bool) error {
 		return err
 	}
 	c.orderOptionSets(list)
+	c.noteOverriddenOptions(loaded)
 	return nil
 }
 
@@ -406,7 +410,7 @@ func (c *Config) Exchange(old, list []grammar.Object) error {
 	for _, o := range old {
 		replaceable[identity(o)] = true
 	}
-	shown := maps.Clone(replaceable)
+	shown, edited := maps.Clone(replaceable), optionsIn(list)
 	err := c.apply(list, func(o grammar.Object) error {
 		if !replaceable[identity(o)] && !c.has(o) {
 			return c.create(o)
@@ -423,6 +427,7 @@ func (c *Config) Exchange(old, list []grammar.Object) error {
 		return err
 	}
 	c.orderOptionSets(slices.DeleteFunc(list, func(o grammar.Object) bool { return !shown[identity(o)] }))
+	c.noteOverriddenOptions(edited)
 	return nil
 }
 

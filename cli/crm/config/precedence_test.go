@@ -97,6 +97,7 @@ func TestNodeDefinitionRespectsAttributePrecedence(t *testing.T) {
 
 func TestOverriddenResourceDefaultIsReported(t *testing.T) {
 	c := configured(t, "rsc_defaults priority=1\nrsc_defaults later: priority=2\n")
+	c.Notes() // discard the note from loading the configuration
 	if err := c.Define([]string{"rsc_defaults", "priority=3"}); err != nil {
 		t.Fatal(err)
 	}

@@ -5,7 +5,6 @@ package config
 
 import (
 	"fmt"
-	"strings"
 	"testing"
 
 	"github.com/quorate/quorate/cib/document"
@@ -20,15 +19,6 @@ func TestRebaseResolvesConcurrentStructuralEdits(t *testing.T) {
 		resources = "primitive a lsb:a;primitive b lsb:b;primitive c lsb:c;primitive f stonith:f;primitive h stonith:h;"
 		unrelated = "property batch-limit=7"
 	)
-	edit := func(c *Config, commands string) *Config {
-		c = New(document.Clone(c.root), nil)
-		for command := range strings.SplitSeq(commands, ";") {
-			if err := runCommands(c, command); err != nil {
-				t.Fatalf("%s: %v", command, err)
-			}
-		}
-		return c
-	}
 	for _, tc := range []struct{ base, ours, theirs, section, winner, conflicts string }{
 		{"fencing_topology alpha: f beta: f", "delete fencing_topology;fencing_topology pattern:.* f,h", unrelated, "fencing-topology", "ours", "[]"},
 		{"order o ( a b ) c", "delete o;order o ( a c ) b", unrelated, "constraints", "ours", "[]"},
@@ -40,8 +30,8 @@ func TestRebaseResolvesConcurrentStructuralEdits(t *testing.T) {
 			"constraints", "ours", "[l]",
 		},
 	} {
-		base := edit(begin(t), resources+tc.base)
-		sides := map[string]*Config{"ours": edit(base, tc.ours), "theirs": edit(base, tc.theirs)}
+		base := edited(t, begin(t), resources+tc.base)
+		sides := map[string]*Config{"ours": edited(t, base, tc.ours), "theirs": edited(t, base, tc.theirs)}
 		merged, conflicts := sides["ours"].Rebase(sides["theirs"].root)
 		got := merged.section(tc.section, false)
 		if !document.Equal(got, sides[tc.winner].section(tc.section, false)) || fmt.Sprint(conflicts) != tc.conflicts {

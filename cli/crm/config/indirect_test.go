@@ -1,0 +1,103 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package config
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cib/rule"
+)
+
+// edited returns a new Config that is based on the result of c, and runs commands in it. Semicolons separate the
+// commands.
+func edited(t *testing.T, c *Config, commands string) *Config {
+	t.Helper()
+	c = New(document.Clone(c.root), nil)
+	for command := range strings.SplitSeq(commands, ";") {
+		if err := runCommands(c, command); err != nil {
+			t.Fatalf("%s: %v", command, err)
+		}
+	}
+	return c
+}
+
+func TestInheritedConstraintConflictsWithConcurrentChange(t *testing.T) {
+	const resources = "primitive a lsb:a;primitive b lsb:b;primitive c lsb:c;primitive x lsb:x;group g a b;"
+	for _, tc := range []struct{ before, after, conflicts string }{
+		{"order o Optional: c g", "order o Mandatory: c g", "[o]"},
+		{"order o Mandatory: x g", "order o Mandatory: c g", "[o]"},
+		{"order o Mandatory: c g", "order o Mandatory: c:promote g:start", "[o]"},
+		{"colocation o 5: g c", "colocation o inf: g c", "[o]"},
+		{"location o g 5: alpha", "location o g -inf: alpha", "[o]"},
+		{"rsc_ticket o site: g", "rsc_ticket o site: g loss-policy=fence", "[o]"},
+		{"order o Mandatory: c g", "order o Mandatory: c g;order p Mandatory: x c", "[]"},
+	} {
+		base := edited(t, begin(t), resources+tc.before)
+		ours := edited(t, base, "delete g")
+		merged, conflicts := ours.Rebase(edited(t, base, "delete o;"+tc.after).root)
+		if fmt.Sprint(conflicts) != tc.conflicts {
+			t.Errorf("%+v: got the conflicts %v", tc, conflicts)
+		}
+		// The original and its copy must agree even if the commit is forced.
+		for _, id := range []string{"o", "o-b"} {
+			if got, want := merged.Line(id, nil), ours.Line(id, nil); got != want || want == "" {
+				t.Errorf("%+v: got %q, want %q", tc, got, want)
+			}
+		}
+	}
+}
+
+func TestValueConflictsWithConcurrentlyCreatedSet(t *testing.T) {
+	const resource = "primitive a lsb:a"
+	for _, tc := range []struct{ base, ours, owner, tag, name, conflicts string }{
+		{resource, "rsc_defaults k=ours", "rsc_defaults", "meta_attributes", "k", "[added.k]"},
+		{"op_defaults k=old", "set op-options.k ours", "op_defaults", "meta_attributes", "k", "[added.k]"},
+		{"rsc_defaults k=ours", "rsc_defaults k=ours", "rsc_defaults", "meta_attributes", "k", "[added.k]"},
+		{resource, "node alpha attributes k=ours", "node", "instance_attributes", "k", "[1.k]"},
+		{resource + " meta k=old", "set a.k ours", "primitive", "meta_attributes", "k", "[a.k]"},
+		{resource, "rsc_defaults k=ours", "rsc_defaults", "meta_attributes", "other", "[]"},
+	} {
+		base := edited(t, begin(t), tc.base)
+		theirs := New(document.Clone(base.root), nil)
+		if tc.owner == "rsc_defaults" {
+			theirs.section(tc.owner, true)
+		}
+		set := document.Add(theirs.root.FindElement(".//"+tc.owner), tc.tag, "id", "added")
+		document.Add(set, "nvpair", "id", "added-pair", "name", tc.name, "value", "theirs")
+
+		merged, conflicts := edited(t, base, tc.ours).Rebase(theirs.root)
+		_, pair := rule.PrecedenceOf(merged.root, merged.root.FindElement(".//"+tc.owner), tc.tag).Source("k")
+		if got := document.Get(pair, "value"); got != "ours" || fmt.Sprint(conflicts) != tc.conflicts {
+			t.Errorf("%+v: the effective value is %q, and the conflicts are %v", tc, got, conflicts)
+		}
+	}
+}
+
+func TestLoadingOverriddenDefaultAddsNote(t *testing.T) {
+	for name, load := range map[string]func(*Config) error{
+		"update": func(c *Config) error { return c.Update(mustRead(t, c, "rsc_defaults first: k=new")) },
+		"push": func(c *Config) error {
+			return c.Push(mustRead(t, c, "rsc_defaults first: k=new\nrsc_defaults second: k=old"), false)
+		},
+	} {
+		c := edited(t, begin(t), "rsc_defaults first: a=b;rsc_defaults second: k=old")
+		c.Notes()
+		if err := load(c); err != nil {
+			t.Fatal(err)
+		}
+		if notes := fmt.Sprint(c.Notes()); !strings.Contains(notes, "the set second takes precedence") {
+			t.Errorf("%s: got the notes %s", name, notes)
+		}
+	}
+}
+
+func TestSettingValueOfGroupNamesChangedMember(t *testing.T) {
+	c := edited(t, begin(t), "primitive a lsb:a;primitive b lsb:b meta target-role=Started;group g a b;set g.target-role Stopped")
+	if notes := fmt.Sprint(c.Notes()); !strings.Contains(notes, "only for b") {
+		t.Errorf("got the notes %s", notes)
+	}
+}
