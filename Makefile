@@ -16,6 +16,10 @@ export CGO_ENABLED := 0
 # prevent the linker from removing unused methods.
 export GOFLAGS     := -trimpath -buildvcs=false -tags=grpcnotrace $(GOFLAGS)
 
+# The compiler and linker are faster if they collect garbage less often. The tests themselves
+# keep the default, because some of them check the use of memory.
+GO_TEST = $(GO) test -vet=off -toolexec 'env GOGC=400'
+
 BIN     := bin
 # Tools are pinned in their own module; each is built once into bin/tools.
 TOOLS   := $(BIN)/tools
@@ -64,9 +68,9 @@ demo: build
 # first, so that no core is idle while they finish.
 SLOWEST = ./test/internal/stack ./crmd/core ./messaging/engine
 test:
-	$(GO) test -vet=off -timeout $(TEST_TIMEOUT) $(SLOWEST) $$($(GO) list ./... | grep -v -e /test/e2e -e '/test/faults$$' -e '/test/sim$$')
-	$(GO) test -vet=off -timeout $(TEST_TIMEOUT) -short ./test/sim
-	$(GO) test -vet=off -count=1 -p 1 -timeout $(TEST_TIMEOUT) ./test/e2e/... ./test/faults
+	$(GO_TEST) -timeout $(TEST_TIMEOUT) $(SLOWEST) $$($(GO) list ./... | grep -v -e /test/e2e -e '/test/faults$$' -e '/test/sim$$')
+	$(GO_TEST) -timeout $(TEST_TIMEOUT) -short ./test/sim
+	$(GO_TEST) -count=1 -p 1 -timeout $(TEST_TIMEOUT) ./test/e2e/... ./test/faults
 
 # test-full runs the longer suites, or those that SUITE names. A failed suite does not
 # keep the others from running. All but simulation, fencing and mutants need root.
@@ -164,15 +168,17 @@ soak:
 	$(GO) test -vet=off -count=1 -v -timeout 0 ./test/internal/soak -run $(if $(PROVE),TestSabotage,TestSoak) \
 	  -soak.seed=$(SEED) -soak.minutes=$(MINUTES) -soak.overlap=$(OVERLAP) -soak.script='$(SCRIPT)'
 
-# CONCURRENT lists the packages that use goroutines or synchronization. Only these run
-# under the race detector, which would take minutes on the others and find nothing.
-CONCURRENT = $$(git grep -lE '\bgo (func|[a-zA-Z_.]+\()|\.Go\(|"sync(/atomic)?"|"testing/synctest"|google.golang.org/grpc"|/conformance"' -- '*.go' ':!*.pb.go' ':!test/e2e' | \
+# CONCURRENT lists the packages that use goroutines or synchronization, apart from lazy
+# initialization. Only these run under the race detector, which would take minutes on the
+# others and find nothing.
+CONCURRENT = $$(git grep -lE -e '\bgo (func|[a-zA-Z_.]+\()|\.Go\(|\bsync\.(Mutex|RWMutex|WaitGroup|Cond|Map|Pool)\b' \
+	-e '"sync/atomic"|"testing/synctest"|google.golang.org/grpc"|/conformance"' -- '*.go' ':!*.pb.go' ':!test/e2e' | \
 	xargs -n1 dirname | sort -u | sed 's|^|./|' | grep -vFx $(addprefix -e ,$(SIMULATIONS)))
 # A simulated cluster runs on one goroutine, so only the tests that run several clusters at
 # once can have a data race.
 SIMULATIONS = ./test/sim ./test/internal/stack
 CONCURRENT_SIMULATIONS = ^(TestRings|TestRingRecoversFromEveryPacketLoss|TestRandom.*)$$
-RACE_TEST = CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 $(GO) test -vet=off -race -short -timeout $(TEST_TIMEOUT)
+RACE_TEST = CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 $(GO_TEST) -race -short -timeout $(TEST_TIMEOUT)
 
 # check must pass before each commit. It checks formatting, runs golangci-lint (which
 # includes vet) and the race detector, and verifies generated code. atexit_sleep_ms=0
@@ -181,8 +187,8 @@ RACE_TEST = CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 $(GO) test -vet=off -race -sh
 check: tools
 	@out=$$($(TOOLS)/gofumpt -l $$(git ls-files '*.go' | grep -v '\.pb\.go$$')); \
 	  if [ -n "$$out" ]; then echo "gofumpt wants changes in:"; echo "$$out"; exit 1; fi
-	$(TOOLS)/golangci-lint run ./...
-	$(GO) test -vet=off ./internal/arch
+	GOGC=400 GOMEMLIMIT=3GiB $(TOOLS)/golangci-lint run ./...
+	$(GO_TEST) ./internal/arch
 	$(RACE_TEST) $(CONCURRENT)
 	$(RACE_TEST) $(SIMULATIONS) -run '$(CONCURRENT_SIMULATIONS)'
 	$(MAKE) --no-print-directory verify
