@@ -160,7 +160,7 @@ var mutants = []mutant{
 	{"the device's vote outlives its ring", "quorum/quorum.go", "	c.device &^= FlagDeviceCast\n	c.between = true", "	c.between = true", "one side has the device's vote", ""},
 	{"a vote for the next ring counts in the previous one", "quorum/quorum.go", "	if c.between && gained {", "	if false && gained {", "one quorate side", ""},
 	{"a withdrawn vote is announced", "quorum/quorum.go", "(c.device | FlagDeviceAlive) &^ FlagDeviceCast", "c.device | FlagDeviceAlive", "one side has the device's vote", ""},
-	{"winners are told before losers have answered", "qnetd/decide.go", "if cl.sent.holds && !slices.Contains(k.winners, cl.node) {", "if false && cl.sent.holds {", "one side has the device's vote", ""},
+	{"winners are told before losers have answered", "qnetd/decide.go", "if cl.sent.holds && !slices.Contains(k.winners, cl.node) {", "if false && cl.sent.holds {", "one quorate side", ""},
 	{"a silent client is assumed to have dropped the vote", "qnetd/core.go", "if !orderly && cl.sent.holds {", "if false {", "one side has the device's vote", ""},
 	{"an even split has no winner", "qnetd/decide.go", "		case n == configured:\n", "		case false:\n", "the device decides", ""},
 	{"lms picks no winner", "qnetd/decide.go", "		best = lastManStanding(k, parts)\n", "		_ = lastManStanding(k, parts)\n", "the device decides", ""},
