@@ -13,15 +13,19 @@ import (
 
 // losesLastLink reports whether a change of the configuration could disconnect a peer, which would then be fenced. At
 // least one link on which the peer is heard must remain. That link may move only if all links to the peer work, because it
-// might otherwise move to the failed network.
+// might otherwise move to the failed network. A link that loses packets counts as failed if another one does not.
 func losesLastLink(peer messaging.NodeID, old, next *Config, states []link.State) bool {
 	var working []int
 	isAnyDown := false
+	isAnyWell := slices.ContainsFunc(states, func(s link.State) bool { return s.Peer == peer && s.Up && s.Well })
 	for _, s := range states {
-		if s.Peer == peer && s.Up {
+		switch {
+		case s.Peer != peer:
+		case s.Up && (s.Well || !isAnyWell):
 			working = append(working, s.Link)
+		default:
+			isAnyDown = true
 		}
-		isAnyDown = isAnyDown || s.Peer == peer && !s.Up
 	}
 	isListed := slices.ContainsFunc(next.Nodes, func(n Node) bool { return n.ID == peer })
 	return isListed && len(working) > 0 && !slices.ContainsFunc(working, func(number int) bool {

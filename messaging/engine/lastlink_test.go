@@ -43,5 +43,12 @@ func TestLosesLastLink(t *testing.T) {
 		if got := losesLastLink(2, config(networks{0: 10, 1: 11}), config(tc.next), states); got != tc.want {
 			t.Errorf("%s: losesLastLink = %t, want %t", tc.name, got, tc.want)
 		}
+		// The result is the same if the failed links are up but lose packets.
+		for i, s := range states {
+			states[i].Up, states[i].Well = true, s.Up
+		}
+		if got := losesLastLink(2, config(networks{0: 10, 1: 11}), config(tc.next), states); got != tc.want {
+			t.Errorf("%s, with packet loss: losesLastLink = %t, want %t", tc.name, got, tc.want)
+		}
 	}
 }
