@@ -184,6 +184,22 @@ func TestCommitDetectsChangeDuringConfirmationPrompt(t *testing.T) {
 	}
 }
 
+func TestConstraintOfUnconfirmedCommitIsNotCopied(t *testing.T) {
+	for edit, isRefused := range map[string]bool{"order p Mandatory: c g": true, "set a.port 4": false} {
+		d := newFixture(t)
+		d.step("given", "primitive a ocf:test:svc port=1\nprimitive b ocf:test:svc port=2\nprimitive c ocf:test:svc port=3\n"+
+			"group g a b\ncolocation o inf: g c")
+		d.typeIn("configure", edit)
+		d.sh.ask = func(string) string { return "y" }
+		d.must(d.sh.commitAs(t.Context(), commitMode{confirm: time.Minute}))
+		d.runSecondShell("delete g", "configure")
+		isKept, isExplained := strings.Contains(d.stored(), "group g"), strings.Contains(d.out.String(), "would not reach the copies")
+		if isKept != isRefused || isExplained != isRefused {
+			t.Errorf("after %q, the configuration is\n%s%s", edit, d.stored(), &d.out)
+		}
+	}
+}
+
 func TestRollbackRecordIsHiddenAndSurvivesLaterCommits(t *testing.T) {
 	d := newFixture(t)
 	d.typeIn("configure", "primitive tried ocf:test:svc port=1")

@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -53,9 +54,26 @@ func (sh *shell) withRollbackRecord(now *etree.Element, merged *config.Config, s
 		}
 		return trial.Begin(now, merged.Root(), time.Now(), span)
 	case pending:
+		for _, id := range merged.CopiedConstraints() {
+			if rollbackChanges(now, id) {
+				return nil, fmt.Errorf("a commit that changes the constraint %s is waiting for confirmation, and its rollback would not "+
+					"reach the copies that this commit makes, so nothing was committed; confirm or undo that commit first", id)
+			}
+		}
 		merged, _ = merged.Rebase(now) // this rebase only adds the existing rollback record, so it cannot conflict
 	}
 	return merged.Root(), nil
+}
+
+// rollbackChanges reports whether the rollback of the unconfirmed commit would change or delete an object. It returns
+// false if that rollback is impossible.
+func rollbackChanges(now *etree.Element, id string) bool {
+	diff, _, err := trial.TakeBack(now)
+	if err != nil {
+		return false
+	}
+	restored, err := patch.Apply(document.Clone(now), diff)
+	return err == nil && slices.Contains(config.Between(now, restored).ChangedIDs(), id)
 }
 
 // warnUnconfirmed prints a reminder if a commit is waiting for confirmation.

@@ -10,6 +10,7 @@ import (
 
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cib/rule"
+	"github.com/quorate/quorate/cli/crm/grammar"
 )
 
 // edited returns a new Config that is based on the result of c, and runs commands in it. Semicolons separate the
@@ -48,6 +49,35 @@ func TestInheritedConstraintConflictsWithConcurrentChange(t *testing.T) {
 				t.Errorf("%+v: got %q, want %q", tc, got, want)
 			}
 		}
+	}
+}
+
+func TestEditConflictsWithConcurrentlyCopiedConstraint(t *testing.T) {
+	base := edited(t, begin(t), "primitive a lsb:a;primitive b lsb:b;primitive c lsb:c;group g a b;order o Optional: c g")
+	ours := New(base.root, nil)
+	old, _ := ours.Find("o")
+	if err := ours.Exchange([]grammar.Object{old}, mustRead(t, ours, "order o Mandatory: c g")); err != nil {
+		t.Fatal(err)
+	}
+	if _, conflicts := ours.Rebase(edited(t, base, "delete g").root); fmt.Sprint(conflicts) != "[o]" {
+		t.Errorf("got the conflicts %v", conflicts)
+	}
+}
+
+func TestIndependentRenamesAreMergedInConstraint(t *testing.T) {
+	base := edited(t, begin(t), "primitive a lsb:a;primitive b lsb:b;group g a;order o Mandatory: g b")
+	merged, conflicts := edited(t, base, "rename g first").Rebase(edited(t, base, "rename b second").root)
+	if got := merged.Line("o", nil); got != "order o Mandatory: first second" || len(conflicts) > 0 {
+		t.Errorf("got %q and the conflicts %v", got, conflicts)
+	}
+}
+
+func TestOptionConflictsWithConcurrentSynonym(t *testing.T) {
+	base := edited(t, begin(t), "property batch-limit=7")
+	ours, theirs := edited(t, base, "property stonith-enabled=true"), edited(t, base, "property fencing-enabled=false")
+	merged, conflicts := ours.Rebase(theirs.root)
+	if got := merged.Line("cib-bootstrap-options", nil); !strings.Contains(got, "fencing-enabled=true") || len(conflicts) != 1 {
+		t.Errorf("got %q and the conflicts %v", got, conflicts)
 	}
 }
 

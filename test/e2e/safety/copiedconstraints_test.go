@@ -1,0 +1,101 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package safety
+
+import (
+	"io"
+	"strings"
+	"testing"
+)
+
+// checkDStaysStoppedWithoutC lets the resources start, and checks that d does not, because c is disabled.
+func (c *cluster) checkDStaysStoppedWithoutC() {
+	c.t.Helper()
+	c.t.Log(c.run(1, "crm configure show type:order"))
+	c.run(1, "crm_attribute -n stop-all-resources -v false")
+	c.awaitText("starts.log", "x")
+	c.awaitIdle(1)
+	if log := c.read("starts.log"); strings.Contains(log, "d") {
+		c.t.Errorf("d has started although c is stopped: %v", strings.Fields(log))
+	}
+}
+
+// This test checks that an edit of a group's order constraint applies to all former members if the group is deleted
+// meanwhile. A session makes the order mandatory with "filter", which works like "edit". Before it commits, another
+// administrator deletes the group "a d". The commit must either be refused or make d wait for c. In the control,
+// the group is deleted before the session begins.
+func TestEditedOrderReachesMembersOfConcurrentlyDeletedGroup(t *testing.T) {
+	withControl(t, func(t *testing.T, concurrent bool) {
+		c := editableChain(t, "group g a d\norder o Optional: c g symmetrical=false")
+		c.run(1, "crm resource stop c")
+		deleteGroup := func() { c.run(2, "crm configure delete g") }
+		if c.commitAround(`filter "sed s/Optional/Mandatory/" type:order`, concurrent, deleteGroup) {
+			c.checkDStaysStoppedWithoutC()
+		}
+	})
+}
+
+// This test checks that the rollback of a commit restores a mandatory order for all members of a group. The commit
+// makes the order optional, and somebody tries to delete the group before the rollback. In the control, nobody does.
+func TestRollbackOfOrderReachesMembersOfDeletedGroup(t *testing.T) {
+	withControl(t, func(t *testing.T, deleted bool) {
+		c := editableChain(t, "group g a d\norder o Mandatory: c g symmetrical=false")
+		c.run(1, "crm resource stop c")
+		c.write("trial.crm", 0o644, "configure\nfilter \"sed s/Mandatory/Optional/\" o\ncommit --confirm 6s\n")
+		c.run(1, "crm -f "+c.path("trial.crm"))
+		if deleted {
+			t.Log(c.try(2, "crm configure delete g"))
+		}
+		c.awaitOutput(1, "crm configure show o", "Mandatory")
+		c.checkDStaysStoppedWithoutC()
+	})
+}
+
+// This test checks that a committed cluster option takes effect. A session enables fencing. Before it commits,
+// another administrator disables fencing under the option's newer name. The commit must either be refused or prevail.
+func TestCommittedOptionPrevailsOverConcurrentSynonym(t *testing.T) {
+	withControl(t, func(t *testing.T, concurrent bool) {
+		c := startedCluster(t, fenceDevice+service+preferNode3)
+		c.awaitService(3)
+		disable := func() { c.run(2, "crm configure property fencing-enabled=false") }
+		if !c.commitAround("property stonith-enabled=true", concurrent, disable) {
+			return
+		}
+		if options := c.run(1, "cibadmin -Q -o crm_config"); strings.Contains(options, `"fencing-enabled" value="false"`) {
+			t.Errorf("fencing is still disabled:\n%s", options)
+		}
+	})
+}
+
+// This test checks that a forced commit of a rename succeeds if another administrator has meanwhile renamed the other
+// resource of an order constraint. In the control, the other rename happens before the session begins.
+func TestForcedRenameKeepsConcurrentRenameInConstraint(t *testing.T) {
+	withControl(t, func(t *testing.T, concurrent bool) {
+		c := editableChain(t, "order o Mandatory: c d")
+		other := func() { c.run(2, "crm configure rename d second") }
+		if !concurrent {
+			other()
+		}
+		script := "configure\nrename c first\nsave " + c.path("edited") + "\n"
+		session := c.command(t.Context(), 1, "quorate", "crm")
+		var out strings.Builder
+		session.Stdout, session.Stderr = &out, &out
+		in, err := session.StdinPipe()
+		c.check(err)
+		c.check(session.Start())
+		_, err = io.WriteString(in, script)
+		c.check(err)
+		c.awaitCreation("edited")
+		if concurrent {
+			other()
+		}
+		_, err = io.WriteString(in, "commit force\n")
+		c.check(err)
+		c.check(in.Close())
+		t.Log(session.Wait(), out.String())
+		if order := c.run(1, "crm configure show o"); !strings.Contains(order, "first second") {
+			t.Errorf("the constraint is %s", order)
+		}
+	})
+}
