@@ -108,8 +108,8 @@ type Executor interface {
 	// completed.
 	Cancel(ctx context.Context, resource, action string, interval time.Duration) (known bool, err error)
 	// Forget cancels all recurring operations of a resource, reports them as canceled and deletes the resource's
-	// history. It also cancels queued one-shot operations, except stops and demotions. An empty name selects all
-	// resources. Forget is idempotent.
+	// history. It also cancels queued one-shot operations, except stops, demotions and notifications. An empty
+	// name selects all resources. Forget is idempotent.
 	//
 	// If a resource's agent hung during a migration and could not be killed, the agent might still move the
 	// resource to another node. In that case, Forget returns an error and changes nothing.

@@ -141,9 +141,10 @@ func (c *Core) forget(now time.Duration, name string) {
 	}
 	// Do not cancel a queued stop or demotion, because it might be a retry. If the previous executor exited during
 	// such an operation, the agent kept running, and the controller retries the request to learn the agent's
-	// result. If the retry were canceled, a failure of that agent would never be reported.
+	// result. If the retry were canceled, a failure of that agent would never be reported. Do not cancel a
+	// notification either, because no later transition would repeat it.
 	list = slices.DeleteFunc(list, func(e *entry) bool {
-		return !e.recurs() && (e.op.Action == "stop" || e.op.Action == "demote")
+		return !e.recurs() && (e.op.Action == "stop" || e.op.Action == "demote" || e.op.Action == "notify")
 	})
 	slices.SortFunc(list, func(a, b *entry) int { return cmp.Compare(a.call, b.call) })
 	for _, e := range list {
