@@ -62,7 +62,7 @@ var mutants = map[string][]edit{
 	"new-dc-during-a-long-start": {inheritNothing, ignoreQueueing},
 	"stops-wait-in-the-queue":    {ignoreQueueing},
 	"refresh-cancels-a-queued-stop": {
-		{"lrmd/queue/cancel.go", `(e.op.Action == "stop" || e.op.Action == "demote")`, "$0 && !MUTANT"},
+		{"lrmd/queue/cancel.go", `(e.op.Action == "stop" || e.op.Action == "demote" || e.op.Action == "notify")`, "$0 && !MUTANT"},
 		{"crmd/local/record.go", `"the operation was canceled"`, `map[bool]string{false: $0}[MUTANT]`},
 		{"crmd/dc/fire.go", "case leavesRecord(action)", "$0 && !MUTANT"},
 		{"pengine/sched/unknown.go", "awaitRelatedProbes() {", "$0\nif MUTANT { return }"},
