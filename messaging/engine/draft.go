@@ -133,7 +133,7 @@ func (e *Engine) validateDraft(d *Draft) (out []string) {
 	for _, id := range e.ringSet {
 		if losesLastLink(id, &e.cfg, c, e.links.States()) {
 			out = append(out, fmt.Sprintf("node %d is reliably reachable only over links that the new file removes or moves: "+
-				"first repair another link, or add one in a separate reload, and wait until it has worked for a few seconds", id))
+				"first repair another link, or add one in a separate reload, and wait until it has worked for a while", id))
 		}
 	}
 	if err := e.checkRaisedVotes(c.Quorum); err != nil {

@@ -12,26 +12,23 @@ import (
 )
 
 // losesLastLink reports whether a change of the configuration could disconnect a peer, which would then be fenced. At
-// least one link on which the peer is heard must remain. That link may move only if all links to the peer work, because it
-// might otherwise move to the failed network. A link that loses packets counts as failed if another one does not.
+// least one good link to the peer must remain. If no link is good, traffic uses all links that are up, so all of those
+// must remain. A link that is needed may move only if no other link is in trouble, because it might otherwise move to
+// the failed network.
 func losesLastLink(peer messaging.NodeID, old, next *Config, states []link.State) bool {
-	var working []int
-	isAnyDown := false
-	isAnyWell := slices.ContainsFunc(states, func(s link.State) bool { return s.Peer == peer && s.Up && s.Well })
-	for _, s := range states {
-		switch {
-		case s.Peer != peer:
-		case s.Up && (s.Well || !isAnyWell):
-			working = append(working, s.Link)
-		default:
-			isAnyDown = true
-		}
+	if !slices.ContainsFunc(next.Nodes, func(n Node) bool { return n.ID == peer }) {
+		return false
 	}
-	isListed := slices.ContainsFunc(next.Nodes, func(n Node) bool { return n.ID == peer })
-	return isListed && len(working) > 0 && !slices.ContainsFunc(working, func(number int) bool {
-		ends := next.linkEnds(peer, number)
-		return ends.local.IsValid() && ends.remote.IsValid() && (!isAnyDown || ends == old.linkEnds(peer, number))
-	})
+	links := slices.DeleteFunc(slices.Clone(states), func(s link.State) bool { return s.Peer != peer })
+	mayMove := len(links) == 1 || !slices.ContainsFunc(links, func(s link.State) bool { return !s.Good })
+	remains := func(s link.State) bool {
+		ends := next.linkEnds(peer, s.Link)
+		return ends.local.IsValid() && ends.remote.IsValid() && (mayMove || ends == old.linkEnds(peer, s.Link))
+	}
+	if slices.ContainsFunc(links, func(s link.State) bool { return s.Good }) {
+		return !slices.ContainsFunc(links, func(s link.State) bool { return s.Good && remains(s) })
+	}
+	return slices.ContainsFunc(links, func(s link.State) bool { return s.Up && !remains(s) })
 }
 
 // linkEnds holds the addresses of a link to a peer. An address that is not configured is the zero value.

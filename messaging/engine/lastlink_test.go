@@ -36,19 +36,17 @@ func TestLosesLastLink(t *testing.T) {
 		{"the only working link is exchanged with the failed one", []int{1}, networks{0: 11, 1: 10}, true},
 		{"no link works", nil, networks{0: 10}, false},
 	} {
-		states := []link.State{{Peer: 3, Link: 0, Up: true}, {Peer: 3, Link: 1}}
-		for number := range 2 {
-			states = append(states, link.State{Peer: 2, Link: number, Up: slices.Contains(tc.working, number)})
-		}
-		if got := losesLastLink(2, config(networks{0: 10, 1: 11}), config(tc.next), states); got != tc.want {
-			t.Errorf("%s: losesLastLink = %t, want %t", tc.name, got, tc.want)
-		}
-		// The result is the same if the failed links are up but lose packets.
-		for i, s := range states {
-			states[i].Up, states[i].Well = true, s.Up
-		}
-		if got := losesLastLink(2, config(networks{0: 10, 1: 11}), config(tc.next), states); got != tc.want {
-			t.Errorf("%s, with packet loss: losesLastLink = %t, want %t", tc.name, got, tc.want)
+		// A link that does not work is down in the first round, and is slow or loses packets in the second.
+		for _, isUp := range []bool{false, true} {
+			states := []link.State{{Peer: 3, Link: 0, Up: true, Good: true}, {Peer: 3, Link: 1}}
+			for number := range 2 {
+				works := slices.Contains(tc.working, number)
+				states = append(states, link.State{Peer: 2, Link: number, Up: works || isUp, Good: works})
+			}
+			want := tc.want || isUp && len(tc.working) == 0
+			if got := losesLastLink(2, config(networks{0: 10, 1: 11}), config(tc.next), states); got != want {
+				t.Errorf("%s, other links up=%t: losesLastLink = %t, want %t", tc.name, isUp, got, want)
+			}
 		}
 	}
 }

@@ -54,6 +54,7 @@ type State struct {
 	Up      bool // the peer is heard
 	Heard   bool // the peer reports that it hears us
 	Well    bool // almost no heartbeats are lost in either direction
+	Good    bool // the link works in both directions, is not slow and loses almost no heartbeats
 	Used    bool // the link is used for sending
 	Barred  bool // multicast on the link does not reach the peer
 	Silence time.Duration
@@ -470,7 +471,7 @@ func (c *Core) States() []State {
 			p := ps.paths[l]
 			s := State{
 				Peer: id, Link: l, Up: p.up, Heard: p.hearsUs, Well: p.in.good && p.wellUs, Used: c.Uses(id, l),
-				Barred: p.group.barred, Silence: p.silence, Latency: p.latency,
+				Good: c.rank(p) == good, Barred: p.group.barred, Silence: p.silence, Latency: p.latency,
 			}
 			s.MTU, _ = c.MTU(id, l)
 			out = append(out, s)
