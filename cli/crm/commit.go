@@ -146,6 +146,9 @@ func (sh *shell) submit(ctx context.Context, conf *config.Config, mode commitMod
 		if err != nil {
 			return nil, err
 		}
+		if err := sh.checkRollbackReach(now, merged, mode); err != nil {
+			return nil, err
+		}
 		if err := sh.reviewChanges(ctx, merged, mode); err != nil || mode.dry {
 			return nil, err
 		}

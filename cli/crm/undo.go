@@ -54,26 +54,35 @@ func (sh *shell) withRollbackRecord(now *etree.Element, merged *config.Config, s
 		}
 		return trial.Begin(now, merged.Root(), time.Now(), span)
 	case pending:
-		for _, id := range merged.CopiedConstraints() {
-			if rollbackChanges(now, id) {
-				return nil, fmt.Errorf("a commit that changes the constraint %s is waiting for confirmation, and its rollback would not "+
-					"reach the copies that this commit makes, so nothing was committed; confirm or undo that commit first", id)
-			}
-		}
 		merged, _ = merged.Rebase(now) // this rebase only adds the existing rollback record, so it cannot conflict
 	}
 	return merged.Root(), nil
 }
 
-// rollbackChanges reports whether the rollback of the unconfirmed commit would change or delete an object. It returns
-// false if that rollback is impossible.
-func rollbackChanges(now *etree.Element, id string) bool {
+// checkRollbackReach checks that a commit passes on no constraint that the rollback of an unconfirmed commit would
+// change, because the rollback would miss the new constraints. A forced commit only draws a warning.
+func (sh *shell) checkRollbackReach(now *etree.Element, merged *config.Config, mode commitMode) error {
 	diff, _, err := trial.TakeBack(now)
-	if err != nil {
-		return false
+	if err != nil { // No commit is waiting for confirmation, or its rollback is already impossible.
+		return nil //nolint:nilerr // there is no rollback to protect
 	}
 	restored, err := patch.Apply(document.Clone(now), diff)
-	return err == nil && slices.Contains(config.Between(now, restored).ChangedIDs(), id)
+	if err != nil {
+		return fmt.Errorf("preview the rollback of the unconfirmed commit: %w", err)
+	}
+	changed := config.Between(now, restored).ChangedIDs()
+	for _, id := range merged.SupersededConstraints() {
+		if !slices.Contains(changed, id) {
+			continue
+		}
+		problem := "a commit that changes the constraint " + id + " is waiting for confirmation, " +
+			"and its rollback would not reach the constraints that this commit adds"
+		if !mode.force && !sh.force {
+			return errors.New(problem + "; nothing was committed: confirm or undo that commit first")
+		}
+		sh.warn("%s", problem)
+	}
+	return nil
 }
 
 // warnUnconfirmed prints a reminder if a commit is waiting for confirmation.

@@ -41,7 +41,7 @@ func (c *Config) Rebase(now *etree.Element) (*Config, []merge.Conflict) {
 	root, conflicts := merge.Diff(own.base, own.root).Apply(now)
 	root, overwritten := own.applyStated(root)
 	next.root = root
-	for _, conflict := range slices.Concat(overwritten, own.resolveCopiedConstraints(next), own.restoreOverriddenValues(next)) {
+	for _, conflict := range slices.Concat(overwritten, own.resolveRedirectedConstraints(next), own.restoreOverriddenValues(next)) {
 		if !slices.Contains(conflicts, conflict) {
 			conflicts = append(conflicts, conflict)
 		}

@@ -19,54 +19,67 @@ import (
 // A merge compares XML elements by ID, so it misses conflicts in which the two sides modify different elements or
 // attributes. The methods in this file find such conflicts.
 
-// CopiedConstraints returns the IDs of the constraints that c may have copied for the members of a deleted group or
-// clone. Such a constraint no longer refers to the group or clone, and c has added constraints of the same kind.
-// A change that is merged into the original later does not reach the copies.
-func (c *Config) CopiedConstraints() (ids []string) {
-	before, constraints := View(c.base), c.section("constraints", false).ChildElements()
-	hasNew := map[string]bool{}
-	for _, e := range constraints {
-		if _, existed := before.Find(document.ID(e)); !existed {
-			hasNew[e.Tag] = true
-		}
+// redirectedConstraints returns the IDs of the constraints that c has made to refer to other resources. A constraint
+// that has only followed the rename of a resource does not count.
+func (c *Config) redirectedConstraints() (ids []string) {
+	before := View(c.base)
+	isSame := func(oldID, newID string) bool {
+		old, existed := before.Find(oldID)
+		now, exists := c.Find(newID)
+		_, isKept := c.Find(oldID)
+		_, wasTaken := before.Find(newID)
+		return oldID == newID || existed && exists && !isKept && !wasTaken && old.Element.Tag == now.Element.Tag
 	}
-	for _, e := range constraints {
+	for _, e := range c.section("constraints", false).ChildElements() {
 		was, existed := before.Find(document.ID(e))
-		if !existed || !hasNew[e.Tag] {
-			continue
-		}
-		named := grammar.Mentions(grammar.ObjectOf(e, ""))
-		if slices.ContainsFunc(grammar.Mentions(was), func(id string) bool {
-			rsc, ok := before.Find(id)
-			return ok && slices.ContainsFunc(rsc.Element.ChildElements(), grammar.IsResource) && !slices.Contains(named, id)
-		}) {
+		if existed && !slices.EqualFunc(grammar.Mentions(was), grammar.Mentions(grammar.ObjectOf(e, "")), isSame) {
 			ids = append(ids, document.ID(e))
 		}
 	}
 	return ids
 }
 
-// resolveCopiedConstraints reports a conflict for each constraint that one side has copied and the other has
-// changed. If c has made the copies, its version replaces the merged constraint, so that they agree with it.
-func (c *Config) resolveCopiedConstraints(merged *Config) (conflicts []merge.Conflict) {
-	theirs := Between(c.base, merged.base)
-	for _, id := range c.CopiedConstraints() {
-		own, _ := c.Find(id)
-		if o, ok := merged.Find(id); ok && !document.Equal(o.Element, own.Element) {
-			section := o.Element.Parent()
-			section.InsertChildAt(o.Element.Index(), document.Clone(own.Element))
-			section.RemoveChild(o.Element)
-			merged.invalidate()
-			conflicts = append(conflicts, merge.Conflict{Object: id})
+// resolveRedirectedConstraints reports a conflict for each constraint that one side has made to refer to other
+// resources while the other side has changed it too. The user's version then replaces the merged one. A mixture of both
+// could be a constraint that nobody wrote, or disagree with the copies that the members of a deleted group inherit.
+func (c *Config) resolveRedirectedConstraints(merged *Config) (conflicts []merge.Conflict) {
+	before, theirs := View(c.base), Between(c.base, merged.base)
+	for _, id := range slices.Concat(c.redirectedConstraints(), theirs.redirectedConstraints()) {
+		was, _ := before.Find(id)
+		own, isKept := c.Find(id)
+		other, exists := theirs.Find(id)
+		if !isKept || !exists || document.Equal(own.Element, other.Element) ||
+			document.Equal(was.Element, own.Element) || document.Equal(was.Element, other.Element) {
+			continue
 		}
-	}
-	for _, id := range theirs.CopiedConstraints() {
-		other, _ := theirs.Find(id)
-		if o, ok := merged.Find(id); !ok || !document.Equal(o.Element, other.Element) {
-			conflicts = append(conflicts, merge.Conflict{Object: id, Gone: !ok})
+		conflicts = append(conflicts, merge.Conflict{Object: id})
+		if o, ok := merged.Find(id); ok {
+			o.Element.Parent().InsertChildAt(o.Element.Index(), document.Clone(own.Element))
+			o.Element.Parent().RemoveChild(o.Element)
+			merged.invalidate()
 		}
 	}
 	return conflicts
+}
+
+// SupersededConstraints returns the IDs of the constraints whose effect c may have passed on to new constraints, as
+// renaming a constraint or deleting a group does. Such a constraint is gone or refers to other resources, and c has
+// added a constraint of the same kind. A later change to the original does not reach the new ones.
+func (c *Config) SupersededConstraints() (ids []string) {
+	before, hasNew := View(c.base), map[string]bool{}
+	for _, e := range c.section("constraints", false).ChildElements() {
+		if _, existed := before.Find(document.ID(e)); !existed {
+			hasNew[e.Tag] = true
+		}
+	}
+	redirected := c.redirectedConstraints()
+	for _, e := range before.section("constraints", false).ChildElements() {
+		id := document.ID(e)
+		if _, isKept := c.Find(id); hasNew[e.Tag] && (!isKept || slices.Contains(redirected, id)) {
+			ids = append(ids, id)
+		}
+	}
+	return ids
 }
 
 // restoreOverriddenValues handles the values that the user has set, and that take effect in c but not in the merged

@@ -1,0 +1,69 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package safety
+
+import (
+	"testing"
+	"time"
+)
+
+// checkRollbackAfterEdit makes the order of the group "a d" optional in a commit that is never confirmed, and tries to
+// commit an edit before the rollback. Afterward, d must wait for c again.
+func checkRollbackAfterEdit(t *testing.T, edit string) {
+	c := editableChain(t, "group g a d\norder o Mandatory: c g symmetrical=false")
+	c.run(1, "crm resource stop c")
+	c.write("trial.crm", 0o644, "configure\nfilter \"sed s/Mandatory/Optional/\" o\ncommit --confirm 8s\n")
+	c.run(1, "crm -f "+c.path("trial.crm"))
+	c.write("later.crm", 0o644, "configure\n"+edit+"\ncommit\n")
+	t.Log(c.try(2, "crm -f "+c.path("later.crm")))
+	c.pause(12 * time.Second)
+	c.checkDStaysStoppedWithoutC()
+}
+
+// This test checks that a rollback restores a mandatory order if one commit has deleted the group and its first
+// member. The control deletes only the member.
+func TestRollbackReachesCopyOfVanishedConstraint(t *testing.T) {
+	withControl(t, func(t *testing.T, faulty bool) {
+		checkRollbackAfterEdit(t, map[bool]string{false: "delete a", true: "delete g\ndelete a"}[faulty])
+	})
+}
+
+// This test checks that a rollback restores a mandatory order that has been renamed. The control renames the group.
+func TestRollbackReachesRenamedConstraint(t *testing.T) {
+	withControl(t, func(t *testing.T, faulty bool) {
+		checkRollbackAfterEdit(t, map[bool]string{false: "rename g web", true: "rename o c-first"}[faulty])
+	})
+}
+
+// This test checks that a committed order takes effect. A session changes "x then d" to "c then d". Before it commits,
+// another administrator changes the constraint to "x then a". The commit must either be refused or make d wait for c.
+func TestRedirectedOrderConflictsWithChangeOfOtherEnd(t *testing.T) {
+	withControl(t, func(t *testing.T, concurrent bool) {
+		c := editableChain(t, "order o Mandatory: x d")
+		c.run(1, "crm resource stop c")
+		c.write("editor", 0o755, "#!/bin/sh\nsed 's/:.*/: c d/'\n")
+		other := func() { c.loadConfig(2, "order o Mandatory: x a") }
+		if c.commitAround("filter "+c.path("editor")+" o", concurrent, other) {
+			c.checkDStaysStoppedWithoutC()
+		}
+	})
+}
+
+// This test checks that a group can be renamed while a commit that changed its constraint awaits confirmation. The
+// faulty case also adds an unrelated order in the same commit, which copies nothing.
+func TestRenameOfGroupIsNotMistakenForCopy(t *testing.T) {
+	withControl(t, func(t *testing.T, addsOrder bool) {
+		c := editableChain(t, "group g a d\norder o Mandatory: c g")
+		c.write("trial.crm", 0o644, "configure\nfilter \"sed s/Mandatory/Optional/\" o\ncommit --confirm 5m\n")
+		c.run(1, "crm -f "+c.path("trial.crm"))
+		script := "configure\nrename g web\n"
+		if addsOrder {
+			script += "order p Mandatory: b x\n"
+		}
+		c.write("later.crm", 0o644, script+"commit\n")
+		if out, err := c.try(2, "crm -f "+c.path("later.crm")); err != nil {
+			t.Errorf("the commit was refused: %v\n%s", err, out)
+		}
+	})
+}
