@@ -264,6 +264,12 @@ func (s *scheduler) orderOnRemote(a *action, conn *rsc) {
 			orderAfterStart(conn, a, 0)
 		}
 	default:
+		// A demotion waits for a cancellation, so the cancellation must not depend on a new start of a working
+		// connection. That start might be blocked. [scheduler.routeActions] orders the cancellation instead.
+		isConnected := state == remoteAlive || state == remoteStopped && conn.CurrentNode() != nil
+		if a.task == taskCancel && isConnected && s.c.IsRunByQuorate() {
+			return
+		}
 		if a.intervalMS() > 0 {
 			orderAfterStart(conn, a, relFirstImpliesThen)
 			return
