@@ -19,10 +19,10 @@ import (
 // A merge compares XML elements by ID, so it misses conflicts in which the two sides modify different elements or
 // attributes. The methods in this file find such conflicts.
 
-// redirectedConstraints returns the IDs of the constraints that c has made to refer to other resources. A constraint
-// that has only followed the rename of a resource does not count.
+// redirectedConstraints returns the IDs of the constraints that c has made to refer to other resources, or has copied
+// for a former member of a group. It omits a constraint that has only followed the rename of a resource.
 func (c *Config) redirectedConstraints() (ids []string) {
-	before := View(c.base)
+	before, added := View(c.base), c.addedConstraints()
 	isSame := func(oldID, newID string) bool {
 		old, existed := before.Find(oldID)
 		now, exists := c.Find(newID)
@@ -32,11 +32,48 @@ func (c *Config) redirectedConstraints() (ids []string) {
 	}
 	for _, e := range c.section("constraints", false).ChildElements() {
 		was, existed := before.Find(document.ID(e))
-		if existed && !slices.EqualFunc(grammar.Mentions(was), grammar.Mentions(grammar.ObjectOf(e, "")), isSame) {
-			ids = append(ids, document.ID(e))
+		if !existed {
+			continue
+		}
+		now := grammar.ObjectOf(e, "")
+		if !slices.EqualFunc(grammar.Mentions(was), grammar.Mentions(now), isSame) ||
+			isCopied(now, before.resourcesOf(was), c.resourcesOf(now), added[e.Tag]) {
+			ids = append(ids, now.ID)
 		}
 	}
 	return ids
+}
+
+// addedConstraints returns the constraints that c has added, by their XML tag.
+func (c *Config) addedConstraints() map[string][]grammar.Object {
+	before, added := View(c.base), map[string][]grammar.Object{}
+	for _, e := range c.section("constraints", false).ChildElements() {
+		if _, existed := before.Find(document.ID(e)); !existed {
+			added[e.Tag] = append(added[e.Tag], grammar.ObjectOf(e, ""))
+		}
+	}
+	return added
+}
+
+// resourcesOf returns the IDs of the resources that a constraint names, and of all their members.
+func (c *Config) resourcesOf(constraint grammar.Object) (ids []string) {
+	for _, id := range grammar.Mentions(constraint) {
+		if o, ok := c.Find(id); ok {
+			ids = append(append(ids, id), grammar.Mentions(o)...)
+		}
+	}
+	return ids
+}
+
+// isCopied reports whether one of the added constraints takes the place of the original for a resource that the
+// original used to cover and no longer does. The ID that [Config.inheritConstraints] gives to a copy identifies it even
+// if that resource has been renamed.
+func isCopied(original grammar.Object, covered, covers []string, added []grammar.Object) bool {
+	return slices.ContainsFunc(covered, func(id string) bool {
+		return !slices.Contains(covers, id) && slices.ContainsFunc(added, func(o grammar.Object) bool {
+			return o.ID == original.ID+"-"+id || slices.Contains(grammar.Mentions(o), id)
+		})
+	})
 }
 
 // resolveRedirectedConstraints reports a conflict for each constraint that one side has made to refer to other
@@ -44,12 +81,14 @@ func (c *Config) redirectedConstraints() (ids []string) {
 // could be a constraint that nobody wrote, or disagree with the copies that the members of a deleted group inherit.
 func (c *Config) resolveRedirectedConstraints(merged *Config) (conflicts []merge.Conflict) {
 	before, theirs := View(c.base), Between(c.base, merged.base)
-	for _, id := range slices.Concat(c.redirectedConstraints(), theirs.redirectedConstraints()) {
+	byUser, byOthers := c.redirectedConstraints(), theirs.redirectedConstraints()
+	for _, id := range slices.Concat(byUser, byOthers) {
 		was, _ := before.Find(id)
 		own, isKept := c.Find(id)
 		other, exists := theirs.Find(id)
-		if !isKept || !exists || document.Equal(own.Element, other.Element) ||
-			document.Equal(was.Element, own.Element) || document.Equal(was.Element, other.Element) {
+		clashes := slices.Contains(byUser, id) && !document.Equal(was.Element, other.Element) ||
+			slices.Contains(byOthers, id) && !document.Equal(was.Element, own.Element)
+		if !isKept || !exists || !clashes || document.Equal(own.Element, other.Element) {
 			continue
 		}
 		conflicts = append(conflicts, merge.Conflict{Object: id})
@@ -63,19 +102,13 @@ func (c *Config) resolveRedirectedConstraints(merged *Config) (conflicts []merge
 }
 
 // SupersededConstraints returns the IDs of the constraints whose effect c may have passed on to new constraints, as
-// renaming a constraint or deleting a group does. Such a constraint is gone or refers to other resources, and c has
-// added a constraint of the same kind. A later change to the original does not reach the new ones.
+// renaming a constraint or deleting a group does. Such a constraint is gone or redirected, and c has added a
+// constraint of the same kind. A later change to the original does not reach the new ones.
 func (c *Config) SupersededConstraints() (ids []string) {
-	before, hasNew := View(c.base), map[string]bool{}
-	for _, e := range c.section("constraints", false).ChildElements() {
-		if _, existed := before.Find(document.ID(e)); !existed {
-			hasNew[e.Tag] = true
-		}
-	}
-	redirected := c.redirectedConstraints()
-	for _, e := range before.section("constraints", false).ChildElements() {
+	added, redirected := c.addedConstraints(), c.redirectedConstraints()
+	for _, e := range View(c.base).section("constraints", false).ChildElements() {
 		id := document.ID(e)
-		if _, isKept := c.Find(id); hasNew[e.Tag] && (!isKept || slices.Contains(redirected, id)) {
+		if _, isKept := c.Find(id); len(added[e.Tag]) > 0 && (!isKept || slices.Contains(redirected, id)) {
 			ids = append(ids, id)
 		}
 	}
