@@ -10,6 +10,7 @@ import (
 
 	"github.com/beevik/etree"
 
+	"github.com/quorate/quorate/pengine/status"
 	"github.com/quorate/quorate/transition/graph"
 )
 
@@ -192,12 +193,13 @@ func (n *planner) isCarriedOver(a *trackedAction) bool {
 
 // haveSameParams reports whether two actions have the same parameters. Notification data is
 // compared only for notify actions. The clone instance number is ignored, because the next plan may
-// renumber the instances of an anonymous clone.
+// renumber the instances of an anonymous clone. So is the list of prerequisites, which does not affect the agent.
 func haveSameParams(a, b *graph.Action) bool { return maps.Equal(params(a), params(b)) }
 
 func params(a *graph.Action) map[string]string {
 	m := a.Parameters()
 	delete(m, "CRM_meta_clone")
+	delete(m, status.PrerequisitesParam)
 	if a.Operation != "notify" {
 		maps.DeleteFunc(m, func(k, _ string) bool { return strings.HasPrefix(k, "CRM_meta_notify") })
 	}

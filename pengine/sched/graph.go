@@ -349,6 +349,9 @@ func (s *scheduler) addGraphAttributes(a *action, g *graph.Action) {
 		if ms := s.c.StopTimeoutMS(a.rsc.Resource); ms > 0 {
 			attrs.add(status.StopTimeoutParam, strconv.FormatUint(uint64(ms), 10))
 		}
+		if names := s.prerequisitesParam(a.rsc); names != "" {
+			attrs.add(status.PrerequisitesParam, names)
+		}
 	}
 	g.Attributes = make([]graph.Attr, 0, len(attrs.list))
 	for _, at := range attrs.list {

@@ -140,6 +140,7 @@ func runStages(
 		s.retryFailedPromotions,
 		s.replanAfterStopOfFailed,
 		s.routeActions,
+		s.keepFormerOrders,
 		s.makeGraph,
 		s.recheckAfterHolds,
 	} {
