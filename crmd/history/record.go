@@ -150,9 +150,7 @@ func record(id, key, task, reason, node string, origin Origin, res lrmd.Result, 
 	if ms := op.Params[status.StopTimeoutParam]; ms != "" {
 		document.Set(e, status.StopTimeoutAttr, ms)
 	}
-	if ids := op.Params[status.PrerequisitesParam]; ids != "" {
-		status.SetPrerequisites(e, ids)
-	}
+	status.SetPrerequisites(e, op.Params[status.PrerequisitesParam])
 	setDigests(e, op, meta)
 	return e
 }

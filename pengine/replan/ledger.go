@@ -262,6 +262,7 @@ func (a *trackedAction) addPendingEntry(cib *etree.Element) {
 	} {
 		document.Set(e, at[0], at[1])
 	}
+	status.SetPrerequisites(e, a.src.Attr(status.PrerequisitesParam))
 }
 
 // lastSequence returns the highest sequence number in a resource's history, or 0 if it has none.

@@ -4,8 +4,11 @@
 package replan
 
 import (
+	"slices"
 	"testing"
+	"time"
 
+	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/pengine/status"
 	"github.com/quorate/quorate/transition/graph"
 )
@@ -20,5 +23,28 @@ func TestPrerequisitesDoNotDistinguishActions(t *testing.T) {
 		if got := haveSameParams(start(name, "a"), start(name, "a b")); got != want {
 			t.Errorf("haveSameParams with different values of %s = %t, want %t", name, got, want)
 		}
+	}
+}
+
+// A resource can be deleted while its start is running and before its node has recorded that start.
+func TestRunningStartShowsItsPrerequisites(t *testing.T) {
+	cib, err := document.Parse([]byte(`<cib have-quorum="1"><configuration><crm_config/><nodes><node id="1" uname="n1"/></nodes>
+<resources/></configuration><status><node_state id="1" uname="n1" in_ccm="true" crmd="online" join="member" expected="member"/></status></cib>`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	start := &graph.Action{
+		ID: 1, Kind: graph.RscOp, Operation: "start", OperationKey: "db_start_0", OnNode: "n1",
+		Primitive:  &graph.Primitive{ID: "db", Class: "ocf", Provider: "pacemaker", Type: "Dummy"},
+		Attributes: []graph.Attr{{Name: status.PrerequisitesParam, Value: "fs"}},
+	}
+	l := NewLedger(&graph.Graph{Synapses: []*graph.Synapse{{Actions: []*graph.Action{start}}}})
+	l.Fired(1, graph.Key{ActionID: 1, UUID: "dc"}, cib)
+	c, err := status.Unpack(document.Clone(l.Show(cib)), status.Settings{Now: time.Unix(1, 0)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := c.RecordedPrerequisites(c.FindResource("db", status.MatchExact)); !slices.Equal(got, []string{"fs"}) {
+		t.Errorf("the recorded prerequisites are %q, want fs", got)
 	}
 }

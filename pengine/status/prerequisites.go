@@ -26,10 +26,12 @@ const PrerequisitesParam = "CRM_meta_prerequisites"
 // CHECKSUM;VALUE. A new entry is merged into the previous one, so the checksum is needed to recognize a leftover value.
 const prerequisitesAttr = "op-prerequisites"
 
-// SetPrerequisites stores the value of [PrerequisitesParam] in a history entry. The entry must already have its
-// transition key.
+// SetPrerequisites stores the value of [PrerequisitesParam] in a history entry, unless the value is empty. The entry
+// must already have its transition key.
 func SetPrerequisites(op *etree.Element, ids string) {
-	document.Set(op, prerequisitesAttr, runChecksum(op)+";"+ids)
+	if ids != "" {
+		document.Set(op, prerequisitesAttr, runChecksum(op)+";"+ids)
+	}
 }
 
 // RecordedPrerequisites returns the IDs of the prerequisites that a primitive had at its last operations on the nodes
