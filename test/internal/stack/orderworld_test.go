@@ -201,6 +201,8 @@ func (o *orderWorld) step(l Line) {
 			return "", fmt.Sprintf(`<constraints><rsc_location id="ban-%s-%s" rsc="%[1]s" node="%[2]s" role="%s" score="%s"/></constraints>`,
 				u.id(), l.text("node", ""), l.text("role", "Started"), map[bool]string{true: "-INFINITY", false: "0"}[on])
 		})
+	case "delete-units":
+		o.deleteUnits(l)
 	default:
 		stepTable()[l.Verb](o.world, l)
 	}
