@@ -36,7 +36,7 @@ func TestRunningStartShowsItsPrerequisites(t *testing.T) {
 	start := &graph.Action{
 		ID: 1, Kind: graph.RscOp, Operation: "start", OperationKey: "db_start_0", OnNode: "n1",
 		Primitive:  &graph.Primitive{ID: "db", Class: "ocf", Provider: "pacemaker", Type: "Dummy"},
-		Attributes: []graph.Attr{{Name: status.PrerequisitesParam, Value: "fs"}},
+		Attributes: []graph.Attr{{Name: status.PrerequisitesParam, Value: "stop/fs/stop"}},
 	}
 	l := NewLedger(&graph.Graph{Synapses: []*graph.Synapse{{Actions: []*graph.Action{start}}}})
 	l.Fired(1, graph.Key{ActionID: 1, UUID: "dc"}, cib)
@@ -44,7 +44,8 @@ func TestRunningStartShowsItsPrerequisites(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got := c.RecordedPrerequisites(c.FindResource("db", status.MatchExact)); !slices.Equal(got, []string{"fs"}) {
-		t.Errorf("the recorded prerequisites are %q, want fs", got)
+	last := c.LastOperation(c.FindResource("db", status.MatchExact), c.FindNode("n1"))
+	if got := status.Prerequisites(last); !slices.Equal(got, []string{"stop/fs/stop"}) {
+		t.Errorf("the recorded prerequisites are %q, want the stop of fs", got)
 	}
 }

@@ -349,8 +349,8 @@ func (s *scheduler) addGraphAttributes(a *action, g *graph.Action) {
 		if ms := s.c.StopTimeoutMS(a.rsc.Resource); ms > 0 {
 			attrs.add(status.StopTimeoutParam, strconv.FormatUint(uint64(ms), 10))
 		}
-		if names := s.prerequisitesParam(a.rsc); names != "" {
-			attrs.add(status.PrerequisitesParam, names)
+		if list := s.prerequisitesParam(a); list != "" {
+			attrs.add(status.PrerequisitesParam, list)
 		}
 	}
 	g.Attributes = make([]graph.Attr, 0, len(attrs.list))

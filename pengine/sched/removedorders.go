@@ -5,99 +5,140 @@ package sched
 
 import (
 	"slices"
-	"strings"
 
+	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/pengine/status"
 )
 
 // This file keeps the order of resources that were removed from the configuration while they were running. It relies
-// on the prerequisites that the history records; see [status.PrerequisitesParam]. Pacemaker stops such resources in
-// any order.
+// on the orders that the history records; see recordedorders.go. Pacemaker stops such resources in any order.
 
-// maxRecordedPrerequisites limits the size of a history entry. A longer chain of resources still keeps its order,
-// because each resource records its nearest prerequisites first.
-const maxRecordedPrerequisites = 64
-
-// formerOrders holds what the scheduler needs to record prerequisites and to apply the recorded ones.
-type formerOrders struct {
-	needs   requirements
-	removed map[string]bool // the names of the removed primitives that are still active
-	params  map[*rsc]string // cache for prerequisitesParam
+// formerOrderState holds what the scheduler needs to record orders and to apply the recorded ones.
+type formerOrderState struct {
+	configured endingOrders
+	removed    map[string]bool // the names of the removed primitives that are still active
+	// byDigest holds those primitives by the digest of their parameters.
+	byDigest map[agentOnNode]map[string]*rsc
+	orders   map[*rsc][]recordedOrder // cache for formerOrders
+	params   map[*rsc][]string        // cache for prerequisitesParam
 }
 
-// plainName returns a primitive's ID without an instance number.
-func (r *rsc) plainName() string { return status.StripInstance(r.ID) }
+// findRemovedResources lists the removed primitives that are still active.
+func (s *scheduler) findRemovedResources() {
+	s.former = formerOrderState{
+		removed: map[string]bool{}, byDigest: map[agentOnNode]map[string]*rsc{},
+		orders: map[*rsc][]recordedOrder{}, params: map[*rsc][]string{},
+	}
+	for _, r := range s.rscs {
+		// A surplus instance of a configured clone is marked as removed too, but keeps the clone's constraints.
+		if !r.Is(status.Removed) || !s.c.IsRunByQuorate() {
+			continue
+		}
+		for _, p := range r.primitives() {
+			for _, n := range p.ActiveOn {
+				s.former.removed[p.plainName()] = true
+				key := agentOnNode{p.Agent(), n}
+				if s.former.byDigest[key] == nil {
+					s.former.byDigest[key] = map[string]*rsc{}
+				}
+				s.former.byDigest[key][document.Get(s.c.LastOperation(p.Resource, n), "op-digest")] = p
+			}
+		}
+	}
+}
+
+// formerOrders returns the recorded orders of a primitive's stop and demotion that the configuration can no longer
+// express, because one of the two resources has been removed.
+func (s *scheduler) formerOrders(r *rsc) []recordedOrder {
+	f := &s.former
+	orders, ok := f.orders[r]
+	if ok || len(f.removed) == 0 {
+		return orders
+	}
+	for _, n := range r.ActiveOn {
+		for _, o := range r.recordedOrders(n) {
+			if o.first != taskMonitor && (f.removed[o.then.name] || f.removed[r.plainName()]) && !slices.Contains(orders, o) {
+				orders = append(orders, o)
+			}
+		}
+	}
+	f.orders[r] = orders
+	return orders
+}
 
 // keepFormerOrders makes a prerequisite wait for its former dependents before it stops, is demoted or migrates, if
 // either resource has been removed. It only orders actions that are planned anyway, and creates no cycle. It must
 // therefore follow all other stages that add orderings.
 func (s *scheduler) keepFormerOrders() {
-	if !s.c.IsRunByQuorate() {
+	if s.c.IsRunByQuorate() {
+		s.former.configured = s.findEndingOrders()
+	}
+	if len(s.former.removed) == 0 {
 		return
 	}
-	// Asymmetrical orders do not apply to stops.
-	s.former = formerOrders{s.requirementsWith(relUnrunnableFirstBlocks), map[string]bool{}, map[*rsc]string{}}
-	var endings []*action
-	byName := map[string][]*action{}
-	for _, a := range s.actions {
-		isEnding := a.task == taskStop || a.task == taskDemote || a.task == taskMigrateTo
-		if isEnding && a.rsc.isVariant(status.Primitive) && a.belongsInGraph() {
-			endings = append(endings, a)
-			byName[a.rsc.plainName()] = append(byName[a.rsc.plainName()], a)
-		}
-	}
-	for _, r := range s.rscs {
-		for _, p := range r.primitives() {
-			// A surplus instance of a configured clone is marked as removed too, but keeps the clone's constraints.
-			if r.Is(status.Removed) && len(p.ActiveOn) > 0 {
-				s.former.removed[p.plainName()] = true
+	tasks, planned := s.plannedEndings()
+	successors := map[namedTask][]namedTask{}
+	for _, t := range tasks {
+		for _, a := range planned[t] {
+			for _, o := range s.formerOrders(a.rsc) {
+				if o.first == a.task && len(planned[o.then]) > 0 && !slices.Contains(successors[t], o.then) {
+					successors[t] = append(successors[t], o.then)
+				}
 			}
 		}
 	}
-	for _, a := range endings {
-		if a.task == taskMigrateTo {
+	for _, t := range tasks {
+		// Skip the orders that others imply. A cloned group would otherwise need a very large graph.
+		implied := map[namedTask]bool{}
+		var later []*action
+		for _, then := range successors[t] {
+			if implied[then] {
+				continue
+			}
+			later = append(later, planned[then]...)
+			for _, next := range successors[then] {
+				implied[next] = true
+			}
+		}
+		s.holdUntilAll(planned[t], later)
+	}
+	s.orderAroundRenames()
+}
+
+// plannedEndings returns the stops and demotions in the graph, grouped by primitive and task, and the keys of that map.
+// A migration counts as a stop.
+func (s *scheduler) plannedEndings() (tasks []namedTask, planned map[namedTask][]*action) {
+	planned = map[namedTask][]*action{}
+	for _, a := range s.actions {
+		isEnding := a.task == taskStop || a.task == taskDemote || a.task == taskMigrateTo
+		if !isEnding || !a.rsc.isVariant(status.Primitive) || !a.belongsInGraph() {
 			continue
 		}
-		for _, name := range s.formerPrerequisites(a.rsc) {
-			s.holdUntil(a, byName[name])
+		t := namedTask{a.rsc.plainName(), migrationAsStop(a.task)}
+		if planned[t] == nil {
+			tasks = append(tasks, t)
 		}
+		planned[t] = append(planned[t], a)
 	}
+	return tasks, planned
 }
 
-// formerPrerequisites returns the recorded prerequisites of a primitive that the configuration can no longer name,
-// because either they or the primitive have been removed.
-func (s *scheduler) formerPrerequisites(r *rsc) []string {
-	removed := s.former.removed
-	if len(removed) == 0 {
-		return nil
+// holdUntilAll makes each later action wait for all of the first actions, unless one of those waits for it.
+func (s *scheduler) holdUntilAll(first, later []*action) {
+	if len(later) == 0 {
+		return
 	}
-	return slices.DeleteFunc(s.c.RecordedPrerequisites(r.Resource), func(name string) bool {
-		return !removed[name] && !removed[r.plainName()]
-	})
-}
-
-// prerequisitesParam returns the value of [status.PrerequisitesParam] for a primitive. The value includes the former
-// prerequisites, because the entry of a pending stop replaces the entry that has recorded them.
-func (s *scheduler) prerequisitesParam(r *rsc) string {
-	value, ok := s.former.params[r]
-	if ok {
-		return value
+	// A search for an action that does not exist marks everything that it has visited.
+	earlier := map[*action]bool{}
+	for _, a := range first {
+		s.dependsOn(a, nil, earlier)
 	}
-	var names []string
-	add := func(name string) {
-		if len(names) < maxRecordedPrerequisites && name != r.plainName() && !slices.Contains(names, name) {
-			names = append(names, name)
+	for _, then := range later {
+		if earlier[then] {
+			continue
+		}
+		for _, a := range first {
+			order(a, then, relOrdered)
 		}
 	}
-	for _, name := range s.formerPrerequisites(r) {
-		add(name)
-	}
-	for _, p := range s.former.needs.of(r) {
-		if p.Variant == status.Primitive {
-			add(p.plainName())
-		}
-	}
-	value = strings.Join(names, " ")
-	s.former.params[r] = value
-	return value
 }

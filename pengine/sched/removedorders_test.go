@@ -96,10 +96,11 @@ func TestRemovedResourcesKeepTheirOrder(t *testing.T) {
 
 // The entry of a pending stop replaces that of the start. A later plan must still find the order there.
 func TestStopRecordsFormerPrerequisitesAgain(t *testing.T) {
+	const history = "ran n1 a start\nran n1 b monitor rc=7\nran n2 b start\nran n2 a monitor rc=7\n"
 	for _, kept := range []string{"", "primitive a\n", "primitive b meta.target-role=Stopped\n"} {
-		g := planWithPrerequisites(t, kept+"ran n1 a start\nran n2 b start\n", map[string]string{"b": "a"}, nil)
-		if got := prerequisitesIn(g)["b"]; got != "a" {
-			t.Errorf("with the configuration %q, the stop of b records %q, want a", kept, got)
+		g := planWithPrerequisites(t, kept+history, map[string]string{"b": "stop/a/stop"}, nil)
+		if got := prerequisitesIn(g)["b"]; got != "stop/a/stop" {
+			t.Errorf("with the configuration %q, the stop of b records %q, want the stop of a", kept, got)
 		}
 	}
 }
@@ -109,14 +110,14 @@ func TestLeftoverPrerequisitesAreIgnored(t *testing.T) {
 	overwrite := func(op *etree.Element) {
 		document.Set(op, "transition-key", "9"+document.Get(op, "transition-key"))
 	}
-	w := waitingGraphOf(planWithPrerequisites(t, "ran n1 a start\nran n2 b start\n", map[string]string{"b": "a"}, overwrite))
+	w := waitingGraphOf(planWithPrerequisites(t, "ran n1 a start\nran n2 b start\n", map[string]string{"b": "stop/a/stop"}, overwrite))
 	if inputs := w["a_stop_0@n1"]; inputs == nil || len(inputs) > 0 {
 		t.Errorf("the stop of a should wait for nothing: %v", w)
 	}
 }
 
 func TestContradictoryPrerequisitesFormNoCycle(t *testing.T) {
-	w := waitingGraphOf(planWithPrerequisites(t, "ran n1 a start\nran n2 b start\n", map[string]string{"a": "b", "b": "a"}, nil))
+	w := waitingGraphOf(planWithPrerequisites(t, "ran n1 a start\nran n2 b start\n", map[string]string{"a": "stop/b/stop", "b": "stop/a/stop"}, nil))
 	if len(w["a_stop_0@n1"])+len(w["b_stop_0@n2"]) != 1 {
 		t.Errorf("exactly one stop should wait for the other: %v", w)
 	}

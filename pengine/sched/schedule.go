@@ -105,6 +105,7 @@ func runStages(
 		s.avoidEndingGuests,
 		s.internalConstraints,
 		s.banFutureContainers,
+		s.findRemovedResources,
 		s.checkHistory,
 		s.holdMigrations,
 		s.assignResources,

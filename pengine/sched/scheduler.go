@@ -38,7 +38,7 @@ type scheduler struct {
 	noMigration     []string            // IDs of the resources that an earlier round could neither migrate nor keep running
 	futile          futileActions
 	stranded        strandedTasks
-	former          formerOrders
+	former          formerOrderState
 	withheld        withheldActions
 	blocks          []string // see Result.Blocks
 	missingPartners map[missingPartner]bool

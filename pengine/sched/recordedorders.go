@@ -1,0 +1,143 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package sched
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/pengine/status"
+)
+
+// This file computes the orders that each operation records in the history; see [status.PrerequisitesParam]. The file
+// removedorders.go applies them once a resource has been removed from the configuration.
+
+// maxRecordedOrders limits the size of a history entry. A longer chain of resources still keeps its order, because each
+// resource records its nearest prerequisites first.
+const maxRecordedOrders = 64
+
+// A namedTask identifies a task of a primitive on all nodes. The name has no instance number.
+type namedTask struct{ name, task string }
+
+// A recordedOrder says that a task of the recording resource precedes a task of another primitive.
+type recordedOrder struct {
+	first string
+	then  namedTask
+}
+
+func (o recordedOrder) String() string { return o.first + "/" + o.then.name + "/" + o.then.task }
+
+// recordedOrders returns the orders that a primitive's last operation on a node has recorded.
+func (r *rsc) recordedOrders(n *node) []recordedOrder {
+	var orders []recordedOrder
+	for _, entry := range status.Prerequisites(r.s.c.LastOperation(r.Resource, n)) {
+		if parts := strings.Split(entry, "/"); len(parts) == 3 {
+			orders = append(orders, recordedOrder{parts[0], namedTask{parts[1], parts[2]}})
+		}
+	}
+	return orders
+}
+
+// plainName returns a primitive's ID without an instance number.
+func (r *rsc) plainName() string { return status.StripInstance(r.ID) }
+
+// An ending is the stop or demotion of a resource of any kind.
+type ending struct {
+	rsc  *rsc
+	task string
+}
+
+// endingOrders maps each ending to those that the configuration orders directly after it.
+type endingOrders map[ending][]ending
+
+// findEndingOrders collects the orderings between the endings of different resources. It includes optional orderings,
+// which are the kind that the members of a group have.
+func (s *scheduler) findEndingOrders() endingOrders {
+	endingOf := func(r *rsc, a *action, key string) (ending, bool) {
+		switch taskOf(a, key) {
+		case taskStop, taskStopped:
+			return ending{r, taskStop}, true
+		case taskDemote, taskDemoted:
+			return ending{r, taskDemote}, true
+		}
+		return ending{}, false
+	}
+	orders := endingOrders{}
+	for _, o := range s.orderings {
+		if o.first == nil || o.then == nil || o.first == o.then || o.rel.is(relSerialize) ||
+			o.first.hasAncestor(o.then) || o.then.hasAncestor(o.first) {
+			continue
+		}
+		first, ok1 := endingOf(o.first, o.firstAction, o.firstKey)
+		then, ok2 := endingOf(o.then, o.thenAction, o.thenKey)
+		if ok1 && ok2 {
+			orders[first] = append(orders[first], then)
+		}
+	}
+	return orders
+}
+
+// after returns the endings of primitives that directly or indirectly follow an ending of a primitive, nearest first.
+// It returns at most maxRecordedOrders of them.
+func (orders endingOrders) after(first ending) []namedTask {
+	var list []namedTask
+	seen := map[ending]bool{first: true}
+	todo := []ending{first}
+	var add func(e ending)
+	add = func(e ending) {
+		if seen[e] || len(list) == maxRecordedOrders {
+			return
+		}
+		seen[e] = true
+		for _, k := range slices.Backward(e.rsc.children) { // The last member of a group stops first.
+			add(ending{k, e.task})
+		}
+		if e.rsc.Variant != status.Primitive {
+			return
+		}
+		todo = append(todo, e)
+		if t := (namedTask{e.rsc.plainName(), e.task}); t.name != first.rsc.plainName() && !slices.Contains(list, t) {
+			list = append(list, t)
+		}
+	}
+	for ; len(todo) > 0; todo = todo[1:] {
+		e := todo[0]
+		for r := e.rsc; r != nil; r = r.parent {
+			for _, then := range orders[ending{r, e.task}] {
+				add(then)
+			}
+		}
+	}
+	return list
+}
+
+// prerequisitesParam returns the value of [status.PrerequisitesParam] for an operation. The value includes the former
+// orders, because the entry of a pending stop replaces the entry that has recorded them.
+func (s *scheduler) prerequisitesParam(a *action) string {
+	r, f := a.rsc, &s.former
+	entries, ok := f.params[r]
+	if !ok {
+		orders := slices.Clone(s.formerOrders(r))
+		for _, task := range []string{taskStop, taskDemote} {
+			if task == taskDemote && !r.top().Is(status.Promotable) && !r.InBundle() {
+				continue
+			}
+			for _, then := range f.configured.after(ending{r, task}) {
+				if o := (recordedOrder{task, then}); !slices.Contains(orders, o) {
+					orders = append(orders, o)
+				}
+			}
+		}
+		for _, o := range orders[:min(len(orders), maxRecordedOrders)] {
+			entries = append(entries, o.String())
+		}
+		f.params[r] = entries
+	}
+	if a.isProbe() {
+		if old := r.formerSelf(a.node); old != nil {
+			entries = append(slices.Clip(entries), probeOrder(old).String())
+		}
+	}
+	return strings.Join(entries, " ")
+}
