@@ -13,7 +13,10 @@ import (
 // or self-fence-watchdog. A controller writes these attributes automatically, even into an empty CIB. If that CIB
 // counted as configured, it could replace an administrator's configuration in a merge.
 func TestSelfFencingAttributeDoesNotCountAsConfiguration(t *testing.T) {
-	for name, want := range map[string]bool{"self-fence-sbd": false, "self-fence-watchdog": false, "standby": true} {
+	for name, want := range map[string]bool{
+		"self-fence-sbd": false, "self-fence-watchdog": false, "standby": true,
+		"self-fence-sbd-promise": false, "self-fence-watchdog-promise": false,
+	} {
 		root, err := document.Parse([]byte(`<cib update-client="crmd"><configuration><nodes><node id="1" uname="node1">` +
 			`<instance_attributes id="s"><nvpair id="p" name="` + name + `" value="true"/></instance_attributes>` +
 			`</node></nodes></configuration></cib>`))

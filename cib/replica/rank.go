@@ -429,7 +429,8 @@ func compareBool(a, b bool) int {
 // automaticPairs are the cluster properties and node attributes that the controllers write even
 // into an empty document.
 var automaticPairs = []string{
-	"have-watchdog", "dc-version", "cluster-infrastructure", "cluster-name", "self-fence-watchdog", "self-fence-sbd",
+	"have-watchdog", "dc-version", "cluster-infrastructure", "cluster-name",
+	"self-fence-watchdog", "self-fence-sbd", "self-fence-watchdog-promise", "self-fence-sbd-promise",
 }
 
 // isConfigured reports whether an administrator or any program other than the controller has

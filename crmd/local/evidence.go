@@ -59,35 +59,47 @@ func (l *Node) clusterNodes() []*peer.Node {
 	return list
 }
 
-// findRecord looks up a node's self-fencing record in the CIB's nodes section. It returns the node
+// findNodeAttribute looks up a permanent attribute in the CIB's nodes section. It returns the node
 // element, the attribute set and the nvpair. A missing element is nil.
-func (l *Node) findRecord(m method, uuid string) (node, set, pair *etree.Element) {
+func (l *Node) findNodeAttribute(name, uuid string) (node, set, pair *etree.Element) {
 	node = document.ChildWith(document.Section(l.Root, "nodes"), "node", "id", uuid)
 	for set := range document.Children(node, "instance_attributes") {
-		if pair := document.ChildWith(set, "nvpair", "name", string(m)); pair != nil {
+		if pair := document.ChildWith(set, "nvpair", "name", name); pair != nil {
 			return node, set, pair
 		}
 	}
 	return node, nil, nil
 }
 
-// storedRecord returns the value of a node's self-fencing record, or "" if the node has none.
-func (l *Node) storedRecord(m method, uuid string) string {
-	_, _, pair := l.findRecord(m, uuid)
+// nodeAttribute returns the value of a permanent node attribute, or "" if the node does not have it.
+func (l *Node) nodeAttribute(name, uuid string) string {
+	_, _, pair := l.findNodeAttribute(name, uuid)
 	return document.Get(pair, "value")
 }
 
-// recordUpdate returns the XML that changes a self-fencing record. It returns nil if the CIB does
-// not list the node yet.
+// storedRecord returns the value of a node's self-fencing record, or "" if the node has none.
+func (l *Node) storedRecord(m method, uuid string) string { return l.nodeAttribute(string(m), uuid) }
+
+// recordUpdate returns the XML that changes a self-fencing record. For this node's own record, the XML also updates
+// the promise (see promise.go). The result is nil if the CIB does not list the node yet.
 func (l *Node) recordUpdate(key recordKey, value string) []byte {
-	node, set, pair := l.findRecord(key.method, key.uuid)
-	if node == nil {
+	if node, _, _ := l.findNodeAttribute(string(key.method), key.uuid); node == nil {
 		return nil
 	}
-	id := "nodes-" + key.uuid + "-" + string(key.method)
-	update := document.New("node", "id", key.uuid)
-	attrs := document.Add(update, "instance_attributes", "id", cmp.Or(document.ID(set), id+"-set"))
-	document.Add(attrs, "nvpair", "id", cmp.Or(document.ID(pair), id), "name", string(key.method), "value", value)
+	update, prefix := document.New("node", "id", key.uuid), "nodes-"+key.uuid+"-"
+	add := func(name, value string) {
+		_, set, pair := l.findNodeAttribute(name, key.uuid)
+		setID := cmp.Or(document.ID(set), prefix+string(key.method)+"-set")
+		attrs := document.ChildWith(update, "instance_attributes", "id", setID)
+		if attrs == nil {
+			attrs = document.Add(update, "instance_attributes", "id", setID)
+		}
+		document.Add(attrs, "nvpair", "id", cmp.Or(document.ID(pair), prefix+name), "name", name, "value", value)
+	}
+	add(string(key.method), value)
+	if key.uuid == l.uuid {
+		add(key.method.promiseAttr(), l.wantedPromise(key.method))
+	}
 	return document.Compact(update)
 }
 
@@ -202,7 +214,7 @@ func (l *Node) hasCurrentRecords(f *wire.FenceRun) bool {
 
 // isReliedOn reports whether other nodes may rely on this node to fence itself by method m.
 func (l *Node) isReliedOn(m method) bool {
-	return l.records.reliedOn[m] || isSet(l.evidence(m, l.uuid))
+	return l.records.reliedOn[m] || isSet(l.evidence(m, l.uuid)) || isSet(l.inheritedPromise(m))
 }
 
 // timeoutOf returns the timeout that a node's watchdog is assumed to have.

@@ -72,7 +72,7 @@ func New(c *view.Cluster) *Node {
 	l.handovers, l.released = map[string]handover{}, map[string]releasedRemote{}
 	l.keys.pending = map[string]diskkeys.Use{}
 	l.unmanaged.unseen = map[string]bool{}
-	l.records = selfFencing{reliedOn: map[method]bool{}, writes: map[recordKey]*recordWrite{}}
+	l.records = selfFencing{reliedOn: map[method]bool{}, hasRetracted: map[method]bool{}, writes: map[recordKey]*recordWrite{}}
 	// If the previous controller left the watchdog armed, assume that the other nodes still rely on the watchdog.
 	// This node's CIB might show the self-fencing record as retracted, but the other nodes might not have seen
 	// that change.

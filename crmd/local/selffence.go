@@ -33,8 +33,10 @@ type selfFencing struct {
 	timerSet bool
 	// reliedOn holds the self-fencing methods that other nodes may expect this node to use.
 	reliedOn map[method]bool
-	writes   map[recordKey]*recordWrite // the latest write of each record
-	inUse    bool                       // some node has a record, or may get one
+	// hasRetracted holds the methods whose records this controller has retracted completely at least once.
+	hasRetracted map[method]bool
+	writes       map[recordKey]*recordWrite // the latest write of each record
+	inUse        bool                       // some node has a record, or may get one
 }
 
 type recordKey struct {
@@ -76,9 +78,11 @@ func (l *Node) syncOwnRecord(m method, wanted string) {
 	l.records.reliedOn[m] = l.isReliedOn(m) || isSet(wanted)
 	key := recordKey{m, l.uuid}
 	switch last := l.records.writes[key]; {
-	case wanted == recordUnchanged || !l.records.reliedOn[m]:
+	case !l.records.reliedOn[m]:
+		l.endPromise(m)
+	case wanted == recordUnchanged:
 	case isSet(wanted):
-		if stored != wanted || last != nil && last.value == recordRetracted {
+		if stored != wanted || l.storedPromise(m) != l.wantedPromise(m) || last != nil && last.value == recordRetracted {
 			l.writeRecord(key, wanted)
 		}
 	case stored != recordRetracted || !l.isAcknowledged(last):
@@ -95,8 +99,9 @@ func (l *Node) syncOwnRecord(m method, wanted string) {
 		// still intact at the time of the write.
 		l.requestEcho()
 	default:
-		l.records.reliedOn[m] = false
+		l.records.reliedOn[m], l.records.hasRetracted[m] = false, true
 		delete(l.records.writes, key)
+		l.endPromise(m)
 	}
 }
 

@@ -165,7 +165,7 @@ func (l *Node) watchdogTick() {
 	} else if timeout == 0 {
 		w.note = l.whyWatchdogUnsafe()
 	}
-	w.promised = cmp.Or(w.armed, w.promised)
+	w.promised = cmp.Or(w.armed, w.promised, l.inheritedTimeout())
 	if !l.isReliedOn(byWatchdog) {
 		w.promised = 0
 	}

@@ -1,0 +1,67 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package core
+
+import (
+	"testing"
+	"time"
+)
+
+// restartDuringAbsenceOfPeer makes a change on node1 while the lost node2 could still get the quorum device's vote, and
+// then restarts the stack of node1 cleanly. Node2 has not seen the change.
+func restartDuringAbsenceOfPeer(t *testing.T, config string, change func(n *simNode)) *devicePair {
+	c := newDevicePair(t, config)
+	c.crash(1)
+	c.runFor(2 * time.Minute)
+	change(c.nodes[0])
+	c.runFor(time.Minute)
+	c.restartBy("stack", 0)
+	return c
+}
+
+func TestRestartedNodeKeepsWatchdogTimeoutUntilPeerReturns(t *testing.T) {
+	for title, tc := range map[string]struct {
+		option, value string
+		later         time.Duration
+	}{
+		"longer timeout":    {"stonith-watchdog-timeout", "120s", time.Minute},
+		"no watchdog":       {"stonith-watchdog-timeout", "0", 0},
+		"quorum is ignored": {"no-quorum-policy", "ignore", 0},
+	} {
+		t.Run(title, func(t *testing.T) {
+			c := restartDuringAbsenceOfPeer(t, watchdogConfig(), func(n *simNode) { n.changeOption(tc.option, tc.value) })
+			c.wantWatchdog("1", 5*time.Second, "")
+			c.waitFor("the start", time.Minute, c.allRunning)
+			c.boot(1)
+			c.runFor(time.Minute)
+			c.wantWatchdog("1", tc.later, "")
+			c.restartBy("stack", 0)
+			c.wantWatchdog("1", tc.later, "")
+		})
+	}
+}
+
+func TestRestartedNodeWithoutSelfFencingStartsNothingUntilPeerReturns(t *testing.T) {
+	for title, tc := range map[string]struct {
+		config string
+		fail   func(n *simNode)
+	}{
+		"watchdog": {watchdogConfig(), func(n *simNode) { // The device is missing when the stack starts.
+			n.shutDown()
+			n.c.waitFor("the exit", time.Minute, n.hasLeft)
+			n.noWatchdog = true
+			n.c.restartStack(n.i)
+		}},
+		"SBD":      {sbdPairConfig(), func(n *simNode) { n.sbd.watcher = "" }},
+	} {
+		t.Run(title, func(t *testing.T) {
+			c := restartDuringAbsenceOfPeer(t, tc.config, tc.fail)
+			if node := c.runningOn("r0"); node != "" {
+				c.fatalf("r0 runs on %s, which cannot fence itself although its peer relies on that", node)
+			}
+			c.boot(1)
+			c.waitFor("the start", 2*time.Minute, func() bool { return c.runningOn("r0") == "node1" })
+		})
+	}
+}
