@@ -50,7 +50,7 @@ func (e *Engine) joinAndReceive() error {
 	if err != nil {
 		return err
 	}
-	e.learnName(ctx, g.Self().Node)
+	nameErr := e.learnName(ctx, g.Self().Node)
 	e.out.clear() // drop the unsent messages of the previous membership
 	if err := e.post(ctx, &replica.Joined{Self: g.Self()}); err != nil {
 		return err
@@ -63,6 +63,10 @@ func (e *Engine) joinAndReceive() error {
 	defer cancel()
 	helpers.Go(func() { e.sendAll(ctx, cancel, g) })
 	helpers.Go(func() { e.watchQuorum(ctx) })
+	if nameErr != nil {
+		e.cfg.Log.Warn("cannot determine the name of this node; writes are delayed", "retry_every", maxRetry, "err", nameErr)
+		helpers.Go(func() { e.retryName(ctx, g.Self().Node) })
+	}
 	for {
 		ev, err := g.Next(ctx)
 		if err != nil {
@@ -172,13 +176,13 @@ func (e *Engine) collectBatch(ctx context.Context, bodies [][]byte, writers int)
 }
 
 // learnName records this node's ID and looks up its name.
-func (e *Engine) learnName(ctx context.Context, id messaging.NodeID) {
+func (e *Engine) learnName(ctx context.Context, id messaging.NodeID) error {
 	e.mu.Lock()
 	e.id = id
 	known := e.name != ""
 	e.mu.Unlock()
 	if known {
-		return
+		return nil
 	}
 	st, err := e.cfg.Bus.Status(ctx)
 	name := st.Name
@@ -186,10 +190,21 @@ func (e *Engine) learnName(ctx context.Context, id messaging.NodeID) {
 		name, err = os.Hostname() // as Pacemaker does if corosync.conf has no node names
 	}
 	if err != nil {
-		e.cfg.Log.Warn("cannot determine the name of this node", "node", id, "err", err)
-		return
+		return err
 	}
 	e.setName(name)
+	return nil
+}
+
+// retryName repeats the lookup of this node's name until it succeeds or ctx ends. Every write needs the name, and the
+// lookup can fail without ending the membership in the process group, which has its own connection.
+func (e *Engine) retryName(ctx context.Context, id messaging.NodeID) {
+	for wait := firstRetry; ctx.Err() == nil; wait = min(2*wait, maxRetry) {
+		sleepOrWake(ctx, e.clk, wait, nil)
+		if e.learnName(ctx, id) == nil {
+			return
+		}
+	}
 }
 
 func (e *Engine) setName(name string) {
