@@ -5,6 +5,7 @@ package disk
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
@@ -418,9 +419,11 @@ var emptyStatus = document.New("status")
 // with root, so they must not be modified afterwards.
 func withoutStatus(root *etree.Element) *etree.Element {
 	b := &etree.Element{Space: root.Space, Tag: root.Tag, Attr: slices.Clone(root.Attr)}
+	empty := emptyStatus
 	for _, t := range root.Child {
 		if e, ok := t.(*etree.Element); ok && e.Tag == "status" {
-			t = emptyStatus
+			// A CIB without a schema can have several status sections. A patchset needs a distinct element for each.
+			t, empty = cmp.Or(empty, document.New("status")), nil
 		}
 		b.Child = append(b.Child, t)
 	}
