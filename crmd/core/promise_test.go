@@ -53,7 +53,7 @@ func TestRestartedNodeWithoutSelfFencingStartsNothingUntilPeerReturns(t *testing
 			n.noWatchdog = true
 			n.c.restartStack(n.i)
 		}},
-		"SBD":      {sbdPairConfig(), func(n *simNode) { n.sbd.watcher = "" }},
+		"SBD": {sbdPairConfig(), func(n *simNode) { n.sbd.watcher = "" }},
 	} {
 		t.Run(title, func(t *testing.T) {
 			c := restartDuringAbsenceOfPeer(t, tc.config, tc.fail)

@@ -169,7 +169,7 @@ func TestDisturbedMembershipChangesKeepGuarantees(t *testing.T) {
 				before := len(c.read("fencing.log"))
 				suspects := w.disturbedStep()
 				c.awaitService(w.listed...)
-				for _, target := range strings.Fields(c.read("fencing.log")[before:]) {
+				for target := range strings.FieldsSeq(c.read("fencing.log")[before:]) {
 					if !slices.ContainsFunc(suspects, func(n int) bool { return name(n) == target }) {
 						t.Fatalf("%s was fenced without a cause", target)
 					}

@@ -66,8 +66,8 @@ func (w *membershipWalk) servePower(done <-chan struct{}) {
 				_ = os.Remove(w.path("cut-" + name(n)))
 			}
 		}
-		if len(w.activeNodes()) > 1 && len(w.activeNodes()) > 1 {
-			w.t.Errorf("the service runs on %v", w.activeNodes())
+		if active := w.activeNodes(); len(active) > 1 {
+			w.t.Errorf("the service runs on %v", active)
 			return
 		}
 	}
@@ -186,7 +186,7 @@ func TestRandomMembershipChangesKeepGuarantees(t *testing.T) {
 				c.awaitOnline(w.listed...)
 				c.awaitService(w.listed...)
 				c.awaitIdle(w.listed[0])
-				for _, target := range strings.Fields(c.read("fencing.log")[before:]) {
+				for target := range strings.FieldsSeq(c.read("fencing.log")[before:]) {
 					if !slices.ContainsFunc(suspects, func(n int) bool { return name(n) == target }) {
 						t.Fatalf("%s was fenced without a cause", target)
 					}
