@@ -134,10 +134,8 @@ func (s *scheduler) prerequisitesParam(a *action) string {
 		}
 		f.params[r] = entries
 	}
-	if a.isProbe() {
-		if old := r.formerSelf(a.node); old != nil {
-			entries = append(slices.Clip(entries), probeOrder(old).String())
-		}
+	if o, ok := a.renameOrder(); ok {
+		entries = append(slices.Clip(entries), o.String())
 	}
 	return strings.Join(entries, " ")
 }

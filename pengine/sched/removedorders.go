@@ -76,6 +76,8 @@ func (s *scheduler) keepFormerOrders() {
 	if len(s.former.removed) == 0 {
 		return
 	}
+	s.completeClones() // A cycle can pass through notifications.
+	s.serializeRenames()
 	tasks, planned := s.plannedEndings()
 	successors := map[namedTask][]namedTask{}
 	for _, t := range tasks {
@@ -139,6 +141,19 @@ func (s *scheduler) holdUntilAll(first, later []*action) {
 		}
 		for _, a := range first {
 			order(a, then, relOrdered)
+		}
+	}
+}
+
+// completeClones creates the notifications of all clones, including those in bundles.
+func (s *scheduler) completeClones() {
+	for _, r := range s.rscs {
+		if r.bundle != nil && r.bundle.child != nil {
+			r.bundle.recordFinalHosts()
+			r = r.bundle.child
+		}
+		if c, ok := r.v.(clone); ok {
+			c.completeActions()
 		}
 	}
 }

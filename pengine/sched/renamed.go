@@ -39,13 +39,57 @@ func probeOrder(removed *rsc) recordedOrder {
 	return recordedOrder{taskMonitor, namedTask{removed.plainName(), taskStop}}
 }
 
-// restartIfRenamed restarts an active primitive if its probe on a node has found the service of a removed primitive
-// that is about to be stopped there. An earlier probe proves nothing, because two resources can have the same
-// parameters if their agent identifies a service by the resource's name.
+// renamedFrom returns the removed primitive whose service a probe of r has found on a node, or nil. A probe from before
+// the removal proves nothing, because two resources can have the same parameters if their agent identifies a service by
+// the resource's name.
+func (r *rsc) renamedFrom(n *node) *rsc {
+	if old := r.formerSelf(n); old != nil && r.activeOn(n) && slices.Contains(r.recordedOrders(n), probeOrder(old)) {
+		return old
+	}
+	return nil
+}
+
+// restartIfRenamed restarts a primitive if it is the new name of a removed primitive that is about to stop on a node.
 func (r *rsc) restartIfRenamed(n *node) {
-	old := r.formerSelf(n)
-	if old != nil && old.Is(status.Managed) && r.Is(status.Managed) && slices.Contains(r.recordedOrders(n), probeOrder(old)) {
+	if old := r.renamedFrom(n); old != nil && old.Is(status.Managed) && r.Is(status.Managed) {
 		r.forceRestart(taskStart, 0, n)
+	}
+}
+
+// renameOrder returns the entry that an operation has to record about a rename, if any. A demotion or stop repeats
+// the entry of the probe, which it overwrites.
+func (a *action) renameOrder() (o recordedOrder, ok bool) {
+	var old *rsc
+	switch {
+	case a.isProbe():
+		old = a.rsc.formerSelf(a.node)
+	case a.task == taskDemote, a.task == taskStop:
+		old = a.rsc.renamedFrom(a.node)
+	}
+	if old == nil {
+		return o, false
+	}
+	return probeOrder(old), true
+}
+
+// serializeRenames orders the demotions and stops of a service that has two names. An agent need not tolerate two
+// operations at once, or the demotion of a stopped service. The new name goes first, so that a later plan knows that
+// the service has to start again.
+func (s *scheduler) serializeRenames() {
+	for _, a := range s.actions {
+		if a.task != taskStop || !a.rsc.isVariant(status.Primitive) || a.node == nil || !a.belongsInGraph() {
+			continue
+		}
+		old := a.rsc.renamedFrom(a.node)
+		if old == nil {
+			continue
+		}
+		chain := slices.Concat(a.rsc.findTask(taskDemote, a.node, true), old.findTask(taskDemote, a.node, true),
+			[]*action{a}, old.findTask(taskStop, a.node, true))
+		chain = slices.DeleteFunc(chain, func(b *action) bool { return !b.belongsInGraph() })
+		for i := 1; i < len(chain); i++ {
+			s.holdUntilAll(chain[i-1:i], chain[i:i+1])
+		}
 	}
 }
 
