@@ -59,6 +59,8 @@ type Door struct {
 	mu              sync.Mutex
 	hold            Hold       // guarded by mu
 	claimedAt       time.Time  // when the holder began to send its claim, if that is known; guarded by mu
+	grantedOn       uint64     // the number of the connection of the last granted claim or session; guarded by mu
+	accepted        uint64     // how many connections have been accepted; guarded by mu
 	session         *Session   // guarded by mu
 	closing         bool       // guarded by mu
 	unauthenticated []net.Conn // guarded by mu; oldest first
@@ -132,7 +134,7 @@ func (d *Door) Serve(ctx context.Context, lis net.Listener) {
 			<-time.After(retryPause)
 			continue
 		}
-		d.admit(conn)
+		number := d.admit(conn)
 		wg.Go(func() {
 			defer conn.Close()
 			defer context.AfterFunc(ctx, func() {
@@ -140,7 +142,7 @@ func (d *Door) Serve(ctx context.Context, lis net.Listener) {
 				defer d.mu.Unlock()
 				conn.Close()
 			})()
-			if err := d.handle(conn); err != nil {
+			if err := d.handle(conn, number); err != nil {
 				d.logLimit.Do(func() {
 					d.cfg.Log.Warn("refused an incoming connection",
 						"from", conn.RemoteAddr().String(), "error", err)
@@ -150,7 +152,8 @@ func (d *Door) Serve(ctx context.Context, lis net.Listener) {
 	}
 }
 
-func (d *Door) admit(conn net.Conn) {
+// admit registers a new connection, and returns its sequence number.
+func (d *Door) admit(conn net.Conn) uint64 {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	from := hostOf(conn)
@@ -161,6 +164,8 @@ func (d *Door) admit(conn net.Conn) {
 		d.dropLocked(d.unauthenticated[0]).Close()
 	}
 	d.unauthenticated = append(d.unauthenticated, conn)
+	d.accepted++
+	return d.accepted
 }
 
 func (d *Door) dropLocked(conn net.Conn) net.Conn {
@@ -175,7 +180,7 @@ func hostOf(c net.Conn) string {
 
 // handle answers one request. For an attach request, it also serves the session until the
 // session ends.
-func (d *Door) handle(raw net.Conn) error {
+func (d *Door) handle(raw net.Conn, number uint64) error {
 	conn := tls.Server(raw, &tls.Config{
 		GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) { return d.cfg.Files.serverConfig() },
 	})
@@ -188,7 +193,7 @@ func (d *Door) handle(raw net.Conn) error {
 	d.mu.Lock()
 	d.dropLocked(raw)
 	if err == nil {
-		s, err = d.answerLocked(conn, req)
+		s, err = d.answerLocked(conn, number, req)
 	}
 	d.mu.Unlock()
 	if s == nil {
@@ -204,12 +209,16 @@ func (d *Door) handle(raw net.Conn) error {
 	return nil
 }
 
-func (d *Door) answerLocked(conn net.Conn, req request) (*Session, error) {
+func (d *Door) answerLocked(conn net.Conn, number uint64, req request) (*Session, error) {
 	a, began := answer{Hold: d.hold}, req.began()
 	var err error
 	switch {
 	case req.Hold.Node == "" || req.Hold.Host == "" || strings.Contains(req.Hold.Node, "\n"):
 		err = errors.New("the request has no valid node name")
+	case req.Verb != Check && number < d.grantedOn:
+		// A later request has overtaken this one. TCP can deliver a request after its sender has given up, and an old
+		// release must not end a new session. Close the connection. A sender that is still waiting then tries again.
+		return nil, nil
 	case req.Verb == Claim && d.closing && d.hold == Hold{}:
 		return nil, nil // behave as if the daemon had already exited
 	case req.Verb == Claim && d.hold != Hold{} && !began.IsZero() && began.Before(d.claimedAt):
@@ -217,7 +226,7 @@ func (d *Door) answerLocked(conn net.Conn, req request) (*Session, error) {
 		// the older claim was delayed, its sender might have been cut off from the cluster.
 	case req.Verb == Claim && (d.session == nil || d.hold.Node == req.Hold.Node):
 		if err = d.setHoldLocked(req.Hold); err == nil {
-			d.claimedAt = began
+			d.claimedAt, d.grantedOn = began, number
 		}
 		a.Hold = d.hold
 	case !d.hold.is(req.Hold), req.Verb == Check:
@@ -230,6 +239,7 @@ func (d *Door) answerLocked(conn net.Conn, req request) (*Session, error) {
 			return nil, err
 		}
 		s, err := newSession(conn, yamux.Server)
+		d.grantedOn = number
 		d.setSessionLocked(s)
 		return s, err
 	default:
