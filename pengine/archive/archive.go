@@ -45,6 +45,8 @@ const (
 	pauseFactor = 3
 	// warnInterval is the minimum time between two warnings about dropped inputs.
 	warnInterval = time.Minute
+	// saveTimeout limits how long Save waits for the disk.
+	saveTimeout = time.Second
 	// closeTimeout limits how long Close waits for queued inputs to be written. It must be less than 10 s, because
 	// systemd kills a daemon that takes longer than that to stop.
 	closeTimeout = 5 * time.Second
@@ -78,6 +80,7 @@ type Archive struct {
 	clock   clock.Clock
 	log     *slog.Logger
 	jobs    chan job
+	saving  chan struct{} // holds a value while save is running
 	closing chan struct{}
 	done    chan struct{}
 	free    func(dir string) (free, size uint64, err error)
@@ -99,7 +102,7 @@ func New(dir string, clk clock.Clock, log *slog.Logger) (*Archive, error) {
 	}
 	a := &Archive{
 		dir: dir, clock: clk, log: log, free: freeSpace, next: map[Series]int{},
-		jobs: make(chan job, queueSize), closing: make(chan struct{}), done: make(chan struct{}),
+		jobs: make(chan job, queueSize), saving: make(chan struct{}, 1), closing: make(chan struct{}), done: make(chan struct{}),
 	}
 	go a.writeLoop()
 	return a, nil
@@ -123,7 +126,30 @@ func fingerprint(texts ...[]byte) [sha256.Size]byte {
 // Save queues an input for writing and returns the path of its file, or "" if the input is
 // dropped. If neither the input nor its graph has changed since the last save, Save
 // returns the path of the existing file.
+//
+// Save sometimes has to read the directory. It returns "" if that takes longer than a second, so that a hung disk
+// does not hold up a recovery.
 func (a *Archive) Save(in Item) string {
+	limit := a.clock.NewTimer(saveTimeout)
+	defer limit.Stop()
+	path := make(chan string, 1)
+	for slot := a.saving; ; slot = nil {
+		select {
+		case slot <- struct{}{}:
+			go func() {
+				path <- a.save(in)
+				<-a.saving
+			}()
+		case p := <-path:
+			return p
+		case <-limit.C():
+			a.log.Warn("the directory of the scheduler inputs does not respond; this input may not be saved", "dir", a.dir)
+			return ""
+		}
+	}
+}
+
+func (a *Archive) save(in Item) string {
 	a.restrictAccess(in.Private)
 	if in.Most == 0 {
 		return ""
@@ -154,7 +180,7 @@ func (a *Archive) Save(in Item) string {
 		return ""
 	}
 	j := job{Item: in, path: filepath.Join(a.dir, string(in.Series)+"-"+strconv.Itoa(n)+".bz2"), next: n + 1}
-	a.jobs <- j // never blocks: only Save sends, and it checked for space while holding mu
+	a.jobs <- j // never blocks: only save sends, and it checked for space while holding mu
 	a.next[in.Series], a.last, a.path = n+1, sum, j.path
 	return j.path
 }

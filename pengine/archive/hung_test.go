@@ -1,0 +1,33 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package archive
+
+import (
+	"os"
+	"path/filepath"
+	"syscall"
+	"testing"
+)
+
+// A named pipe takes the place of a file on a hung disk: reading it blocks until the test writes to it.
+func TestSaveReturnsWhileDiskHangs(t *testing.T) {
+	a := open(t, t.TempDir())
+	defer a.Close()
+	pipe := a.lastFile(Warn)
+	if err := syscall.Mkfifo(pipe, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	for epoch := range 2 {
+		if path := a.Save(Item{Series: Warn, Most: 9, CIB: cib(epoch)}); path != "" {
+			t.Errorf("input %d went to %s, although the next number is unknown", epoch, path)
+		}
+	}
+	if err := os.WriteFile(pipe, []byte("4\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	// The first input was still waiting for the disk, and has taken the number 4.
+	if got := filepath.Base(a.Save(Item{Series: Warn, Most: 9, CIB: cib(2)})); got != "pe-warn-5.bz2" {
+		t.Errorf("after the hang, an input went to %s, want pe-warn-5.bz2", got)
+	}
+}
