@@ -104,19 +104,6 @@ func TestDeletedClonedGroupHasNoRedundantOrders(t *testing.T) {
 	}
 }
 
-// A probe has found a service with the parameters of a removed resource. The service is that of the removed resource
-// only if the probe ran after the removal.
-func TestRenamedResourceIsRestarted(t *testing.T) {
-	const text = "primitive a2\nprimitive b\norder o a2 b\nran n1 a start\nran n1 b start\nran n1 a2 monitor\n" +
-		"ran n2 a2 monitor rc=7\nran n2 b monitor rc=7\nlocation l a2 n1 100\nlocation m b n1 100\n"
-	w := waitingGraphOf(planWithPrerequisites(t, text, map[string]string{"a2": "monitor/a/stop", "b": "stop/a/stop"}, nil))
-	w.checkOrder(t, "b_stop_0@n1", "a_stop_0@n1")
-	w.checkOrder(t, "a_stop_0@n1", "a2_start_0@n1")
-	w = waitingGraphOf(planWithPrerequisites(t, text, nil, nil))
-	w.checkAbsent(t, "a2_stop")
-	w.checkAbsent(t, "b_stop")
-}
-
 // The resource b migrated while it was ordered after a. The order was then reversed, and both resources were restarted.
 // The entry of the migration is still in the history, and must not override the order of the later starts.
 func TestOldMigrationDoesNotReverseFormerOrder(t *testing.T) {

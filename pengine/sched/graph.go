@@ -349,7 +349,7 @@ func (s *scheduler) addGraphAttributes(a *action, g *graph.Action) {
 		if ms := s.c.StopTimeoutMS(a.rsc.Resource); ms > 0 {
 			attrs.add(status.StopTimeoutParam, strconv.FormatUint(uint64(ms), 10))
 		}
-		if list := s.prerequisitesParam(a); list != "" {
+		if list := s.prerequisitesParam(a.rsc); list != "" {
 			attrs.add(status.PrerequisitesParam, list)
 		}
 	}

@@ -135,7 +135,6 @@ func (r *rsc) checkHistory(e *etree.Element, n *node) {
 	if !active {
 		return
 	}
-	r.restartIfRenamed(n)
 	ops, start, stop := status.SortedHistory(e)
 	if start < stop {
 		return

@@ -112,30 +112,28 @@ func (orders endingOrders) after(first ending) []namedTask {
 	return list
 }
 
-// prerequisitesParam returns the value of [status.PrerequisitesParam] for an operation. The value includes the former
-// orders, because the entry of a pending stop replaces the entry that has recorded them.
-func (s *scheduler) prerequisitesParam(a *action) string {
-	r, f := a.rsc, &s.former
-	entries, ok := f.params[r]
-	if !ok {
-		orders := slices.Clone(s.formerOrders(r))
-		for _, task := range []string{taskStop, taskDemote} {
-			if task == taskDemote && !r.top().Is(status.Promotable) && !r.InBundle() {
-				continue
-			}
-			for _, then := range f.configured.after(ending{r, task}) {
-				if o := (recordedOrder{task, then}); !slices.Contains(orders, o) {
-					orders = append(orders, o)
-				}
+// prerequisitesParam returns the value of [status.PrerequisitesParam] for the operations of a primitive. The value
+// includes the former orders, because the entry of a pending stop replaces the entry that has recorded them.
+func (s *scheduler) prerequisitesParam(r *rsc) string {
+	if value, ok := s.former.params[r]; ok {
+		return value
+	}
+	orders := slices.Clone(s.formerOrders(r))
+	for _, task := range []string{taskStop, taskDemote} {
+		if task == taskDemote && !r.top().Is(status.Promotable) && !r.InBundle() {
+			continue
+		}
+		for _, then := range s.former.configured.after(ending{r, task}) {
+			if o := (recordedOrder{task, then}); !slices.Contains(orders, o) {
+				orders = append(orders, o)
 			}
 		}
-		for _, o := range orders[:min(len(orders), maxRecordedOrders)] {
-			entries = append(entries, o.String())
-		}
-		f.params[r] = entries
 	}
-	if o, ok := a.renameOrder(); ok {
-		entries = append(slices.Clip(entries), o.String())
+	var entries []string
+	for _, o := range orders[:min(len(orders), maxRecordedOrders)] {
+		entries = append(entries, o.String())
 	}
-	return strings.Join(entries, " ")
+	value := strings.Join(entries, " ")
+	s.former.params[r] = value
+	return value
 }

@@ -26,7 +26,6 @@ func TestRecordedOrdersStallNoAction(t *testing.T) {
 		pick := func(list ...string) string { return list[rng.IntN(len(list))] }
 		var before, after, history strings.Builder
 		var oldIDs, newIDs []string
-		renamed := map[string]string{}
 		for _, name := range []string{"a", "b", "c", "d"} {
 			node, other := "n1", "n2"
 			if rng.IntN(2) == 0 {
@@ -64,7 +63,6 @@ func TestRecordedOrdersStallNoAction(t *testing.T) {
 			}
 			if current != name && rng.IntN(2) == 0 {
 				fmt.Fprintf(&history, "ran %s %s monitor\n", node, current)
-				renamed[current] = "monitor/" + name + "/stop"
 			}
 		}
 		addOrders := func(b *strings.Builder, ids []string) {
@@ -76,31 +74,10 @@ func TestRecordedOrdersStallNoAction(t *testing.T) {
 		addOrders(&before, oldIDs)
 		addOrders(&after, newIDs)
 		recorded := prerequisitesIn(planWithPrerequisites(t, before.String(), nil, nil))
-		for name, order := range renamed {
-			recorded[name] = order
-		}
 		text := after.String() + history.String()
 		w := waitingGraphOf(planWithPrerequisites(t, text, recorded, nil))
 		if stalled(w) > 0 && stalled(waitingGraphOf(planWithPrerequisites(t, text, nil, nil))) == 0 {
 			t.Fatalf("seed %d: actions are stalled with the orders %v:\n%s%v", seed, recorded, text, w)
 		}
-	}
-}
-
-// The resource b is renamed, and no order changes. The clone c restarts for that reason, while its dependent d migrates.
-// The control differs only in that the clone has no notifications.
-func TestRenameDuringMigrationFormsNoCycle(t *testing.T) {
-	recorded := map[string]string{"b2": "monitor/b/stop", "c": "stop/b/stop", "d": "stop/c/stop stop/b/stop"}
-	for _, notify := range []string{"false", "true"} {
-		t.Run("notify="+notify, func(t *testing.T) {
-			w := waitingGraphOf(planWithPrerequisites(t, "primitive b2\nclone c-clone meta.notify="+notify+"\n  primitive c\n"+
-				"primitive d meta.allow-migrate=true\nlocation l d n2 -INFINITY\n"+
-				"order o b2 c-clone\norder p c-clone d kind=Optional\n"+
-				"ran n1 b start\nran n2 b monitor rc=7 target=7\nran n1 b2 monitor\nran n1 c start\nran n2 c start\n"+
-				"ran n2 d start\nran n1 d monitor rc=7 target=7\n", recorded, nil))
-			if stop := "b_stop_0@n1"; w[stop] == nil || w.waits(stop, stop, map[string]bool{}) {
-				t.Errorf("%s is missing or waits for itself", stop)
-			}
-		})
 	}
 }

@@ -6,7 +6,6 @@ package sched
 import (
 	"slices"
 
-	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/pengine/status"
 )
 
@@ -16,35 +15,26 @@ import (
 // formerOrderState holds what the scheduler needs to record orders and to apply the recorded ones.
 type formerOrderState struct {
 	configured endingOrders
-	removed    map[string]bool // the names of the removed primitives that are still active
-	// byDigest holds those primitives by the digest of their parameters.
-	byDigest map[agentOnNode]map[string]*rsc
-	orders   map[*rsc][]recordedOrder // cache for formerOrders
-	params   map[*rsc][]string        // cache for prerequisitesParam
+	removed    map[string]bool          // the names of the removed primitives that are still active
+	orders     map[*rsc][]recordedOrder // cache for formerOrders
+	params     map[*rsc]string          // cache for prerequisitesParam
 }
 
-// findRemovedResources lists the removed primitives that are still active.
-func (s *scheduler) findRemovedResources() {
-	s.former = formerOrderState{
-		removed: map[string]bool{}, byDigest: map[agentOnNode]map[string]*rsc{},
-		orders: map[*rsc][]recordedOrder{}, params: map[*rsc][]string{},
-	}
+// activeRemovedNames returns the names of the removed primitives that are still active.
+func (s *scheduler) activeRemovedNames() map[string]bool {
+	names := map[string]bool{}
 	for _, r := range s.rscs {
 		// A surplus instance of a configured clone is marked as removed too, but keeps the clone's constraints.
-		if !r.Is(status.Removed) || !s.c.IsRunByQuorate() {
+		if !r.Is(status.Removed) {
 			continue
 		}
 		for _, p := range r.primitives() {
-			for _, n := range p.ActiveOn {
-				s.former.removed[p.plainName()] = true
-				key := agentOnNode{p.Agent(), n}
-				if s.former.byDigest[key] == nil {
-					s.former.byDigest[key] = map[string]*rsc{}
-				}
-				s.former.byDigest[key][document.Get(s.c.LastOperation(p.Resource, n), "op-digest")] = p
+			if len(p.ActiveOn) > 0 {
+				names[p.plainName()] = true
 			}
 		}
 	}
+	return names
 }
 
 // formerOrders returns the recorded orders of a primitive's stop and demotion that the configuration can no longer
@@ -57,7 +47,7 @@ func (s *scheduler) formerOrders(r *rsc) []recordedOrder {
 	}
 	for _, n := range r.ActiveOn {
 		for _, o := range r.recordedOrders(n) {
-			if o.first != taskMonitor && (f.removed[o.then.name] || f.removed[r.plainName()]) && !slices.Contains(orders, o) {
+			if (f.removed[o.then.name] || f.removed[r.plainName()]) && !slices.Contains(orders, o) {
 				orders = append(orders, o)
 			}
 		}
@@ -70,14 +60,17 @@ func (s *scheduler) formerOrders(r *rsc) []recordedOrder {
 // either resource has been removed. It only orders actions that are planned anyway, and creates no cycle. It must
 // therefore follow all other stages that add orderings.
 func (s *scheduler) keepFormerOrders() {
-	if s.c.IsRunByQuorate() {
-		s.former.configured = s.findEndingOrders()
+	if !s.c.IsRunByQuorate() {
+		return
+	}
+	s.former = formerOrderState{
+		configured: s.findEndingOrders(), removed: s.activeRemovedNames(),
+		orders: map[*rsc][]recordedOrder{}, params: map[*rsc]string{},
 	}
 	if len(s.former.removed) == 0 {
 		return
 	}
 	s.completeClones() // A cycle can pass through notifications.
-	s.serializeRenames()
 	tasks, planned := s.plannedEndings()
 	successors := map[namedTask][]namedTask{}
 	for _, t := range tasks {
@@ -104,7 +97,6 @@ func (s *scheduler) keepFormerOrders() {
 		}
 		s.holdUntilAll(planned[t], later)
 	}
-	s.orderAroundRenames()
 }
 
 // plannedEndings returns the stops and demotions in the graph, grouped by primitive and task, and the keys of that map.

@@ -105,7 +105,6 @@ func runStages(
 		s.avoidEndingGuests,
 		s.internalConstraints,
 		s.banFutureContainers,
-		s.findRemovedResources,
 		s.checkHistory,
 		s.holdMigrations,
 		s.assignResources,

@@ -233,8 +233,3 @@ func (c *Cluster) compareDigestAs(r *Resource, op *etree.Element, n *Node, task 
 	}
 	return d
 }
-
-// ProbeDigest returns the op-digest that a probe of a primitive on a node would have.
-func (c *Cluster) ProbeDigest(r *Resource, n *Node) string {
-	return c.digest(r, n, "monitor", 0, nil, false).All
-}

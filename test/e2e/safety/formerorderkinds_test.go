@@ -8,28 +8,6 @@ import (
 	"testing"
 )
 
-// This test renames a running prerequisite. Like a real agent, the test agent identifies the service regardless of
-// the resource's ID, so a probe of base2 finds the service that base has started. In the control, the new ID stands
-// for a different service.
-func TestRenamedPrerequisiteKeepsOrderAndService(t *testing.T) {
-	const (
-		pair = "primitive base ocf:test:traced params serves=up.svc\nprimitive svc ocf:test:traced\n"
-		same = `|sh sed -i 's/^r=.*/&; r=${r%2}/' ocf/test/traced`
-		// The probe takes a little longer than the stop.
-		slowProbe = "|sh echo 1 >slow.monitor.base"
-		rename    = `|edit "base" "base2"|event stop base|idle|sleep 3|idle`
-		// A stop of the service must be followed by a start.
-		check = `|sh ls up.base* && exit; echo VIOLATION: the service is down >>events.log`
-	)
-	done := rename + check
-	runWalkCases(t, map[string]string{
-		"control":    pair + "group g base svc" + done,
-		"group":      pair + "group g base svc" + same + done,
-		"order":      pair + "order o Mandatory: base svc" + same + done,
-		"slow probe": pair + "group g base svc" + same + slowProbe + done,
-	})
-}
-
 // Each configuration is stopped in one case, which is the control, and deleted in another.
 func TestDeletedResourcesKeepEveryKindOfOrder(t *testing.T) {
 	const (

@@ -6,8 +6,8 @@ package safety
 import "testing"
 
 const (
-	// sameService makes the test agent treat base and base2 as one service, as an agent does that identifies a service
-	// by its parameters.
+	// sameService makes the test agent ignore a final 2 in the name of a resource. It then treats base and base2 as one
+	// service, as an agent does that identifies a service by its parameters.
 	sameService = `|sh sed -i 's/^r=.*/&; r=${r%2}/' ocf/test/traced`
 	renameBase  = `|edit "base" "base2"`
 	baseIsUp    = `|sh ls up.base* && exit; echo VIOLATION: the service is down >>events.log`
@@ -29,31 +29,6 @@ func TestRenameDoesNotStopOneServiceTwiceAtOnce(t *testing.T) {
 	})
 }
 
-// An unrelated change causes a new plan while the renamed clone is being restarted, which slow notifications delay. That
-// plan must still start the service again. The control has no such change.
-func TestRenamedCloneIsRestartedAfterInterruption(t *testing.T) {
-	const (
-		config = "primitive base ocf:test:traced params many=1\nprimitive svc ocf:test:traced params needs=up.base\n" +
-			"clone c base meta notify=true\norder o Mandatory: c svc" + sameService + "|sh echo 3 >slow.notify.base" + renameBase +
-			"|event stop base"
-		done = "|event start svc|idle|calm" + baseIsUp
-	)
-	runWalkCases(t, map[string]string{
-		"control":     config + done,
-		"interrupted": config + "|crm configure property batch-limit=50" + done,
-	})
-}
-
-// An unrelated change causes a new plan while the probe of the new name is running.
-func TestRenameSurvivesInterruptedProbe(t *testing.T) {
-	const config = "primitive base ocf:test:traced params serves=up.svc\nprimitive svc ocf:test:traced params needs=up.base\n" +
-		"group g base svc" + sameService +
-		`|sh sed -i 's/^monitor) /&if has up.$r.$m; then sleep 2; exit 0; fi; /' ocf/test/traced`
-	runWalkCases(t, map[string]string{
-		"interrupted": config + renameBase + "|wait 500|crm configure property batch-limit=50|event start svc|idle|calm" + baseIsUp,
-	})
-}
-
 func TestRenamedGuestIsNotFenced(t *testing.T) {
 	runWalkCases(t, map[string]string{
 		"guest": tracedGuest + "primitive svc ocf:test:traced\nlocation far svc 200: g" + sameService +
@@ -61,30 +36,46 @@ func TestRenamedGuestIsNotFenced(t *testing.T) {
 	})
 }
 
-// A real agent fails to demote a service that is not running. The control restarts the clone under its name.
-func TestRenamedPromotedCloneIsNotDemotedAfterItsStop(t *testing.T) {
+// A renamed virtual machine must keep running until the service in it has stopped. The control restarts the machine
+// under its name.
+func TestRenamedMachineWaitsForItsFormerGuest(t *testing.T) {
 	const (
-		config = "primitive base ocf:test:traced params many=1 op monitor interval=3s op monitor interval=2s role=Promoted\n" +
-			"clone c base meta promotable=true notify=true|file top.base.*|idle" + sameService + "|sh echo 1 >slow.notify.base" +
-			`|sh sed -i 's/^demote)$/&\n has up.$r.$m @OR@ { note VIOLATION: not running; exit 7; }/; s/@OR@/\x7c\x7c/' ocf/test/traced`
-		done = "|event stop base|wait 8000|idle|calm"
+		config = tracedGuest + "primitive svc ocf:test:traced\nlocation far svc 200: g|file up.svc.vm@*|idle" + sameService +
+			"|sh echo 4 >slow.stop.svc"
+		done = "|event stop vm|wait 8000|calm"
 	)
 	runWalkCases(t, map[string]string{
-		"control": config + "|crm resource param base set size 1" + done,
-		"renamed": config + renameBase + done,
+		"control": config + "|crm resource param vm set size 1" + done,
+		"renamed": config + `|edit "vm" "vm2"` + done,
 	})
 }
 
-// The prerequisite has a dependent whose order was added while both were running. That dependent delays only the stop
-// of the new name. The renamed service must be running again in the end, even if an unrelated change causes a new plan.
-func TestRenamedPrimitiveIsRestartedAfterInterruption(t *testing.T) {
+// The stop of the address really makes the container unreachable here. The connection must not fail.
+func TestRenamedBundleKeepsItsConnection(t *testing.T) {
 	const (
-		config = "primitive base ocf:test:traced\nprimitive svc ocf:test:traced params needs=up.base" +
-			"|load order o Mandatory: base svc|idle" + sameService + "|sh echo 3 >slow.stop.svc" + renameBase + "|event stop base"
-		done = "|event start svc|idle|calm" + baseIsUp
+		config = tracedService + serviceBundle + `|file up.svc.*|idle|sh echo 4 >slow.stop.svc` +
+			`|sh echo 'table ip gone { chain c { type filter hook output priority 0; ip daddr 127.0.0.21 drop; }; }' >gone.nft` +
+			`|sh sed -i -e 's/^r=.*/&; case $r in box2-*) r=box-${r#box2-} ;; esac/' ` +
+			`-e 's/^stop)$/& PATH=$PATH:\/usr\/sbin nft -f gone.nft/' ` +
+			`-e 's/^start)$/& PATH=$PATH:\/usr\/sbin nft delete table ip gone/' ocf/heartbeat/IPaddr2`
+		done = "|event stop box-podman-0|calm|sh ! grep -q 'no answer from box-0' node?.log"
 	)
 	runWalkCases(t, map[string]string{
-		"control":     config + done,
-		"interrupted": config + "|crm configure property batch-limit=50" + done,
+		"control": config + "|crm resource stop box" + done,
+		"renamed": config + `|edit "box" "box2"` + done,
+	})
+}
+
+// Two resources have the same agent and parameters, and the agent tells them apart by name. One is deleted, and the
+// other is refreshed. The control refreshes without a deletion.
+func TestDeletionDoesNotRestartRefreshedLookalike(t *testing.T) {
+	const (
+		config = "primitive one ocf:test:traced\nprimitive two ocf:test:traced\nlocation l two 100: node3\ncolocation c inf: one two" +
+			"|sh echo 5 >slow.stop.one"
+		done = "|crm resource refresh two|wait 3000|idle|never stop two"
+	)
+	runWalkCases(t, map[string]string{
+		"control": config + "|cibadmin -D --xpath //rsc_colocation|crm resource stop one|event stop one" + done,
+		"deleted": config + "|cibadmin -D --xpath //rsc_colocation|cibadmin -D --xpath //primitive[@id='one']|event stop one" + done,
 	})
 }
