@@ -80,9 +80,30 @@ func (l *Node) nodeAttribute(name, uuid string) string {
 // storedRecord returns the value of a node's self-fencing record, or "" if the node has none.
 func (l *Node) storedRecord(m method, uuid string) string { return l.nodeAttribute(string(m), uuid) }
 
+// promiseAttr returns the name of the node attribute that holds a node's promise to fence itself by method m.
+func (m method) promiseAttr() string { return string(m) + "-promise" }
+
+// storedPromise returns the value of this node's promise in the CIB, or "" if there is none.
+func (l *Node) storedPromise(m method) string { return l.nodeAttribute(m.promiseAttr(), l.uuid) }
+
+// inheritedPromise returns the stored promise, unless this controller has completed a retraction. The CIB may show the
+// promise for a moment after that.
+func (l *Node) inheritedPromise(m method) string {
+	if l.records.hasRetracted[m] {
+		return recordRetracted
+	}
+	return l.storedPromise(m)
+}
+
+// inheritedTimeout returns the watchdog timeout that an earlier controller has promised, or 0.
+func (l *Node) inheritedTimeout() time.Duration {
+	timeout, _ := time.ParseDuration(l.inheritedPromise(byWatchdog)) // A value that is not a duration counts as 0.
+	return timeout
+}
+
 // recordUpdate returns the XML that changes a self-fencing record. For this node's own record, the XML also updates
-// the promise (see promise.go). The result is nil if the CIB does not list the node yet.
-func (l *Node) recordUpdate(key recordKey, value string) []byte {
+// the promise. The result is nil if the CIB does not list the node yet.
+func (l *Node) recordUpdate(key recordKey, value, promise string) []byte {
 	if node, _, _ := l.findNodeAttribute(string(key.method), key.uuid); node == nil {
 		return nil
 	}
@@ -98,7 +119,7 @@ func (l *Node) recordUpdate(key recordKey, value string) []byte {
 	}
 	add(string(key.method), value)
 	if key.uuid == l.uuid {
-		add(key.method.promiseAttr(), l.wantedPromise(key.method))
+		add(key.method.promiseAttr(), promise)
 	}
 	return document.Compact(update)
 }

@@ -4,6 +4,7 @@
 package local
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/quorate/quorate/cib"
@@ -22,6 +23,11 @@ import (
 // method works, and retracts the record before turning the method off. If a record is set but the
 // method does not work, the node starts no resources. Each node also maintains the records of
 // absent nodes and of nodes that run older releases.
+//
+// Nodes that receive no CIB writes may go on relying on a retracted record, or on a watchdog timeout that the options no
+// longer ask for. To pass that obligation on to its next controller, a node writes a second permanent attribute with each
+// of its own records. This attribute is called the promise, and stays set until the retraction of the record is complete.
+// Only the node itself reads or writes it.
 
 const (
 	timerRecords = "self-fencing records"
@@ -105,6 +111,29 @@ func (l *Node) syncOwnRecord(m method, wanted string) {
 	}
 }
 
+// wantedPromise returns the value that this node's promise should have. The values are those of a record, except that a
+// duration is the timeout of the watchdog.
+//
+// A node that leaves with active resources ends its promise at once, because it does not wait for uninformed nodes
+// either; see [Node.mayHaveVotingRival].
+func (l *Node) wantedPromise(m method) string {
+	timeout := cmp.Or(l.watchdog.armed, l.watchdog.promised)
+	switch {
+	case !l.records.reliedOn[m] || l.isDetaching():
+		return recordRetracted
+	case m == byWatchdog && timeout > 0:
+		return timeout.String()
+	}
+	return recordSet
+}
+
+// endPromise retracts the promise in the CIB. Call it once no node relies on this node's record.
+func (l *Node) endPromise(m method) {
+	if isSet(l.storedPromise(m)) {
+		l.writeRecord(recordKey{m, l.uuid}, recordRetracted)
+	}
+}
+
 // OnRetractionSeen handles a controller's answer, which may confirm that it has seen this node's retractions.
 func (l *Node) OnRetractionSeen(from messaging.MemberID, a *wire.Answer) {
 	for _, m := range methods {
@@ -129,7 +158,7 @@ func (l *Node) writeRecord(key recordKey, value string) {
 	if last != nil && (!last.ended || last.value == value && l.Now.Mono < last.endedAt+rewriteDelay) {
 		return
 	}
-	update := l.recordUpdate(key, value)
+	update := l.recordUpdate(key, value, l.wantedPromise(key.method))
 	if update == nil || !l.hasQuorum() || l.Stale || l.joined == 0 && !l.isDetaching() {
 		return
 	}
