@@ -69,6 +69,9 @@ func (s *scheduler) findEndingOrders() endingOrders {
 			o.first.hasAncestor(o.then) || o.then.hasAncestor(o.first) {
 			continue
 		}
+		if o.first.parent == o.then.parent && o.first.parent.isVariant(status.Clone) {
+			continue // The record has no instance numbers, so it cannot express the order of a clone's instances.
+		}
 		first, ok1 := endingOf(o.first, o.firstAction, o.firstKey)
 		then, ok2 := endingOf(o.then, o.thenAction, o.thenKey)
 		if ok1 && ok2 {

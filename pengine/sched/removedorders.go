@@ -97,6 +97,29 @@ func (s *scheduler) keepFormerOrders() {
 		}
 		s.holdUntilAll(planned[t], later)
 	}
+	s.awaitStopsInsteadOfDemotions(tasks, planned)
+}
+
+// awaitStopsInsteadOfDemotions applies the former orders of a demotion to the stop, if no demotion is planned. The
+// resource may be in the middle of a promotion, which the scheduler does not see. These orders can contradict the
+// others, so they come last.
+func (s *scheduler) awaitStopsInsteadOfDemotions(tasks []namedTask, planned map[namedTask][]*action) {
+	for _, t := range tasks {
+		if t.task != taskStop || len(planned[namedTask{t.name, taskDemote}]) > 0 {
+			continue
+		}
+		var later []*action
+		seen := map[namedTask]bool{}
+		for _, a := range planned[t] {
+			for _, o := range s.formerOrders(a.rsc) {
+				if o.first == taskDemote && !seen[o.then] {
+					seen[o.then] = true
+					later = append(later, planned[o.then]...)
+				}
+			}
+		}
+		s.holdUntilAll(planned[t], later)
+	}
 }
 
 // plannedEndings returns the stops and demotions in the graph, grouped by primitive and task, and the keys of that map.

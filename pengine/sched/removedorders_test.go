@@ -71,6 +71,14 @@ func TestRemovedResourcesKeepTheirOrder(t *testing.T) {
 			"clone c meta.promotable=true\n  primitive a\nprimitive b\norder o c b first-action=promote then-action=start\n",
 			"ran n1 a promote\nran n2 b start\n", "b_stop_0@n2", "a_demote_0@n1", false,
 		},
+		"dependent that may be promoted meanwhile": {
+			"primitive a\nclone c meta.promotable=true\n  primitive b\norder o a c then-action=promote\n",
+			apart, "b_stop_0@n2", "a_stop_0@n1", false,
+		},
+		"ordered clone": {
+			"clone c meta.ordered=true\n  group g\n    primitive a\n    primitive b\n",
+			"ran n1 a start\nran n1 b start\nran n2 a start\nran n2 b start\n", "b_stop_0@n1", "a_stop_0@n1", false,
+		},
 		"migrating prerequisite": {
 			pair + "order o a b\n", "primitive a meta.allow-migrate=true\nlocation l a n1 -INFINITY\n" + apart,
 			"b_stop_0@n2", "a_migrate_to_0@n1", false,
