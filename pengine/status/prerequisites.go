@@ -12,7 +12,7 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// This file lets the cluster remember the order of resources that are deleted or renamed while they run. Their groups
+// This file lets the cluster remember the order of resources that are deleted while they run. Their groups
 // and constraints leave the configuration with them, so a file system could otherwise be unmounted under its database.
 //
 // The scheduler adds a resource's prerequisites as a parameter to each non-recurring operation, and the controller
