@@ -152,12 +152,25 @@ func (n *Node) KeepMonitorFailures(state *etree.Element) {
 	}
 }
 
-// rememberIfFailed keeps the result of a failed start, stop, promotion or demotion until the next one-shot result.
-func (r *Resource) rememberIfFailed(res lrmd.Result) {
-	r.failed = nil
-	if slices.Contains([]string{"start", "stop", "promote", "demote"}, res.Op.Action) && Failed(res, 0) {
-		r.failed = &res
+// changesState reports whether an action tries to change a resource's role or node.
+func changesState(action string) bool {
+	return slices.Contains([]string{"start", "stop", "promote", "demote", "migrate_to", "migrate_from"}, action)
+}
+
+// remember keeps a result in the field latest if it helps to describe the resource's present state. A reload does not
+// show the resource's role, so its result is kept together with the last result that does.
+func (r *Resource) remember(res lrmd.Result) {
+	switch {
+	case res.Op.ShowsState():
+		r.latest = []lrmd.Result{res}
+	case res.Op.IsReload() && len(r.latest) > 0:
+		r.latest = []lrmd.Result{r.latest[0], res}
 	}
+}
+
+// isUnrecoveredFailure reports whether one of a resource's latest results needs a recovery that a probe may not cause.
+func isUnrecoveredFailure(res lrmd.Result) bool {
+	return (changesState(res.Op.Action) || res.Op.IsReload()) && Failed(res, 0)
 }
 
 // FailedAction returns the name of the resource's last one-shot action if that action failed and was a start,
@@ -165,8 +178,7 @@ func (r *Resource) rememberIfFailed(res lrmd.Result) {
 func (r *Resource) FailedAction() string {
 	last := r.Last()
 	action := document.Get(last, "operation")
-	if !slices.Contains([]string{"start", "stop", "promote", "demote", "migrate_to", "migrate_from"}, action) ||
-		IsPending(last) || isSuccess(last) {
+	if !changesState(action) || IsPending(last) || isSuccess(last) {
 		return ""
 	}
 	return action
@@ -174,7 +186,8 @@ func (r *Resource) FailedAction() string {
 
 // UnrecoveredFailures returns the results of failed operations that the executor lost when it restarted. A failure
 // is included only if it is the latest result of its resource. Probing the resource again would not make up for
-// the lost result. The failed operation might have left something behind that a probe does not detect.
+// the lost result. The failed operation might have left something behind that a probe does not detect. A failed
+// reload is preceded by the last result that shows the resource's role.
 //
 // The method considers only the resources in [lrmd.Snapshot.Strays], which the executor still lists as possibly
 // active. If that list has an entry, the executor's journal must have survived the restart. Later operations
@@ -182,8 +195,8 @@ func (r *Resource) FailedAction() string {
 func (n *Node) UnrecoveredFailures(snap lrmd.Snapshot) []lrmd.Result {
 	var failures []lrmd.Result
 	for _, id := range snap.Strays {
-		if r := n.resources[id]; r != nil && r.failed != nil && !IsPending(r.Last()) {
-			failures = append(failures, *r.failed)
+		if r := n.resources[id]; r != nil && slices.ContainsFunc(r.latest, isUnrecoveredFailure) && !IsPending(r.Last()) {
+			failures = append(failures, r.latest...)
 		}
 	}
 	return failures

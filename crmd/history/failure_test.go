@@ -72,3 +72,35 @@ func TestRebuiltHistoryOmitsOnlyClearedFailures(t *testing.T) {
 		}
 	}
 }
+
+func TestFailuresAreRestoredAfterCleanRestartOfExecutor(t *testing.T) {
+	type step struct {
+		action string
+		exit   lrmd.ExitCode
+	}
+	for name, c := range map[string]struct {
+		steps []step
+		want  []string
+	}{
+		"healthy":            {[]step{{"start", 0}, {"reload-agent", 0}}, nil},
+		"failed stop":        {[]step{{"start", 0}, {"stop", 1}}, []string{"stop"}},
+		"failed reload":      {[]step{{"start", 0}, {"promote", 0}, {"reload-agent", 1}}, []string{"promote", "reload-agent"}},
+		"repeated reload":    {[]step{{"start", 0}, {"reload-agent", 1}, {"reload-agent", 0}}, nil},
+		"recovered reload":   {[]step{{"start", 0}, {"reload-agent", 1}, {"stop", 0}, {"start", 0}}, nil},
+		"failed departure":   {[]step{{"start", 0}, {"migrate_to", 1}}, []string{"migrate_to"}},
+		"failed arrival":     {[]step{{"monitor", 7}, {"migrate_from", 1}}, []string{"migrate_from"}},
+		"promoted, by probe": {[]step{{"monitor", 8}}, nil},
+	} {
+		n := NewNode("1", "node1")
+		for i, s := range c.steps {
+			n.Add(resultOfDB(s.action, 0, i+1, s.exit), OriginUpdate, nil)
+		}
+		var got []string
+		for _, res := range n.UnrecoveredFailures(lrmd.Snapshot{Strays: []string{"db"}}) {
+			got = append(got, res.Op.Action)
+		}
+		if !slices.Equal(got, c.want) {
+			t.Errorf("%s: the restored results are %q, want %q", name, got, c.want)
+		}
+	}
+}

@@ -44,9 +44,9 @@ type Resource struct {
 	probeInconclusive bool
 	// The probed field is true once any result has shown whether the resource is active.
 	probed bool
-	// The field failed holds the result of the last one-shot operation, if that operation tried to change the
-	// resource's state and did not succeed.
-	failed *lrmd.Result
+	// The field latest holds the last result that shows the resource's state, and then the result of the last reload
+	// that has followed it, if any. See [Node.UnrecoveredFailures].
+	latest []lrmd.Result
 	// The managed field is set if the cluster was in control of the resource when its history was erased.
 	managed bool
 	// sequenceFloor is the highest sequence number that was seen in the CIB.
@@ -208,9 +208,9 @@ func (n *Node) Add(res lrmd.Result, origin Origin, meta *Metadata) []*etree.Elem
 	if res.Status == lrmd.StatusPending {
 		return records
 	}
+	r.remember(res)
 	if op.ShowsState() {
 		r.probed = true
-		r.rememberIfFailed(res)
 		n.DropUnconfirmed(op.Resource)
 	}
 	ok := res.Status == lrmd.StatusDone && res.ExitCode == 0
