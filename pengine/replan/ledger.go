@@ -141,6 +141,7 @@ func (l *Ledger) Show(cib *etree.Element) *etree.Element {
 		} else {
 			a.restoreHistoryEntry(cib)
 			a.hideArrival(cib)
+			a.markPromotion(cib)
 		}
 	}
 	return cib
@@ -192,6 +193,14 @@ func (a *trackedAction) restoreHistoryEntry(cib *etree.Element) {
 		h.InsertChildAt(at, document.Clone(a.previousEntry))
 	} else if document.Child(h, "lrm_rsc_op") == nil {
 		h.Parent().RemoveChild(h)
+	}
+}
+
+// markPromotion tells the scheduler that a hidden action is a promotion. If the promoted role loses a ticket with
+// loss-policy=fence, the node must be fenced without waiting for the promotion to end.
+func (a *trackedAction) markPromotion(cib *etree.Element) {
+	if h := historyOf(cib, a.src); h != nil && a.src.Operation == "promote" {
+		document.Set(h, status.PromotingAttr, "true")
 	}
 }
 

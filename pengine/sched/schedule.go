@@ -141,6 +141,7 @@ func runStages(
 		s.replanAfterStopOfFailed,
 		s.routeActions,
 		s.keepFormerOrders,
+		s.skipUnreachableDependents,
 		s.makeGraph,
 		s.recheckAfterHolds,
 	} {

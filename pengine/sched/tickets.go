@@ -115,7 +115,7 @@ func (r *rsc) applyTicket(t *ticketRef) {
 		}
 	case t.loss == lossStop, t.loss == lossDemote && t.role != status.RolePromoted:
 		r.banForTicket(why)
-	case t.loss == lossFence && roleMatches:
+	case t.loss == lossFence && (roleMatches || t.role == status.RolePromoted && r.isBetweenRoles()):
 		r.banForTicket(why)
 		if len(t.ticket.State) == 0 && r.s.c.IsRunByQuorate() {
 			return // do not fence: the ticket's state is unknown, and the ticket was not revoked
@@ -127,6 +127,12 @@ func (r *rsc) applyTicket(t *ticketRef) {
 		r.Clear(status.Managed)
 		r.Set(status.Blocked)
 	}
+}
+
+// isBetweenRoles reports whether an instance may be promoted although its role says otherwise. That is the case during
+// a promotion, and between a failed demotion and a successful stop.
+func (r *rsc) isBetweenRoles() bool {
+	return r.Is(status.PromotionHidden) || r.Is(status.DemoteFailed) && r.s.c.IsRunByQuorate()
 }
 
 // banForTicket bans a primitive from all nodes because a ticket that the primitive needs is not held. In a Quorate

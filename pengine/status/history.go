@@ -71,6 +71,9 @@ func (c *Cluster) unpackResourceHistory(n *Node, e *etree.Element) *Resource {
 	if r.Role > RoleStarted && showsFailedDemotion(ops) {
 		r.Set(DemoteFailed)
 	}
+	if document.Get(e, PromotingAttr) != "" {
+		r.Set(PromotionHidden)
+	}
 	start, stop := findLastStartAndStop(ops)
 	c.recordRecurringOps(n, r, start, stop, ops)
 	c.applyState(r, n, onFail)

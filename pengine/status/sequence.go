@@ -46,6 +46,10 @@ const (
 	runAttr = "op-run"
 )
 
+// PromotingAttr marks the lrm_resource element of an instance whose running promotion was removed from the scheduler's
+// input. The attribute never appears in the live CIB.
+const PromotingAttr = "promoting"
+
 // IsRunByQuorate reports whether the CIB comes from a Quorate cluster rather than from Pacemaker. The
 // scheduler applies Quorate's additional safety rules only to such a CIB. For any other CIB, it makes
 // the same decisions as Pacemaker.

@@ -1,0 +1,67 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package sched_test
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/transition/graph"
+)
+
+func fencesNode(g *graph.Graph, node string) bool {
+	return slices.ContainsFunc(g.Synapses, func(s *graph.Synapse) bool {
+		return s.Actions[0].Operation == "stonith" && s.Actions[0].OnNode == node
+	})
+}
+
+// This test checks that loss-policy=fence applies to an instance that may still be promoted.
+func TestRevocationFencesInstanceThatMayBePromoted(t *testing.T) {
+	const (
+		direct = "ticket t c T rsc-role=Promoted loss-policy=fence"
+		set    = `xml constraints <rsc_ticket id="t" ticket="T" loss-policy="fence"><resource_set id="s" role="Promoted"><resource_ref id="c"/></resource_set></rsc_ticket>`
+		tag    = `xml configuration <tags><tag id="x"><obj_ref id="c"/></tag></tags>` + "\nticket t x T rsc-role=Promoted loss-policy=fence"
+	)
+	for form, constraint := range map[string]string{"direct": direct, "set": set, "tag": tag} {
+		for name, results := range map[string][]string{
+			"control":          nil,
+			"failed monitor":   {"db_monitor_11000@n1=1"},
+			"failed promoted":  {"db_monitor_11000@n1=9"},
+			"failed promotion": {"db_promote_0@n1=1"},
+			"failed demotion":  {"db_demote_0@n1=1"},
+			"demotion rc 8":    {"db_demote_0@n1=8"},
+		} {
+			t.Run(form+"/"+name, func(t *testing.T) {
+				root := settledStack(t, promotableDB+"granted T true\n"+constraint)
+				document.Set(document.ByID(root, "ticket_state", "T"), "granted", "false")
+				g := afterResults(t, root, results...).Result.Graph
+				if !fencesNode(g, "n1") || fencesNode(g, "n2") {
+					t.Errorf("n1 alone must be fenced; the steps are %q", stackSteps(g))
+				}
+			})
+		}
+	}
+}
+
+// This test checks that a revoked ticket stops its resource in a partition without quorum, whatever kind of
+// dependent the lost node may be running.
+func TestRevocationWithoutQuorumIgnoresLostDependent(t *testing.T) {
+	for name, dependent := range map[string]string{
+		"control":   "clone b\n  primitive bp\n",
+		"primitive": "primitive b\nlocation lb b n3 100\n",
+		"group":     "group b\n  primitive b1\n  primitive b2\nlocation lb b n3 100\n",
+	} {
+		t.Run(name, func(t *testing.T) {
+			root := settledStack(t, "option no-quorum-policy=freeze\nnode n3\nprimitive c\nlocation l c n2 100\n"+dependent+
+				"granted T true\norder o c b\nticket t c T")
+			loseNodeAndQuorum(root, "n3")
+			document.Set(document.ByID(root, "ticket_state", "T"), "granted", "false")
+			res := afterResults(t, root).Result
+			if steps := runnableSteps(res.Graph); !slices.Contains(steps, "stop c on n2") {
+				t.Errorf("c is not stopped: %q, warnings %q", steps, res.Warnings)
+			}
+		})
+	}
+}
