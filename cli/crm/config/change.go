@@ -70,6 +70,9 @@ func (c *Config) leaveGroup(g grammar.Object, rsc string) error {
 		return fmt.Errorf("%s is the last member of group %s; delete the group instead", rsc, g.ID)
 	}
 	c.section("resources", true).AddChild(e)
+	for parent := g.Element; grammar.IsResource(parent); parent = parent.Parent() {
+		c.noteLostRestrictions(parent, []string{rsc})
+	}
 	return nil
 }
 

@@ -6,11 +6,14 @@ package config
 import (
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/beevik/etree"
 
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cib/rule"
 	"github.com/quorate/quorate/cli/crm/grammar"
+	"github.com/quorate/quorate/internal/value"
 )
 
 // inheritConstraints transfers the constraints of a group or clone to all of its members. It changes each
@@ -58,6 +61,27 @@ func (c *Config) inheritTags(from string, members []string) {
 			if ref != nil && document.ChildWith(tag, "obj_ref", "id", id) == nil {
 				tag.InsertChildAt(ref.Index(), document.New("obj_ref", "id", id))
 			}
+		}
+	}
+}
+
+// noteLostRestrictions adds a note for each meta attribute of a group or clone that has kept its former members stopped,
+// unpromoted or unmanaged. Meta attributes are not inherited, so the cluster may now act on those members.
+func (c *Config) noteLostRestrictions(parent *etree.Element, members []string) {
+	for _, option := range []struct {
+		name      string
+		restricts func(string) bool
+	}{
+		{"target-role", func(v string) bool {
+			return slices.Contains([]string{"stopped", "unpromoted", "slave"}, strings.ToLower(v))
+		}},
+		{"is-managed", func(v string) bool { managed, valid := value.Bool(v); return valid && !managed }},
+		{"maintenance", value.True},
+	} {
+		_, pair := rule.PrecedenceOf(c.root, parent, "meta_attributes").Source(option.name)
+		if v := document.Get(pair, "value"); option.restricts(v) {
+			c.note("%s=%s of %s stops applying to %s; set it there if you still need it",
+				option.name, v, document.ID(parent), strings.Join(members, ", "))
 		}
 	}
 }

@@ -250,6 +250,7 @@ func (c *Config) Delete(id string) error {
 	for e := o.Element; len(heirs) > 0 && grammar.IsResource(e); e = e.Parent() {
 		c.inheritConstraints(document.ID(e), heirs)
 		c.inheritTags(document.ID(e), heirs)
+		c.noteLostRestrictions(e, heirs)
 	}
 	c.remove(o.Element)
 	return nil
