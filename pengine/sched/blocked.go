@@ -176,11 +176,7 @@ func (s *scheduler) stopsForLackOfQuorum() bool {
 // anyYieldsTicket reports whether any of the resources lacks a ticket and must be stopped or demoted. That is urgent,
 // because another site may be about to start or promote the resource.
 func anyYieldsTicket(list []*rsc) bool {
-	isDue := func(a *action) bool { return !a.is(optional) }
-	return slices.ContainsFunc(list, func(r *rsc) bool {
-		return r.isVariant(status.Primitive) && r.missesTicket() &&
-			(slices.ContainsFunc(r.findTask(taskStop, nil, false), isDue) || slices.ContainsFunc(r.findTask(taskDemote, nil, false), isDue))
-	})
+	return slices.ContainsFunc(list, func(r *rsc) bool { return slices.ContainsFunc(r.actions, (*action).followsTicketLoss) })
 }
 
 func endsRole(task string) bool { return task == taskStop || task == taskDemote }

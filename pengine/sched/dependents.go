@@ -33,7 +33,7 @@ func (s *scheduler) probeBeforeStoppingDependents() {
 			continue
 		}
 		set := sets.find(a.rsc)
-		urgent[set] = urgent[set] || a.rsc.missesTicket()
+		urgent[set] = urgent[set] || a.followsTicketLoss()
 		if !a.rsc.Any(status.Failed | status.IsConnection) {
 			stops[set] = append(stops[set], a)
 		}

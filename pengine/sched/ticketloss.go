@@ -5,61 +5,127 @@ package sched
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// skipUnreachableDependents lets a resource follow the loss of its ticket although a dependent resource may be running
-// on an unreachable node. That dependent cannot be stopped, and waiting for it would keep the resource active while
-// another site starts it. The stops and demotions on the reachable nodes keep their order.
+// This file lets a resource follow the loss of its ticket although a dependent resource may be running on an
+// unreachable node. That dependent cannot be stopped, and waiting for it would keep the resource active while another
+// site starts it. The stops and demotions on the reachable nodes keep their order.
+
+// followsTicketLoss reports whether the action is a required stop or demotion that ends a role for which a ticket is
+// not held. If only the promoted role needs the ticket, the stop of an unpromoted instance does not count.
+func (a *action) followsTicketLoss() bool {
+	r := a.rsc
+	return endsRole(a.task) && !a.is(optional) && r.isVariant(status.Primitive) &&
+		(r.has(lacksTicket) || r.missesTicket() && (a.task == taskDemote || r.Is(status.DemoteFailed)))
+}
+
+// A bypass removes the waits for stops and demotions on unreachable nodes.
+type bypass struct {
+	s           *scheduler
+	unreachable map[*status.Resource]bool // the top-level resources that cannot end a role on some unreachable node
+	stuck       map[*action]bool          // the results of isStuck
+}
+
+// skipUnreachableDependents visits each action that follows the loss of a ticket, and all actions that it waits for.
+// It removes their waits for resources on unreachable nodes.
 func (s *scheduler) skipUnreachableDependents() {
-	if !s.c.IsRunByQuorate() {
-		return
-	}
-	unreachable := map[*rsc]bool{}
 	var todo []*action
 	for _, a := range s.actions {
-		if a.isOutOfReach() {
-			unreachable[a.rsc.top()] = true
-		} else if endsRole(a.task) && a.rsc.isVariant(status.Primitive) && a.rsc.missesTicket() && a.belongsInGraph() {
+		if a.followsTicketLoss() && a.belongsInGraph() {
 			todo = append(todo, a)
 		}
 	}
-	if len(unreachable) == 0 {
+	if len(todo) == 0 || !s.c.IsRunByQuorate() {
 		return
 	}
-	for seen := map[*action]bool{}; len(todo) > 0; todo = todo[1:] {
+	b := bypass{s: s, unreachable: map[*status.Resource]bool{}, stuck: map[*action]bool{}}
+	for _, a := range s.actions {
+		if endsRole(a.task) && !a.is(optional) && a.rsc.isVariant(status.Primitive) && s.isBeyondReach(a.node) && b.isStuck(a) {
+			b.unreachable[a.rsc.Top(true)] = true
+		}
+	}
+	for seen := map[*action]bool{}; len(todo) > 0 && len(b.unreachable) > 0; todo = todo[1:] {
 		if a := todo[0]; !seen[a] {
 			seen[a] = true
-			todo = append(todo, s.bypassUnreachableInputs(a, unreachable)...)
+			todo = append(todo, b.rewire(a)...)
 		}
 	}
 }
 
-// bypassUnreachableInputs removes the inputs of a that cannot run because they end a role of one of the given top-level
-// resources. The action waits for the predecessors of those inputs instead. The method returns the inputs that can run.
-func (s *scheduler) bypassUnreachableInputs(a *action, unreachable map[*rsc]bool) (inputs []*action) {
-	bypassed := map[*action]bool{}
+// isBeyondReach reports whether a node has not joined, or is lost and cannot be fenced yet. A remote or guest node is
+// also beyond reach if the node that runs its connection or container is.
+func (s *scheduler) isBeyondReach(n *node) bool {
+	for seen := map[*node]bool{}; n != nil && !seen[n]; {
+		if n.Pending && !n.Remote || n.Unclean && s.c.Options.FencingEnabled && !s.c.CanFence(n) {
+			return true
+		}
+		switch seen[n] = true; {
+		case n.IsGuest():
+			n = n.Connection.Launcher.CurrentNode()
+		case n.Connection != nil:
+			n = n.Connection.CurrentNode()
+		}
+	}
+	return false
+}
+
+// isStuck reports whether an action cannot run, or waits for one that cannot run.
+func (b bypass) isStuck(a *action) bool {
+	stuck, known := b.stuck[a]
+	if !known {
+		b.stuck[a] = false // The search must end at a cycle.
+		stuck = !a.belongsInGraph() ||
+			slices.ContainsFunc(a.before, func(in *orderingEdge) bool { return b.s.wouldWait(a, in) && b.isStuck(in.action) })
+		b.stuck[a] = stuck
+	}
+	return stuck
+}
+
+// rewire makes an action wait for the predecessors of its unreachable inputs instead of those inputs. It returns the
+// stops, demotions and related actions that the action still waits for.
+func (b bypass) rewire(a *action) (inputs []*action) {
+	skipped := map[*action]bool{}
 	for i := 0; i < len(a.before); i++ { // the loop body appends to the list
 		in := a.before[i]
 		switch first := in.action; {
-		case !s.wouldWait(a, in):
-		case first.belongsInGraph():
-			inputs = append(inputs, first)
-		case first.rsc != nil && unreachable[first.rsc.top()] && first.isPartOfEnding():
+		case !b.s.wouldWait(a, in):
+		case b.isUnreachable(first):
 			in.rel = 0
-			if bypassed[first] {
-				continue
+			if !skipped[first] {
+				skipped[first] = true
+				b.inheritInputs(a, first)
 			}
-			bypassed[first] = true
-			for _, earlier := range first.before {
-				if s.wouldWait(first, earlier) {
-					a.before = append(a.before, s.newEdge(earlier.action, relOrdered|relUnrunnableFirstBlocks))
-				}
-			}
+		case first.isPartOfEnding() && first.belongsInGraph():
+			inputs = append(inputs, first)
 		}
 	}
 	return inputs
+}
+
+// inheritInputs makes an action wait for the stops, demotions and related actions that precede a skipped input. It
+// does not inherit the wait for a fencing or for a new connection.
+func (b bypass) inheritInputs(a, skipped *action) {
+	for _, in := range skipped.before {
+		if b.s.wouldWait(skipped, in) && (in.action.isPartOfEnding() || !b.isStuck(in.action)) {
+			a.before = append(a.before, b.s.newEdge(in.action, relOrdered|relUnrunnableFirstBlocks))
+		}
+	}
+}
+
+// isUnreachable reports whether an action will not run because it ends a role on an unreachable node, or because it marks
+// the end of that role in a group, clone or bundle. Such an action must never be made to run, since the resource could
+// then start elsewhere.
+func (b bypass) isUnreachable(a *action) bool {
+	if !a.isPartOfEnding() || !b.unreachable[a.rsc.Top(true)] || !b.isStuck(a) {
+		return false
+	}
+	if a.node != nil && !a.rsc.isVariant(status.Group) {
+		return b.s.isBeyondReach(a.node)
+	}
+	return !a.belongsInGraph() || a.task == taskStopped || a.task == taskDemoted || strings.Contains(a.key, "post_notify")
 }
 
 // wouldWait is like [scheduler.isRequiredInput], but does not change the ordering.
@@ -70,5 +136,5 @@ func (s *scheduler) wouldWait(a *action, in *orderingEdge) bool {
 
 // isPartOfEnding reports whether the action is a stop or demotion, marks the end of one, or is a notification about one.
 func (a *action) isPartOfEnding() bool {
-	return slices.Contains([]string{taskStop, taskStopped, taskDemote, taskDemoted}, instanceTask(a))
+	return a.rsc != nil && slices.Contains([]string{taskStop, taskStopped, taskDemote, taskDemoted}, instanceTask(a))
 }

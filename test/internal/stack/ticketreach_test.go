@@ -1,0 +1,136 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package stack
+
+import (
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/beevik/etree"
+
+	"github.com/quorate/quorate/cib/document"
+)
+
+func bindTicketToPromotedRole(root *etree.Element) {
+	document.Set(document.ByID(root, "rsc_ticket", "ticket-db"), "rsc-role", "Promoted")
+	document.Unset(document.ByID(root, "op", "db-promoted"), "on-fail")
+	document.Unset(document.ByID(root, "op", "db-monitor"), "on-fail")
+}
+
+// This test revokes a ticket while the node of a dependent resource is lost. The ticket's resource must stop long
+// before that node returns.
+func TestRevocationStopsResourceWhoseDependentIsBehindLostNode(t *testing.T) {
+	for name, dependent := range map[string]string{
+		"control": "resource name=app after=db prefer=node3\n",
+		"guest":   "resource name=box guest=inner prefer=node3\nresource name=app after=db prefer=inner\n",
+	} {
+		for _, policy := range []string{"freeze", "stop"} {
+			t.Run(name+"/"+policy, func(t *testing.T) {
+				trace, failure := variant{
+					text: "cluster nodes=3 no-quorum-policy=" + policy + "\nresource name=db prefer=node1 ticket=stop\n" + dependent +
+						"ticket\npower-off node=node2 for=400s\npower-off node=node3 for=400s after=30s\n" +
+						"ticket revoke=1 via=node1 after=20s\nwrite via=node1 after=200s\n",
+				}.play(t, 1)
+				_, rest, _ := strings.Cut(trace, "STEP power-off")
+				rest, _, _ = strings.Cut(rest, "STEP write")
+				if stopped := strings.Contains(rest, "result of db stop"); !stopped || failure != nil {
+					t.Errorf("stopped within 200 s: %t, checker: %v", stopped, failure)
+				}
+			})
+		}
+	}
+}
+
+// This test disturbs a slow role change, and then revokes the ticket. The node must be fenced at once.
+func TestRevocationFencesBetweenRolesAfterDisturbance(t *testing.T) {
+	const failed = "fail-action resource=db action=demote how=error times=1\n"
+	for name, c := range map[string]struct{ options, steps, on string }{
+		"promotion":       {"promote=100s", "", "promote"},
+		"demotion":        {"demote=100s", "disable resource=db for=300s\n", "demote"},
+		"failed demotion": {"stop=100s", failed + "disable resource=db for=300s\n", "stop"},
+	} {
+		for kind, step := range map[string]string{
+			"control": "write", "refresh": "refresh resource=db", "cleanup": "cleanup resource=db", "dc": "kill node=dc daemon=crmd",
+			"crmd": "kill node=it daemon=crmd", "lrmd": "kill node=it daemon=lrmd", "restart": "restart-lrmd node=it",
+		} {
+			t.Run(name+"/"+kind, func(t *testing.T) {
+				trace, failure := variant{
+					text: "cluster nodes=3\nresource name=db kind=promotable max=1 ticket=fence " + c.options + "\nticket\n" + c.steps +
+						step + " on=" + c.on + " after=3s\nticket revoke=1 after=15s\n",
+					edit: bindTicketToPromotedRole,
+				}.play(t, 1)
+				_, after, _ := strings.Cut(trace, "STEP ticket revoke")
+				before, _, fenced := strings.Cut(after, "the fence agent starts")
+				if late := regexp.MustCompile(`result of db (promote|demote|stop)`).MatchString(before); failure != nil || !fenced || late {
+					t.Errorf("fenced: %t, late: %t, checker: %v", fenced, late, failure)
+				}
+			})
+		}
+	}
+}
+
+// This test revokes a ticket long after a failed demotion on node2 was recovered. The promoted role has moved to
+// node3, so node2 must not be fenced.
+func TestRevocationSparesInstanceWithOldFailedDemotion(t *testing.T) {
+	const (
+		failed = "fail-action resource=db action=demote how=error times=1\n"
+		move   = "move resource=db to=node3\n"
+		reload = "set resource=db reload=1\n"
+		newDC  = "kill node=dc daemon=crmd after=2s\n"
+	)
+	for name, steps := range map[string]string{
+		"control":                 failed + move + "write\n",
+		"control without failure": move + reload + newDC,
+		"reload":                  failed + move + reload + "write after=2s\n",
+		"reload and new DC":       failed + move + reload + newDC,
+		"restart":                 failed + move + "restart-lrmd node=node2\n",
+		"crash":                   failed + move + "kill daemon=lrmd node=node2\n",
+	} {
+		t.Run(name, func(t *testing.T) {
+			trace, failure := variant{
+				text: "cluster nodes=3\nresource name=db kind=promotable reload-agent=15s ticket=fence\nticket\nmove resource=db to=node2\n" +
+					steps + "ticket revoke=1 after=5s\n",
+				edit: bindTicketToPromotedRole,
+			}.play(t, 1)
+			if fenced := regexp.MustCompile(`the fence agent starts.*node2`).MatchString(trace); fenced || failure != nil {
+				t.Errorf("node2 was fenced: %t, checker: %v", fenced, failure)
+			}
+		})
+	}
+}
+
+// This test disables a clone at a site that has never held the ticket for the promoted role. Meanwhile, the node
+// of a dependent resource is unreachable. The dependent must stop before the clone does.
+func TestDisablingKeepsOrderAtSiteWithoutTicket(t *testing.T) {
+	for name, ticket := range map[string]string{"control": "ticket\n", "never granted": ""} {
+		for moment, steps := range map[string]string{
+			"no fault": "disable resource=db for=100s\n",
+			"restart":  "kill node=node3 daemon=crmd for=2s\ndisable resource=db for=100s after=500ms\n",
+			"split": "power-off node=node2 for=300s\npartition node=node3 for=200s after=20s\n" +
+				"disable resource=db via=node1 for=300s after=20s\n",
+		} {
+			t.Run(name+"/"+moment, func(t *testing.T) {
+				// The checker expects a dependent to follow a promotion, so it cannot judge an order that follows the start.
+				trace, _ := variant{
+					text: "cluster nodes=3 no-quorum-policy=freeze\nresource name=db kind=promotable max=2 ticket=demote\n" +
+						"resource name=app after=db prefer=node3 stop=60s\n" + ticket + steps,
+					edit: func(root *etree.Element) {
+						bindTicketToPromotedRole(root)
+						order := root.FindElement("//rsc_order")
+						document.Set(order, "first-action", "start")
+						document.Add(order.Parent(), "rsc_location", "id", "away", "rsc", document.Get(order, "first"),
+							"node", "node3", "score", "-INFINITY")
+					},
+				}.play(t, 1)
+				rest := trace[strings.LastIndex(trace, "STEP "):]
+				before, _, stopped := strings.Cut(rest, "result of app stop")
+				before, _, _ = strings.Cut(before, "the fence agent starts")
+				if early := strings.Contains(before, "result of db stop"); early || !stopped && moment != "split" {
+					t.Errorf("db stopped first: %t, app stopped: %t", early, stopped)
+				}
+			})
+		}
+	}
+}
