@@ -14,6 +14,7 @@ import (
 
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cib/rule"
+	"github.com/quorate/quorate/internal/pattern"
 )
 
 // Levels returns the devices to try for a target, level by level. If fencing-topology has no levels for the
@@ -93,7 +94,7 @@ func findDevices(devices []Device, ids []string) (level []Device, complete bool)
 
 // patternOf compiles the target-pattern of a level. A missing pattern is not an error.
 func patternOf(l *etree.Element) (*regexp.Regexp, error) {
-	return regexp.Compile("(?i)" + document.Get(l, "target-pattern"))
+	return pattern.CompileFold(document.Get(l, "target-pattern"))
 }
 
 // levelsWithInvalidPatterns returns the device IDs of each level whose target-pattern cannot be compiled.

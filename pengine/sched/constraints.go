@@ -4,7 +4,6 @@
 package sched
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 
@@ -12,6 +11,7 @@ import (
 
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cib/rule"
+	"github.com/quorate/quorate/internal/pattern"
 	"github.com/quorate/quorate/internal/value"
 	"github.com/quorate/quorate/pengine/status"
 )
@@ -312,8 +312,8 @@ func (s *scheduler) unpackLocation(e *etree.Element) {
 	if id, has := document.Lookup(x, "rsc"); has {
 		s.addLocation(x, s.resource(id), optionalAttr{}, optionalAttr{}, nil)
 	}
-	if pattern, has := document.Lookup(x, "rsc-pattern"); has {
-		s.addPatternLocation(x, pattern)
+	if expr, has := document.Lookup(x, "rsc-pattern"); has {
+		s.addPatternLocation(x, expr)
 	}
 }
 
@@ -323,11 +323,11 @@ type optionalAttr struct {
 	has   bool
 }
 
-func (s *scheduler) addPatternLocation(e *etree.Element, pattern string) {
-	pattern, invert := strings.CutPrefix(pattern, "!")
-	re, err := regexp.CompilePOSIX(pattern)
+func (s *scheduler) addPatternLocation(e *etree.Element, expr string) {
+	expr, invert := strings.CutPrefix(expr, "!")
+	re, err := pattern.Compile(expr)
 	if err != nil {
-		s.errorf("ignoring constraint '" + document.ID(e) + "' because rsc-pattern has invalid value '" + pattern + "'")
+		s.errorf("ignoring constraint '" + document.ID(e) + "' because rsc-pattern has invalid value '" + expr + "'")
 		return
 	}
 	for _, r := range s.rscs {
