@@ -42,7 +42,7 @@ type Options struct {
 	HostList     []string
 	// HostCheck is the value of pcmk_host_check. If that parameter is not set, the field is normally empty.
 	// However, the field defaults to [StaticList] if the device has a host list or host map without any valid
-	// node. See [Options.Check].
+	// node. Such a host list also turns [StatusCheck] into [StaticList]. See [Options.Check].
 	HostCheck HostCheck
 	DelayMax  time.Duration
 	// ActionLimit is how many actions can run on the device at once, or -1 for no limit.
@@ -109,9 +109,14 @@ func (o *Options) parseTargets(params map[string]string, bad func(name string)) 
 	default:
 		bad("pcmk_host_check")
 	}
+	isUnreadable := hostList != "" && len(o.HostList) == 0
+	if isUnreadable {
+		bad("pcmk_host_list")
+	}
 	// If the host list or host map is set but contains no valid node, do not let the device fence any node. Treating
 	// the device as unrestricted would be unsafe, because it might switch off the same machine for every target.
-	if o.HostCheck == "" && len(o.HostList)+len(o.HostMap) == 0 && strings.TrimSpace(hostList+hostMap) != "" {
+	if o.HostCheck == StatusCheck && isUnreadable ||
+		o.HostCheck == "" && len(o.HostList)+len(o.HostMap) == 0 && strings.TrimSpace(hostList+hostMap) != "" {
 		o.HostCheck = StaticList
 	}
 }
@@ -163,7 +168,8 @@ func (o *Options) parseDelayBase(v string) bool {
 	o.delays = map[string]time.Duration{}
 	for node, text := range m {
 		d, good := value.Duration(text)
-		ok = ok && good
+		// A duration may have trailing text. In "node1:0s,node2:10s", that text would hide the second delay.
+		ok = ok && good && !strings.ContainsAny(text, ":=")
 		o.delays[node] = d
 	}
 	return ok

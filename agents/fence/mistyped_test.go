@@ -1,0 +1,31 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package fence
+
+import (
+	"testing"
+	"time"
+)
+
+// A list of delays with commas must either work or draw a warning.
+func TestDelaysSeparatedByCommasAreNotDroppedSilently(t *testing.T) {
+	for title, value := range map[string]string{"control": "node1:0s;node2:10s", "fault": "node1:0s,node2:10s"} {
+		t.Run(title, func(t *testing.T) {
+			o, err := ParseOptions(map[string]string{"pcmk_delay_base": value})
+			if base, _ := o.Delay("reboot", "node2"); err == nil && base != 10*time.Second {
+				t.Errorf("node2 has the delay %v, and there is no warning", base)
+			}
+		})
+	}
+}
+
+// A status query says nothing about which node a single-machine device switches, so it must not replace a host list.
+func TestUnreadableHostListExcludesEveryNode(t *testing.T) {
+	for _, check := range []string{"", "status", "static-list"} {
+		o, err := ParseOptions(map[string]string{"pcmk_host_list": "[node1]", "pcmk_host_check": check})
+		if err == nil || !o.Excludes("node3") {
+			t.Errorf("with pcmk_host_check=%q, the error is %v, and node3 is excluded: %t", check, err, o.Excludes("node3"))
+		}
+	}
+}
