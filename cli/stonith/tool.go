@@ -280,11 +280,14 @@ func codeOf(cause fencing.Cause) exit.Code {
 func (o *options) fencedRecently(ctx context.Context, c crmd.Controller, action string) (bool, error) {
 	events, err := c.FenceHistory(ctx, o.arg)
 	for _, e := range events {
-		if e.State == "success" && (e.Action == "on") != (action == "on") {
-			break // the node's power state was reversed later, so older events no longer apply
-		}
-		if e.State == "success" && e.Action == action && time.Since(e.Completed) < o.tolerance {
-			return true, nil
+		switch {
+		case e.State != "success":
+		case e.Action == action:
+			// The time comes from the DC's clock. If it is in the future, the age of the event is unknown.
+			age := time.Since(e.Completed)
+			return age >= 0 && age < o.tolerance, err
+		case action != "reboot" || e.Action == "on":
+			return false, err // This event may have reversed the older ones.
 		}
 	}
 	return false, err
