@@ -196,7 +196,7 @@ func (a *trackedAction) restoreHistoryEntry(cib *etree.Element) {
 	}
 }
 
-// markPromotion tells the scheduler that a hidden action is a promotion. If the promoted role loses a ticket with
+// markPromotion records in the history that a hidden action is a promotion. If the promoted role loses a ticket with
 // loss-policy=fence, the node must be fenced without waiting for the promotion to end.
 func (a *trackedAction) markPromotion(cib *etree.Element) {
 	if h := historyOf(cib, a.src); h != nil && a.src.Operation == "promote" {

@@ -15,7 +15,7 @@ import (
 // site starts it. The stops and demotions on the reachable nodes keep their order.
 
 // followsTicketLoss reports whether the action is a required stop or demotion that ends a role for which a ticket is
-// not held. If only the promoted role needs the ticket, the stop of an unpromoted instance does not count.
+// not held. If only the promoted role needs the ticket, the result is false for the stop of an unpromoted instance.
 func (a *action) followsTicketLoss() bool {
 	r := a.rsc
 	return endsRole(a.task) && !a.is(optional) && r.isVariant(status.Primitive) &&
