@@ -2,7 +2,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 
 // Package pattern compiles the regular expressions in a cluster's configuration. They are written for the GNU C
-// library, which adds a few escapes to the POSIX extended syntax. Go would read some of those escapes as literal
+// library, which adds a few forms to the POSIX extended syntax. Go would read some of them as literal
 // characters, and the expression would then match nothing.
 package pattern
 
@@ -30,7 +30,8 @@ func CompileFold(expr string) (*regexp.Regexp, error) {
 	return regexp.Compile("(?i)" + translate(expr))
 }
 
-// translate replaces the GNU anchors with those of Go, which has one anchor for both ends of a word.
+// translate replaces the GNU anchors with those of Go, which has one anchor for both ends of a word. It also adds the
+// missing minimum to an interval such as {,2}.
 func translate(expr string) string {
-	return strings.NewReplacer(`\\`, `\\`, `\<`, `\b`, `\>`, `\b`, "\\`", `^`, `\'`, `$`).Replace(expr)
+	return strings.NewReplacer(`\\`, `\\`, `\<`, `\b`, `\>`, `\b`, "\\`", `^`, `\'`, `$`, `\{`, `\{`, `{,`, `{0,`).Replace(expr)
 }

@@ -16,6 +16,8 @@ func TestCompileFindsLongestMatch(t *testing.T) {
 		{`db-\w+`, "db-main", "db-main"},
 		{`db2**`, "db22", "db22"},
 		{`a\\<`, `a\<`, `a\<`},
+		{`db[0-9]{,2}`, "db123", "db12"},
+		{`db\{,2}`, "db{,2}", "db{,2}"},
 		{`DB`, "db", ""},
 	} {
 		re, err := Compile(c.expr)

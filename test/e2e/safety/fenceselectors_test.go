@@ -40,6 +40,7 @@ func TestLevelSelectorsCutBothSupplies(t *testing.T) {
 	for title, commands := range map[string][]string{
 		"pattern":         {"stonith_admin -r @^node3$ -i 1 -v strip-a -v strip-b"},
 		"word boundaries": {`stonith_admin -r @\<node3\> -i 1 -v strip-a -v strip-b`},
+		"open interval":   {"stonith_admin -r @^node[3-9]{,2}$ -i 1 -v strip-a -v strip-b"},
 		"mixed case":      {"stonith_admin -r NODE3 -i 1 -v strip-a", "stonith_admin -r node3 -i 1 -v strip-b"},
 		"attribute":       {"crm_attribute -N node3 -n rack -v 1", "stonith_admin -r rack=1 -i 2 -v strip-a,strip-b"},
 	} {

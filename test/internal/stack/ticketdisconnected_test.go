@@ -1,0 +1,93 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package stack
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/beevik/etree"
+
+	"github.com/quorate/quorate/cib/document"
+)
+
+// checkStopFollowsRevocation checks that db stops between the revocation and the scenario's last step, which is a write.
+func checkStopFollowsRevocation(t *testing.T, v variant) {
+	t.Helper()
+	v.text += "ticket revoke=1 via=node1 after=60s\nwrite via=node1 after=200s\n"
+	trace, failure := v.play(t, 1)
+	_, rest, _ := strings.Cut(trace, "result of db start")
+	rest, _, _ = strings.Cut(rest, "STEP write")
+	if stopped := strings.Contains(rest, "result of db stop"); !stopped || failure != nil {
+		t.Errorf("db stopped within 200 s of the revocation: %t, checker: %v", stopped, failure)
+	}
+}
+
+// This test revokes a ticket in a partition without quorum. The dependent resource runs on a remote node whose
+// connection was on node3. The ticket's resource must stop whether or not node3 was fenced before quorum was lost.
+func TestRevocationStopsResourceWhoseDependentIsDisconnected(t *testing.T) {
+	for name, steps := range map[string]string{
+		"control without fencing":    "power-off node=node2 for=600s\npower-off node=node3 for=600s after=30s\n",
+		"control after reconnection": "power-off node=node3 for=600s\npower-off node=node2 for=600s after=30s\n",
+		"loss during fencing":        "power-off node=node3 for=600s\npower-off node=node2 for=600s on=fence\n",
+		"manual fencing": "power-off node=node2 for=600s\npower-off node=node3 for=600s after=30s\n" +
+			"fence node=node3 action=off via=node1 after=20s\n",
+	} {
+		for _, policy := range []string{"freeze", "stop"} {
+			t.Run(name+"/"+policy, func(t *testing.T) {
+				checkStopFollowsRevocation(t, variant{
+					text: "cluster nodes=3 no-quorum-policy=" + policy + "\nremote\n" +
+						"resource name=db prefer=node1 ticket=stop\nresource name=app after=db prefer=far\nticket\n" + steps,
+					edit: func(root *etree.Element) {
+						constraints := document.Section(root, "constraints")
+						document.Add(constraints, "rsc_location", "id", "far-first", "rsc", "far", "node", "node3", "score", "200")
+						document.Add(constraints, "rsc_location", "id", "far-second", "rsc", "far", "node", "node2", "score", "100")
+					},
+				})
+			})
+		}
+	}
+}
+
+// This test revokes a ticket while the node of a dependent resource is lost and cannot be fenced. The ticket's resource
+// must also stop if the order constraint names only the two stops.
+func TestRevocationStopsResourceWithStopOnlyOrder(t *testing.T) {
+	for _, name := range []string{"control", "stop only"} {
+		for place, dependent := range map[string]string{
+			"node":  "resource name=app after=db prefer=node3\n",
+			"guest": "resource name=box guest=inner prefer=node3\nresource name=app after=db prefer=inner\n",
+		} {
+			for _, policy := range []string{"freeze", "stop"} {
+				t.Run(name+"/"+place+"/"+policy, func(t *testing.T) {
+					checkStopFollowsRevocation(t, variant{
+						text: "cluster nodes=3 no-quorum-policy=" + policy + "\nresource name=db prefer=node1 ticket=stop\n" + dependent +
+							"ticket\npower-off node=node2 for=600s\npower-off node=node3 for=600s after=30s\n",
+						edit: func(root *etree.Element) {
+							if name == "control" {
+								return
+							}
+							order := root.FindElement("//rsc_order")
+							document.Set(order, "symmetrical", "false")
+							document.Add(order.Parent(), "rsc_order", "id", "stops", "first", "app", "first-action", "stop",
+								"then", "db", "then-action", "stop", "symmetrical", "false")
+						},
+					})
+				})
+			}
+		}
+	}
+}
+
+// This test revokes a ticket, and the stop of a dependent resource then fails with on-fail=block. The ticket's resource
+// must stop, because another site may start it.
+func TestRevocationStopsResourceWhoseDependentIsBlocked(t *testing.T) {
+	for name, fault := range map[string]string{"control": "", "failed stop": "fail-action resource=app action=stop how=error times=1\n"} {
+		t.Run(name, func(t *testing.T) {
+			checkStopFollowsRevocation(t, variant{
+				text: "cluster nodes=3\nresource name=db prefer=node1 ticket=stop\n" +
+					"resource name=app after=db prefer=node3 on-fail=block on-fail-of=stop\nticket\n" + fault,
+			})
+		})
+	}
+}
