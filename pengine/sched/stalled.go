@@ -156,10 +156,26 @@ func (f causeFinder) causeOfOmission(a *action) string {
 			return cause
 		}
 	}
-	if b := a.blockedBy; b != nil && b.isOutOfReach() && a.rsc != nil && b.rsc.top() != a.rsc.top() {
-		return "the " + b.describe() + " cannot run"
+	if b := a.blockedBy; b != nil && b.rsc != nil && a.rsc != nil && b.rsc.top() != a.rsc.top() {
+		parts := b.primitiveActions()
+		if at := slices.IndexFunc(parts, (*action).isOutOfReach); at >= 0 {
+			return "the " + parts[at].describe() + " cannot run"
+		}
 	}
 	return ""
+}
+
+// primitiveActions returns the actions of primitives that an action of a group, clone or bundle stands for. The action of a
+// primitive stands for itself.
+func (a *action) primitiveActions() []*action {
+	if a.rsc.isVariant(status.Primitive) {
+		return []*action{a}
+	}
+	var list []*action
+	for _, p := range a.rsc.primitives() {
+		list = append(list, p.findTask(primitiveTask(p, instanceTask(a)), nil, false)...)
+	}
+	return list
 }
 
 // ownObstacle checks whether an action cannot run because of the state of its own resource or node. If so, found is
@@ -207,9 +223,7 @@ func (a *action) obstacles() []*action {
 	}
 	var list []*action
 	if a.rsc != nil && a.rsc.Variant != status.Primitive {
-		for _, p := range a.rsc.primitives() {
-			list = append(list, p.findTask(primitiveTask(p, instanceTask(a)), nil, false)...)
-		}
+		list = a.primitiveActions()
 	}
 	for _, in := range a.before {
 		if in.rel&(relUnrunnableFirstBlocks|relMinRunnable) != 0 {

@@ -168,6 +168,10 @@ func sweepTicketsAndQuorum(t *testing.T, seed uint64) (text string, w *sweepWorl
 			}
 			task, role := []string{"", "start", "promote"}, []string{"", "Started", "Promoted"}
 			text += fmt.Sprintf("order o%s%s %[1]s %[2]s first-action=%s then-action=%s\n", first.id, top.id, task[o.firstRole], task[o.thenRole])
+			if ending := []string{"", "stop", "demote"}; seed%3 == 0 {
+				text += fmt.Sprintf("order e%s%s %[1]s %[2]s first-action=%s then-action=%s symmetrical=false\n",
+					top.id, first.id, ending[o.thenRole], ending[o.firstRole])
+			}
 			if w.rng.IntN(2) == 0 {
 				text += fmt.Sprintf("colocation c%s%s %[1]s %[2]s INFINITY rsc-role=%s with-rsc-role=%s\n", top.id, first.id, role[o.thenRole], role[o.firstRole])
 			}
@@ -254,7 +258,7 @@ func sweepTicketsAndQuorum(t *testing.T, seed uint64) (text string, w *sweepWorl
 // a random permitted order, and checks the orders and the final roles. It does not check that the graphs can complete,
 // because a few contain monitors and pseudo actions that wait for a blocked action.
 func TestTicketAndQuorumLossKeepOrdersAndEndRoles(t *testing.T) {
-	for seed := uint64(550); seed < 750; seed++ {
+	for seed := uint64(550); seed < 850; seed++ {
 		if text, w := sweepTicketsAndQuorum(t, seed); len(w.problems) > 0 {
 			t.Errorf("seed %d: %q\n%s%s\n%q", seed, w.problems, text, strings.Join(w.log, "; "), w.warnings)
 		}
