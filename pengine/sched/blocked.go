@@ -127,13 +127,14 @@ func (s *scheduler) rolesThatCannotEnd() *roleHolds {
 		}
 	}
 	var needs requirements
+	precedesLoss := s.endingsBeforeTicketLoss()
 	for _, a := range s.actions {
 		withheld := endsRole(a.task) && a.node != nil && s.withheld[a.placedKey()] != ""
 		outOfReach := a.isOutOfReach() && !s.stopsForLackOfQuorum()
 		if outOfReach && needs == nil {
 			needs = s.startRequirements()
 		}
-		if withheld || outOfReach && !anyYieldsTicket(needs.of(a.rsc)) {
+		if withheld || outOfReach && !precedesLoss[a.rsc.Top(true)] && !anyYieldsTicket(needs.of(a.rsc)) {
 			h.add(a.rsc, a.task, a)
 		}
 		h.add(a.rsc, a.task, a.asymmetricalBlocker())

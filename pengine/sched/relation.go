@@ -37,6 +37,7 @@ const (
 	relGuestAllowed
 	relThenCancelsFirst
 	relThenDemotesFirst // a demotion ("first") becomes required if its prerequisite ("then") is stopped or demoted
+	relWaitsOnly        // "then" waits even for an unrunnable "first", but neither action changes the other's flags
 )
 
 // relMandatory contains the flags that distinguish mandatory orders from optional ones.

@@ -116,6 +116,7 @@ func runStages(
 		s.connectBeforeUnfencing,
 		s.awaitDemotionsOnPendingNodes,
 		s.withholdActions,
+		s.relaxOrdersBeforeTicketLoss,
 		s.applyOrderings,
 		s.awaitStopsAfterFailedDemotions,
 		s.awaitFencingOfPromotedReplicas,

@@ -22,6 +22,59 @@ func (a *action) followsTicketLoss() bool {
 		(r.has(lacksTicket) || r.missesTicket() && (a.task == taskDemote || r.Is(status.DemoteFailed)))
 }
 
+// ordersTwoEndings reports whether the ordering is a mandatory one between the stops or demotions of two top-level resources.
+func (o *ordering) ordersTwoEndings() bool {
+	return o.rel.is(relOrdered) && o.rel&(relMandatory|relWaitsOnly) != 0 && o.first != nil && o.then != nil &&
+		o.first.Top(true) != o.then.Top(true) &&
+		endsRole(taskOf(o.firstAction, o.firstKey)) && endsRole(taskOf(o.thenAction, o.thenKey))
+}
+
+// topsYieldingTickets returns the top-level resources that have an action that follows the loss of a ticket.
+func (s *scheduler) topsYieldingTickets() map[*status.Resource]bool {
+	tops := map[*status.Resource]bool{}
+	for _, a := range s.actions {
+		if a.followsTicketLoss() {
+			tops[a.rsc.Top(true)] = true
+		}
+	}
+	return tops
+}
+
+// endingsBeforeTicketLoss returns the top-level resources whose stops or demotions are ordered, directly or indirectly,
+// before a resource that has to follow the loss of its ticket.
+func (s *scheduler) endingsBeforeTicketLoss() map[*status.Resource]bool {
+	yields, precedes := s.topsYieldingTickets(), map[*status.Resource]bool{}
+	for grown := len(yields) > 0; grown; {
+		grown = false
+		for _, o := range s.orderings {
+			if !o.ordersTwoEndings() {
+				continue
+			}
+			if first, then := o.first.Top(true), o.then.Top(true); !precedes[first] && (yields[then] || precedes[then]) {
+				precedes[first], grown = true, true
+			}
+		}
+	}
+	return precedes
+}
+
+// relaxOrdersBeforeTicketLoss keeps an asymmetrical order from making a stop or demotion unrunnable because its
+// predecessor is on an unreachable node. The wait remains, and [scheduler.skipUnreachableDependents] deals with it.
+func (s *scheduler) relaxOrdersBeforeTicketLoss() {
+	yields := s.topsYieldingTickets()
+	if len(yields) == 0 || !s.c.IsRunByQuorate() {
+		return
+	}
+	precedes := s.endingsBeforeTicketLoss()
+	isUnreachable := func(r *rsc) bool { return slices.ContainsFunc(r.ActiveOn, s.isBeyondReach) }
+	for _, o := range s.orderings {
+		if o.rel.is(relAsymmetric) && o.ordersTwoEndings() && (yields[o.then.Top(true)] || precedes[o.then.Top(true)]) &&
+			slices.ContainsFunc(o.first.primitives(), isUnreachable) {
+			o.rel = o.rel&^relAsymmetric | relWaitsOnly
+		}
+	}
+}
+
 // A bypass removes the waits for stops and demotions on unreachable nodes.
 type bypass struct {
 	s           *scheduler
@@ -56,7 +109,8 @@ func (s *scheduler) skipUnreachableDependents() {
 }
 
 // isBeyondReach reports whether a node has not joined, or is lost and cannot be fenced yet. A remote or guest node is
-// also beyond reach if the node that runs its connection or container is.
+// also beyond reach if the node that runs its connection or container is. So is a remote node that can be neither
+// connected nor fenced.
 func (s *scheduler) isBeyondReach(n *node) bool {
 	for seen := map[*node]bool{}; n != nil && !seen[n]; {
 		if n.Pending && !n.Remote || n.Unclean && s.c.Options.FencingEnabled && !s.c.CanFence(n) {
@@ -65,6 +119,9 @@ func (s *scheduler) isBeyondReach(n *node) bool {
 		switch seen[n] = true; {
 		case n.IsGuest():
 			n = n.Connection.Launcher.CurrentNode()
+		case n.Connection != nil && len(n.Connection.ActiveOn) == 0:
+			starts := s.of[n.Connection].findTask(taskStart, nil, false)
+			return s.c.Options.FencingEnabled && !n.Unclean && !slices.ContainsFunc(starts, (*action).belongsInGraph)
 		case n.Connection != nil:
 			n = n.Connection.CurrentNode()
 		}

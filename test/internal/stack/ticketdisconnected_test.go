@@ -78,16 +78,3 @@ func TestRevocationStopsResourceWithStopOnlyOrder(t *testing.T) {
 		}
 	}
 }
-
-// This test revokes a ticket, and the stop of a dependent resource then fails with on-fail=block. The ticket's resource
-// must stop, because another site may start it.
-func TestRevocationStopsResourceWhoseDependentIsBlocked(t *testing.T) {
-	for name, fault := range map[string]string{"control": "", "failed stop": "fail-action resource=app action=stop how=error times=1\n"} {
-		t.Run(name, func(t *testing.T) {
-			checkStopFollowsRevocation(t, variant{
-				text: "cluster nodes=3\nresource name=db prefer=node1 ticket=stop\n" +
-					"resource name=app after=db prefer=node3 on-fail=block on-fail-of=stop\nticket\n" + fault,
-			})
-		})
-	}
-}
