@@ -38,6 +38,9 @@ func (c *Cluster) createRemovedResource(e *etree.Element, n *Node) *Resource {
 		r.Set(RemovedLaunched)
 	}
 	r.Set(Removed)
+	if c.IsRunByQuorate() {
+		c.unpackRequires(r, "", false) // The resource may have overridden a weaker value in rsc_defaults.
+	}
 	c.inheritFromFormerBundle(r)
 	c.addTopLevel(r)
 	if !c.Options.StopRemovedResources {
