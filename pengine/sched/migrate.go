@@ -27,9 +27,22 @@ func (r *rsc) canMigrate(current *node) bool {
 			", because the members of a cloned group are stopped and started instead")
 		return false
 	}
-	return r.Is(status.Migratable|status.Managed) && !r.Any(status.Failed|status.StartPending) &&
-		current != nil && !current.Unclean && r.assigned != nil && !r.node().Unclean && !r.s.willGuestRestart(r.node()) &&
+	if !r.Is(status.Migratable|status.Managed) || r.Any(status.Failed|status.StartPending) || current == nil || r.assigned == nil {
+		return false
+	}
+	if r.Is(status.NeedsUnfencing) && r.s.isCutOff(current) {
+		return false // The copy may be outdated, and it would regain the disks on the target.
+	}
+	return !current.Unclean && !r.node().Unclean && !r.s.willGuestRestart(r.node()) && !r.replacesOtherInstance() &&
 		!slices.Contains(r.s.noMigration, r.ID)
+}
+
+// replacesOtherInstance reports whether an instance of an anonymous clone is assigned to a node on which another
+// instance is still active. A migration would not wait until that instance has left.
+func (r *rsc) replacesOtherInstance() bool {
+	return r.s.c.IsRunByQuorate() && r.top().isAnonymousClone() && slices.ContainsFunc(r.top().primitives(), func(other *rsc) bool {
+		return other != r && other.XMLID() == r.XMLID() && other.activeOn(r.node())
+	})
 }
 
 // isInClonedGroup reports whether a primitive is a member of a cloned group that has more than one member.

@@ -7,7 +7,6 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 )
 
 // This test checks that an old copy of a service does not regain the disks through a live migration. Node3 is cut
@@ -22,7 +21,6 @@ func TestOldCopyDoesNotMigrateFromCutOffNode(t *testing.T) {
 				c.awaitIdle(1)
 				freezeNode3(c)
 			})
-			c.write("active-node3", 0o644, "old copy")
 			c.run(1, "crm_attribute -N node3 -n standby -v on")
 			c.run(1, "crm -w resource stop svc")
 			c.loadConfig(1, "property maintenance-mode=true")
@@ -30,7 +28,8 @@ func TestOldCopyDoesNotMigrateFromCutOffNode(t *testing.T) {
 			c.awaitOutput(1, "crm_resource --locate -r svc", "node3")
 			c.run(1, "crm_resource -r svc --meta -p target-role -v Started")
 			c.loadConfig(1, "property maintenance-mode=false")
-			c.checkOldCopyStaysOff("node1")
+			c.checkStopWithoutMigration("node3")
+			c.awaitService(1)
 		})
 	}
 }
@@ -64,21 +63,17 @@ location spare copies 50: node3`)
 			c.awaitIdle(1)
 			c.write("actions.log", 0o644, "")
 			c.signalProcesses(2, "", syscall.SIGCONT)
-			c.pause(10 * time.Second)
-			if actions := c.read("actions.log"); strings.Contains(actions, "migrate_to node2") {
-				t.Errorf("the old instance was migrated to a node that has the disks:\n%s", actions)
-			}
+			c.checkStopWithoutMigration("node2")
 		})
 	}
 }
 
-// checkOldCopyStaysOff fails if the old copy of the service arrives on the given node.
-func (c *cluster) checkOldCopyStaysOff(node string) {
+// checkStopWithoutMigration waits until the service has stopped on the given node, and fails if it has migrated from there.
+func (c *cluster) checkStopWithoutMigration(node string) {
 	c.t.Helper()
-	c.pause(10 * time.Second)
-	c.t.Logf("the device did:\n%sthe agent did:\n%s", c.read("fencing.log"), c.read("actions.log"))
-	if c.hasFile("active-"+node) && strings.Contains(c.read("active-"+node), "old copy") {
-		c.t.Errorf("the old copy now runs on %s, which has the disks:\n%s", node, c.run(1, "crm_mon -1"))
+	c.awaitText("actions.log", "stop "+node)
+	if actions := c.read("actions.log"); strings.Contains(actions, "migrate_to "+node) {
+		c.t.Errorf("the old copy was migrated to a node that has the disks:\n%s", actions)
 	}
 }
 
