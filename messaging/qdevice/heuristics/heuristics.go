@@ -11,6 +11,7 @@ import (
 	"net/netip"
 	"os/exec"
 	"strings"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -103,15 +104,27 @@ type Runner struct {
 	Log    *slog.Logger
 	// Probe checks that one address answers. If it is nil, Echo is used.
 	Probe func(ctx context.Context, addr netip.Addr) error
+
+	running atomic.Int32 // the number of checks that have not returned
 }
 
-// Run runs all checks with the given timeout and reports whether all of them passed.
+// maxRunning limits the number of unfinished checks. A program that is blocked in uninterruptible I/O outlives its run.
+const maxRunning = 4 * MaxChecks
+
+// Run runs all checks with the given timeout and reports whether all of them passed. It does not wait for a check that
+// ignores the timeout.
 func (r *Runner) Run(ctx context.Context, limit time.Duration) bool {
+	if r.running.Load() >= maxRunning {
+		r.Log.Warn("heuristics failed, because too many earlier checks are still blocked; check the storage that they use")
+		return false
+	}
 	ctx, cancel := context.WithTimeout(ctx, limit)
-	defer cancel()
+	defer cancel() // After a failure, the remaining results do not matter.
 	results := make(chan error, len(r.Checks))
 	for _, c := range r.Checks {
+		r.running.Add(1)
 		go func() {
+			defer r.running.Add(-1)
 			err := r.runCheck(ctx, c)
 			if err != nil && ctx.Err() == nil {
 				r.Log.Warn("heuristic failed", "name", c.Name, "error", err)
@@ -119,14 +132,17 @@ func (r *Runner) Run(ctx context.Context, limit time.Duration) bool {
 			results <- err
 		}()
 	}
-	pass := true
 	for range r.Checks {
-		if err := <-results; err != nil {
-			pass = false
-			cancel() // the remaining results no longer matter
+		select {
+		case err := <-results:
+			if err != nil {
+				return false
+			}
+		case <-ctx.Done():
+			return false
 		}
 	}
-	return pass
+	return true
 }
 
 func (r *Runner) runCheck(ctx context.Context, c Check) error {
