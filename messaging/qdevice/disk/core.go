@@ -306,6 +306,9 @@ func (c *Core) updateLeadership(started time.Duration) {
 			return
 		}
 		c.claimed = 0
+		if !c.pass || c.isOutnumbered() {
+			return // After a pause of the disk, the slots of a larger partition may have been written only since the claim.
+		}
 		c.leading, c.until = true, c.claimAt+c.cfg.leaseDuration()
 		c.emit(&Notice{Text: "this node became the leader of the quorum disk"})
 		c.renew()
@@ -326,7 +329,7 @@ func (c *Core) updateLeadership(started time.Duration) {
 	case started-c.leader.since >= c.cfg.takeoverDelay() && c.shouldLead():
 		r := c.nextRecord(kindLeader)
 		r.Term = c.term + 1
-		c.claimed, c.verify, c.chosen = r.Seq, 0, c.ring
+		c.claimed, c.verify, c.chosen = r.Seq, 0, Ring{}
 		c.emit(&Write{Block: leaderBlock, Data: r.encode(c.cfg.Cluster), claim: true})
 	}
 }
