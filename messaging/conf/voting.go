@@ -61,6 +61,9 @@ func (c *Config) deviceID() uint64 {
 	case ModelDisk:
 		_, _ = fmt.Fprintf(h, "disk %s %d", d.Disk.Path, d.Votes.Or(0))
 	}
+	if d := &c.Quorum.Device; d.Model != "" && d.Votes.Set && d.Votes.Value == 0 {
+		_, _ = fmt.Fprint(h, " without votes") // The 0 above also stands for the default.
+	}
 	return max(h.Sum64(), 1)
 }
 
