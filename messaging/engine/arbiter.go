@@ -89,14 +89,18 @@ func (e *Engine) withdrawIfStalled() {
 // gives up the old device's vote before it stops the device, because another partition can get that vote as soon
 // as the device has stopped.
 func (e *Engine) reconfigureVotes(q quorum.Config, d DeviceConfig) {
+	reconfigure := e.votes.Reconfigure
+	if e.reload.isMissed {
+		reconfigure = e.votes.CatchUp
+	}
 	if d.Key == e.cfg.Device.Key {
-		e.handleQuorumActions(e.votes.Reconfigure(q))
+		e.handleQuorumActions(reconfigure(q))
 		return
 	}
 	a := &e.arbitration
 	wasQuorate := e.votes.Result().Quorate
 	withdrawn := e.votes.DeviceLost()
-	e.handleQuorumActions(append(withdrawn, e.votes.Reconfigure(q)...))
+	e.handleQuorumActions(append(withdrawn, reconfigure(q)...))
 	if wasQuorate && !e.votes.Result().Quorate && d.Arbiter != nil {
 		e.cfg.Log.Warn("the reload restarted the quorum device; this partition has lost quorum until the device votes again")
 	}

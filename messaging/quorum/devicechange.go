@@ -68,14 +68,23 @@ func newDeviceChange(cfg Config) deviceChange {
 
 // reloadDevice applies the quorum device of a reloaded configuration. If the device has changed, each current
 // member must confirm that it uses the new device. No confirmation is needed from absent nodes, because a reload
-// counts as the administrator's assertion that the absent nodes are down.
-func (c *Core) reloadDevice(cfg Config) {
+// counts as the administrator's assertion that the absent nodes are down. That does not hold for a node that is
+// catching up, which therefore waits for the absent nodes too, or for a member that has all confirmations.
+func (c *Core) reloadDevice(cfg Config, by origin) {
 	d := &c.deviceChange
 	if len(cfg.NodeVotes) > 0 {
 		d.unconfirmed = slices.DeleteFunc(d.unconfirmed, func(id messaging.NodeID) bool { _, listed := cfg.NodeVotes[id]; return !listed })
 	}
 	if c.cfg.DeviceID != cfg.DeviceID {
+		former := DeviceTerms{Votes: max(d.formerVotes, c.cfg.deviceTerms().Votes)}
 		c.cfg.DeviceID, d.unconfirmed, d.formerVotes = cfg.DeviceID, nil, 0
+		if by == byCatchingUp && !slices.ContainsFunc(c.members, c.announcesAgreement) {
+			for _, id := range slices.Sorted(maps.Keys(cfg.NodeVotes)) {
+				if !slices.Contains(c.members, id) {
+					d.distrust(id, former)
+				}
+			}
+		}
 		for _, id := range c.members {
 			if c.usesOtherDevice(id) {
 				d.distrust(id, c.nodes[id].info.Device)
@@ -88,7 +97,7 @@ func (c *Core) reloadDevice(cfg Config) {
 	}
 }
 
-// distrust marks another node as unconfirmed, because it has announced a quorum device that differs from this
+// distrust marks another node as unconfirmed, because it may use a quorum device that differs from this
 // node's device.
 func (d *deviceChange) distrust(id messaging.NodeID, theirs DeviceTerms) {
 	d.formerVotes = max(d.formerVotes, theirs.Votes)
@@ -105,6 +114,12 @@ func (c *Core) usesOtherDevice(id messaging.NodeID) bool {
 	return id != c.cfg.Self && theirs != 0 && c.cfg.DeviceID != 0 && theirs != c.cfg.DeviceID
 }
 
+// announcesAgreement reports whether another node has announced that the cluster has adopted the local node's device.
+func (c *Core) announcesAgreement(id messaging.NodeID) bool {
+	in := c.nodes[id].info
+	return id != c.cfg.Self && in.Device.ID == c.cfg.DeviceID && in.IsDeviceAgreed
+}
+
 // compareDevices updates the list of unconfirmed nodes after the given members have announced their quorum
 // devices.
 //
@@ -116,10 +131,8 @@ func (c *Core) usesOtherDevice(id messaging.NodeID) bool {
 // exception does not apply if the member claims that the cluster has adopted the different device.
 func (c *Core) compareDevices(announcers []messaging.NodeID) {
 	d, isAgreed := &c.deviceChange, c.isDeviceAgreed()
-	for _, id := range announcers {
-		if in := c.nodes[id].info; id != c.cfg.Self && in.Device.ID == c.cfg.DeviceID && in.IsDeviceAgreed {
-			d.unconfirmed, isAgreed = nil, true
-		}
+	if slices.ContainsFunc(announcers, c.announcesAgreement) {
+		d.unconfirmed, isAgreed = nil, true
 	}
 	for _, id := range announcers {
 		switch in := c.nodes[id].info; {

@@ -18,17 +18,18 @@ type Core struct {
 	quorum  uint32
 	// The expected field is the number of expected votes that this node will announce at the next membership change.
 	// The number that is in use now is stored in Core.nodes.
-	expected uint32
-	barrier  uint32 // lower limit for allow_downscale
-	tracked  uint32 // highest expected votes ever
-	wfa      bool   // wait_for_all is withholding quorum
-	first    bool
-	window   bool   // the last_man_standing window is running
-	device   Flags  // this node's current device flags, which may not be announced yet
-	between  bool   // the ring has changed and the members' Info is pending
-	ring     uint64 // number of this view's ring
-	full     uint32 // expected votes as configured
-	settling bool   // after a reload, the expected votes may drop to the configured value
+	expected   uint32
+	barrier    uint32 // lower limit for allow_downscale
+	tracked    uint32 // highest expected votes ever
+	wfa        bool   // wait_for_all is withholding quorum
+	first      bool
+	window     bool   // the last_man_standing window is running
+	device     Flags  // this node's current device flags, which may not be announced yet
+	between    bool   // the ring has changed and the members' Info is pending
+	ring       uint64 // number of this view's ring
+	full       uint32 // expected votes as configured
+	settling   bool   // after a reload, the expected votes may drop to the configured value
+	reloadedBy origin // the origin of the last reload
 
 	// The following fields are announced to the other members. For their meaning, see the fields
 	// with the same names in [Info] and [Memory].
@@ -220,7 +221,7 @@ func (c *Core) Update(from messaging.NodeID, in Info) []Action {
 	}
 	if c.settling && c.shouldRestoreExpected() {
 		c.settling = false
-		return c.setExpected(out, c.cfg.ExpectedVotes)
+		return c.setExpected(out, c.cfg.ExpectedVotes, c.reloadedBy)
 	}
 	return c.recalculate(out)
 }

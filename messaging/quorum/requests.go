@@ -42,14 +42,14 @@ func (c *Core) SetExpected(v uint32) []Action {
 	if v < c.nodes[c.cfg.Self].info.Expected {
 		c.confirmAbsentNodes()
 	}
-	return c.saveAgreedDevice(c.setExpected(nil, v))
+	return c.saveAgreedDevice(c.setExpected(nil, v, byAdministrator))
 }
 
 // setExpected applies the expected votes that an administrator has chosen. In two cases, the method assumes that
 // the administrator knows the absent nodes to be down: the new value is lower than the old value, or it equals the
 // total votes of the current members. In those cases, this partition does not have to satisfy the quorum [Rule],
-// which normally prevents a second quorate partition.
-func (c *Core) setExpected(out []Action, v uint32) []Action {
+// which normally prevents a second quorate partition. The first case does not apply to a node that is catching up.
+func (c *Core) setExpected(out []Action, v uint32, by origin) []Action {
 	before := c.nodes[c.cfg.Self].info.Expected
 	c.cfg.ExpectedVotes, c.barrier, c.target = v, v, 0
 	if c.cfg.Tracking {
@@ -57,7 +57,7 @@ func (c *Core) setExpected(out []Action, v uint32) []Action {
 	}
 	c.setAllExpected(v)
 	present, _ := c.nodeVotes()
-	c.accepted = c.accepted || v < before || v <= present
+	c.accepted = c.accepted || v < before && by == byAdministrator || v <= present
 	out = c.recalculate(out)
 	if c.quorate && v < before && c.usesRules() && !c.rule.exists() {
 		c.rule = Rule{Expected: before} // if the ring breaks before all members confirm, the old value applies
@@ -110,7 +110,21 @@ func (c *Core) SetVotes(id messaging.NodeID, votes uint32) []Action {
 // Reconfigure also resets each node's votes to the configured value, which undoes any [Core.SetVotes] call. If a
 // SetVotes call raised the expected votes, they return to the configured value too, but only after the members
 // have announced their new votes.
-func (c *Core) Reconfigure(cfg Config) []Action {
+func (c *Core) Reconfigure(cfg Config) []Action { return c.reconfigure(cfg, byAdministrator) }
+
+// CatchUp is like [Core.Reconfigure], but applies a reload that this node has missed. The absent nodes may have
+// missed it too, so they are not assumed to be down.
+func (c *Core) CatchUp(cfg Config) []Action { return c.reconfigure(cfg, byCatchingUp) }
+
+// An origin says why the quorum settings change. Only an administrator can assert that the absent nodes are down.
+type origin uint8
+
+const (
+	byAdministrator origin = iota
+	byCatchingUp
+)
+
+func (c *Core) reconfigure(cfg Config, by origin) []Action {
 	cfg, _ = cfg.Normalize()
 	if cfg.validate() != nil || cfg.ExpectedVotes == 0 {
 		return nil
@@ -122,7 +136,7 @@ func (c *Core) Reconfigure(cfg Config) []Action {
 		}
 		c.cfg.TwoNode = cfg.TwoNode
 	}
-	c.reloadDevice(cfg)
+	c.reloadDevice(cfg, by)
 	// If the reload turns last_man_standing off, apply that change at once. This happens, for example, when the
 	// new configuration gives a node two votes. Keeping last_man_standing would be unsafe, because the option is
 	// safe only if the nodes also use wait_for_all. The new configuration does not imply wait_for_all, so a node
@@ -140,10 +154,10 @@ func (c *Core) Reconfigure(cfg Config) []Action {
 	// The node read the new value at startup, but then adopted the old value from the other members.
 	changed := c.cfg.ExpectedVotes != cfg.ExpectedVotes || self.info.Expected < cfg.ExpectedVotes && !c.canShrink()
 	c.cfg.Votes, self.info.Votes = cfg.Votes, cfg.Votes
-	c.settling = true
+	c.settling, c.reloadedBy = true, by
 	out := []Action{&Tell{}}
 	if changed {
-		return c.setExpected(out, cfg.ExpectedVotes)
+		return c.setExpected(out, cfg.ExpectedVotes, by)
 	}
 	return c.recalculate(out)
 }

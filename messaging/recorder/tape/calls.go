@@ -37,6 +37,7 @@ var methods = [...]method{
 	{"votes.DeviceLost", (*quorum.Core).DeviceLost},
 	{"votes.Unregister", (*quorum.Core).Unregister},
 	{"votes.Reconfigure", (*quorum.Core).Reconfigure},
+	{"votes.CatchUp", (*quorum.Core).CatchUp},
 	{"votes.Proposed", (*quorum.Core).Proposed},
 	{"votes.Confirmed", (*quorum.Core).Confirmed},
 
@@ -173,6 +174,11 @@ func (v *Votes) DeviceLost() []quorum.Action {
 // Unregister calls [quorum.Core.Unregister] and records the call.
 func (v *Votes) Unregister() []quorum.Action {
 	return recordCall(v.t, v.t.now(), "votes.Unregister", v.Core.Unregister)
+}
+
+// CatchUp calls [quorum.Core.CatchUp] and records the call.
+func (v *Votes) CatchUp(cfg quorum.Config) []quorum.Action {
+	return recordCall(v.t, v.t.now(), "votes.CatchUp", func() []quorum.Action { return v.Core.CatchUp(cfg) }, cfg)
 }
 
 // Reconfigure calls [quorum.Core.Reconfigure] and records the call.

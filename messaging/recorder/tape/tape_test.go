@@ -136,6 +136,7 @@ func (l *testNode) makeAllCalls() {
 	v.DeviceLost()
 	v.Unregister()
 	v.Reconfigure(quorum.Config{Self: 1, Votes: 3, ExpectedVotes: 5, TieBreakers: members})
+	v.CatchUp(quorum.Config{Self: 1, Votes: 2, ExpectedVotes: 4})
 
 	l.lease.Token(l.now + 1)
 	l.lease.Part()
