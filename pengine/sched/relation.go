@@ -42,7 +42,7 @@ const (
 
 // relMandatory contains the flags that distinguish mandatory orders from optional ones.
 const relMandatory = relFirstImpliesThen | relThenImpliesFirst | relUnrunnableFirstBlocks | relAsymmetric |
-	relThenDemotesFirst
+	relThenDemotesFirst | relWaitsOnly
 
 func (r relation) is(o relation) bool { return r&o == o }
 
