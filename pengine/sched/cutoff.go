@@ -84,6 +84,12 @@ func (s *scheduler) isCutOff(n *node) bool {
 	return document.Get(state, "cut_off") == "true"
 }
 
+// mayBeCutOffOn reports whether the resource needs the disks and its node has not been unfenced. Unlike
+// [scheduler.isCutOff], it also covers a fencing whose record was lost in a cold start.
+func (r *rsc) mayBeCutOffOn(n *node) bool {
+	return r.Is(status.NeedsUnfencing) && r.s.c.EnableUnfencing && r.s.c.IsRunByQuorate() && !n.IsGuest() && !isUnfenced(n)
+}
+
 // orderProbeAndUnfencing orders a probe relative to the unfencing of the same node. The unfencing normally comes
 // first. If the resource might still be active on the node, the probe comes first, because the probe's result
 // decides whether unfencing is safe.

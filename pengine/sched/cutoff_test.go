@@ -20,12 +20,11 @@ func putInStandby(root *etree.Element) {
 	document.Set(root.FindElement("//nodes//nvpair[@name='standby']"), "value", "on")
 }
 
-// A copy on a node that was cut off may be outdated, and a migration would give it the disks again.
+// A node that has not been unfenced may have been cut off. A migration would give its outdated copy the disks again.
 func TestResourceDoesNotMigrateFromCutOffNode(t *testing.T) {
 	for requires, want := range map[string]string{"unfencing": "stop vm on n1", "fencing": "migrate_to vm on n1"} {
 		root := settledStack(t, diskDevice+"primitive vm meta.allow-migrate=true meta.requires="+requires+"\nlocation l vm n1 10\n")
 		state := stateOfNode(root, "n1")
-		document.Set(state, "cut_off", "true")
 		if mark := state.FindElement(".//nvpair[@name='#node-unfenced']"); mark != nil {
 			mark.Parent().RemoveChild(mark)
 		}

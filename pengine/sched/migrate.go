@@ -30,7 +30,7 @@ func (r *rsc) canMigrate(current *node) bool {
 	if !r.Is(status.Migratable|status.Managed) || r.Any(status.Failed|status.StartPending) || current == nil || r.assigned == nil {
 		return false
 	}
-	if r.Is(status.NeedsUnfencing) && r.s.isCutOff(current) {
+	if r.mayBeCutOffOn(current) {
 		return false // The copy may be outdated, and it would regain the disks on the target.
 	}
 	return !current.Unclean && !r.node().Unclean && !r.s.willGuestRestart(r.node()) && !r.replacesOtherInstance() &&

@@ -1,0 +1,95 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package safety
+
+import (
+	"strings"
+	"testing"
+	"time"
+)
+
+// migratableOnDisk starts three nodes with storage fencing and a service on node3. If hasStatus is true, the fence device
+// reports whether a node has its key.
+func migratableOnDisk(t *testing.T, hasStatus bool, options string) *cluster {
+	t.Helper()
+	c := newCluster(t, 3, "token: 3000")
+	agent := strings.ReplaceAll(diskAgent, "@DIR@", c.dir)
+	if hasStatus {
+		agent = strings.NewReplacer("*action=metadata*)", "*action=status*) [ -e key-$node ] || exit 2 ;;\n*action=metadata*)",
+			`<action name="off"/>`, `<action name="off"/><action name="status"/>`).Replace(agent)
+	}
+	for n := 1; n <= 3; n++ {
+		c.write(name(n)+"/usr/sbin/fence_disk", 0o755, agent)
+	}
+	c.start(1)
+	c.awaitOnline(1)
+	c.start(2, 3)
+	c.awaitOnline(1, 2, 3)
+	c.loadConfig(1, `primitive disk stonith:fence_disk params pcmk_host_list="node1 node2 node3" meta provides=unfencing
+`+service+" "+options+preferNode3+"\nlocation spare svc 50: node1")
+	c.awaitService(3)
+	c.awaitIdle(1)
+	return c
+}
+
+// This test checks that an old copy of a service does not regain the disks through a live migration after a cold start.
+// Node3 is cut off, and the service is recovered on node1. An administrator puts node3 into standby, stops the other
+// two stacks, and starts all three.
+func TestOldCopyDoesNotMigrateAfterColdStart(t *testing.T) {
+	for device, hasStatus := range map[string]bool{"with status": true, "without status": false} {
+		for title, migrates := range map[string]string{"control": "false", "live migration": "true"} {
+			t.Run(device+"/"+title, func(t *testing.T) {
+				c := migratableOnDisk(t, hasStatus, "meta allow-migrate="+migrates)
+				killStackOfNode3(c)
+				c.awaitCreation("active-node1")
+				c.run(1, "crm_attribute -N node3 -n standby -v on")
+				c.awaitIdle(1)
+				c.stop(1, 2)
+				c.write("actions.log", 0o644, "")
+				c.start(1, 2, 3)
+				c.checkStopWithoutMigration("node3")
+				c.awaitService(1, 2)
+			})
+		}
+	}
+}
+
+// This test checks that multiple-active=stop_unexpected does not keep the old copy on a node that was cut off, and
+// that the service is running afterward.
+func TestOldCopyIsNotTheExpectedCopy(t *testing.T) {
+	c := cutOffCluster(t, func(c *cluster) {
+		c.run(1, "crm resource meta svc set multiple-active stop_unexpected")
+		c.awaitIdle(1)
+		killStackOfNode3(c)
+	})
+	c.start(3)
+	c.checkOldCopyStaysCutOff()
+	if actions := c.read("actions.log"); !strings.Contains(actions, "stop node3") {
+		t.Errorf("the old copy was not stopped:\n%s", actions)
+	}
+	c.awaitService(1, 3)
+}
+
+// This test checks that an old copy on a node that was cut off does not satisfy a mandatory order. The service is
+// recovered on node1, stopped and made unmanaged, and a dependent is added. Node3 then returns with its old copy, which
+// has no disks. In the control, node3 stays away.
+func TestOldCopyDoesNotSatisfyOrder(t *testing.T) {
+	withControl(t, func(t *testing.T, faulty bool) {
+		c := cutOffCluster(t, killStackOfNode3)
+		c.run(1, "crm -w resource stop svc")
+		c.loadConfig(1, "primitive app ocf:test:service params mark=app meta requires=fencing\norder first Mandatory: svc app")
+		c.run(1, "crm resource unmanage svc")
+		c.run(1, "crm resource start svc")
+		c.awaitIdle(1)
+		if faulty {
+			c.start(3)
+			c.awaitOnline(1, 2, 3)
+		}
+		c.pause(10 * time.Second)
+		c.logStatusAtEnd(1)
+		if started := c.matching("app-node*"); len(started) > 0 {
+			t.Errorf("the dependent runs as %v, but its prerequisite is active only on %v", started, c.activeNodes())
+		}
+	})
+}
