@@ -90,7 +90,7 @@ func (e *Engine) withdrawIfStalled() {
 // as the device has stopped.
 func (e *Engine) reconfigureVotes(q quorum.Config, d DeviceConfig) {
 	reconfigure := e.votes.Reconfigure
-	if e.reload.isMissed {
+	if e.reload.isAutomatic {
 		reconfigure = e.votes.CatchUp
 	}
 	if d.Key == e.cfg.Device.Key {

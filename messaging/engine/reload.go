@@ -38,7 +38,7 @@ const maxReloadText = cpg.MaxExtra - 16<<10
 type reloadState struct {
 	core             *tape.Reload
 	draft            *Draft // the staged configuration
-	isMissed         bool   // whether the staged configuration comes from a reload that this node has missed
+	isAutomatic      bool   // this node has staged the configuration on its own initiative
 	answer           chan reloadAnswer
 	overlap          clock.Timer
 	lastKeyCheck     time.Duration // when the file was last reread to look for a new key
@@ -161,7 +161,7 @@ func (e *Engine) voteOnReload(a *reload.Read, d *Draft, err error) {
 	if !e.reload.core.Wants(a.Round) {
 		return
 	}
-	e.reload.isMissed = false
+	e.reload.isAutomatic = a.Round.Origin == e.cfg.Self && e.reload.answer == nil
 	res := e.prepareDraft(d, err)
 	if err == nil && len(a.Digest) > 0 && len(a.Theirs) > 0 && string(a.Digest) != string(d.Digest[:]) {
 		res.Faults = append(res.Faults, d.Compare(a.Round.Origin, a.Theirs)...)
@@ -173,7 +173,7 @@ func (e *Engine) voteOnReload(a *reload.Read, d *Draft, err error) {
 // this node.
 func (e *Engine) applyMissedReload(a *reload.Behind, d *Draft, err error) {
 	if e.reload.core.Catching(*a) {
-		e.reload.isMissed = true
+		e.reload.isAutomatic = true
 		e.handleReloadActions(e.reload.core.Follow(*a, e.prepareDraft(d, err)))
 	}
 }

@@ -25,6 +25,8 @@ type Memory struct {
 	Mixed bool
 	// PeersMayShrink is the result of [Core.PeersMayShrink].
 	PeersMayShrink bool
+	// CaughtUp is true from a call of [Core.CatchUp] until all nodes are present and have the same total votes.
+	CaughtUp bool
 }
 
 // isInformed reports whether the node that sent this Info can be trusted to remember the quorum

@@ -40,6 +40,7 @@ type Core struct {
 	informed   bool
 	target     uint32
 	mixed      bool
+	caughtUp   bool
 
 	// olderTie is used during a rolling upgrade. It identifies the tie breaker node that the members with an older
 	// Quorate release have chosen. Older releases do not record their choice in a [Rule], so the choice needs its
@@ -55,8 +56,9 @@ type Core struct {
 }
 
 type node struct {
-	info   Info
-	member bool
+	info     Info
+	member   bool
+	progress reloadProgress
 }
 
 // New creates a quorum state machine that knows only the local node.
@@ -103,7 +105,7 @@ func (c *Core) Info() Info {
 	in.Device, in.IsDeviceAgreed = c.cfg.deviceTerms(), c.isDeviceAgreed()
 	in.Memory = &Memory{
 		Rule: c.rule, Next: c.next, Informed: c.informed, Target: c.target, Full: c.fullVotes(), Mixed: c.mixed,
-		PeersMayShrink: c.peersMayShrink,
+		PeersMayShrink: c.peersMayShrink, CaughtUp: c.caughtUp,
 	}
 	for _, f := range []struct {
 		on  bool
@@ -147,7 +149,7 @@ func (c *Core) Synced(seq uint64, members []messaging.NodeID, infos map[messagin
 	c.ring, c.between = seq, false
 	c.compareDevices(slices.DeleteFunc(slices.Clone(c.members), func(id messaging.NodeID) bool { _, ok := infos[id]; return !ok }))
 	c.noteShrinkingPeers()
-	out := c.saveAgreedDevice(c.countNewMembership())
+	out := c.saveAgreedDevice(c.finishCatchingUp(c.countNewMembership()))
 	if nodes := c.deviceChange.unconfirmed; len(nodes) > 0 {
 		out = append(out, &Unconfirmed{slices.Clone(nodes)})
 	}
@@ -191,7 +193,7 @@ func (c *Core) storeInfo(id messaging.NodeID, in Info) {
 		n = &node{}
 		c.nodes[id] = n
 	}
-	n.info, n.member = in, in.Flags&FlagLeaving == 0
+	n.info, n.member, n.progress = in, in.Flags&FlagLeaving == 0, in.reloadProgress()
 	if c.cfg.LastManStanding && in.Votes > 1 {
 		c.cfg.LastManStanding = false // last_man_standing assumes one vote per node
 	}
@@ -207,7 +209,7 @@ func (c *Core) Update(from messaging.NodeID, in Info) []Action {
 	}
 	n.info.Flags, n.info.Votes = in.Flags, min(in.Votes, MaxVotes)
 	n.info.Device = DeviceTerms{ID: in.Device.ID, Votes: min(in.Device.Votes, MaxVotes)}
-	n.info.IsDeviceAgreed = in.IsDeviceAgreed
+	n.info.IsDeviceAgreed, n.progress = in.IsDeviceAgreed, in.reloadProgress()
 	c.compareDevices([]messaging.NodeID{from})
 	out := c.saveAgreedDevice(nil)
 	if in.Memory != nil && c.usesRules() && !c.rule.exists() {
@@ -219,6 +221,7 @@ func (c *Core) Update(from messaging.NodeID, in Info) []Action {
 		// replace a rule that it does not know about.
 		c.rule = in.Memory.Rule
 	}
+	out = c.finishCatchingUp(out)
 	if c.settling && c.shouldRestoreExpected() {
 		c.settling = false
 		return c.setExpected(out, c.cfg.ExpectedVotes, c.reloadedBy)

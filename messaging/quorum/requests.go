@@ -112,18 +112,6 @@ func (c *Core) SetVotes(id messaging.NodeID, votes uint32) []Action {
 // have announced their new votes.
 func (c *Core) Reconfigure(cfg Config) []Action { return c.reconfigure(cfg, byAdministrator) }
 
-// CatchUp is like [Core.Reconfigure], but applies a reload that this node has missed. The absent nodes may have
-// missed it too, so they are not assumed to be down.
-func (c *Core) CatchUp(cfg Config) []Action { return c.reconfigure(cfg, byCatchingUp) }
-
-// An origin says why the quorum settings change. Only an administrator can assert that the absent nodes are down.
-type origin uint8
-
-const (
-	byAdministrator origin = iota
-	byCatchingUp
-)
-
 func (c *Core) reconfigure(cfg Config, by origin) []Action {
 	cfg, _ = cfg.Normalize()
 	if cfg.validate() != nil || cfg.ExpectedVotes == 0 {

@@ -1,0 +1,192 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package engine_test
+
+import (
+	"context"
+	"net/netip"
+	"slices"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/messaging"
+	"github.com/quorate/quorate/messaging/conformance"
+	"github.com/quorate/quorate/messaging/engine"
+	"github.com/quorate/quorate/messaging/transport"
+)
+
+// moveNode changes the address of one node in a configuration.
+func moveNode(c *engine.Config, id messaging.NodeID, to netip.Addr) {
+	c.Nodes, c.Links = slices.Clone(c.Nodes), slices.Clone(c.Links)
+	for i := range c.Nodes {
+		if c.Nodes[i].ID == id {
+			c.Nodes[i].Addrs = map[int]netip.Addr{0: to}
+		}
+	}
+	if c.Self == id {
+		c.Links[0].Local = to
+	}
+}
+
+// This test checks that there is no split brain if a node reloads its file by itself because its address has
+// changed. The administrator writes a new address for node 3 and a new device section into all files, and then
+// changes the address of that machine. Nobody requests a reload, so nobody has asserted that nodes 1 and 2 are down.
+// At most one side may have quorum. In the control case, node 3 restarts with the same file instead.
+func TestNoSplitBrainAfterAutomaticReloadForNewAddress(t *testing.T) {
+	for _, c := range []struct{ name, before, after string }{
+		{"add a server", "", serverSection("203.0.113.1")},
+		{"add a disk", "", diskSection("/a")},
+		{"replace the server", serverSection("203.0.113.1"), serverSection("203.0.113.2")},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			withControl(t, func(t *testing.T, keepsRunning bool) {
+				oldAddr, newAddr := conformance.AddrOf(3), netip.MustParseAddr("198.51.100.33")
+				var isMoved, hasReloaded atomic.Bool
+				l := newDeviceLab(t, 3, c.before)
+				tune := l.Tune
+				l.Tune = func(cfg *engine.Config) {
+					cfg.StrictSource = true // This is the default of block_unlisted_ips.
+					tune(cfg)
+					if cfg.Self != 3 {
+						return
+					}
+					if isMoved.Load() {
+						moveNode(cfg, 3, newAddr)
+						cfg.Wire = func(h transport.Handler) (transport.Wire, error) { return l.Hub.Attach(h, newAddr), nil }
+						return
+					}
+					cfg.Stranded = func(context.Context) bool { return isMoved.Load() && !hasReloaded.Load() }
+					read := cfg.Read
+					cfg.Read = func(ctx context.Context) (*engine.Draft, error) {
+						d, err := read(ctx)
+						if err == nil {
+							moveNode(&d.Config, 3, newAddr)
+							d.Wire = []transport.LinkConfig{{Bind: netip.AddrPortFrom(newAddr, d.Config.Links[0].Port)}}
+							d.Publish = func() error { hasReloaded.Store(true); return nil }
+						}
+						return d, err
+					}
+				}
+				l.StopAll()
+				l.StartAll()
+				l.AwaitWhole()
+				time.Sleep(15 * time.Second)
+
+				l.edit(c.after)
+				if !keepsRunning {
+					l.Stop(3)
+				}
+				l.Hub.SetDrop(func(src, dst netip.Addr) bool { return src == oldAddr || dst == oldAddr })
+				isMoved.Store(true)
+				if !keepsRunning {
+					l.Start(3)
+				}
+				time.Sleep(5 * time.Minute)
+				if hasReloaded.Load() != keepsRunning {
+					t.Fatal("the scenario went wrong: node 3 must reload only if it keeps running")
+				}
+				requireOneQuorateSide(t, l.Lab, side{1, 2}, side{3})
+			})
+		})
+	}
+}
+
+// removeFourthNode starts four nodes, stops node 4 and removes it with a reload. If isInterrupted is true, the network
+// separates all nodes just before node 3 approves the reload, so that only node 3 applies it.
+func removeFourthNode(t *testing.T, isInterrupted bool) *fileLab {
+	t.Helper()
+	f := threeNodeConfig()
+	f.nodes = side{1, 2, 3, 4}
+	l := newFileLab(t, f, f.nodes...)
+	t.Cleanup(l.StopAll)
+	awaitAll(l, f.nodes...)
+	time.Sleep(5 * time.Second)
+	l.Stop(4)
+	time.Sleep(5 * time.Second)
+	f.nodes = side{1, 2, 3}
+	l.write(f, f.nodes...)
+	gate, asked := l.gate(3), make(chan error, 1)
+	go func() {
+		_, err := l.Nodes[1].Bus.Reload(t.Context())
+		asked <- err
+	}()
+	time.Sleep(500 * time.Millisecond)
+	// Send a message from node 3, so that node 3 holds the token.
+	if _, err := l.Nodes[3].Bus.Join(t.Context(), "g"); err != nil {
+		t.Fatal(err)
+	}
+	time.Sleep(time.Millisecond)
+	if isInterrupted {
+		splitInto(l.Lab, side{1}, side{2}, side{3})
+	}
+	close(gate)
+	t.Logf("the reload on node 1 returned: %v", <-asked)
+	time.Sleep(10 * time.Second)
+	return l
+}
+
+// This test checks that the expected votes drop on all nodes once they have caught up with an interrupted reload that
+// removes a node. After the network has recovered, all three nodes run the new nodelist. Node 1 then fails, and the
+// other two must keep quorum. In the control case, the reload is not interrupted.
+func TestMajorityIsQuorateAfterCatchingUpWithRemovalOfNode(t *testing.T) {
+	for _, c := range []struct {
+		name  string
+		first []side // the first step of the network's recovery
+	}{
+		{"two nodes meet first", []side{{1}, {2, 3}}},
+		{"all links return together", []side{{1, 2, 3}}},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			withControl(t, func(t *testing.T, isInterrupted bool) {
+				l := removeFourthNode(t, isInterrupted)
+				splitInto(l.Lab, c.first...)
+				time.Sleep(time.Minute)
+				splitInto(l.Lab, side{1, 2, 3})
+				time.Sleep(5 * time.Minute)
+				for _, id := range (side{1, 2, 3}) {
+					if l.get(id, appliedConfigKey) == "" {
+						t.Fatalf("the scenario went wrong: node %d has not applied the reload", id)
+					}
+					if v := currentViewOf(t, l.Lab, id); v.ExpectedVotes != 3 {
+						t.Errorf("node %d expects %d votes, although all nodes run a nodelist of three", id, v.ExpectedVotes)
+					}
+				}
+				l.Kill(1)
+				time.Sleep(time.Minute)
+				if v := currentViewOf(t, l.Lab, 2); !v.Quorate {
+					t.Errorf("two of three nodes have no quorum, with %d of %d votes", v.TotalVotes, v.ExpectedVotes)
+				}
+			})
+		})
+	}
+}
+
+// Node 1 fails before it has confirmed an interrupted reload of the quorum device. This test checks that nodes 2 and 3
+// get quorum when the administrator asserts that node 1 is down. In the control case, the reload is not interrupted.
+func TestCancelingWaitRestoresQuorumAfterCatchingUpWithNewDevice(t *testing.T) {
+	withControl(t, func(t *testing.T, isInterrupted bool) {
+		l := newDeviceLab(t, 3, serverSection("203.0.113.1"))
+		l.lastVoter = 3
+		l.edit(serverSection("203.0.113.2"))
+		if isInterrupted {
+			split := func() { splitInto(l.Lab, side{1}, side{2}, side{3}) }
+			l.onCommit.Store(&split)
+		}
+		_, err := l.Nodes[2].Bus.Reload(t.Context())
+		t.Logf("the reload returned: %v", err)
+		time.Sleep(time.Second)
+		l.Kill(1)
+		splitInto(l.Lab, side{2, 3})
+		time.Sleep(time.Minute)
+		cancel := messaging.CmapEntry{Key: "quorum.cancel_wait_for_all", Type: "u8", Value: "1"}
+		if err := l.Nodes[2].Bus.SetCmap(t.Context(), cancel); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(time.Minute)
+		if v := currentViewOf(t, l.Lab, 2); !v.Quorate {
+			t.Errorf("no quorum with %d of %d votes after the wait was canceled", v.TotalVotes, v.ExpectedVotes)
+		}
+	})
+}
