@@ -340,7 +340,8 @@ func (c *Cluster) applyOnFail(r *Resource, n *Node, onFail OnFail, active bool) 
 	case OnFailRestartContainer:
 		r.Set(Failed | StopIfFailed)
 		switch {
-		case r.Launcher != nil && r.InBundle():
+		case r.Launcher != nil && (r.InBundle() || r.Is(Removed) && c.IsRunByQuorate()):
+			// A replica's container can run on another node than its connection, also after the replica was removed.
 			c.stopNeeded = append([]*Resource{r.Launcher}, c.stopNeeded...)
 		case r.Launcher != nil:
 			c.requestStop(r.Launcher, n)
