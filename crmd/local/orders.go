@@ -101,12 +101,17 @@ func (l *Node) OnForget(f *wire.Forget) {
 		}
 	}
 	slices.Sort(list)
+	why := ""
+	list = slices.DeleteFunc(list, func(rsc string) bool {
+		refusal := m.whyKeepFailedStop(rsc)
+		why = cmp.Or(why, refusal)
+		return refusal != ""
+	})
 	left := len(list)
 	if left == 0 {
-		l.Send(&wire.Message{Forgotten: &wire.Forgotten{ID: f.ID}})
+		l.Send(&wire.Message{Forgotten: &wire.Forgotten{ID: f.ID, Why: why}})
 		return
 	}
-	why := ""
 	disowned := slices.DeleteFunc(m.unconfigured(list), m.keepsGuestKnown)
 	m.listActive(disowned...)
 	m.noteManaged(list)
@@ -164,6 +169,21 @@ func (l *Node) OnFail(f *wire.Fail) {
 	l.Send(&wire.Message{Forgotten: &wire.Forgotten{ID: f.ID}})
 }
 
+// whyKeepFailedStop returns why the failed stop of a removed container must not be cleaned up, or "" if it may be.
+// Such a container is never probed again, so the resources of its guest node would count as stopped.
+func (l *machine) whyKeepFailedStop(rsc string) string {
+	if r := l.history.Resource(rsc); r == nil || !r.Active() || r.FailedAction() != "stop" {
+		return ""
+	}
+	for _, guest := range l.Remotes() {
+		if l.containerOf(guest) == rsc && l.Runs(guest) && l.isRemoved(rsc) {
+			return "the removed container " + rsc + " has failed to stop on " + l.name + ", and may still run resources; " +
+				"make sure that it is down, run 'stonith_admin --confirm " + guest + "', and clean up again"
+		}
+	}
+	return ""
+}
+
 // keepsGuestKnown reports whether a resource's history must be kept for the sake of a guest node that still runs
 // resources. Without that history, the scheduler would lose track of the guest node. Normally a probe rebuilds a
 // deleted history, but a resource that has been removed from the configuration is never probed. The result is
@@ -178,7 +198,7 @@ func (l *Node) OnFail(f *wire.Fail) {
 // list of active resources.
 //
 // The result is false after a failed stop, because an administrator confirms that rsc is down by deleting that
-// failure.
+// failure. For a container, [machine.whyKeepFailedStop] demands an explicit confirmation first.
 func (l *machine) keepsGuestKnown(rsc string) bool {
 	r := l.history.Resource(rsc)
 	if r != nil && document.Get(r.Last(), "operation") == "stop" && r.Active() && !history.IsPending(r.Last()) {
@@ -194,6 +214,11 @@ func (l *machine) keepsGuestKnown(rsc string) bool {
 	if r != nil && r.Agent.IsConnection() && (!r.Active() || l.keepsRemoteOnline(rsc)) {
 		return true
 	}
+	return l.isRemoved(rsc)
+}
+
+// isRemoved reports whether a resource has a history, but has been removed from the configuration.
+func (l *machine) isRemoved(rsc string) bool {
 	c, err := status.Unpack(l.Root, status.Settings{Now: l.Now.Wall})
 	if err != nil {
 		return false
