@@ -190,3 +190,32 @@ func TestCancelingWaitRestoresQuorumAfterCatchingUpWithNewDevice(t *testing.T) {
 		}
 	})
 }
+
+// This test checks that the members of one ring agree on expected votes that an administrator has raised. Node 5 is
+// down, and node 4 misses a reload and catches up. The administrator later raises the expected votes, and node 5 starts.
+// In the control case, node 4 takes part in the reload.
+func TestMembersAgreeOnRaisedExpectedVotesAfterCatchingUp(t *testing.T) {
+	withControl(t, func(t *testing.T, missesReload bool) {
+		l := newDeviceLab(t, 5, "")
+		l.Stop(5)
+		if missesReload {
+			splitInto(l.Lab, side{1, 2, 3}, side{4})
+		}
+		time.Sleep(15 * time.Second)
+		l.edit("wait_for_all: 0")
+		if _, err := l.Nodes[1].Bus.Reload(t.Context()); err != nil {
+			t.Fatalf("the scenario went wrong: %v", err)
+		}
+		splitInto(l.Lab, side{1, 2, 3, 4, 5})
+		time.Sleep(time.Minute)
+		if err := l.Nodes[1].Bus.SetExpectedVotes(t.Context(), 7); err != nil {
+			t.Fatalf("the scenario went wrong: %v", err)
+		}
+		l.Start(5)
+		time.Sleep(time.Minute)
+		first, last := currentViewOf(t, l.Lab, 1), currentViewOf(t, l.Lab, 5)
+		if first.ExpectedVotes != last.ExpectedVotes {
+			t.Errorf("node 1 expects %d votes, but node 5 expects %d", first.ExpectedVotes, last.ExpectedVotes)
+		}
+	})
+}

@@ -55,12 +55,17 @@ func (c *Core) finishCatchingUp(out []Action) []Action {
 	if votes, _ := c.nodeVotes(); !isDue || votes+c.cfg.Device.Votes < c.full {
 		return out
 	}
-	c.caughtUp = false
-	for _, id := range c.members {
-		c.nodes[id].progress.caughtUp = false
-	}
+	c.forgetCatchingUp()
 	if c.nodes[c.cfg.Self].info.Expected <= c.cfg.ExpectedVotes {
 		return out
 	}
 	return c.setExpected(out, c.cfg.ExpectedVotes, byCatchingUp)
+}
+
+// forgetCatchingUp ends the wait of [Core.finishCatchingUp], because the members have agreed on the expected votes.
+func (c *Core) forgetCatchingUp() {
+	c.caughtUp = false
+	for _, id := range c.members {
+		c.nodes[id].progress.caughtUp = false
+	}
 }

@@ -39,6 +39,7 @@ func (c *Core) SetExpected(v uint32) []Action {
 	if v == 0 || v > MaxVotes {
 		return nil
 	}
+	c.forgetCatchingUp()
 	if v < c.nodes[c.cfg.Self].info.Expected {
 		c.confirmAbsentNodes()
 	}
