@@ -129,8 +129,8 @@ func NewestOp(ops ...*etree.Element) (last *etree.Element) {
 }
 
 // findLastStartAndStop searches a sorted operation history. It returns the index of the entry that
-// last activated the resource, and the index of the last successful stop. An index is -1 if there
-// is no such entry.
+// last activated the resource, and the index of the last stop whose agent has returned. That stop may have
+// failed. An index is -1 if there is no such entry.
 func findLastStartAndStop(ops []*etree.Element) (start, stop int) {
 	start, stop = -1, -1
 	monitor, role := -1, -1
@@ -160,7 +160,7 @@ func findLastStartAndStop(ops []*etree.Element) (start, stop int) {
 
 // SortedHistory returns the entries of an lrm_resource element from oldest to newest. It also
 // returns the index of the entry that last activated the resource, and the index of the last
-// successful stop. An index is -1 if there is no such entry.
+// stop whose agent has returned, even with an error. An index is -1 if there is no such entry.
 func SortedHistory(e *etree.Element) (ops []*etree.Element, start, stop int) {
 	ops = historyEntries(e)
 	SortOps(ops)

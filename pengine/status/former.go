@@ -186,5 +186,5 @@ func (c *Cluster) historiesOf(id string) []*etree.Element {
 // showsActive reports whether a resource may be active according to one of its lrm_resource elements.
 func showsActive(history *etree.Element) bool {
 	ops, _, stop := SortedHistory(history)
-	return slices.ContainsFunc(ops[stop+1:], mayHaveRun)
+	return slices.ContainsFunc(ops[max(stop, 0):], mayHaveRun)
 }

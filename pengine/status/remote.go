@@ -205,6 +205,9 @@ func (c *Cluster) isOutdated(history *etree.Element, n *Node) bool {
 
 func showsStopped(history *etree.Element) bool {
 	ops, _, stop := SortedHistory(history)
+	if stop >= 0 && mayHaveRun(ops[stop]) {
+		return false
+	}
 	return len(ops) > 0 && !slices.ContainsFunc(ops[stop+1:], func(op *etree.Element) bool {
 		return !isProbeEntry(op) || ExitCode(intAttr(op, "rc-code", 0)) != ExitNotRunning
 	})
