@@ -70,7 +70,7 @@ func (c *Cluster) machineInUse(name string) (container string, isInUse bool) {
 	switch container = document.Get(state, ContainerAttr); {
 	case container != "":
 		isKnown := document.ByID(c.resourcesXML, "primitive", container) != nil || len(c.historiesOf(container)) > 0
-		return container, isKnown && mayHoldResources(state)
+		return container, isKnown && c.mayHoldGuestResources(state, container)
 	case !c.Options.FencingEnabled:
 		// If fencing is disabled, nothing would ever update the node_state of a disconnected remote node.
 		// Therefore count the machine as in use only while the node is connected.
@@ -134,9 +134,20 @@ func (c *Cluster) connectedGuests() map[string][]string {
 
 // mayHoldResources reports whether resources might be running on a remote or guest node, judging by its
 // node_state.
-func mayHoldResources(state *etree.Element) bool {
+func mayHoldResources(state *etree.Element) bool { return mayHold(state, showsActive) }
+
+// mayHoldGuestResources is like [mayHoldResources] for a guest node. A failed stop in the guest is disregarded if the
+// container is recorded as stopped, because the guest's history is not updated after the guest was disconnected.
+func (c *Cluster) mayHoldGuestResources(state *etree.Element, container string) bool {
+	if histories := c.historiesOf(container); len(histories) > 0 && !slices.ContainsFunc(histories, showsActive) {
+		return mayHold(state, showsActiveAfterStop)
+	}
+	return mayHoldResources(state)
+}
+
+func mayHold(state *etree.Element, isActive func(history *etree.Element) bool) bool {
 	for h := range document.Children(document.At(state, "lrm", "lrm_resources"), "lrm_resource") {
-		if showsActive(h) {
+		if isActive(h) {
 			return true
 		}
 	}
@@ -187,4 +198,10 @@ func (c *Cluster) historiesOf(id string) []*etree.Element {
 func showsActive(history *etree.Element) bool {
 	ops, _, stop := SortedHistory(history)
 	return slices.ContainsFunc(ops[max(stop, 0):], mayHaveRun)
+}
+
+// showsActiveAfterStop is like [showsActive], but takes a stop whose agent has reported an error for a success.
+func showsActiveAfterStop(history *etree.Element) bool {
+	ops, _, stop := SortedHistory(history)
+	return slices.ContainsFunc(ops[stop+1:], mayHaveRun)
 }

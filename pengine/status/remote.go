@@ -58,7 +58,7 @@ func (c *Cluster) unpackRecordedGuests() {
 		if container == "" || c.FindNode(name) != nil || c.FindResource(name, MatchExact) != nil {
 			continue
 		}
-		if mayHoldResources(state) && c.FindResource(container, MatchHistory) != nil {
+		if c.mayHoldGuestResources(state, container) && c.FindResource(container, MatchHistory) != nil {
 			c.createRemovedResource(document.New("lrm_resource", "id", name,
 				"class", "ocf", "provider", "pacemaker", "type", "remote", "container", container), nil)
 		}

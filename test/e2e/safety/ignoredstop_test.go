@@ -1,0 +1,91 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package safety
+
+import "testing"
+
+// failAfterStop returns a step that makes the next stop of a resource do its work and then report an error.
+func failAfterStop(resource string) string {
+	return "|sh for f in ocf/test/traced ocf/heartbeat/podman; do " +
+		"echo 'if [ -e late.$a.$r ]; then rm late.$a.$r; note fails; exit 1; fi' >>$f; done; touch late.stop." + resource
+}
+
+const (
+	ignoringService = "primitive svc ocf:test:traced op monitor interval=2s op stop interval=0 on-fail=ignore\n"
+	ignoringRemote  = tracedRemote + ignoringService + "location far svc 200: node4|file up.svc.node4|idle"
+	ignoringGuest   = tracedGuest + ignoringService + "location inside svc 200: g|file up.svc.vm@node3|idle"
+)
+
+// This test checks that an ignored stop failure on a remote node has no effect after that node has been disconnected.
+// In the control cases, the stop succeeds.
+func TestIgnoredStopFailureLeavesRemoteNodeIdle(t *testing.T) {
+	const (
+		disable = "|crm resource stop svc|idle|crm resource stop node4|idle"
+		restart = disable + "|crm resource start svc|sleep 6|never fencing node|sh ls up.svc.node[123]"
+	)
+	fails := failAfterStop("svc")
+	runWalkCases(t, map[string]string{
+		"control disabled": ignoringRemote + restart,
+		"disabled":         ignoringRemote + fails + restart,
+	})
+}
+
+// This test checks that a stop failure in a guest node does not block anything once the container has stopped.
+// In the control case, the stop succeeds.
+func TestStopFailureEndsWithItsContainer(t *testing.T) {
+	const (
+		stop   = "|crm resource stop vm|sleep 6|sh ls up.svc.node[123]"
+		rename = "|crm resource stop vm|sleep 4|crm resource meta vm delete remote-node" +
+			"|load primitive vm2 ocf:test:traced params guest=127.0.0.16 meta remote-node=g remote-addr=127.0.0.16\n" +
+			"location host2 vm2 100: node2\nlocation inside2 svc 200: g|sleep 8|sh ls up.svc.vm2@node2"
+		plain = tracedGuest + tracedService + "location inside svc 200: g|file up.svc.vm@node3|idle"
+	)
+	fails := failAfterStop("svc")
+	runWalkCases(t, map[string]string{
+		"stopped":             ignoringGuest + fails + stop,
+		"control renamed":     ignoringGuest + rename,
+		"renamed":             ignoringGuest + fails + rename,
+		"fencing is disabled": "property stonith-enabled=false\n" + plain + fails + rename,
+	})
+}
+
+// This test checks that a container can be replaced after the failure of its stop has been ignored.
+func TestContainerIsReplacedAfterIgnoredStopFailure(t *testing.T) {
+	const (
+		guest = "op_defaults on-fail=ignore\n" + tracedGuest + tracedService + "location inside svc 200: g|file up.svc.vm@node3|idle"
+		swap  = "|crm -F configure delete vm|sleep 4" +
+			"|load primitive vm2 ocf:test:traced params guest=127.0.0.16 meta remote-node=g remote-addr=127.0.0.16\n" +
+			"location host2 vm2 100: node2\nlocation inside2 svc 200: g|sleep 8|sh ls up.svc.vm2@node2"
+	)
+	runWalkCases(t, map[string]string{
+		"guest": guest + failAfterStop("vm") + swap,
+	})
+}
+
+// This test checks that the administrator can release a guest node's name after a stop has failed in the guest and the
+// container has stopped. It also checks that a cleanup lets a bundle change its runtime after an ignored stop failure.
+func TestAdministratorEndsWaitForStoppedContainer(t *testing.T) {
+	const (
+		plain  = tracedGuest + tracedService + "location inside svc 200: g|file up.svc.vm@node3|idle"
+		rename = "|crm resource stop vm|event stop vm node3|sleep 2|crm resource meta vm delete remote-node" +
+			"|load primitive vm2 ocf:test:traced params guest=127.0.0.16 meta remote-node=g remote-addr=127.0.0.16\n" +
+			"location host2 vm2 100: node2\nlocation inside2 svc 200: g|sleep 2"
+		cleanup = "|try crm resource cleanup|sleep 1|try crm resource refresh|sleep 1|try crm_resource --refresh -N g"
+		confirm = "|try stonith_admin --confirm g"
+		started = "|sleep 6|sh ls up.svc.vm2@node2"
+		bundle  = "op_defaults on-fail=ignore\n" + tracedService + serviceBundle + "|file up.svc.box-podman-0@node3|idle"
+		runtime = "|sh cp ocf/heartbeat/podman ocf/heartbeat/docker|edit podman docker|sleep 4"
+	)
+	fails := failAfterStop("svc")
+	unfenced := "property stonith-enabled=false\n" + plain + fails + rename
+	runWalkCases(t, map[string]string{
+		"control default policy":  plain + fails + rename + started,
+		"cleanup":                 ignoringGuest + fails + rename + cleanup + started,
+		"confirmation":            ignoringGuest + fails + rename + confirm + started,
+		"cleanup without fencing": unfenced + cleanup + started,
+		"confirm without fencing": unfenced + confirm + started,
+		"bundle": bundle + failAfterStop("box-podman-0") + runtime +
+			"|crm resource cleanup|sleep 6|sh ls up.svc.box-docker-0@node3",
+	})
+}
