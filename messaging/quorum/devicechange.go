@@ -68,8 +68,10 @@ func newDeviceChange(cfg Config) deviceChange {
 
 // reloadDevice applies the quorum device of a reloaded configuration. If the device has changed, each current
 // member must confirm that it uses the new device. No confirmation is needed from absent nodes, because a reload
-// counts as the administrator's assertion that the absent nodes are down. That does not hold for a node that is
-// catching up, which therefore waits for the absent nodes too, or for a member that has all confirmations.
+// counts as the administrator's assertion that the absent nodes are down.
+//
+// A node that is catching up has no such assertion. It waits for the absent nodes too, unless another member has
+// already received all confirmations.
 func (c *Core) reloadDevice(cfg Config, by origin) {
 	d := &c.deviceChange
 	if len(cfg.NodeVotes) > 0 {
