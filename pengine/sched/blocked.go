@@ -188,17 +188,19 @@ func endsRole(task string) bool { return task == taskStop || task == taskDemote 
 func (s *scheduler) ordersAfterEndings() map[heldRole][]heldRole {
 	orders := map[heldRole][]heldRole{}
 	for _, o := range s.orderings {
-		if !o.rel.is(relOrdered) || o.rel&relMandatory == 0 || o.first == nil || o.then == nil ||
-			o.first.Top(true) == o.then.Top(true) {
-			continue
-		}
-		first := heldRole{o.first, taskOf(o.firstAction, o.firstKey)}
-		then := heldRole{o.then, taskOf(o.thenAction, o.thenKey)}
-		if endsRole(first.task) {
-			orders[first] = append(orders[first], then)
+		if o.followsEnding() {
+			first := heldRole{o.first, taskOf(o.firstAction, o.firstKey)}
+			orders[first] = append(orders[first], heldRole{o.then, taskOf(o.thenAction, o.thenKey)})
 		}
 	}
 	return orders
+}
+
+// followsEnding reports whether the ordering is a mandatory one between two top-level resources, and its first action
+// is a stop or demotion.
+func (o *ordering) followsEnding() bool {
+	return o.rel.is(relOrdered) && o.rel&relMandatory != 0 && o.first != nil && o.then != nil &&
+		o.first.Top(true) != o.then.Top(true) && endsRole(taskOf(o.firstAction, o.firstKey))
 }
 
 // addPrerequisites takes a stop or demotion that must not run. It finds the stops and demotions that are ordered

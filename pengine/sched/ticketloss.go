@@ -24,9 +24,7 @@ func (a *action) followsTicketLoss() bool {
 
 // ordersTwoEndings reports whether the ordering is a mandatory one between the stops or demotions of two top-level resources.
 func (o *ordering) ordersTwoEndings() bool {
-	return o.rel.is(relOrdered) && o.rel&relMandatory != 0 && o.first != nil && o.then != nil &&
-		o.first.Top(true) != o.then.Top(true) &&
-		endsRole(taskOf(o.firstAction, o.firstKey)) && endsRole(taskOf(o.thenAction, o.thenKey))
+	return o.followsEnding() && endsRole(taskOf(o.thenAction, o.thenKey))
 }
 
 // topsYieldingTickets returns the top-level resources that have an action that follows the loss of a ticket.
