@@ -171,6 +171,7 @@ func (s *nodeStates) verifyCIB() {
 	s.restoreRemoteStates()
 	s.recordRemoteFencings()
 	s.recordCutOffs()
+	s.verifyOpenMigrations()
 	s.syncQuorum()
 	s.syncNodeStates()
 }

@@ -92,7 +92,7 @@ type transitionJoins interface {
 
 // transitionStates is what [transitions] needs from the node states.
 type transitionStates interface {
-	noteInterruptedMigration(resource, source, target string)
+	noteInterruptedMigration(m migration)
 	markRemoteDown(name string, then func(error))
 	syncRemoteEntries()
 }

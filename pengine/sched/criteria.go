@@ -64,6 +64,7 @@ func (s *scheduler) applyNodeCriteria() {
 	}
 	s.avoidCutOffNodes()
 	s.holdMovesUntilUnfenced()
+	s.awaitOpenMigrations()
 }
 
 func (r *rsc) applyStickiness() {
