@@ -169,6 +169,17 @@ func (n *Node) PrepareProbe(probe lrmd.Op) lrmd.Op {
 	return probe
 }
 
+// IsIdle reports whether the scheduler considers every resource stopped. Unlike [Resource.Active], it takes a failed stop
+// with on-fail=ignore for a success.
+func (n *Node) IsIdle() bool {
+	return !slices.ContainsFunc(n.Resources(), func(r *Resource) bool { return r.Active() && !n.hasIgnoredStop(r) })
+}
+
+func (n *Node) hasIgnoredStop(r *Resource) bool {
+	last := r.Last()
+	return n.Policy != nil && document.Get(last, "operation") == "stop" && !IsPending(last) && n.Policy(r.ID, last) == status.OnFailIgnore
+}
+
 // hasUnrecoveredFault reports whether a resource has a failure that no later operation has recovered. It skips the failures of
 // monitors with on-fail=ignore, which are never recovered.
 func (n *Node) hasUnrecoveredFault(r *Resource) bool {

@@ -144,7 +144,7 @@ func (l *Node) writeDisconnected(r *remote, clean, live bool) {
 		document.Set(state, status.UnprobedAttr, strings.Join(unprobed, " "))
 	}
 	drained := l.Seen.Attr(r.name, "shutdown") != ""
-	idle := r.ready && len(unprobed) == 0 && !slices.ContainsFunc(r.history.Resources(), (*history.Resource).Active)
+	idle := r.ready && len(unprobed) == 0 && r.history.IsIdle()
 	// Mark the remote node as absent if it is known to run no resources. The node then does not have to be fenced
 	// if a later attempt to connect fails.
 	if idle && (drained || r.shutsDown || clean && live && !r.guest) {

@@ -23,11 +23,16 @@ func TestIgnoredStopFailureLeavesRemoteNodeIdle(t *testing.T) {
 	const (
 		disable = "|crm resource stop svc|idle|crm resource stop node4|idle"
 		restart = disable + "|crm resource start svc|sleep 6|never fencing node|sh ls up.svc.node[123]"
+		// The remote daemon shuts down, and the cluster then fails to connect to it.
+		shutDown = "|sh kill $(cat remote.pid)|sleep 20|never fencing node|sh ls up.svc.node[123]"
 	)
 	fails := failAfterStop("svc")
 	runWalkCases(t, map[string]string{
-		"control disabled": ignoringRemote + restart,
-		"disabled":         ignoringRemote + fails + restart,
+		"control disabled":    ignoringRemote + restart,
+		"disabled":            ignoringRemote + fails + restart,
+		"control shutdown":    ignoringRemote + shutDown,
+		"shutdown":            ignoringRemote + fails + shutDown,
+		"shutdown after move": ignoringRemote + fails + "|crm resource ban svc node4|idle" + shutDown,
 	})
 }
 
