@@ -139,6 +139,9 @@ NODE_SAFETY_TESTS = \
 	TestFailedStopOfLateWorkerOfAdoptedServiceIsNoticed TestMountOfDeletedFilesystemResourceStopsWithItsUnit \
 	TestBusyMountOfDeletedSystemdResourceFailsStop TestFailedStopOfDeletedSystemdResourceIsNoticed \
 	TestFailedStopOfFormerResourceIsNoticedAfterHandover TestProbeNoticesLeftoverPartThatWasOnceResource \
+	TestClusterRecoversIfDCHangsWhileItDrains TestRestartDuringDrainCausesNoFencing TestPoweroffDuringDrainCausesNoFencing \
+	TestRestartOfCorosyncDrainsNodeAfterFailedStartOfDaemon TestRestartOfCorosyncDrainsNodeAfterCorrectedConfiguration \
+	TestServiceOutlivesDisturbedDaemons TestDaemonsSurviveLossOfJournal TestLongDrainOutlastsTimeoutsOfDaemons \
 	TestMountResourceThatStartsDuringStopCausesNoFencing TestRefreshOfStoppedUnmanagedResourceDoesNotFailItsTarget
 suite-safety: build
 	QUORATE_SAFETY='$(CURDIR)/$(BIN)' $(LONG_TEST) -timeout 16h -v -parallel 4 ./test/e2e/safety

@@ -107,7 +107,9 @@ func run(ctx context.Context, env *daemon.Env, hidden []string) error {
 	env.Metrics.MustRegister(e.Readiness(), haexporter.New(haexporter.Config{
 		Snapshot: e.Snapshot, Status: cfg.Bus.Status, Now: env.Clock.Wall, Hidden: hidden,
 	}))
-	go shutDownOnExit(ctx, env, e)
+	running, stopped := context.WithCancel(context.WithoutCancel(ctx))
+	defer stopped()
+	defer context.AfterFunc(ctx, func() { shutDown(running, env, e) })()
 	err = e.Run(context.WithoutCancel(ctx))
 	if errors.Is(err, local.ErrFenced) {
 		return daemon.Final(err)
@@ -206,11 +208,12 @@ func newUUID() string {
 	return fmt.Sprintf("%x-%x-%x-%x-%x", b[:4], b[4:6], b[6:8], b[8:10], b[10:])
 }
 
-// shutDownOnExit requests a clean shutdown of this node when the daemon is told to exit.
-func shutDownOnExit(ctx context.Context, env *daemon.Env, e *engine.Engine) {
-	<-ctx.Done()
+// shutDown drains the node. The context must last as long as the controller runs.
+func shutDown(running context.Context, env *daemon.Env, e *engine.Engine) {
+	env.KillIfHung()
+	context.AfterFunc(running, env.BeginDrain())
 	// No timeout is needed here, because the controller abandons the shutdown when shutdown-escalation expires.
-	if err := e.RequestShutdown(context.WithoutCancel(ctx)); err != nil {
+	if err := e.RequestShutdown(context.WithoutCancel(running)); err != nil {
 		env.Log.Error("cannot shut this node down cleanly", "error", err.Error())
 		_ = e.Close()
 	}

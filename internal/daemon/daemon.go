@@ -39,8 +39,9 @@ type Env struct {
 	// [StopExtension], so call the function again before the extension runs out.
 	Stopping func(waitsFor string)
 
-	mu     sync.Mutex
-	health func(context.Context) error // guarded by mu
+	mu        sync.Mutex
+	health    func(context.Context) error // guarded by mu
+	onHealthy func()                      // guarded by mu; called after each successful health check, if set
 }
 
 // SetHealth registers the health check for the systemd watchdog. The check must return
@@ -54,12 +55,17 @@ func (e *Env) SetHealth(check func(context.Context) error) {
 
 func (e *Env) healthy(ctx context.Context) error {
 	e.mu.Lock()
-	check := e.health
+	check, onHealthy := e.health, e.onHealthy
 	e.mu.Unlock()
-	if check == nil {
-		return nil
+	if check != nil {
+		if err := check(ctx); err != nil {
+			return err
+		}
 	}
-	return check(ctx)
+	if onHealthy != nil {
+		onHealthy()
+	}
+	return nil
 }
 
 // A Body runs a daemon until ctx is done.
@@ -116,7 +122,11 @@ func (p process) run(ctx context.Context, setup func(fs *flag.FlagSet) func(cont
 		return exitUsage
 	}
 	journal := isJournal(p.stderr, p.getenv("JOURNAL_STREAM"))
-	log, lowest, err := newLogger(p.stderr, p.name, *level, journal)
+	out := p.stderr
+	if journal {
+		out = newJournalWriter(p.stderr, syslogSocket, p.name)
+	}
+	log, lowest, err := newLogger(out, p.name, *level, journal)
 	if err != nil {
 		fmt.Fprintf(p.stderr, "%s: %v\n", p.name, err)
 		return exitUsage
@@ -131,7 +141,7 @@ func (p process) run(ctx context.Context, setup func(fs *flag.FlagSet) func(cont
 		Name: p.name, Paths: Paths{Root: *root}, Level: lowest, Journal: journal, Metrics: newRegistry(),
 		Args: fs.Args(), Clock: clock.Boottime(),
 	}
-	env.Syslog = newSyslog(env.Paths.Abs("/dev/log"), p.name)
+	env.Syslog = newSyslog(env.Paths.Abs(syslogSocket), p.name)
 	env.Log = slog.New(slog.NewMultiHandler(log.Handler(), newJournalHandler(env.Syslog, &env.Syslog.lowest)))
 	return runBody(ctx, env, *metrics, *config, body)
 }

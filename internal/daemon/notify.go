@@ -33,6 +33,29 @@ func notifyWaiting(waitsFor string) {
 	_, _ = daemon.SdNotify(false, fmt.Sprintf("STATUS=%s\nEXTEND_TIMEOUT_USEC=%d", text, StopExtension.Microseconds()))
 }
 
+// KillIfHung replaces systemd's watchdog during a long shutdown. From then on, the process is killed if it does not pass
+// its health check for one watchdog interval. The method does nothing if no watchdog is configured.
+//
+// systemd turns a unit's watchdog off when the unit begins to stop, and again at every reload. A short stop timeout that
+// the daemon keeps extending would not work either, because a reload discards the extension.
+func (e *Env) KillIfHung() {
+	interval, err := daemon.SdWatchdogEnabled(false)
+	if err != nil || interval == 0 {
+		return
+	}
+	timer, err := newKillTimer()
+	if err == nil {
+		err = timer.reset(interval)
+	}
+	if err != nil {
+		e.Log.Warn("cannot set a timer, so a hang during this shutdown will not be detected", "error", err)
+		return
+	}
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	e.onHealthy = func() { _ = timer.reset(interval) } // The same call has already succeeded.
+}
+
 // pingWatchdog pings systemd three times per watchdog interval while the daemon is healthy.
 // If the health check hangs or fails, the pings stop, and systemd kills and restarts the
 // daemon.

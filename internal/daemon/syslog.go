@@ -28,6 +28,8 @@ type Syslog struct {
 	conn     net.Conn // guarded by mu; nil while disconnected
 }
 
+const syslogSocket = "/dev/log"
+
 // syslogTimeout limits how long writing one line may block the caller.
 const syslogTimeout = 20 * time.Millisecond
 

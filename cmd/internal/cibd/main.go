@@ -23,7 +23,7 @@ import (
 func Main() {
 	daemon.LimitProcessors()
 	daemon.CollectRarely()
-	daemon.Main("cibd", setup)
+	daemon.Main("cibd", daemon.OutlastingDrain(setup))
 }
 
 func setup(fs *flag.FlagSet) func(ctx context.Context, env *daemon.Env) error {

@@ -28,7 +28,7 @@ import (
 // Main runs the daemon and exits the process.
 func Main() {
 	exec.ServeSubreaper()
-	daemon.Main("lrmd", setup)
+	daemon.Main("lrmd", daemon.OutlastingDrain(setup))
 }
 
 func setup(fs *flag.FlagSet) func(ctx context.Context, env *daemon.Env) error {

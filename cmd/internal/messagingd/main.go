@@ -21,7 +21,7 @@ import (
 // Main runs the daemon and exits the process.
 func Main() {
 	daemon.LimitProcessors()
-	daemon.Main("messagingd", setup)
+	daemon.Main("messagingd", daemon.OutlastingDrain(setup))
 }
 
 func setup(fs *flag.FlagSet) func(ctx context.Context, env *daemon.Env) error {

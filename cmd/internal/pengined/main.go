@@ -15,7 +15,7 @@ import (
 )
 
 // Main runs the daemon and exits the process.
-func Main() { daemon.Main("pengined", setup) }
+func Main() { daemon.Main("pengined", daemon.OutlastingDrain(setup)) }
 
 func setup(*flag.FlagSet) func(ctx context.Context, env *daemon.Env) error {
 	return func(ctx context.Context, env *daemon.Env) error {

@@ -14,7 +14,7 @@ import (
 )
 
 // Main runs the daemon and exits the process.
-func Main() { daemon.Main("transitiond", setup) }
+func Main() { daemon.Main("transitiond", daemon.OutlastingDrain(setup)) }
 
 func setup(*flag.FlagSet) func(ctx context.Context, env *daemon.Env) error {
 	return func(ctx context.Context, env *daemon.Env) error {
