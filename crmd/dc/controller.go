@@ -92,7 +92,7 @@ func (d *Controller) Release(cause string) {
 func (d *Controller) Proceed() {
 	d.writer.expireVersionWait()
 	d.transitions.markGuestsDown()
-	d.states.closeMigrations()
+	d.states.reprobeTargets()
 	d.states.verifyCIB()
 	d.transitions.followCIBCheck()
 	d.fencer.releaseRequests()

@@ -28,7 +28,7 @@ func (s *nodeStates) markDown(n *peer.Node, then func(error)) {
 	s.written[n.ID] = fmt.Sprint([][2]string{{"in_ccm", "false"}, {"crmd", "offline"}, {"join", "down"}, {"expected", "down"}})
 	s.writer.writeStatus("fencing of "+n.Name, e)
 	s.eraseAttributes(n, nil)
-	s.onMigrationSourceFenced(n.UUID(), s.Record(n).AwaitsUnfencing)
+	s.onMigrationSourceFenced(n.UUID())
 	s.writer.eraseHistory(n.UUID(), then)
 }
 
@@ -101,13 +101,12 @@ func (s *nodeStates) clearCutOff(n *peer.Node) {
 // markRemoteDown records in the CIB that a remote or guest node is down and runs no resources.
 func (s *nodeStates) markRemoteDown(name string, then func(error)) {
 	e := view.RemoteState(name, "in_ccm", "false", "absent", "true", "node_fenced", strconv.FormatInt(s.Now.Wall.Unix(), 10))
-	mayStillRun := s.DefinesRemote(name) && s.hasUnfencingDevice()
-	if mayStillRun {
+	if s.DefinesRemote(name) && s.hasUnfencingDevice() {
 		s.setArrivals(e, s.arrivalsOn(name, name))
 	}
 	s.writer.writeStatus("fencing of "+name, e)
 	s.writer.deleteStatus(name, view.StatePath(name, "transient_attributes"), nil)
-	s.onMigrationSourceFenced(name, mayStillRun)
+	s.onMigrationSourceFenced(name)
 	s.writer.eraseHistory(name, then)
 }
 

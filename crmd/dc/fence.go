@@ -22,11 +22,13 @@ import (
 func newFencer(c *view.Cluster) *fencer {
 	f := &fencer{
 		Cluster: c, coordinator: c.Fences.Coordinator(c.Cfg.NewID), unfenceIDs: map[string]string{}, overtaken: overtakenFencings{},
+		migrationLog: map[string]time.Duration{},
 	}
 	f.coordinator.Observe = f.describeTarget
 	f.coordinator.Standing = f.standing
 	f.coordinator.DevicesOn = f.Devices
 	f.coordinator.IsOutdated = f.LacksFenceConfig
+	f.coordinator.IsMigrating = f.isMigrating
 	f.coordinator.LevelsOf = func(target string) ([][]fencing.Device, bool) {
 		return f.levelsFor("off", target), f.Root != nil
 	}

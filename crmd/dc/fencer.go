@@ -35,6 +35,7 @@ type fencer struct {
 	retries       []time.Duration   // the times at which the backoffs of failed fencings end
 	overtaken     overtakenFencings
 	held          []heldRequest
+	migrationLog  map[string]time.Duration // for each target, the end of the migration that was last logged as delaying its fencing
 }
 
 // fenceJoins is what a [fencer] needs from the join protocol.
@@ -78,6 +79,21 @@ func (f *fencer) mayTakeDown(target string) bool {
 		return f.coordinator.Endangers(target)
 	}
 	return f.coordinator.TakesDown(target)
+}
+
+// isMigrating reports whether a live migration delays the storage fencing of a target, and logs each such migration once.
+func (f *fencer) isMigrating(target string) bool {
+	uuid := f.Remote(target)
+	if n := f.Peers.ByName(target); n != nil {
+		uuid = n.UUID()
+	}
+	resource, left := f.RunningMigration(uuid)
+	if end := f.Now.Mono + left; resource != "" && f.migrationLog[target] != end {
+		f.migrationLog[target] = end
+		f.Log(step.Warn, "delaying storage fencing until a live migration has ended, because the node could still complete it afterward",
+			"target", target, "resource", resource, "at_most", left.Round(time.Second))
+	}
+	return resource != ""
 }
 
 // eligibleRunners lists the nodes that may run fence devices, starting with this node.

@@ -46,8 +46,6 @@ type migration struct {
 	target   string // node name
 	fenced   bool   // the source was fenced, needs no fencing (see isWrittenOff), or lost its migrate_to record
 	listed   bool   // the migration is listed in the source's unprobedAttr
-	// timeout is how long the source's agent may keep running. It is 0 if no order or record shows a running agent.
-	timeout time.Duration
 
 	request  string             // the ID of the unanswered message that tells the target to forget its history, or ""
 	askedOf  messaging.MemberID // the controller to which that message was sent
@@ -57,40 +55,25 @@ type migration struct {
 	retryDelay time.Duration // the backoff that retryAt includes
 }
 
-func (m migration) isSameAs(o migration) bool {
-	return m.resource == o.resource && m.source == o.source && m.target == o.target
-}
-
 // noteInterruptedMigration records that a node was lost while it ran a migrate_to. The CIB may
 // hold no pending record of that operation.
-func (s *nodeStates) noteInterruptedMigration(m migration) {
-	at := slices.IndexFunc(s.migrations, func(o migration) bool { return !o.fenced && o.isSameAs(m) })
-	if at < 0 {
+func (s *nodeStates) noteInterruptedMigration(resource, source, target string) {
+	m := migration{resource: resource, source: source, target: target}
+	if !slices.Contains(s.migrations, m) {
 		s.migrations = append(s.migrations, m)
-		return
 	}
-	s.migrations[at].timeout = max(s.migrations[at].timeout, m.timeout)
 }
 
 // onMigrationSourceFenced arranges a new probe on the target of each live migration from the given fenced node.
 // Call it before erasing the fenced node's operation history, so that the CIB always holds a trace of the
 // migration in case the DC changes. A new DC then finds the migrate_to record, an entry in [unprobedAttr], or a
-// target that already needs a probe. The argument mayStillRun is true if the node may only have been cut off.
-func (s *nodeStates) onMigrationSourceFenced(uuid string, mayStillRun bool) {
+// target that already needs a probe.
+func (s *nodeStates) onMigrationSourceFenced(uuid string) {
 	s.takeMigrationOrders(func(source string) bool { return source == uuid })
 	for rsc := range document.All(s.NodeState(uuid), "lrm_resource") {
-		if !s.isOpenOnSource(rsc) {
-			continue
+		if s.isOpenOnSource(rsc) {
+			s.noteInterruptedMigration(document.ID(rsc), uuid, document.Get(migrateToRecord(rsc), "migrate_target"))
 		}
-		record := migrateToRecord(rsc)
-		m := migration{resource: document.ID(rsc), source: uuid, target: document.Get(record, "migrate_target")}
-		if history.IsPending(record) && !history.AgentOf(rsc).IsConnection() {
-			m.timeout = history.LongestTimeout(record)
-		}
-		s.noteInterruptedMigration(m)
-	}
-	if mayStillRun {
-		s.openMigrationsFrom(uuid)
 	}
 	for i := range s.migrations {
 		if s.migrations[i].source == uuid {
@@ -143,7 +126,7 @@ func (s *nodeStates) takeMigrationOrders(isLost func(source string) bool) {
 			// A former DC has fenced the source. Nothing is left to do here: if the target still needed a probe,
 			// the former DC would have listed the migration in [unprobedAttr].
 		case document.Get(migrateToRecord(s.HistoryOf(o.Source, o.Resource)), "transition-key") != o.Key:
-			s.noteInterruptedMigration(migration{resource: o.Resource, source: o.Source, target: o.Target, timeout: o.Timeout})
+			s.noteInterruptedMigration(o.Resource, o.Source, o.Target)
 		}
 	}
 	s.MigrationOrders = kept
@@ -347,7 +330,9 @@ func (s *nodeStates) readUnprobed(state *etree.Element) {
 	for entry := range strings.FieldsSeq(document.Get(state, unprobedAttr)) {
 		resource, target, _ := strings.Cut(entry, "=")
 		m := migration{resource: resource, source: document.ID(state), target: target, fenced: true}
-		s.migrations = slices.DeleteFunc(s.migrations, func(o migration) bool { return o.fenced && o.isSameAs(m) })
+		s.migrations = slices.DeleteFunc(s.migrations, func(o migration) bool {
+			return o.fenced && o.resource == m.resource && o.source == m.source && o.target == m.target
+		})
 		m.listed = true
 		s.migrations = append(s.migrations, m)
 	}
@@ -432,18 +417,13 @@ func (s *nodeStates) onForgotten(f *wire.Forgotten) {
 	s.setReprobeTimer()
 }
 
-// setReprobeTimer sets the timer for the earliest retry, or for the end of an open migration. A retry is needed if a
-// migration's target was asked to erase a resource's history and has answered with an error.
+// setReprobeTimer sets the timer for the earliest retry. A retry is needed if a migration's target was asked to
+// erase a resource's history and has answered with an error.
 func (s *nodeStates) setReprobeTimer() {
 	var times []time.Duration
 	for _, m := range s.migrations {
 		if m.retryAt > s.Now.Mono {
 			times = append(times, m.retryAt)
-		}
-	}
-	for _, o := range s.open {
-		if o.until > s.Now.Mono {
-			times = append(times, o.until)
 		}
 	}
 	if len(times) > 0 {

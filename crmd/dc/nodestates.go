@@ -28,7 +28,6 @@ type nodeStates struct {
 	disarmed   map[messaging.NodeID]bool   // nodes whose watchdog record has been cleared
 	migrations []migration                 // migrations whose target may need a probe
 	unfinished []migration                 // migrations that only their source has recorded
-	open       []openMigration             // migrations that a source can complete although it has been fenced
 	scanned    bool                        // the CIB has been searched for unfinished migrations
 }
 

@@ -258,7 +258,7 @@ func (t *transitions) failActionsOn(n *peer.Node) {
 		case inFlight:
 			t.Log(step.Warn, "a node left the cluster while it was running an action", "key", a.OperationKey, "node", n.Name)
 			if a.Operation == "migrate_to" && a.Primitive != nil {
-				t.states.noteInterruptedMigration(migration{resource: a.Primitive.ID, source: a.OnNodeUUID, target: a.Attr("CRM_meta_migrate_target")})
+				t.states.noteInterruptedMigration(a.Primitive.ID, a.OnNodeUUID, a.Attr("CRM_meta_migrate_target"))
 			}
 			t.confirm(id, true, false, true)
 		default:

@@ -171,7 +171,6 @@ func (s *nodeStates) verifyCIB() {
 	s.restoreRemoteStates()
 	s.recordRemoteFencings()
 	s.recordCutOffs()
-	s.verifyOpenMigrations()
 	s.syncQuorum()
 	s.syncNodeStates()
 }

@@ -92,7 +92,7 @@ type transitionJoins interface {
 
 // transitionStates is what [transitions] needs from the node states.
 type transitionStates interface {
-	noteInterruptedMigration(m migration)
+	noteInterruptedMigration(resource, source, target string)
 	markRemoteDown(name string, then func(error))
 	syncRemoteEntries()
 }

@@ -118,6 +118,8 @@ type Coordinator struct {
 	// IsOutdated is an optional function. It reports whether LevelsOf returns outdated data, because the
 	// configuration of the devices or levels has changed.
 	IsOutdated func() bool
+	// IsMigrating, if set, reports whether a target may still be running a live migration to another node.
+	IsMigrating func(target string) bool
 
 	log   *Log
 	ops   map[string]*op
@@ -293,7 +295,7 @@ func (c *Coordinator) advance(m callContext, o *op) {
 			o.skipStep()
 		case !ok:
 			o.skipStep()
-		case c.log.mayBeUndone(m.now, st, o.req.Target), c.standingFor(m, o) == Undecided, c.awaitsPlan(m, o):
+		case c.log.mayBeUndone(m.now, st, o.req.Target), c.standingFor(m, o) == Undecided, c.awaitsPlan(m, o), c.awaitsMigration(o, st):
 			o.waits, o.recheckAt = true, m.now+recheckInterval
 			return
 		case c.isDeviceBusy(st.device), c.followsReboot(o):

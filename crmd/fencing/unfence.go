@@ -72,6 +72,12 @@ func (l *Log) mayBeUndone(now time.Duration, st *step, target string) bool {
 	})
 }
 
+// awaitsMigration reports whether a step would cut off a node that is still migrating a resource. The step has to wait,
+// because the node would keep running and could deliver the resource after its recovery elsewhere.
+func (c *Coordinator) awaitsMigration(o *op, st *step) bool {
+	return st.device.Unfences && st.action != "on" && c.IsMigrating != nil && c.IsMigrating(o.req.Target)
+}
+
 // MayStillCutOff reports whether the agent of the given device might still be in the middle of fencing the target.
 func (l *Log) MayStillCutOff(now time.Duration, device, target string) bool {
 	return l.mayBeUndone(now, &step{device: Device{ID: device, Unfences: true}, action: "on"}, target)

@@ -128,6 +128,7 @@ type Cluster struct {
 	// controller keeps this list. A newly elected DC thus knows about a migration even if the source node could
 	// not record the migration in the CIB.
 	MigrationOrders []MigrationOrder
+	migrationAgents []migrationAgent
 
 	// Fences is this node's log of fencing operations.
 	Fences *fencing.Log

@@ -6,11 +6,9 @@ package view
 import (
 	"cmp"
 	"slices"
-	"time"
 
 	"github.com/quorate/quorate/cib/attrs"
 	"github.com/quorate/quorate/cib/document"
-	"github.com/quorate/quorate/crmd/history"
 	"github.com/quorate/quorate/crmd/wire"
 	"github.com/quorate/quorate/pengine/status"
 	"github.com/quorate/quorate/transition/graph"
@@ -23,8 +21,6 @@ type MigrationOrder struct {
 	Target   string // node name
 	Key      string // transition key
 	Arrived  bool   // the CIB has shown the success of the migrate_from, which a refresh may have erased since
-	// Timeout is how long the agent may run. It is 0 for a remote connection, which only its target can establish.
-	Timeout time.Duration
 }
 
 // NoteMigrationOrder adds an action to [Cluster.MigrationOrders] if it begins a live migration. The new entry
@@ -34,17 +30,17 @@ func (c *Cluster) NoteMigrationOrder(m *wire.Invoke) {
 	if a.Operation != "migrate_to" || a.Primitive == nil {
 		return
 	}
+	c.noteMigrationAgent(a, m.Key)
 	order := MigrationOrder{Resource: a.Primitive.ID, Source: a.OnNodeUUID, Target: a.Attr("CRM_meta_migrate_target"), Key: m.Key}
-	if !a.OfConnection() {
-		order.Timeout = history.Millis(a.Attr("CRM_meta_timeout"))
-	}
 	c.MigrationOrders = append(slices.DeleteFunc(c.MigrationOrders, func(o MigrationOrder) bool {
 		return o.Resource == order.Resource && o.Source == order.Source
 	}), order)
 }
 
-// NoteArrivals updates [MigrationOrder.Arrived]. Call it after each change of the CIB.
+// NoteArrivals updates [MigrationOrder.Arrived] and the result of [Cluster.RunningMigration]. Call it after
+// each change of the CIB.
 func (c *Cluster) NoteArrivals() {
+	c.forgetEndedMigrationAgents()
 	for i, o := range c.MigrationOrders {
 		c.MigrationOrders[i].Arrived = o.Arrived || c.hasArrived(o)
 	}

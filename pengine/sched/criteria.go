@@ -64,7 +64,6 @@ func (s *scheduler) applyNodeCriteria() {
 	}
 	s.avoidCutOffNodes()
 	s.holdMovesUntilUnfenced()
-	s.awaitOpenMigrations()
 }
 
 func (r *rsc) applyStickiness() {

@@ -5,10 +5,8 @@ package sched
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/quorate/quorate/cib/document"
-	"github.com/quorate/quorate/internal/activelist"
 	"github.com/quorate/quorate/pengine/status"
 )
 
@@ -66,33 +64,6 @@ func (s *scheduler) holdMovesUntilUnfenced() {
 					a.set(-infinity, why)
 					s.unfence(nil, n, "required by "+r.ID)
 				}
-			}
-		}
-	}
-}
-
-// awaitOpenMigrations handles the live migrations that a node can still complete although it was cut off; see
-// [activelist.OpenMigrationsAttr]. The resource may start only on the target, because it could otherwise arrive there
-// while it runs elsewhere. The other instances of an anonymous clone stay where they are.
-func (s *scheduler) awaitOpenMigrations() {
-	for source := range document.Children(document.Section(s.c.Root, "status"), "node_state") {
-		for pair := range strings.FieldsSeq(document.Get(source, activelist.OpenMigrationsAttr)) {
-			id, target, _ := strings.Cut(pair, "=")
-			why := s.cause(CauseHistory, document.Get(source, "uname")+" can still complete a live migration to "+target, nil)
-			for _, top := range s.rscs {
-				list := slices.DeleteFunc(slices.Clone(top.primitives()), func(r *rsc) bool { return r.PrintableID() != id })
-				banFromNewNodes(list, target, why)
-			}
-		}
-	}
-}
-
-// banFromNewNodes bans the given resources from every node on which none of them is active, except for one node.
-func banFromNewNodes(list []*rsc, except string, why *Cause) {
-	for _, r := range list {
-		for _, a := range r.allowed.list() {
-			if !strings.EqualFold(a.node.Name, except) && !slices.ContainsFunc(list, func(o *rsc) bool { return o.activeOn(a.node) }) {
-				a.set(-infinity, why)
 			}
 		}
 	}

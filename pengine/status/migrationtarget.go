@@ -4,14 +4,12 @@
 package status
 
 import (
-	"iter"
 	"slices"
 	"strings"
 
 	"github.com/beevik/etree"
 
 	"github.com/quorate/quorate/cib/document"
-	"github.com/quorate/quorate/internal/activelist"
 )
 
 // This file deals with the target of an unfinished migration. The resource may be active there although that node's
@@ -30,7 +28,7 @@ func MigrationsTo(section, target *etree.Element) []string {
 	var ids []string
 	name := document.Get(target, "uname")
 	for source := range document.Children(section, "node_state") {
-		for pair := range interruptedMigrations(source) {
+		for pair := range strings.FieldsSeq(document.Get(source, UnprobedMigrationsAttr)) {
 			if id, ok := strings.CutSuffix(pair, "="+name); ok {
 				ids = append(ids, id)
 			}
@@ -43,12 +41,6 @@ func MigrationsTo(section, target *etree.Element) []string {
 		}
 	}
 	return ids
-}
-
-// interruptedMigrations returns the RESOURCE=TARGET pairs that a source's node_state lists in [UnprobedMigrationsAttr]
-// or in [activelist.OpenMigrationsAttr].
-func interruptedMigrations(source *etree.Element) iter.Seq[string] {
-	return strings.FieldsSeq(document.Get(source, UnprobedMigrationsAttr) + " " + document.Get(source, activelist.OpenMigrationsAttr))
 }
 
 // MayHaveMigratedTo reports whether r is among the resources that [MigrationsTo] returns for a node.
@@ -171,13 +163,13 @@ func (c *Cluster) secureAbsentTarget(r *Resource, target *Node) {
 
 // secureUnprobedTargets calls [Cluster.secureAbsentTarget] for the target node of each interrupted migration. The
 // source node's history no longer shows these migrations, so the function reads the targets from
-// [interruptedMigrations].
+// [UnprobedMigrationsAttr].
 //
 // The function also marks the resources in the heldMigrations field as active. For that reason, it must be called
 // after all histories have been read.
 func (c *Cluster) secureUnprobedTargets() {
 	for state := range document.Children(c.statusXML, "node_state") {
-		for pair := range interruptedMigrations(state) {
+		for pair := range strings.FieldsSeq(document.Get(state, UnprobedMigrationsAttr)) {
 			id, name, _ := strings.Cut(pair, "=")
 			r, target := c.FindResource(StripInstance(id), MatchBasename), c.FindNode(name)
 			if r != nil && c.isAbsentTarget(target) && target.Maintenance {

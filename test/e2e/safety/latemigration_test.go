@@ -4,73 +4,89 @@
 package safety
 
 import (
+	"strconv"
 	"strings"
-	"syscall"
 	"testing"
+
+	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// beginMigrationOnDisk starts three nodes with storage fencing, and begins a migration whose migrate_to is paused.
-func beginMigrationOnDisk(t *testing.T) heldMigration {
-	c := newCluster(t, 3, "token: 3000")
-	c.write("ocf/test/hooked", 0o755, strings.ReplaceAll(hookedAgent, "@DIR@", c.dir))
-	for node := 1; node <= 3; node++ {
-		c.write(name(node)+"/usr/sbin/fence_disk", 0o755, strings.ReplaceAll(diskAgent, "@DIR@", c.dir))
-	}
-	c.start(1, 2, 3)
-	c.awaitOnline(1, 2, 3)
-	dc := c.currentDC()
-	m := heldMigration{cluster: c, dc: dc, source: 1 + dc%3, target: 1 + (dc+1)%3}
-	c.loadConfig(dc, `primitive disk stonith:fence_disk params pcmk_host_list="node1 node2 node3" meta provides=unfencing
-`+hookedService+"op migrate_to timeout=30s meta allow-migrate=true\nlocation home svc 100: "+name(m.source))
-	c.awaitService(m.source)
-	c.awaitIdle(dc)
-	c.write("hook-migrate_to-"+name(m.source), 0o644, awaitResume)
-	m.prefer(m.target)
-	c.awaitCreation("ran-migrate_to-" + name(m.source))
-	return m
-}
+// pausedMigration is the migrate_to action that [runLateMigrationCases] adds to [tracedAgent]. It waits for the file
+// "resume", and then moves the resource to the target. A service in a migrating guest moves with it.
+const pausedMigration = `
+migrate_to)
+	note begins
+	until [ -e resume ]; do sleep 0.2; done
+	to=$OCF_RESKEY_CRM_meta_migrate_target
+	if has up.svc.$r@$m; then mv up.svc.$r@$m up.svc.$r@$to; fi
+	mv up.$r.$m up.$r.$to ;;
+migrate_from) has up.$r.$m || exit 7 ;;
+stop)
+`
 
-// This test checks that a service does not start on a third node while a source that was cut off from storage can still
-// complete its migration. The target is in standby, so the service has to wait for the timeout of migrate_to.
-func TestMigrationCompletesAfterSourceIsCutOff(t *testing.T) {
-	for title, tc := range map[string]struct{ arrives, restartsDC bool }{
-		"never arrives":       {false, false},
-		"arrives":             {true, false},
-		"arrives with new DC": {true, true},
-	} {
+// runLateMigrationCases is like [runWalkCases], but the fence device only cuts nodes off from storage, and the agent
+// can migrate. The additional step "copies N PATTERN" checks that N files match a pattern.
+func runLateMigrationCases(t *testing.T, scripts map[string]string) {
+	t.Parallel()
+	// Any node can unfence another one, as with a fabric switch.
+	fabric := strings.Replace(diskAgent, ` on_target="1"`, "", 1)
+	for title, script := range scripts {
 		t.Run(title, func(t *testing.T) {
-			m := beginMigrationOnDisk(t)
-			m.prefer(m.dc)
-			m.run(m.dc, "crm_attribute -n standby -v on -N "+name(m.target))
-			m.cutOffFromPeers(m.source)
-			m.awaitOutput(m.dc, "crm_mon -1", "OFFLINE: [ "+name(m.source))
-			m.awaitIdle(m.dc)
-			if tc.restartsDC {
-				m.signalProcesses(m.dc, "crmd", syscall.SIGKILL)
+			c := newCluster(t, 3, "token: 3000")
+			fill := strings.NewReplacer("@DIR@", c.dir, "@BIN@", c.bin).Replace
+			key := string(lab.NewKey())
+			for n := 1; n <= 4; n++ {
+				c.write(name(n)+"/etc/pacemaker/authkey", 0o600, key)
+				c.write(name(n)+"/usr/sbin/fence_disk", 0o755, fill(fabric))
 			}
-			if tc.arrives {
-				m.deliver()
+			c.write("ocf/test/traced", 0o755, fill(strings.Replace(tracedAgent, "\nstop)\n", pausedMigration, 1)))
+			c.start(2)
+			c.awaitOnline(2)
+			c.start(1, 3)
+			c.runNestedStep("remote")
+			c.awaitOnline(1, 2, 3)
+			c.logStatusAtEnd(2)
+			steps := strings.Split(script, "|")
+			c.loadConfig(2, `primitive disk stonith:fence_disk params pcmk_host_list="node1 node2 node3 node4 g" meta provides=unfencing`+"\n"+steps[0])
+			c.runNestedStep("idle")
+			c.write("events.log", 0o644, "")
+			for _, step := range steps[1:] {
+				words := strings.Fields(step)
+				if words[0] != "copies" {
+					c.runWalkStep(step)
+				} else if files := c.matching(words[2]); strconv.Itoa(len(files)) != words[1] {
+					t.Fatalf("want %s files that match %s, but found %v", words[1], words[2], files)
+				}
 			}
-			m.checkRecoveryOn(m.dc)
 		})
 	}
 }
 
-// This test checks that a service is recovered on the target at once, and moves on after the timeout of migrate_to.
-func TestServiceRecoversOnTargetOfOpenMigration(t *testing.T) {
-	m := beginMigrationOnDisk(t)
-	m.prefer(m.dc)
-	m.cutOffFromPeers(m.source)
-	m.awaitCreation("active-" + name(m.target))
-	m.checkRecoveryOn(m.dc)
-}
-
-// checkRecoveryOn waits until the service runs on a node, and checks that it does not also run on the target.
-func (m heldMigration) checkRecoveryOn(node int) {
-	m.t.Helper()
-	m.awaitCreation("active-" + name(node))
-	m.awaitIdle(node)
-	if len(m.matching("active-"+name(m.target))) > 0 {
-		m.t.Errorf("the service runs on %s and %s:\n%s", name(node), name(m.target), m.read("actions.log"))
-	}
+// This test checks that nothing runs twice if the source of a live migration is lost, can only be cut off from storage,
+// and completes the migration later. The target is in standby, so the service has to be recovered on a third node.
+func TestMigrationCompletesAfterSourceIsLost(t *testing.T) {
+	const (
+		migratable = "primitive svc ocf:test:traced op monitor interval=2s op migrate_to timeout=25s meta allow-migrate=true\n" +
+			"location spare svc 50: node2\n"
+		migrate = "|load location away svc 500: node1|event migrate_to svc|crm node standby node1"
+		member  = migratable + "location home svc 100: node3|file up.svc.node3" + migrate + "|isolate"
+		remote  = tracedRemote + migratable + "location home svc 100: node4|file up.svc.node4" + migrate + "|drop ip daddr 127.0.0.14"
+		guest   = tracedGuest + migratable + "location only vm rule -inf: #uname ne node3\nlocation home svc 100: g|file up.svc.vm@node3" +
+			migrate + "|kill"
+		machine = "primitive vm ocf:test:traced params guest=127.0.0.15 meta remote-node=g remote-addr=127.0.0.15 allow-migrate=true " +
+			"op monitor interval=2s op migrate_to timeout=25s\nlocation host vm 100: node3\n" + tracedService +
+			"location inside svc 200: g\nlocation spare svc 50: node2|file up.svc.vm@node3" +
+			"|load location away vm 500: node1|event migrate_to vm|crm node standby node1|isolate"
+		// Without the wait, the source would have been cut off long before this arrival.
+		arrives = "|sleep 18|sh touch resume"
+		once    = "|sleep 35|copies 1 up.svc.*node[12]"
+	)
+	runLateMigrationCases(t, map[string]string{
+		"never arrives":        member + "|sleep 18" + once,
+		"from cluster node":    member + arrives + once,
+		"with new DC":          member + "|sleep 8|crash 2 crmd|sleep 10|sh touch resume|sleep 15" + once,
+		"from remote node":     remote + arrives + once,
+		"from guest":           guest + arrives + once,
+		"guest with a service": machine + arrives + once,
+	})
 }

@@ -1,0 +1,84 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package view
+
+import (
+	"slices"
+	"time"
+
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/crmd/history"
+	"github.com/quorate/quorate/pengine/status"
+	"github.com/quorate/quorate/transition/graph"
+)
+
+// This file tracks the migrate_to agents that may still be running. Storage fencing does not end such an agent, so the
+// agent could deliver its resource after the cluster has recovered the resource elsewhere. That fencing therefore waits.
+
+// killGrace is how long a node may need to end an agent that has timed out.
+const killGrace = 5 * time.Second
+
+// A migrationAgent is a migrate_to operation that may still be running.
+type migrationAgent struct {
+	source, resource, key string
+	isRecorded            bool          // the entry comes from a pending record, not from the DC's order
+	until                 time.Duration // the source has ended the agent by this time
+}
+
+// noteMigrationAgent records the order for a migrate_to, which a lost source may be unable to record in the CIB.
+func (c *Cluster) noteMigrationAgent(a *graph.Action, key string) {
+	if !a.OfConnection() { // Only the target can establish a connection.
+		until := c.Now.Mono + history.Millis(a.Attr("CRM_meta_timeout")) + killGrace
+		c.migrationAgents = append(c.migrationAgents, migrationAgent{source: a.OnNodeUUID, resource: a.Primitive.ID, key: key, until: until})
+	}
+}
+
+// forgetEndedMigrationAgents drops the agents that have returned or have timed out. An entry stays for as long as the CIB
+// shows its operation as pending, because the record would otherwise start a new wait.
+func (c *Cluster) forgetEndedMigrationAgents() {
+	c.migrationAgents = slices.DeleteFunc(c.migrationAgents, func(m migrationAgent) bool {
+		record := document.ChildWith(c.HistoryOf(m.source, m.resource), "lrm_rsc_op", "transition-key", m.key)
+		// A result with another status, as after the loss of a remote connection, does not show that the agent has ended.
+		hasReturned := document.Get(record, "op-status") == "0"
+		return hasReturned || c.Now.Mono >= m.until && (record == nil || !history.IsPending(record))
+	})
+}
+
+// notePendingMigrations starts a wait for each pending migrate_to in a node's history that does not have one yet. The whole
+// timeout counts from now, because the operation may have been queued, or this controller may have missed the order.
+func (c *Cluster) notePendingMigrations(uuid string) {
+	for rsc := range document.All(c.NodeState(uuid), "lrm_resource") {
+		record := document.ChildWith(rsc, "lrm_rsc_op", "operation", "migrate_to")
+		if record == nil || !history.IsPending(record) || history.AgentOf(rsc).IsConnection() {
+			continue
+		}
+		key := document.Get(record, "transition-key")
+		if !slices.ContainsFunc(c.migrationAgents, func(m migrationAgent) bool { return m.isRecorded && m.key == key }) {
+			c.migrationAgents = append(c.migrationAgents, migrationAgent{
+				source: uuid, resource: document.ID(rsc), key: key, isRecorded: true,
+				until: c.Now.Mono + history.LongestTimeout(record) + killGrace,
+			})
+		}
+	}
+}
+
+// RunningMigration returns a resource that the node with the given ID, or a guest on that node, may still be migrating
+// away. It also returns how long that can take at most. The resource is "" if there is none.
+func (c *Cluster) RunningMigration(uuid string) (resource string, left time.Duration) {
+	sources := []string{uuid}
+	for state := range document.Children(document.Section(c.Root, "status"), "node_state") {
+		if container := document.Get(state, status.ContainerAttr); container != "" && history.MayRun(c.HistoryOf(uuid, container)) {
+			sources = append(sources, document.ID(state))
+		}
+	}
+	for _, source := range sources {
+		c.notePendingMigrations(source)
+	}
+	for _, m := range c.migrationAgents {
+		if slices.Contains(sources, m.source) && m.until-c.Now.Mono > left {
+			resource, left = m.resource, m.until-c.Now.Mono
+		}
+	}
+	return resource, left
+}
