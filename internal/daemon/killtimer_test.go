@@ -14,7 +14,7 @@ import (
 // This test runs itself in a child process, which arms the timer and then stops as if it hung.
 func TestHungProcessIsKilled(t *testing.T) {
 	if os.Getenv("HANG") != "" {
-		(&Env{Log: slog.Default()}).KillIfHung()
+		(&Env{Log: slog.New(slog.NewTextHandler(os.Stderr, nil))}).KillIfHung()
 		_ = syscall.Kill(os.Getpid(), syscall.SIGSTOP)
 		select {}
 	}
