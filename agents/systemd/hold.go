@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	sd "github.com/coreos/go-systemd/v22/dbus"
@@ -119,10 +120,11 @@ func (b *bus) hold(ctx context.Context, name string) error {
 }
 
 // unitsToHold returns the units that a hold unit must keep running: the named unit and its parts. Units that start
-// after the controller are omitted. The result is empty if the named unit is not active.
+// after the controller are omitted. The result is empty if the named unit is not active, unless it is a mount.
+// systemd may not have noticed a new mount yet.
 func (c *connection) unitsToHold(ctx context.Context, name string) ([]string, error) {
 	p, err := c.GetUnitPropertiesContext(ctx, name)
-	if state, _ := p["ActiveState"].(string); err != nil || !isActive(unit{active: state}) {
+	if state, _ := p["ActiveState"].(string); err != nil || !isActive(unit{active: state}) && !strings.HasSuffix(name, ".mount") {
 		return nil, err
 	}
 	units, err := c.allParts(ctx, p)
