@@ -142,6 +142,8 @@ NODE_SAFETY_TESTS = \
 	TestClusterRecoversIfDCHangsWhileItDrains TestRestartDuringDrainCausesNoFencing TestPoweroffDuringDrainCausesNoFencing \
 	TestRestartOfCorosyncDrainsNodeAfterFailedStartOfDaemon TestRestartOfCorosyncDrainsNodeAfterCorrectedConfiguration \
 	TestServiceOutlivesDisturbedDaemons TestDaemonsSurviveLossOfJournal TestLongDrainOutlastsTimeoutsOfDaemons \
+	TestPoweroffKeepsNetworkFilesystemUnderItsService TestPoweroffOfRemoteNodeKeepsNetworkFilesystem \
+	TestReinstallationDoesNotFailResources TestUninstallerRefusesRunningRemoteNode \
 	TestMountResourceThatStartsDuringStopCausesNoFencing TestRefreshOfStoppedUnmanagedResourceDoesNotFailItsTarget
 suite-safety: build
 	QUORATE_SAFETY='$(CURDIR)/$(BIN)' $(LONG_TEST) -timeout 16h -v -parallel 4 ./test/e2e/safety

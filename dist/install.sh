@@ -25,7 +25,8 @@ tools=$("$BIN/quorate" tools)
 put() { # put MODE FILE TARGET
 	case $mode in
 	list) echo "$3" ;;
-	install) [ "$2" -ef "$DESTDIR$3" ] || install -D -m "$1" "$2" "$DESTDIR$3" ;;
+	# Replace the file in one step, because a running node may execute it at any moment.
+	install) [ "$2" -ef "$DESTDIR$3" ] || { install -D -m "$1" "$2" "$DESTDIR$3.new" && mv -fT "$DESTDIR$3.new" "$DESTDIR$3"; } ;;
 	# Another package may have installed a unit with this name since.
 	remove) case $3 in
 		"$units"/*) if grep -qis quorate "$DESTDIR$3"; then rm -f "$DESTDIR$3"; fi ;;
@@ -162,6 +163,10 @@ fi
 # A running node needs its programs to move its services away.
 if [ "$mode" = remove ] && machine && systemctl --quiet is-active quorate-messagingd.service 2>/dev/null; then
 	echo "This node is running. Stop it first: systemctl stop pacemaker corosync" >&2
+	exit 1
+fi
+if [ "$mode" = remove ] && machine && systemctl --quiet is-active pacemaker_remote.service 2>/dev/null; then
+	echo "This remote node is running. Stop it first: systemctl stop pacemaker_remote" >&2
 	exit 1
 fi
 if [ "$mode" = install ] && machine && [ "$(systemctl show -P MainPID corosync.service 2>/dev/null)" -gt 0 ] 2>/dev/null; then

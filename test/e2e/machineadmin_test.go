@@ -1,0 +1,144 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package e2e
+
+import (
+	"bytes"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/test/e2e/lab"
+)
+
+// clusterWithRemoteMachine starts two cluster nodes with fencing and connects node3 as a remote node. All machines get
+// the given units.
+func clusterWithRemoteMachine(t *testing.T, files map[string]string) (*cluster, *lab.Node) {
+	t.Helper()
+	c := clusterWithUnits(t, files)
+	far := c.Node(3)
+	for name, text := range files {
+		c.must(far.WriteFile("/etc/systemd/system/"+name, 0o644, text))
+	}
+	c.must(far.Boot(t.Context()))
+	c.installRemoteKey()
+	c.run(far, "systemctl", "enable", "--now", "pacemaker_remote")
+	c.crmConfigure(c.Node(1), "primitive node3 ocf:pacemaker:remote params server="+far.Address().String()+" op monitor interval=5s")
+	c.awaitLine(c.Node(1), "crm_mon -1", `RemoteOnline: \[ node3 \]`)
+	return c, far
+}
+
+// mountUser is a service that takes three seconds to stop, and then records whether its file system is still mounted.
+const mountUser = idleService +
+	"ExecStop=/bin/sh -c 'sleep 3; if mountpoint -q /srv/data; then echo mounted; else echo unmounted; fi >>/run/lab/events'\n"
+
+func (c *cluster) expectMountOutlastedService() {
+	c.t.Helper()
+	events, err := os.ReadFile(filepath.Join(c.SharedDir(), "events"))
+	c.must(err)
+	if string(events) != "mounted\n" {
+		c.t.Errorf("the service found its file system %q before it had stopped", events)
+	}
+}
+
+// This test checks that a Filesystem resource stays mounted at poweroff until the service after it has stopped. The
+// option _netdev makes systemd treat the mount as it treats NFS, CIFS and iSCSI mounts.
+func TestPoweroffKeepsNetworkFilesystemUnderItsService(t *testing.T) {
+	t.Parallel()
+	for _, tc := range []struct{ name, options, command string }{
+		{"control with local mount", "rw", "poweroff"},
+		{"control with stack stop", "_netdev", "stop pacemaker"},
+		{"network mount", "_netdev", "poweroff"},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
+			c := clusterWithUnits(t, map[string]string{"app.service": mountUser})
+			c.onAll("mkdir -p /srv/data")
+			c.startGroupOnNode1("ocf:heartbeat:Filesystem params device=data directory=/srv/data fstype=tmpfs options="+tc.options, "systemd:app")
+			c.try(c.Node(1), strings.Fields("systemctl "+tc.command)...)
+			c.awaitResourceOn("r1", c.Node(2))
+			c.expectMountOutlastedService()
+		})
+	}
+}
+
+// This test checks the same order as TestPoweroffKeepsNetworkFilesystemUnderItsService on a remote node.
+func TestPoweroffOfRemoteNodeKeepsNetworkFilesystem(t *testing.T) {
+	t.Parallel()
+	for _, tc := range []struct{ name, options string }{{"control", "rw"}, {"network mount", "_netdev"}} {
+		t.Run(tc.name, func(t *testing.T) {
+			c, far := clusterWithRemoteMachine(t, map[string]string{"app.service": mountUser})
+			c.crmConfigure(c.Node(1), "primitive fs ocf:quorate:Filesystem params device=data directory=/srv/data fstype=tmpfs options="+
+				tc.options+"\nprimitive app systemd:app\ngroup g fs app\nlocation home g 100: node3\nlocation next g 50: node2")
+			c.awaitResourceOn("app", far)
+			c.awaitIdle()
+			c.try(far, "systemctl", "poweroff")
+			c.awaitResourceOn("app", c.Node(2))
+			c.expectMountOutlastedService()
+		})
+	}
+}
+
+// copyBuiltTree copies what dist/install.sh needs to /root/tree on the node.
+func (c *cluster) copyBuiltTree(n *lab.Node) {
+	c.t.Helper()
+	tree, err := exec.CommandContext(c.t.Context(), "tar", "-c", "-C", "../..", "--exclude=bin/tools",
+		"bin", "dist", "docs", "agents/scripts").Output()
+	c.must(err)
+	c.must(n.ExecInput(c.t.Context(), bytes.NewReader(tree), "sh", "-c", "mkdir -p /root/tree && tar -x -C /root/tree").Err())
+}
+
+// This test checks that installing the same release again on a running node makes no resource fail.
+// The monitors are frequent so that one of them runs while a program is being replaced.
+func TestReinstallationDoesNotFailResources(t *testing.T) {
+	t.Parallel()
+	for _, tc := range []struct{ name, command string }{
+		{"control", "DESTDIR=/root/image /root/tree/dist/install.sh"},
+		{"running node", "/root/tree/dist/install.sh"},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
+			c := clusterWithUnits(t, nil)
+			n := c.Node(2)
+			c.copyBuiltTree(n)
+			var text strings.Builder
+			for i := range 6 {
+				fmt.Fprintf(&text, "primitive d%[1]d ocf:quorate:Dummy op monitor interval=1s\nlocation l%[1]d d%[1]d 100: node2\n", i)
+			}
+			c.crmConfigure(n, text.String())
+			c.awaitResourceOn("d5", n)
+			c.awaitIdle()
+			for i := range 3 {
+				c.run(n, "sh", "-c", tc.command)
+				if status := c.run(c.Node(1), "crm_mon", "-1f"); strings.Contains(status, "fail-count") || len(c.Fence().Records()) > 0 {
+					t.Errorf("resources failed during installation %d:\n%s", i+1, status)
+					break
+				}
+			}
+			c.expectNoFencing(3 * time.Second)
+		})
+	}
+}
+
+// This test checks that the uninstaller leaves a running remote node alone, as it does a running cluster node.
+func TestUninstallerRefusesRunningRemoteNode(t *testing.T) {
+	t.Parallel()
+	for _, name := range []string{"control", "remote node"} {
+		t.Run(name, func(t *testing.T) {
+			c, n := clusterWithRemoteMachine(t, nil)
+			if name == "control" {
+				n = c.Node(2)
+			}
+			c.copyBuiltTree(n)
+			c.crmConfigure(n, "primitive d ocf:quorate:Dummy op monitor interval=2s\nlocation home d 100: "+n.Name)
+			c.awaitResourceOn("d", n)
+			if r := n.Shell(t.Context(), "/root/tree/dist/install.sh remove"); r.Code == 0 {
+				t.Error("the programs were removed from a running node")
+			}
+			c.expectNoFencing(6 * time.Second)
+		})
+	}
+}
