@@ -143,7 +143,7 @@ NODE_SAFETY_TESTS = \
 	TestRestartOfCorosyncDrainsNodeAfterFailedStartOfDaemon TestRestartOfCorosyncDrainsNodeAfterCorrectedConfiguration \
 	TestServiceOutlivesDisturbedDaemons TestDaemonsSurviveLossOfJournal TestLongDrainOutlastsTimeoutsOfDaemons \
 	TestPoweroffKeepsNetworkFilesystemUnderItsService TestPoweroffOfRemoteNodeKeepsNetworkFilesystem \
-	TestReinstallationDoesNotFailResources TestUninstallerRefusesRunningRemoteNode \
+	TestReinstallationDoesNotFailResources TestUninstallerRefusesRunningRemoteNode TestClusterRecoversIfHungDCIsToldToStop \
 	TestMountResourceThatStartsDuringStopCausesNoFencing TestRefreshOfStoppedUnmanagedResourceDoesNotFailItsTarget
 suite-safety: build
 	QUORATE_SAFETY='$(CURDIR)/$(BIN)' $(LONG_TEST) -timeout 16h -v -parallel 4 ./test/e2e/safety

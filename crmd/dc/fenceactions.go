@@ -93,15 +93,16 @@ func (t *transitions) noteUnfenced(e fencing.Event) {
 }
 
 // mustAwaitFencing reports whether an action has to wait for a fencing in progress. An action waits
-// if it starts a resource on the fencing target, or connects to a remote node that is being fenced.
-// The DC enforces this order because the scheduler does not.
+// if it starts a resource on the fencing target, migrates one away from it, or connects to a remote node that
+// is being fenced. The DC enforces this order because the scheduler does not.
 //
 // Without the wait, the target could reboot and start a resource before a slow fence device reports its result. On
 // receiving the result, the DC would erase the target's operation history, and would then start the resource on a
 // second node.
 func (t *transitions) mustAwaitFencing(r *run, a *graph.Action) bool {
 	if a.Operation == "migrate_to" {
-		return t.fencer.mayTakeDown(a.Attr("CRM_meta_migrate_target"))
+		// A storage fencing waits only for the migrations that began before its device. The router is the host of a guest.
+		return t.fencer.mayTakeDown(a.Attr("CRM_meta_migrate_target")) || t.fencer.takesDown(a.OnNode) || t.fencer.takesDown(a.RouterNode)
 	}
 	if a.Operation != "start" && a.Operation != "promote" && a.Operation != "migrate_from" {
 		return false

@@ -81,6 +81,11 @@ func (f *fencer) mayTakeDown(target string) bool {
 	return f.coordinator.TakesDown(target)
 }
 
+// takesDown reports whether a node is being fenced.
+func (f *fencer) takesDown(target string) bool {
+	return target != "" && f.coordinator.TakesDown(target)
+}
+
 // isMigrating reports whether a live migration delays the storage fencing of a target, and logs each such migration once.
 func (f *fencer) isMigrating(target string) bool {
 	uuid := f.Remote(target)

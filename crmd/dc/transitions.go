@@ -79,6 +79,7 @@ type transitionCertifier interface {
 type transitionFencer interface {
 	fireFencing(a *graph.Action)
 	mayTakeDown(target string) bool
+	takesDown(target string) bool
 	notePlan(g *graph.Graph)
 }
 

@@ -77,6 +77,7 @@ func run(ctx context.Context, env *daemon.Env, hidden []string) error {
 		}
 	}()
 	env.SetHealth(lazy.Health)
+	env.KillIfHung()
 	env.Ready()
 
 	st, err := awaitIdentity(ctx, env, cfg.Bus)
@@ -210,7 +211,6 @@ func newUUID() string {
 
 // shutDown drains the node. The context must last as long as the controller runs.
 func shutDown(running context.Context, env *daemon.Env, e *engine.Engine) {
-	env.KillIfHung()
 	context.AfterFunc(running, env.BeginDrain())
 	// No timeout is needed here, because the controller abandons the shutdown when shutdown-escalation expires.
 	if err := e.RequestShutdown(context.WithoutCancel(running)); err != nil {

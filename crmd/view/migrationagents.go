@@ -5,10 +5,14 @@ package view
 
 import (
 	"slices"
+	"strconv"
 	"time"
+
+	"github.com/beevik/etree"
 
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/crmd/history"
+	"github.com/quorate/quorate/internal/outcome"
 	"github.com/quorate/quorate/pengine/status"
 	"github.com/quorate/quorate/transition/graph"
 )
@@ -22,35 +26,44 @@ const killGrace = 5 * time.Second
 // A migrationAgent is a migrate_to operation that may still be running.
 type migrationAgent struct {
 	source, resource, key string
-	isRecorded            bool          // the entry comes from a pending record, not from the DC's order
+	isRecorded            bool          // the entry comes from a record in the CIB, not from the DC's order
 	until                 time.Duration // the source has ended the agent by this time
 }
 
 // noteMigrationAgent records the order for a migrate_to, which a lost source may be unable to record in the CIB.
 func (c *Cluster) noteMigrationAgent(a *graph.Action, key string) {
 	if !a.OfConnection() { // Only the target can establish a connection.
-		until := c.Now.Mono + history.Millis(a.Attr("CRM_meta_timeout")) + killGrace
+		until := c.Now.Mono + history.Millis(a.Attr("CRM_meta_start_delay")) + history.Millis(a.Attr("CRM_meta_timeout")) + killGrace
 		c.migrationAgents = append(c.migrationAgents, migrationAgent{source: a.OnNodeUUID, resource: a.Primitive.ID, key: key, until: until})
 	}
 }
 
 // forgetEndedMigrationAgents drops the agents that have returned or have timed out. An entry stays for as long as the CIB
-// shows its operation as pending, because the record would otherwise start a new wait.
+// shows its operation as unfinished, because the record would otherwise start a new wait.
 func (c *Cluster) forgetEndedMigrationAgents() {
 	c.migrationAgents = slices.DeleteFunc(c.migrationAgents, func(m migrationAgent) bool {
-		record := document.ChildWith(c.HistoryOf(m.source, m.resource), "lrm_rsc_op", "transition-key", m.key)
-		// A result with another status, as after the loss of a remote connection, does not show that the agent has ended.
-		hasReturned := document.Get(record, "op-status") == "0"
-		return hasReturned || c.Now.Mono >= m.until && (record == nil || !history.IsPending(record))
+		rsc := c.HistoryOf(m.source, m.resource)
+		record := document.ChildWith(rsc, "lrm_rsc_op", "transition-key", m.key)
+		return opStatusIs(record, outcome.Done) || c.Now.Mono >= m.until && !isUnfinished(rsc, record)
 	})
 }
 
-// notePendingMigrations starts a wait for each pending migrate_to in a node's history that does not have one yet. The whole
+// isUnfinished reports whether the record of a migrate_to, which may be nil, belongs to an agent that may still be running.
+// The loss of a remote connection fails the operation, but does not end the agent.
+func isUnfinished(rsc, record *etree.Element) bool {
+	return opStatusIs(record, outcome.Pending) || opStatusIs(record, outcome.NotConnected) && status.MayStillMigrate(rsc, record)
+}
+
+func opStatusIs(record *etree.Element, s outcome.Status) bool {
+	return document.Get(record, "op-status") == strconv.Itoa(int(s))
+}
+
+// noteRecordedMigrations starts a wait for each unfinished migrate_to in a node's history that does not have one yet. The whole
 // timeout counts from now, because the operation may have been queued, or this controller may have missed the order.
-func (c *Cluster) notePendingMigrations(uuid string) {
+func (c *Cluster) noteRecordedMigrations(uuid string) {
 	for rsc := range document.All(c.NodeState(uuid), "lrm_resource") {
 		record := document.ChildWith(rsc, "lrm_rsc_op", "operation", "migrate_to")
-		if record == nil || !history.IsPending(record) || history.AgentOf(rsc).IsConnection() {
+		if !isUnfinished(rsc, record) || history.AgentOf(rsc).IsConnection() {
 			continue
 		}
 		key := document.Get(record, "transition-key")
@@ -73,7 +86,7 @@ func (c *Cluster) RunningMigration(uuid string) (resource string, left time.Dura
 		}
 	}
 	for _, source := range sources {
-		c.notePendingMigrations(source)
+		c.noteRecordedMigrations(source)
 	}
 	for _, m := range c.migrationAgents {
 		if slices.Contains(sources, m.source) && m.until-c.Now.Mono > left {

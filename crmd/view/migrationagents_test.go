@@ -30,7 +30,8 @@ func TestMigrationRunsUntilResultOrTimeout(t *testing.T) {
 		"pending":            {pending, "", false, wait},
 		"only ordered":       {"", "", true, wait},
 		"finished":           {finished, "", true, 0},
-		"disconnected":       {fmt.Sprintf(record, `call-id="4" op-status="8" rc-code="1"`), "", true, wait},
+		"disconnected":       {fmt.Sprintf(record, `call-id="4" op-status="8" rc-code="1"`), "", false, wait},
+		"timed out":          {fmt.Sprintf(record, `call-id="4" op-status="2" rc-code="1"`), "", false, 0},
 		"in its guest":       {container, pending, false, wait},
 		"in a foreign guest": {"", pending, false, 0},
 	} {

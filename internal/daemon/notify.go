@@ -33,8 +33,9 @@ func notifyWaiting(waitsFor string) {
 	_, _ = daemon.SdNotify(false, fmt.Sprintf("STATUS=%s\nEXTEND_TIMEOUT_USEC=%d", text, StopExtension.Microseconds()))
 }
 
-// KillIfHung replaces systemd's watchdog during a long shutdown. From then on, the process is killed if it does not pass
-// its health check for one watchdog interval. The method does nothing if no watchdog is configured.
+// KillIfHung backs up systemd's watchdog for a daemon that has a long stop timeout. From then on, the process is killed if
+// it does not pass its health check for a little over one watchdog interval. The method does nothing if no watchdog is
+// configured. Call it at startup, because the daemon may hang before it is told to stop.
 //
 // systemd turns a unit's watchdog off when the unit begins to stop, and again at every reload. A short stop timeout that
 // the daemon keeps extending would not work either, because a reload discards the extension.
@@ -43,12 +44,13 @@ func (e *Env) KillIfHung() {
 	if err != nil || interval == 0 {
 		return
 	}
+	interval += interval / 10 // Let systemd act first, because it logs the reason.
 	timer, err := newKillTimer()
 	if err == nil {
 		err = timer.reset(interval)
 	}
 	if err != nil {
-		e.Log.Warn("cannot set a timer, so a hang during this shutdown will not be detected", "error", err)
+		e.Log.Warn("cannot set a timer, so a hang during a shutdown will not be detected", "error", err)
 		return
 	}
 	e.mu.Lock()

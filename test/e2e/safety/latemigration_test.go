@@ -45,7 +45,7 @@ func runLateMigrationCases(t *testing.T, scripts map[string]string) {
 			c.start(1, 3)
 			c.runNestedStep("remote")
 			c.awaitOnline(1, 2, 3)
-			c.logStatusAtEnd(2)
+			defer c.logStatusAtEnd(2)
 			steps := strings.Split(script, "|")
 			c.loadConfig(2, `primitive disk stonith:fence_disk params pcmk_host_list="node1 node2 node3 node4 g" meta provides=unfencing`+"\n"+steps[0])
 			c.runNestedStep("idle")
