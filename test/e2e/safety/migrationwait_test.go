@@ -29,7 +29,7 @@ func TestMigrationBeginsDuringDelayOfStorageFencing(t *testing.T) {
 	const (
 		delay  = "|crm resource param disk set pcmk_delay_base 8s|idle"
 		move   = "|load location away svc 500: node1|sleep 2|crm node standby node1"
-		arrive = "|sleep 22|sh touch resume|sleep 25" + runsOnce
+		arrive = "|sleep 22|sh touch resume|sleep 25|copies 1 up.svc.node[12]" // A copy without disks may remain on the source.
 	)
 	fence := func(node string) string {
 		return "|sh QUORATE_ROOT=$PWD/node2 quorate stonith_admin --fence " + node + " >client.log 2>&1 &|sleep 1"
