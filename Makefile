@@ -144,6 +144,7 @@ NODE_SAFETY_TESTS = \
 	TestServiceOutlivesDisturbedDaemons TestDaemonsSurviveLossOfJournal TestLongDrainOutlastsTimeoutsOfDaemons \
 	TestPoweroffKeepsNetworkFilesystemUnderItsService TestPoweroffOfRemoteNodeKeepsNetworkFilesystem \
 	TestReinstallationDoesNotFailResources TestUninstallerRefusesRunningRemoteNode TestClusterRecoversIfHungDCIsToldToStop \
+	TestPoweroffAfterRestartDuringDrainKeepsOrder TestShutdownWithServiceTiedToMountCausesNoFencing TestSlowReloadDuringDrainCausesNoFencing \
 	TestMountResourceThatStartsDuringStopCausesNoFencing TestRefreshOfStoppedUnmanagedResourceDoesNotFailItsTarget
 suite-safety: build
 	QUORATE_SAFETY='$(CURDIR)/$(BIN)' $(LONG_TEST) -timeout 16h -v -parallel 4 ./test/e2e/safety

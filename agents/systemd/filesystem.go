@@ -21,8 +21,8 @@ func (c *Class) TrackMount(ctx context.Context, req agents.Request, r agents.Res
 	case name == "" || !isSuccess(r):
 	case req.Action == "stop":
 		c.changeHold(ctx, name, c.mgr.unhold)
-	case req.Interval == 0 && (req.Action == "start" || req.Action == "monitor") && !c.changeHold(ctx, name, c.mgr.hold):
-		go c.holdLate(context.WithoutCancel(ctx), name)
+	case req.Interval == 0 && (req.Action == "start" || req.Action == "monitor") && !c.changeHold(ctx, name, c.mgr.holdMount):
+		go c.holdLate(context.WithoutCancel(ctx), name, c.mgr.holdMount)
 	}
 }
 
