@@ -148,11 +148,11 @@ func (p process) run(ctx context.Context, setup func(fs *flag.FlagSet) func(cont
 
 func runBody(ctx context.Context, env *Env, metrics, config string, body Body) int {
 	env.Ready = sync.OnceFunc(func() { notifyReady(env.Log) })
-	env.Stopping = notifyWaiting
+	env.Stopping = (&notifier{clock: env.Clock}).sendWaiting
 	side, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	var wg sync.WaitGroup
 	wg.Go(func() { serveMetrics(side, metrics, config, env.Metrics, env.Log) })
-	wg.Go(func() { pingWatchdog(side, env.healthy, env.Log) })
+	wg.Go(func() { pingWatchdog(side, env.healthy, &notifier{clock: env.Clock}, env.Log) })
 	// Tell systemd that the stop is intentional before anything is torn down.
 	unhook := context.AfterFunc(ctx, notifyStopping)
 	err := body(ctx, env)

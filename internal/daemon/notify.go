@@ -8,9 +8,12 @@ import (
 	"fmt"
 	"log/slog"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/coreos/go-systemd/v22/daemon"
+
+	"github.com/quorate/quorate/internal/clock"
 )
 
 // notifyReady tells systemd that the daemon is ready. It does nothing without systemd.
@@ -27,10 +30,38 @@ func notifyStopping() {
 // StopExtension is how much each call to Env.Stopping extends the daemon's stop timeout.
 const StopExtension = time.Minute
 
-// notifyWaiting sends a single-line status to systemd and extends the stop timeout.
-func notifyWaiting(waitsFor string) {
+// notifyPatience is how long a [notifier] waits for systemd to accept a message.
+const notifyPatience = 100 * time.Millisecond
+
+// A notifier sends messages of one kind to systemd without holding up its caller for long. systemd reads no messages during
+// a reload, so its queue can be full. While one message is waiting for room, the notifier drops further ones.
+type notifier struct {
+	clock  clock.Clock
+	isBusy atomic.Bool
+}
+
+func (n *notifier) send(state string) {
+	if !n.isBusy.CompareAndSwap(false, true) {
+		return
+	}
+	sent := make(chan struct{})
+	go func() {
+		defer close(sent)
+		defer n.isBusy.Store(false)
+		_, _ = daemon.SdNotify(false, state)
+	}()
+	patience := n.clock.NewTimer(notifyPatience)
+	defer patience.Stop()
+	select {
+	case <-sent:
+	case <-patience.C():
+	}
+}
+
+// sendWaiting sends a single-line status to systemd and extends the stop timeout.
+func (n *notifier) sendWaiting(waitsFor string) {
 	text := strings.Join(strings.Fields(waitsFor), " ")
-	_, _ = daemon.SdNotify(false, fmt.Sprintf("STATUS=%s\nEXTEND_TIMEOUT_USEC=%d", text, StopExtension.Microseconds()))
+	n.send(fmt.Sprintf("STATUS=%s\nEXTEND_TIMEOUT_USEC=%d", text, StopExtension.Microseconds()))
 }
 
 // KillIfHung backs up systemd's watchdog for a daemon that has a long stop timeout. From then on, the process is killed if
@@ -61,7 +92,7 @@ func (e *Env) KillIfHung() {
 // pingWatchdog pings systemd three times per watchdog interval while the daemon is healthy.
 // If the health check hangs or fails, the pings stop, and systemd kills and restarts the
 // daemon.
-func pingWatchdog(ctx context.Context, healthy func(context.Context) error, log *slog.Logger) {
+func pingWatchdog(ctx context.Context, healthy func(context.Context) error, pings *notifier, log *slog.Logger) {
 	interval, err := daemon.SdWatchdogEnabled(false)
 	if err != nil || interval == 0 {
 		return
@@ -81,6 +112,6 @@ func pingWatchdog(ctx context.Context, healthy func(context.Context) error, log 
 			log.Error("health check failed", "error", err)
 			continue
 		}
-		_, _ = daemon.SdNotify(false, daemon.SdNotifyWatchdog)
+		pings.send(daemon.SdNotifyWatchdog)
 	}
 }

@@ -29,16 +29,18 @@ func TestMigrationBeginsDuringDelayOfStorageFencing(t *testing.T) {
 	const (
 		delay  = "|crm resource param disk set pcmk_delay_base 8s|idle"
 		move   = "|load location away svc 500: node1|sleep 2|crm node standby node1"
-		arrive = "|sleep 22|sh touch resume|sleep 25|copies 1 up.svc.node[12]" // A copy without disks may remain on the source.
+		arrive = "|sleep 22|sh touch resume|sleep 25"
+		// The source keeps a copy without disks, because it is cut off before the service has stopped there.
+		recovered = "|copies 1 up.svc.node[12]"
 	)
 	fence := func(node string) string {
 		return "|sh QUORATE_ROOT=$PWD/node2 quorate stonith_admin --fence " + node + " >client.log 2>&1 &|sleep 1"
 	}
 	remote := tracedRemote + waitingService("node4", "timeout=60s") + delay
 	runLateMigrationCases(t, map[string]string{
-		"control": remote + migrateToNode1 + fence("node4") + arrive,
-		"remote":  remote + fence("node4") + move + arrive,
-		"member":  waitingService("node3", "timeout=60s") + delay + fence("node3") + move + arrive,
+		"control": remote + migrateToNode1 + fence("node4") + arrive + runsOnce,
+		"remote":  remote + fence("node4") + move + arrive + recovered,
+		"member":  waitingService("node3", "timeout=60s") + delay + fence("node3") + move + arrive + recovered,
 	})
 }
 
