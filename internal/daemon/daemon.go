@@ -123,8 +123,8 @@ func (p process) run(ctx context.Context, setup func(fs *flag.FlagSet) func(cont
 	}
 	journal := isJournal(p.stderr, p.getenv("JOURNAL_STREAM"))
 	out := p.stderr
-	if journal {
-		out = newJournalWriter(p.stderr, syslogSocket, p.name)
+	if stream, ok := out.(*os.File); ok && journal {
+		out = newJournalWriter(stream, syslogSocket, p.name)
 	}
 	log, lowest, err := newLogger(out, p.name, *level, journal)
 	if err != nil {

@@ -9,7 +9,6 @@ import (
 	"io"
 	"log/slog"
 	"os"
-	"os/signal"
 	"sync"
 	"syscall"
 )
@@ -47,30 +46,6 @@ func isJournal(w io.Writer, stream string) bool {
 	}
 	st, ok := fi.Sys().(*syscall.Stat_t)
 	return ok && stream == fmt.Sprintf("%d:%d", st.Dev, st.Ino)
-}
-
-// A journalWriter writes to the stream that systemd has connected to the journal. That stream stays broken after
-// journald has been stopped, so the writer then uses the syslog socket, which journald reads too.
-type journalWriter struct {
-	stream   io.Writer
-	fallback *Syslog
-}
-
-func newJournalWriter(stream io.Writer, socket, tag string) journalWriter {
-	// Without a handler, Go ends the process when a write to standard error fails. The signal is not ignored instead,
-	// because child processes would inherit that.
-	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE)
-	const daemonFacility = 3
-	fallback := newSyslog(socket, tag)
-	fallback.Set(slog.LevelDebug, daemonFacility)
-	return journalWriter{stream, fallback}
-}
-
-func (w journalWriter) Write(line []byte) (int, error) {
-	if n, err := w.stream.Write(line); err == nil {
-		return n, nil
-	}
-	return w.fallback.Write(line)
 }
 
 // A journalHandler holds one text handler for each priority.
