@@ -66,17 +66,17 @@ func (c *Class) track(ctx context.Context, req agents.Request, name string, r ag
 		ok := c.changeHold(ctx, name, c.mgr.hold)
 		c.resources.Store(name, ok)
 		if !ok && req.Interval == 0 {
-			go c.holdLate(context.WithoutCancel(ctx), name, c.mgr.hold) // The resource might have no recurring monitor to retry.
+			go c.holdLate(context.WithoutCancel(ctx), name) // The resource might have no recurring monitor to retry.
 		}
 	}
 }
 
 // holdLate retries the creation of a hold unit with a long timeout. It runs in the background in order not to
 // delay an action. The retry is needed because a daemon reload can keep systemd busy for many seconds.
-func (c *Class) holdLate(ctx context.Context, name string, hold func(context.Context, string) error) {
+func (c *Class) holdLate(ctx context.Context, name string) {
 	ctx, cancel := context.WithTimeout(ctx, lateHoldTimeout)
 	defer cancel()
-	_, err := retry(ctx, c, func(ctx context.Context) (struct{}, error) { return struct{}{}, hold(ctx, name) })
+	_, err := retry(ctx, c, func(ctx context.Context) (struct{}, error) { return struct{}{}, c.mgr.hold(ctx, name) })
 	if err == nil {
 		c.resources.CompareAndSwap(name, false, true)
 	}
@@ -100,32 +100,10 @@ func (b *bus) hold(ctx context.Context, name string) error {
 		return err
 	}
 	units, err := conn.unitsToHold(ctx, name)
-	if err != nil {
+	if err != nil || len(units) == 0 {
 		return err
 	}
-	return conn.startHold(ctx, name, units)
-}
-
-// holdMount does not check that the mount is active, because systemd may not have noticed it yet. It does not hold the
-// mount's parts, because another resource's agent may have to stop them.
-func (b *bus) holdMount(ctx context.Context, name string) error {
-	conn, err := b.get(ctx)
-	if err != nil {
-		return err
-	}
-	units, err := conn.withoutLaterUnits(ctx, []string{name})
-	if err != nil {
-		return err
-	}
-	return conn.startHold(ctx, name, units)
-}
-
-// startHold creates the hold unit that belongs to the named unit, and orders it after the given units.
-func (c *connection) startHold(ctx context.Context, name string, units []string) error {
-	if len(units) == 0 {
-		return nil
-	}
-	_, err := c.StartTransientUnitContext(ctx, holdName(name), "ignore-dependencies", []sd.Property{
+	_, err = conn.StartTransientUnitContext(ctx, holdName(name), "ignore-dependencies", []sd.Property{
 		sd.PropDescription("Shutdown order of the cluster resource " + name),
 		sd.PropType("oneshot"),
 		sd.PropRemainAfterExit(true),
@@ -152,13 +130,10 @@ func (c *connection) unitsToHold(ctx context.Context, name string) ([]string, er
 		return nil, err
 	}
 	id, _ := p["Id"].(string)
-	return c.withoutLaterUnits(ctx, append(units, id))
-}
-
-// withoutLaterUnits omits the units that start after the controller. The hold unit starts before the controller, so
-// ordering it after one of those units would create an ordering cycle. The shutdown would then hang, or systemd would
-// drop a job.
-func (c *connection) withoutLaterUnits(ctx context.Context, units []string) ([]string, error) {
+	units = append(units, id)
+	// Omit the units that start after the controller. The hold unit starts before the controller, so ordering it
+	// after one of those units would create an ordering cycle. The shutdown would then hang, or systemd would drop
+	// a job.
 	later, err := walk(controllerUnits, func(name string) ([]string, error) { return c.before(ctx, name) })
 	return slices.DeleteFunc(units, func(name string) bool { return slices.Contains(later, name) }), err
 }

@@ -53,7 +53,6 @@ func (f *fake) job(ctx context.Context, verb, name string) (string, error) {
 
 func (f *fake) busy(context.Context, string) (bool, error) { return f.leaving, nil }
 
-func (*fake) holdMount(context.Context, string) error            { return nil }
 func (*fake) hold(context.Context, string) error                 { return nil }
 func (*fake) unhold(context.Context, string) error               { return nil }
 func (*fake) resetFailed(context.Context, string) error          { return nil }

@@ -38,9 +38,8 @@ func New(cfg Config) *Table {
 	units := systemd.New(systemd.Config{
 		Clock: cfg.Clock, Log: cfg.Log, StateDir: filepath.Join(paths.RunDir(), "lrmd", "systemd"), Env: base,
 	})
-	var mounts *systemd.Class
-	if paths.Root == "" || paths.Root == "/" { // The machine's units are unrelated to the scripts and mounts of a relocated node.
-		scripts, mounts = unitScripts{Scripts: scripts, units: units}, units
+	if paths.Root == "" || paths.Root == "/" { // The machine's units are unrelated to the scripts of a relocated node.
+		scripts = unitScripts{Scripts: scripts, units: units}
 	}
 	ocfDirs, heartbeatDir := ocf.Dirs(paths.Root, cfg.getenv("OCF_RA_PATH")), paths.Abs("/etc/ha.d/resource.d")
 	initScripts := newAgentFiles(cfg.Clock, paths.Abs("/etc/init.d"))
@@ -51,7 +50,7 @@ func New(cfg Config) *Table {
 	return Of(
 		Row{"ocf", ocfClass{
 			Class: programs, bundleMounts: installedProgramMounts, bundleKey: paths.Abs("/etc/pacemaker/authkey"),
-			files: newAgentFiles(cfg.Clock, ocfDirs...), mounts: mounts,
+			files: newAgentFiles(cfg.Clock, ocfDirs...),
 			connections: remoteAgent{
 				guests: new(awaitedGuests),
 				dialer: link.Dialer{Files: link.FilesOf(paths, cfg.getenv)}, dir: filepath.Join(paths.RunDir(), "lrmd", "remote"),

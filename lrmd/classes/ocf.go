@@ -15,7 +15,6 @@ import (
 
 	"github.com/quorate/quorate/agents"
 	"github.com/quorate/quorate/agents/ocf"
-	"github.com/quorate/quorate/agents/systemd"
 	"github.com/quorate/quorate/lrmd"
 	"github.com/quorate/quorate/lrmd/link"
 )
@@ -28,8 +27,7 @@ type ocfClass struct {
 	*ocf.Class
 	files       *agentFiles
 	connections remoteAgent
-	mounts      *systemd.Class // orders the mounts of Filesystem resources in a shutdown; may be nil
-	bundleKey   string         // key file that is mounted into bundle containers
+	bundleKey   string // key file that is mounted into bundle containers
 	// bundleMounts returns the files to mount into a bundle's container, as pairs of host
 	// path and container path.
 	bundleMounts func() [][2]string
@@ -56,9 +54,6 @@ func (c ocfClass) Run(ctx context.Context, req agents.Request) agents.Result {
 	res := scriptClass{c.Class, c.files}.Run(ctx, req)
 	if req.Action == "monitor" && req.Interval > 0 && res.Exit == agents.NotRunning && req.Params["CRM_meta_role"] != "Stopped" {
 		c.connections.guests.onGuestStopped(req.Instance)
-	}
-	if req.Type == "Filesystem" && c.mounts != nil {
-		c.mounts.TrackMount(ctx, req, res)
 	}
 	return res
 }

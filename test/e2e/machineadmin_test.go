@@ -6,9 +6,7 @@ package e2e
 import (
 	"bytes"
 	"fmt"
-	"os"
 	"os/exec"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -31,56 +29,6 @@ func clusterWithRemoteMachine(t *testing.T, files map[string]string) (*cluster, 
 	c.crmConfigure(c.Node(1), "primitive node3 ocf:pacemaker:remote params server="+far.Address().String()+" op monitor interval=5s")
 	c.awaitLine(c.Node(1), "crm_mon -1", `RemoteOnline: \[ node3 \]`)
 	return c, far
-}
-
-// mountUser is a service that takes three seconds to stop, and then records whether its file system is still mounted.
-const mountUser = idleService +
-	"ExecStop=/bin/sh -c 'sleep 3; if mountpoint -q /srv/data; then echo mounted; else echo unmounted; fi >>/run/lab/events'\n"
-
-func (c *cluster) expectMountOutlastedService() {
-	c.t.Helper()
-	events, err := os.ReadFile(filepath.Join(c.SharedDir(), "events"))
-	c.must(err)
-	if string(events) != "mounted\n" {
-		c.t.Errorf("the service found its file system %q before it had stopped", events)
-	}
-}
-
-// This test checks that a Filesystem resource stays mounted at poweroff until the service after it has stopped. The
-// option _netdev makes systemd treat the mount as it treats NFS, CIFS and iSCSI mounts.
-func TestPoweroffKeepsNetworkFilesystemUnderItsService(t *testing.T) {
-	t.Parallel()
-	for _, tc := range []struct{ name, options, command string }{
-		{"control with local mount", "rw", "poweroff"},
-		{"control with stack stop", "_netdev", "stop pacemaker"},
-		{"network mount", "_netdev", "poweroff"},
-	} {
-		t.Run(tc.name, func(t *testing.T) {
-			c := clusterWithUnits(t, map[string]string{"app.service": mountUser})
-			c.onAll("mkdir -p /srv/data")
-			c.startGroupOnNode1("ocf:heartbeat:Filesystem params device=data directory=/srv/data fstype=tmpfs options="+tc.options, "systemd:app")
-			c.try(c.Node(1), strings.Fields("systemctl "+tc.command)...)
-			c.awaitResourceOn("r1", c.Node(2))
-			c.expectMountOutlastedService()
-		})
-	}
-}
-
-// This test checks the same order as TestPoweroffKeepsNetworkFilesystemUnderItsService on a remote node.
-func TestPoweroffOfRemoteNodeKeepsNetworkFilesystem(t *testing.T) {
-	t.Parallel()
-	for _, tc := range []struct{ name, options string }{{"control", "rw"}, {"network mount", "_netdev"}} {
-		t.Run(tc.name, func(t *testing.T) {
-			c, far := clusterWithRemoteMachine(t, map[string]string{"app.service": mountUser})
-			c.crmConfigure(c.Node(1), "primitive fs ocf:quorate:Filesystem params device=data directory=/srv/data fstype=tmpfs options="+
-				tc.options+"\nprimitive app systemd:app\ngroup g fs app\nlocation home g 100: node3\nlocation next g 50: node2")
-			c.awaitResourceOn("app", far)
-			c.awaitIdle()
-			c.try(far, "systemctl", "poweroff")
-			c.awaitResourceOn("app", c.Node(2))
-			c.expectMountOutlastedService()
-		})
-	}
 }
 
 // copyBuiltTree copies what dist/install.sh needs to /root/tree on the node.

@@ -11,14 +11,12 @@ import (
 	"time"
 )
 
-const networkFilesystem = "ocf:heartbeat:Filesystem params device=data directory=/srv/data fstype=tmpfs options=_netdev"
-
 // This test checks that a group stops in order at poweroff if an administrator has asked for a restart during the drain.
 func TestPoweroffAfterRestartDuringDrainKeepsOrder(t *testing.T) {
 	t.Parallel()
 	const (
 		base = idleService + "ExecStop=/bin/sh -c 'echo base >>/run/lab/events'\n"
-		app  = idleService + "ExecStop=/bin/sh -c 'sleep 8; { mountpoint -q /srv/data || echo unmounted; echo app; } >>/run/lab/events'\n"
+		app  = idleService + "ExecStop=/bin/sh -c 'sleep 8; echo app >>/run/lab/events'\n"
 	)
 	for _, tc := range []struct{ name, second string }{
 		{"control", ""},
@@ -26,8 +24,7 @@ func TestPoweroffAfterRestartDuringDrainKeepsOrder(t *testing.T) {
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			c := clusterWithUnits(t, map[string]string{"base.service": base, "app.service": app})
-			c.onAll("mkdir -p /srv/data")
-			c.startGroupOnNode1(networkFilesystem, "systemd:base", "systemd:app")
+			c.startGroupOnNode1("systemd:base", "systemd:app")
 			n := c.Node(1)
 			c.run(n, "systemctl", "--no-block", "stop", "pacemaker")
 			c.awaitLine(n, "systemctl show -P ActiveState app", "deactivating")
@@ -36,55 +33,12 @@ func TestPoweroffAfterRestartDuringDrainKeepsOrder(t *testing.T) {
 			}
 			c.expectNoFencing(time.Second)
 			c.try(n, "systemctl", "poweroff")
-			c.awaitResourceOn("r2", c.Node(2))
+			c.awaitResourceOn("r1", c.Node(2))
 			events, err := os.ReadFile(filepath.Join(c.SharedDir(), "events"))
 			c.must(err)
 			if string(events) != "app\nbase\n" {
 				t.Errorf("the group stopped out of order: %q", events)
 			}
-			c.expectNoFencing(time.Second)
-		})
-	}
-}
-
-// unitAgent is an OCF agent that controls app.service, as the agents for NFS servers and some databases do.
-const unitAgent = `#!/bin/sh
-case $1 in
-meta-data) echo '<resource-agent name="unit"><version>1.0</version><parameters/><actions/></resource-agent>' ;;
-start|stop) systemctl $1 app ;;
-monitor) systemctl -q is-active app || exit 7 ;;
-*) exit 3 ;;
-esac
-`
-
-// This test checks that a shutdown causes no fencing if an agent stops a service that is tied to the mount of a
-// Filesystem resource. The group has the same order as the units.
-func TestShutdownWithServiceTiedToMountCausesNoFencing(t *testing.T) {
-	t.Parallel()
-	for _, tc := range []struct{ name, tie, agent, command string }{
-		{"control with BindsTo", "BindsTo", "ocf:test:unit", "stop pacemaker"},
-		{"control with systemd class", "PartOf", "systemd:app", "poweroff"},
-		{"stack stop", "PartOf", "ocf:test:unit", "stop pacemaker"},
-		{"poweroff", "PartOf", "ocf:test:unit", "poweroff"},
-	} {
-		t.Run(tc.name, func(t *testing.T) {
-			c := clusterWithUnits(t, map[string]string{
-				"app.service":                       "[Unit]\nAfter=srv-data.mount\n" + tc.tie + "=srv-data.mount\n" + idleService,
-				"/usr/lib/ocf/resource.d/test/unit": unitAgent,
-			})
-			c.onAll("mkdir -p /srv/data")
-			c.startGroupOnNode1(strings.Replace(networkFilesystem, "_netdev", "rw", 1), tc.agent)
-			// After a restart in maintenance mode, the probe of the file system finds the service running.
-			c.crmConfigure(c.Node(1), "property maintenance-mode=true")
-			c.awaitIdle()
-			c.run(c.Node(1), "systemctl", "stop", "pacemaker")
-			c.run(c.Node(1), "systemctl", "start", "pacemaker")
-			c.awaitOnline(c.members()...)
-			c.awaitIdle()
-			c.crmConfigure(c.Node(1), "property maintenance-mode=false")
-			c.awaitIdle()
-			c.try(c.Node(1), strings.Fields("systemctl "+tc.command)...)
-			c.awaitResourceOn("r1", c.Node(2))
 			c.expectNoFencing(time.Second)
 		})
 	}
