@@ -78,7 +78,9 @@ func (o *options) run(ctx context.Context, io *cli.IO) error {
 	if err := makeDirs(tree); err != nil {
 		return exit.Errorf(exit.CantCreat, "quorate run: %w", err)
 	}
-	s := &supervisor{log: newPrefixer(io.Stderr), stopTimeout: o.stopTimeout, runDir: tree.RunDir()}
+	output := &logQueue{w: io.Stderr}
+	defer output.flush(ctx)
+	s := &supervisor{log: newPrefixer(output), stopTimeout: o.stopTimeout, runDir: tree.RunDir()}
 	for _, d := range daemonOrder {
 		if len(o.only) > 0 && !slices.Contains(o.only, d.name) {
 			continue

@@ -1,0 +1,82 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package run
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"sync"
+	"time"
+)
+
+const (
+	// maxQueuedLog is how many bytes of output may wait for their reader.
+	maxQueuedLog = 16 << 20
+	// flushTimeout is how long the supervisor waits for that reader when it exits.
+	flushTimeout = 2 * time.Second
+)
+
+// A logQueue passes lines to a writer without ever blocking. The daemons would otherwise stall if the reader of the
+// supervisor's output hung, and the node would be fenced. If the queue is full, it drops lines and reports their number.
+type logQueue struct {
+	w io.Writer
+
+	mu      sync.Mutex
+	text    []byte        // guarded by mu
+	dropped int           // guarded by mu
+	done    chan struct{} // guarded by mu; closed when the queue is empty again, and nil while it is
+}
+
+// Write implements io.Writer.
+func (q *logQueue) Write(line []byte) (int, error) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if len(q.text)+len(line) > maxQueuedLog {
+		q.dropped++
+	} else {
+		q.text = append(q.text, line...)
+	}
+	if q.done == nil {
+		q.done = make(chan struct{})
+		go func() {
+			for text := q.take(); text != nil; text = q.take() {
+				_, _ = q.w.Write(text)
+			}
+		}()
+	}
+	return len(line), nil
+}
+
+// take empties the queue and returns its text. If there is none, it returns nil, and the caller must end.
+func (q *logQueue) take() []byte {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	text := q.text
+	if q.dropped > 0 {
+		text = fmt.Appendf(text, "%d lines were dropped because the output was not being read\n", q.dropped)
+	}
+	q.text, q.dropped = nil, 0
+	if text == nil {
+		close(q.done)
+		q.done = nil
+	}
+	return text
+}
+
+// flush waits until the queue is empty, for at most [flushTimeout].
+func (q *logQueue) flush(ctx context.Context) {
+	q.mu.Lock()
+	done := q.done
+	q.mu.Unlock()
+	if done == nil {
+		return
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), flushTimeout)
+	defer cancel()
+	select {
+	case <-done:
+	case <-ctx.Done():
+	}
+}
