@@ -25,7 +25,8 @@ stop)
 `
 
 // runLateMigrationCases is like [runWalkCases], but the fence device only cuts nodes off from storage, and the agent
-// can migrate. The additional step "copies N PATTERN" checks that N files match a pattern.
+// can migrate. The additional step "copies N PATTERN" checks that N files match a pattern, and "pending" checks
+// that crm_mon shows a pending fencing.
 func runLateMigrationCases(t *testing.T, scripts map[string]string) {
 	t.Parallel()
 	// Any node can unfence another one, as with a fabric switch.
@@ -51,11 +52,17 @@ func runLateMigrationCases(t *testing.T, scripts map[string]string) {
 			c.runNestedStep("idle")
 			c.write("events.log", 0o644, "")
 			for _, step := range steps[1:] {
-				words := strings.Fields(step)
-				if words[0] != "copies" {
+				switch words := strings.Fields(step); words[0] {
+				case "copies":
+					if files := c.matching(words[2]); strconv.Itoa(len(files)) != words[1] {
+						t.Fatalf("want %s files that match %s, but found %v", words[1], words[2], files)
+					}
+				case "pending":
+					if status := c.run(2, "crm_mon -1"); !strings.Contains(status, "Pending Fencing") {
+						t.Fatalf("crm_mon does not show a pending fencing:\n%s", status)
+					}
+				default:
 					c.runWalkStep(step)
-				} else if files := c.matching(words[2]); strconv.Itoa(len(files)) != words[1] {
-					t.Fatalf("want %s files that match %s, but found %v", words[1], words[2], files)
 				}
 			}
 		})
@@ -82,7 +89,7 @@ func TestMigrationCompletesAfterSourceIsLost(t *testing.T) {
 		once    = "|sleep 35|copies 1 up.svc.*node[12]"
 	)
 	runLateMigrationCases(t, map[string]string{
-		"never arrives":        member + "|sleep 18" + once,
+		"never arrives":        member + "|sleep 18|pending" + once,
 		"from cluster node":    member + arrives + once,
 		"with new DC":          member + "|sleep 8|crash 2 crmd|sleep 10|sh touch resume|sleep 15" + once,
 		"from remote node":     remote + arrives + once,
