@@ -50,7 +50,7 @@ var (
 	// controllerUnits are the daemons that stop a node's resources before they exit.
 	controllerUnits = []string{"quorate-crmd.service", "pacemaker_remote.service"}
 	// managerUnits are the units whose stop jobs show that the cluster is shutting down on this node.
-	managerUnits = append([]string{"pacemaker.service"}, controllerUnits...)
+	managerUnits = append([]string{"pacemaker.service", drainUnit}, controllerUnits...)
 	// clusterUnits are the units that cannot finish stopping until the resources have stopped.
 	clusterUnits = append([]string{
 		"corosync.service", "quorate-messagingd.service", "quorate-stop.service",

@@ -35,6 +35,9 @@ import (
 
 const (
 	holdPrefix = "cluster-hold-"
+	// drainUnit does not finish stopping while the controller drains the node. It makes the hold units wait even if
+	// the controller's own stop job has been replaced by a start job.
+	drainUnit = "quorate-drain.service"
 	// holdTimeout limits how long the creation or removal of a hold unit can delay an action. It is also the
 	// timeout of [Class.currentState].
 	holdTimeout = 3 * time.Second
@@ -66,17 +69,17 @@ func (c *Class) track(ctx context.Context, req agents.Request, name string, r ag
 		ok := c.changeHold(ctx, name, c.mgr.hold)
 		c.resources.Store(name, ok)
 		if !ok && req.Interval == 0 {
-			go c.holdLate(context.WithoutCancel(ctx), name) // The resource might have no recurring monitor to retry.
+			go c.holdLate(context.WithoutCancel(ctx), name, c.mgr.hold) // The resource might have no recurring monitor to retry.
 		}
 	}
 }
 
 // holdLate retries the creation of a hold unit with a long timeout. It runs in the background in order not to
 // delay an action. The retry is needed because a daemon reload can keep systemd busy for many seconds.
-func (c *Class) holdLate(ctx context.Context, name string) {
+func (c *Class) holdLate(ctx context.Context, name string, hold func(context.Context, string) error) {
 	ctx, cancel := context.WithTimeout(ctx, lateHoldTimeout)
 	defer cancel()
-	_, err := retry(ctx, c, func(ctx context.Context) (struct{}, error) { return struct{}{}, c.mgr.hold(ctx, name) })
+	_, err := retry(ctx, c, func(ctx context.Context) (struct{}, error) { return struct{}{}, hold(ctx, name) })
 	if err == nil {
 		c.resources.CompareAndSwap(name, false, true)
 	}
@@ -100,16 +103,41 @@ func (b *bus) hold(ctx context.Context, name string) error {
 		return err
 	}
 	units, err := conn.unitsToHold(ctx, name)
-	if err != nil || len(units) == 0 {
+	if err != nil {
 		return err
 	}
-	_, err = conn.StartTransientUnitContext(ctx, holdName(name), "ignore-dependencies", []sd.Property{
+	return conn.startHold(ctx, name, units)
+}
+
+// holdMount does not check that the mount is active, because systemd may not have noticed it yet. It does not hold the
+// mount's parts, because another resource's agent may have to stop them.
+func (b *bus) holdMount(ctx context.Context, name string) error {
+	conn, err := b.get(ctx)
+	if err != nil {
+		return err
+	}
+	units, err := conn.withoutLaterUnits(ctx, []string{name})
+	if err != nil {
+		return err
+	}
+	return conn.startHold(ctx, name, units)
+}
+
+// startHold creates the hold unit that belongs to the named unit, and orders it after the given units.
+func (c *connection) startHold(ctx context.Context, name string, units []string) error {
+	if len(units) == 0 {
+		return nil
+	}
+	// The mode "fail" keeps this request from canceling a stop job that is already queued. Errors are ignored, because
+	// the hold unit is useful by itself too.
+	_, _ = c.StartUnitContext(ctx, drainUnit, "fail", nil)
+	_, err := c.StartTransientUnitContext(ctx, holdName(name), "ignore-dependencies", []sd.Property{
 		sd.PropDescription("Shutdown order of the cluster resource " + name),
 		sd.PropType("oneshot"),
 		sd.PropRemainAfterExit(true),
 		sd.PropExecStart([]string{"/bin/true"}, true),
 		sd.PropAfter(units...),
-		sd.PropBefore(controllerUnits...),
+		sd.PropBefore(append([]string{drainUnit}, controllerUnits...)...),
 		{Name: "PartOf", Value: dbus.MakeVariant([]string{"pacemaker.service", "corosync.service", "quorate.target"})},
 	}, nil)
 	if isSystemdError(err, "UnitExists") {
@@ -130,10 +158,13 @@ func (c *connection) unitsToHold(ctx context.Context, name string) ([]string, er
 		return nil, err
 	}
 	id, _ := p["Id"].(string)
-	units = append(units, id)
-	// Omit the units that start after the controller. The hold unit starts before the controller, so ordering it
-	// after one of those units would create an ordering cycle. The shutdown would then hang, or systemd would drop
-	// a job.
+	return c.withoutLaterUnits(ctx, append(units, id))
+}
+
+// withoutLaterUnits omits the units that start after the controller. The hold unit starts before the controller, so
+// ordering it after one of those units would create an ordering cycle. The shutdown would then hang, or systemd would
+// drop a job.
+func (c *connection) withoutLaterUnits(ctx context.Context, units []string) ([]string, error) {
 	later, err := walk(controllerUnits, func(name string) ([]string, error) { return c.before(ctx, name) })
 	return slices.DeleteFunc(units, func(name string) bool { return slices.Contains(later, name) }), err
 }

@@ -85,9 +85,14 @@ type manager interface {
 	// unit, if there is one.
 	hold(ctx context.Context, name string) error
 	unhold(ctx context.Context, name string) error
+	// holdMount is like hold, but for the mount of a Filesystem resource.
+	holdMount(ctx context.Context, name string) error
 	// stopJobs returns the stop jobs of a unit and its dependents, together with every other job that they are
 	// waiting for. The result is empty unless the cluster is shutting down.
 	stopJobs(ctx context.Context, name string) (jobGraph, error)
+	// agentProcesses returns the PIDs of all processes in the executor's own unit, which includes its agents. The
+	// result is empty unless the cluster is shutting down.
+	agentProcesses(ctx context.Context) ([]uint32, error)
 	// expedite makes the stop job of a unit run without waiting for other jobs.
 	expedite(ctx context.Context, name string) error
 }

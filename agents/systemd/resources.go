@@ -9,8 +9,6 @@ import (
 	"slices"
 	"sync"
 
-	sdunit "github.com/coreos/go-systemd/v22/unit"
-
 	"github.com/quorate/quorate/agents"
 )
 
@@ -61,9 +59,7 @@ func (n neighbors) rulesOut(names ...string) bool {
 // isFilesystem reports whether a unit is the mount of a Filesystem resource. systemd shows every mounted file system
 // as a unit, so such a mount looks the same as a part that has lost its unit file.
 func (n neighbors) isFilesystem(name string) bool {
-	return n.current != nil && slices.ContainsFunc(n.current().MountPoints, func(path string) bool {
-		return filepath.IsAbs(path) && name == sdunit.UnitNamePathEscape(filepath.Clean(path))+".mount"
-	})
+	return n.current != nil && slices.ContainsFunc(n.current().MountPoints, func(path string) bool { return name == mountUnitName(path) })
 }
 
 type neighborsKey struct{}

@@ -38,8 +38,9 @@ func New(cfg Config) *Table {
 	units := systemd.New(systemd.Config{
 		Clock: cfg.Clock, Log: cfg.Log, StateDir: filepath.Join(paths.RunDir(), "lrmd", "systemd"), Env: base,
 	})
-	if paths.Root == "" || paths.Root == "/" { // The machine's units are unrelated to the scripts of a relocated node.
-		scripts = unitScripts{Scripts: scripts, units: units}
+	var machine *systemd.Class
+	if paths.Root == "" || paths.Root == "/" { // The machine's units are unrelated to the agents of a relocated node.
+		scripts, machine = unitScripts{Scripts: scripts, units: units}, units
 	}
 	ocfDirs, heartbeatDir := ocf.Dirs(paths.Root, cfg.getenv("OCF_RA_PATH")), paths.Abs("/etc/ha.d/resource.d")
 	initScripts := newAgentFiles(cfg.Clock, paths.Abs("/etc/init.d"))
@@ -50,18 +51,20 @@ func New(cfg Config) *Table {
 	return Of(
 		Row{"ocf", ocfClass{
 			Class: programs, bundleMounts: installedProgramMounts, bundleKey: paths.Abs("/etc/pacemaker/authkey"),
-			files: newAgentFiles(cfg.Clock, ocfDirs...),
+			files: newAgentFiles(cfg.Clock, ocfDirs...), units: machine,
 			connections: remoteAgent{
 				guests: new(awaitedGuests),
 				dialer: link.Dialer{Files: link.FilesOf(paths, cfg.getenv)}, dir: filepath.Join(paths.RunDir(), "lrmd", "remote"),
 			},
 		}},
-		Row{"lsb", scriptClass{scripts, initScripts}},
-		Row{"service", scriptClass{service.New(scripts, units).WithState(filepath.Join(paths.RunDir(), "lrmd", "service")), initScripts}},
+		Row{"lsb", scriptClass{scripts, initScripts, machine}},
+		Row{"service", scriptClass{
+			service.New(scripts, units).WithState(filepath.Join(paths.RunDir(), "lrmd", "service")), initScripts, machine,
+		}},
 		Row{"systemd", units},
 		Row{"heartbeat", scriptClass{
 			heartbeat.New(heartbeat.Config{Dir: heartbeatDir, Env: base, Secrets: secrets(paths), Exec: run}),
-			newAgentFiles(cfg.Clock, heartbeatDir),
+			newAgentFiles(cfg.Clock, heartbeatDir), machine,
 		}},
 		Row{"stonith", Fence(cfg)},
 	)

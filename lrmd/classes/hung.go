@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/agents"
+	"github.com/quorate/quorate/agents/systemd"
 	"github.com/quorate/quorate/internal/clock"
 )
 
@@ -124,6 +125,7 @@ func readHead(path string) (head string, found bool) {
 type scriptClass struct {
 	Class
 	files *agentFiles
+	units *systemd.Class // supervises agents that stop systemd units; nil on a relocated node
 }
 
 // Run implements [Class].
@@ -136,6 +138,9 @@ func (c scriptClass) Run(ctx context.Context, req agents.Request) agents.Result 
 	// down to whole seconds, so the agent normally gets exactly the configured timeout.
 	if waited := (c.files.clock.Now() - began).Truncate(time.Second); waited > 0 && req.Timeout > 0 {
 		req.Timeout = max(req.Timeout-waited, time.Second)
+	}
+	if c.units != nil {
+		defer c.units.SuperviseAgent(ctx, req)()
 	}
 	return c.Class.Run(ctx, req)
 }

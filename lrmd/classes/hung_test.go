@@ -54,7 +54,7 @@ func TestTimeoutIncludesTimeToReadAgentFile(t *testing.T) {
 			<-time.After(40 * time.Second)
 			return true
 		}
-		scriptClass{hangingClass{}, files}.Run(t.Context(), agents.Request{Type: "app", Timeout: time.Minute})
+		scriptClass{Class: hangingClass{}, files: files}.Run(t.Context(), agents.Request{Type: "app", Timeout: time.Minute})
 		if took := time.Since(began); took != time.Minute {
 			t.Errorf("the operation took %v, want its timeout of one minute", took)
 		}

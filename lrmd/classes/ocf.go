@@ -15,6 +15,7 @@ import (
 
 	"github.com/quorate/quorate/agents"
 	"github.com/quorate/quorate/agents/ocf"
+	"github.com/quorate/quorate/agents/systemd"
 	"github.com/quorate/quorate/lrmd"
 	"github.com/quorate/quorate/lrmd/link"
 )
@@ -26,6 +27,7 @@ var connectionMetadata string
 type ocfClass struct {
 	*ocf.Class
 	files       *agentFiles
+	units       *systemd.Class // see [scriptClass]
 	connections remoteAgent
 	bundleKey   string // key file that is mounted into bundle containers
 	// bundleMounts returns the files to mount into a bundle's container, as pairs of host
@@ -51,9 +53,12 @@ func (c ocfClass) Run(ctx context.Context, req agents.Request) agents.Result {
 			}
 		}
 	}
-	res := scriptClass{c.Class, c.files}.Run(ctx, req)
+	res := scriptClass{c.Class, c.files, c.units}.Run(ctx, req)
 	if req.Action == "monitor" && req.Interval > 0 && res.Exit == agents.NotRunning && req.Params["CRM_meta_role"] != "Stopped" {
 		c.connections.guests.onGuestStopped(req.Instance)
+	}
+	if req.Type == "Filesystem" && c.units != nil {
+		c.units.TrackMount(ctx, req, res)
 	}
 	return res
 }

@@ -11,20 +11,24 @@ import (
 	"time"
 )
 
-// This test checks that a group stops in order at poweroff if an administrator has asked for a restart during the drain.
+// This test checks that a group stops in order at poweroff if an administrator has asked for a start or restart during the
+// drain.
 func TestPoweroffAfterRestartDuringDrainKeepsOrder(t *testing.T) {
 	t.Parallel()
 	const (
 		base = idleService + "ExecStop=/bin/sh -c 'echo base >>/run/lab/events'\n"
-		app  = idleService + "ExecStop=/bin/sh -c 'sleep 8; echo app >>/run/lab/events'\n"
+		app  = idleService + "ExecStop=/bin/sh -c 'sleep 8; { mountpoint -q /srv/data || echo unmounted; echo app; } >>/run/lab/events'\n"
 	)
 	for _, tc := range []struct{ name, second string }{
 		{"control", ""},
 		{"restart", "restart pacemaker"},
+		{"start", "start pacemaker"},
+		{"start of controller", "start quorate-crmd"},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			c := clusterWithUnits(t, map[string]string{"base.service": base, "app.service": app})
-			c.startGroupOnNode1("systemd:base", "systemd:app")
+			c.onAll("mkdir -p /srv/data")
+			c.startGroupOnNode1(networkFilesystem, "systemd:base", "systemd:app")
 			n := c.Node(1)
 			c.run(n, "systemctl", "--no-block", "stop", "pacemaker")
 			c.awaitLine(n, "systemctl show -P ActiveState app", "deactivating")
@@ -33,7 +37,7 @@ func TestPoweroffAfterRestartDuringDrainKeepsOrder(t *testing.T) {
 			}
 			c.expectNoFencing(time.Second)
 			c.try(n, "systemctl", "poweroff")
-			c.awaitResourceOn("r1", c.Node(2))
+			c.awaitResourceOn("r2", c.Node(2))
 			events, err := os.ReadFile(filepath.Join(c.SharedDir(), "events"))
 			c.must(err)
 			if string(events) != "app\nbase\n" {

@@ -1,0 +1,97 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package systemd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/agents"
+)
+
+// SuperviseAgent watches an agent that runs the action req, until the returned function is called. While the machine
+// shuts down, an agent's "systemctl stop" waits for a stop job that systemd has already queued. That job might in turn
+// wait for a unit that the cluster still holds. SuperviseAgent resolves such deadlocks in the same way as the stop of a
+// systemd resource does.
+//
+// The returned function does not wait for the supervision to end, so that a hung systemd cannot delay the action's result.
+func (c *Class) SuperviseAgent(ctx context.Context, req agents.Request) (end func()) {
+	if req.Action == "monitor" {
+		return func() {}
+	}
+	limit := time.Now().Add(timeoutOf(req) / 2)
+	ctx, cancel := context.WithCancel(c.withNeighbors(ctx, req))
+	go func() {
+		for c.pause(ctx, deadlockPoll) {
+			pids, err := c.mgr.agentProcesses(ctx)
+			if errors.Is(err, errNoSystemd) {
+				return
+			}
+			for _, pid := range pids {
+				for _, name := range unitsStoppedBy(systemctlArguments(pid)) {
+					_, _ = c.resolveDeadlocks(ctx, name, limit)
+				}
+			}
+		}
+	}()
+	return cancel
+}
+
+// systemctlArguments returns the arguments of a systemctl process, without the name of the program. It returns nil for any
+// other process.
+func systemctlArguments(pid uint32) []string {
+	// Check the name first. Reading the command line of a process can block while the process hangs on a file system.
+	if name, err := os.ReadFile(fmt.Sprintf("/proc/%d/comm", pid)); err != nil || string(name) != "systemctl\n" {
+		return nil
+	}
+	text, _ := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", pid))
+	return strings.Split(strings.TrimSuffix(string(text), "\x00"), "\x00")[1:]
+}
+
+// unitsStoppedBy returns the units that systemctl stops if it is called with the given arguments.
+func unitsStoppedBy(args []string) []string {
+	verb := slices.IndexFunc(args, func(arg string) bool {
+		return arg == "stop" || (arg == "disable" || arg == "mask") && slices.Contains(args, "--now")
+	})
+	if verb < 0 || slices.Contains(args, "--user") {
+		return nil
+	}
+	var names []string
+	for _, arg := range args[verb+1:] {
+		name := UnitName(arg)
+		if filepath.IsAbs(arg) {
+			name = mountUnitName(arg)
+		}
+		if !strings.HasPrefix(arg, "-") && isRunnableUnitName(name) {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+func (b *bus) agentProcesses(ctx context.Context) ([]uint32, error) {
+	conn, err := b.get(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if states, err := conn.shutdownJobStates(ctx); err != nil || len(states) == 0 {
+		return nil, err
+	}
+	self, err := conn.GetUnitNameByPID(ctx, uint32(os.Getpid())) //nolint:gosec // A PID fits in 32 bits.
+	if err != nil {
+		return nil, err
+	}
+	processes, err := conn.processes(ctx, self)
+	pids := make([]uint32, len(processes))
+	for i, p := range processes {
+		pids[i] = p.PID
+	}
+	return pids, err
+}

@@ -1,0 +1,35 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package systemd
+
+import (
+	"context"
+	"path/filepath"
+
+	sdunit "github.com/coreos/go-systemd/v22/unit"
+
+	"github.com/quorate/quorate/agents"
+)
+
+// TrackMount creates or removes the hold unit of a Filesystem resource after one of its actions has returned r. systemd
+// shows every mount as a unit. In a shutdown, it would unmount a network file system before the cluster has stopped the
+// services that use it.
+func (c *Class) TrackMount(ctx context.Context, req agents.Request, r agents.Result) {
+	name := mountUnitName(req.Params["directory"])
+	switch {
+	case name == "" || !isSuccess(r):
+	case req.Action == "stop":
+		c.changeHold(ctx, name, c.mgr.unhold)
+	case req.Interval == 0 && (req.Action == "start" || req.Action == "monitor") && !c.changeHold(ctx, name, c.mgr.holdMount):
+		go c.holdLate(context.WithoutCancel(ctx), name, c.mgr.holdMount)
+	}
+}
+
+// mountUnitName returns the name of the unit for a mount point, or "" if the path is not absolute.
+func mountUnitName(path string) string {
+	if !filepath.IsAbs(path) {
+		return ""
+	}
+	return sdunit.UnitNamePathEscape(filepath.Clean(path)) + ".mount"
+}
