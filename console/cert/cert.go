@@ -38,9 +38,9 @@ type Keeper struct {
 	Given string   // the directory in which the administrator may put cert.pem and key.pem
 	State string   // the directory of the self-signed certificate
 	Names []string // the host names and addresses that the certificate must cover
-	// The Addresses field lists extra IP addresses to include whenever a certificate is created. A change of this
-	// list does not cause a new certificate to be created, because the IP addresses of services often move between
-	// nodes.
+	// Addresses lists extra IP addresses to include in the next certificate that is created.
+	// Changing the list does not trigger a new certificate. The IP addresses of services often
+	// move between nodes, so the certificate would otherwise be replaced too often.
 	Addresses []string
 	Now       func() time.Time
 	Log       *slog.Logger

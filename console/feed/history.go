@@ -75,8 +75,8 @@ func (f *Feed) Past(ctx context.Context, input string) (*view.Scene, error) {
 	now := f.facts
 	f.mu.Unlock()
 	s := &view.Scene{Picture: picture, Paper: true, Facts: view.Facts{Self: node, Changes: now.Changes, Access: now.Access}}
-	// A saved scheduler input records which nodes were online, but not how many votes they had.
-	// Assume that each node had as many votes as it has now.
+	// A saved scheduler input records which nodes were online, but not how many quorum votes
+	// they had. Assume that each node had its current number of votes.
 	votes := &s.Ring.View
 	votes.Quorum, votes.TotalVotes = now.Ring.View.Quorum, now.Ring.View.TotalVotes
 	for _, m := range now.Ring.View.Nodes {
@@ -124,10 +124,11 @@ func (p *past) lookUp(inputs []records.Input) (list []*view.Moment, wanted []rec
 	return list, wanted
 }
 
-// loadInputsInBackground loads saved scheduler inputs for the console's pages. Each request from a page lists
-// several inputs, which are loaded newest first. After a short time limit, the remaining inputs of the request are
-// skipped. If the page is still open, it requests the missing inputs again. Loading therefore stops soon after the
-// user leaves the page.
+// loadInputsInBackground loads the saved scheduler inputs that the console's pages ask for. A
+// page asks for a batch of inputs, which are loaded newest first. Each batch has a short time
+// limit, after which its remaining inputs are skipped. A page that is still open asks for the
+// skipped inputs again. A closed page does not, so loading stops soon after the user leaves
+// the page.
 func (f *Feed) loadInputsInBackground(ctx context.Context) {
 	for {
 		select {

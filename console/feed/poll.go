@@ -63,8 +63,9 @@ func (p *poller) poll(ctx context.Context) {
 		if p.Denied && !same {
 			p.snapshot, p.backlog = emptySnapshot(), nil
 		}
-		// If the CIB has not changed since the last poll, apply the queued patchsets now. The feeds of all users
-		// can then share one copy of the CIB.
+		// If the CIB has not changed since the last poll, apply the queued patchsets now. That
+		// brings the feeds of all users to the same CIB version, so they can share one copy of
+		// the CIB in memory.
 		if p.version == p.lastVersion {
 			p.catchUpLocked()
 		}

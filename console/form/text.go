@@ -85,8 +85,9 @@ func (f *Form) makeTextEditor(q url.Values, shown *etree.Element, label, text st
 	}}
 	f.Groups = []Group{{Title: "Configuration", Fields: []*Field{field}}}
 	f.finish = func() error {
-		// Ignore merge conflicts. They occur because the displayed text has masked secrets and the
-		// configuration has the real ones.
+		// Apply the user's edits to the real configuration, and ignore merge conflicts.
+		// Conflicts are expected, because the user edited a text in which the secrets were
+		// masked.
 		f.root, _ = merge.Diff(shown, edited).Apply(f.root)
 		for nv := range document.All(f.root, "nvpair") {
 			if document.Get(nv, "value") == records.Hidden {

@@ -16,13 +16,16 @@ import (
 	"github.com/quorate/quorate/console/plan"
 )
 
-// This test checks what happens to a pending change if the console dies before finishing it. The console sets a
-// resource's target-role to Stopped with an automatic rollback. In most cases, another client then changes the
-// configuration. Finally, the test does what the controllers do when the rollback deadline passes.
+// This test checks the automatic rollback of a change that the console made before it died.
+// The steps are:
 //
-// The expected result depends on why the console stopped the resource. If the stop was the first half of a
-// restart, the stop must be rolled back, except when the other client has also set target-role. If the stop was an
-// ordinary change that the user had not yet confirmed, the stop must always be rolled back.
+//  1. The console sets a resource's target-role to Stopped, with a rollback deadline.
+//  2. In most test cases, another client changes the configuration.
+//  3. The test simulates the controllers' handling of the expired deadline.
+//
+// A stop that was the first half of a restart must be rolled back, unless the other client has
+// also set target-role. A stop that was an ordinary unconfirmed change must always be rolled
+// back.
 func TestRollbackAfterConsoleDiesDuringRestart(t *testing.T) {
 	const stop = `<nvpair id="role" value="Stopped"/>`
 	for name, tc := range map[string]struct {

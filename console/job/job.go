@@ -50,8 +50,9 @@ type Job struct {
 	feed   *feed.Feed
 	before *view.Scene // the scene at the start of the current step
 	epoch  uint64      // the CIB epoch that the job's next write expects to find
-	// The field "fenced" becomes true when the job fences a node. From then on, the job's writes skip the check of
-	// the CIB epoch, because the fenced node might change the configuration when it rejoins.
+	// fenced is true once the job has fenced a node. The fenced node might change the
+	// configuration when it rejoins, so the job's later writes no longer require the CIB epoch
+	// to be unchanged.
 	fenced  bool
 	written bool // Begin has already run the first step
 	moves   map[*plan.Move]view.Mark

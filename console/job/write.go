@@ -93,9 +93,10 @@ func read(ctx context.Context, store cib.Store, headOnly bool) (*etree.Element, 
 	return root, err
 }
 
-// sendWithRetry sends a CIB write, and retries as long as the outcome is unknown. The request ID
-// prevents the write from being applied twice. If a retry never reaches the daemon, the outcome is
-// still unknown, because an earlier attempt may have been applied.
+// sendWithRetry sends a CIB write, and retries while it is unknown whether the write was
+// applied. All attempts carry the same request ID, so the write cannot be applied twice. A
+// retry that fails to reach the daemon does not show that the write failed, because an earlier
+// attempt may have been applied.
 func sendWithRetry(ctx context.Context, store cib.Store, req cib.Request) (res cib.Result, err error) {
 	req.ID, req.Client = rand.Text(), Client
 	for try := range writeTries {
@@ -121,8 +122,10 @@ func compareAndSwap(ctx context.Context, store cib.Store, root, next *etree.Elem
 	was := operation.VersionOf(root)
 	diff := patch.Make(root, next)
 	if diff == nil {
-		// The CIB already contains the change. However, the change might come from an earlier write that was never
-		// acknowledged, so send an empty patch to get an acknowledgment.
+		// There is nothing to write, because the CIB already contains the change. However, the
+		// change might come from an earlier write that the CIB daemon never acknowledged, so
+		// it might still be lost. Send an empty patch and wait for the daemon to acknowledge
+		// it.
 		empty := document.Compact(document.New("diff", "format", "2"))
 		_, err := sendWithRetry(ctx, store, cib.Request{Op: cib.OpApplyPatch, Data: empty})
 		return was.Epoch, err

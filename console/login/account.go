@@ -61,8 +61,9 @@ func Saslauthd(socket string) func(context.Context, string, []byte) error {
 		}
 		defer conn.Close()
 		defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
-		// The last two fields are the realm and the client's address. Older releases of
-		// saslauthd do not read the address.
+		// A saslauthd request has five fields: user name, password, service, realm and client
+		// address. The last two are left empty. Older releases of saslauthd do not read the
+		// address field.
 		var packet []byte
 		for _, field := range [][]byte{[]byte(name), password, []byte("quorate-console"), nil, nil} {
 			packet = append(binary.BigEndian.AppendUint16(packet, uint16(len(field))), field...)

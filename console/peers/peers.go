@@ -145,7 +145,8 @@ func ask(ctx context.Context, base, pin, token string) (s Summary, err error) {
 	return s, err
 }
 
-// Share creates a token and appends its digest to a file.
+// Share creates a token with which another cluster's console can fetch this cluster's summary.
+// It appends the token's digest to the given file, and returns the token.
 func Share(file string) (string, error) {
 	old, err := os.ReadFile(file)
 	if errors.Is(err, fs.ErrNotExist) {

@@ -169,9 +169,9 @@ func (b *builder) addWriteStep(kind Kind, next *etree.Element) error {
 	if change.Empty() && kind != TakeBack {
 		return nil
 	}
-	// Report schema errors only if the user's copy of the CIB was valid before the change. ACLs can
-	// hide required elements and so make that copy invalid. In that case, leave the validation to
-	// the CIB daemon.
+	// Report schema errors only if the user's copy of the CIB was valid before the change. The
+	// copy can already be invalid because ACLs hide required elements from the user. For such
+	// a copy, leave the validation to the CIB daemon.
 	if faults := schema.Validate(next, nil); len(faults) > 0 && len(schema.Validate(b.first, nil)) == 0 {
 		return fmt.Errorf("the configuration would not be valid: %s: %s",
 			strings.TrimPrefix(faults[0].Path, "/cib/configuration/"), faults[0].Msg)

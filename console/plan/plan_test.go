@@ -110,7 +110,9 @@ func planText(p *Plan) string {
 	return strings.Join(lines, "\n")
 }
 
-// TestThirdPartyCIBsCauseNoPanic checks that third-party CIBs do not cause panics.
+// TestThirdPartyCIBsCauseNoPanic builds page content and plans from CIBs that the console did
+// not write, and checks that nothing panics. Set CONSOLE_CORPUS to a glob pattern to use other
+// CIB files.
 func TestThirdPartyCIBsCauseNoPanic(t *testing.T) {
 	inputs, _ := filepath.Glob(cmp.Or(os.Getenv("CONSOLE_CORPUS"), "../../pengine/explain/testdata/*.xml"))
 	shown := 0

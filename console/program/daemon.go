@@ -36,8 +36,8 @@ const (
 	settingsDir    = "/etc/quorate/console"
 	stateDir       = "/var/lib/quorate-console"
 	maxConnections = 1024
-	// gcPercent is low, which saves memory at the cost of processor time. The heap
-	// consists mostly of copies of the CIB.
+	// gcPercent is the garbage collector's target percentage (GOGC). It is set low to save
+	// memory at the cost of CPU time. The heap consists mostly of copies of the CIB.
 	gcPercent = 50
 )
 
@@ -118,8 +118,9 @@ func addresses() []string {
 	return list
 }
 
-// describePortOwner describes the process that listens on a port. Without root
-// privileges, the description contains only the process's owner.
+// describePortOwner describes the process that listens on a port. The description names only
+// the user who owns the process, because identifying the process itself would require root
+// privileges.
 func describePortOwner(address string) string {
 	_, port, _ := net.SplitHostPort(address)
 	port = cmp.Or(port, defaultPort)

@@ -70,9 +70,10 @@ func (s *Scene) proof(device, node string, level []fencing.Device) Proof {
 		}
 	}
 	for _, e := range s.Fences {
-		// A successful fencing event names only one device, but the success shows that all devices in the same
-		// fencing level work. A failed fencing event marks every device as failing, because a fencing fails only
-		// after all levels have failed.
+		// Use the fencing history as evidence for this device. A success counts if the event
+		// names any device in the same fencing level, because all devices in a level must
+		// succeed. A failure counts against every device, because fencing fails only after all
+		// levels have failed.
 		switch {
 		case e.Target != node || e.Action == "on":
 		case e.State == fencing.StateSuccess && slices.ContainsFunc(level, func(d fencing.Device) bool { return d.ID == e.Device }):

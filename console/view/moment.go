@@ -149,9 +149,10 @@ func (s *Scene) Story(moments []*Moment, chosen string, toNow bool) []Chapter {
 	for i, m := range moments {
 		before := moments[max(0, i-1)]
 		c := Chapter{Moment: m, Tone: Good, Undoable: undoable}
-		// Each scheduler run is compared with the previous run, but the first run in the list has no predecessor.
-		// The cluster might have run the scheduler before, but the inputs of those runs are not available. For
-		// example, they might be stored on a former DC that has died.
+		// Each scheduler run is compared with the previous run. The first run in the list has
+		// no predecessor, so make one up from the run's own state. Do not assume that the
+		// cluster had just started: earlier runs may exist whose inputs are unavailable, for
+		// example because the node that stored them has died.
 		if i == 0 {
 			before = &Moment{Epoch: m.Epoch, Quorate: m.Quorate, Failures: m.Failures, Nodes: maps.Clone(m.Nodes)}
 			maps.DeleteFunc(before.Nodes, func(_, state string) bool { return state == "lost" && m.Quorate })

@@ -253,8 +253,9 @@ func (s *Service) deriveState(nodes []*Node) {
 	case busy != "":
 		s.Tone, s.Word = Busy, busy
 	case broken:
-		// Show a failed service as "down" instead of "stopped". Also clear the service's timestamp, which might be
-		// the time of an earlier stop.
+		// Show a failed service as "down" instead of "stopped". Also clear the time of the
+		// service's last state change, because that time might belong to an earlier stop and
+		// not to the failure.
 		s.Mark, s.Stopped = Mark{Tone: Bad, Word: "down"}, false
 	case s.Stopped && len(s.On) > 0:
 		s.Tone, s.Word = Off, "partly stopped"

@@ -32,11 +32,11 @@ type attempt struct {
 	from netip.Addr
 }
 
-// A loginLimiter limits the rate of password guesses. It counts them per address, so an attacker
-// cannot lock out a user who logs in from another address.
+// A loginLimiter limits the rate of password guesses. It counts the guesses per client
+// address, so an attacker cannot lock out a user who logs in from another address.
 //
-// The limiter's memory use is bounded for two reasons. The limiter discards the record of each attempt after
-// failureWindow, and the console can check only a limited number of passwords in that time.
+// The limiter's memory use is bounded. It remembers each attempt only for failureWindow, and
+// the console can check only a limited number of passwords in that time.
 type loginLimiter struct {
 	mu      sync.Mutex
 	tries   map[attempt][]time.Time // the fields tries and running are guarded by mu
@@ -123,8 +123,9 @@ func (c *call) login() error {
 var localPath = regexp.MustCompile(`^/[a-z]*(\?[!-~]*)?$`)
 
 func (c *call) loginPage(code int, problem, next string) error {
-	// When the user follows a link from another site, the browser omits the session
-	// cookie. Reload the page once, so that the browser sends the cookie.
+	// When the user follows a link from another site, the browser omits the session cookie, so
+	// a logged-in user lands on the login page. Make the page reload itself once. The reload
+	// is a same-site request, which includes the cookie.
 	reload := c.r.Header.Get("Sec-Fetch-Site") == "cross-site"
 	return c.render(code, "login", map[string]any{"Node": c.cfg.Node, "Problem": problem, "Next": next, "Reload": reload})
 }

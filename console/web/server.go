@@ -164,7 +164,7 @@ func (s *Server) Close() {
 	s.wg.Wait()
 }
 
-// A call is one request.
+// A call holds the state that a handler needs to serve one HTTP request.
 type call struct {
 	*Server
 	*session // nil if the route needs no session
