@@ -303,9 +303,9 @@ func (w *clusterGenerator) constraints() string {
 	return b.String()
 }
 
-// maybeRole randomly decides whether a constraint gets a role attribute. The argument "text" is the XML of that
-// attribute. If the resource is promotable, maybeRole returns either that XML or "", with equal probability. For
-// any other resource, it always returns "".
+// maybeRole randomly decides whether a constraint gets a role attribute, whose XML is given in
+// "text". It returns that XML half of the time if the resource is promotable. In all other
+// cases it returns "".
 func (w *clusterGenerator) maybeRole(rsc, text string) string {
 	if w.promoted[rsc] && oneIn(w.t, 2, "role") {
 		return text

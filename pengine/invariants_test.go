@@ -101,9 +101,10 @@ func checkBan(w *walk, a *graph.Action, r *status.Resource) string {
 		return ""
 	}
 	for x := r; x != nil; x = x.Parent {
-		// The loop checks the bans of the resource and of each ancestor. It skips a bundle, because a ban on a
-		// bundle applies only to the containers and not to the resource inside them. Note that a ban on the child
-		// of a clone applies only to the first clone instance.
+		// Check the bans of the resource and of each ancestor, except for a bundle. A ban on a
+		// bundle applies only to the bundle's containers, not to the resource inside them.
+		// Note also that a ban that names the resource inside a clone applies only to the
+		// clone's first instance.
 		if w.plan.bans[x.ID][a.OnNode] && x.Variant != status.BundleVariant {
 			return r.ID + " is banned from " + a.OnNode
 		}
@@ -407,10 +408,11 @@ func checkQuorum(w *walk, a *graph.Action, r *status.Resource) string {
 	return ""
 }
 
-// checkCapacity checks that starting a resource never exceeds a node's capacity. It ignores the utilization of
-// unmanaged resources, because the scheduler does not always respect that utilization. As in Pacemaker, the
-// scheduler assigns resources one at a time, and counts an unmanaged resource only after it has assigned that
-// resource.
+// checkCapacity checks that starting a resource never exceeds a node's capacity. It ignores
+// the utilization of unmanaged resources, because the scheduler can overlook that utilization.
+// Like Pacemaker, the scheduler assigns resources one at a time. A resource that is assigned
+// before an unmanaged resource can therefore take capacity that the unmanaged resource is
+// already using.
 func checkCapacity(w *walk, a *graph.Action, r *status.Resource) string {
 	if r == nil || !isActivation(a) || w.c.Options.Placement == "default" {
 		return ""

@@ -73,8 +73,10 @@ func TestOrderingHoldsWhenResourceDefinitionChanges(t *testing.T) {
 	}
 }
 
-// This test checks that the instances which a lower clone-max removes from a globally unique clone stop before the
-// resource that the clone depends on. Their histories must be deleted afterward.
+// This test checks that ordering constraints still apply to the instances that are removed
+// from a globally unique clone. Clone "b" is ordered after resource "a". The test lowers the
+// clone-max of "b" and disables "a" at the same time. The removed instances must stop before
+// "a" stops, and their operation histories must be deleted afterward.
 func TestRemovedUniqueInstanceKeepsItsOrders(t *testing.T) {
 	for name, child := range map[string]string{"primitive": pairPrimitive("b1"), "group": pairGroup("bg", "b")} {
 		for _, cloneMax := range []string{"0", "1", "2"} {

@@ -84,12 +84,13 @@ func TestMigrationObeysStartAndStopOrderings(t *testing.T) {
 	}
 }
 
-// This test checks that an asymmetrical ordering blocks only its "then" action. One action of resource "b" (start,
-// stop or demote) is ordered after the start of resource "a". The test disables "a", which blocks that action.
+// This test checks that an asymmetrical ordering blocks only its "then" action. One action of
+// resource "b" (start, stop or demote) is ordered after the start of resource "a". The test
+// disables "a", so that action of "b" is blocked.
 //
-// In some test cases, "b" then has to move or restart. The blocked action must not run, and "b" must not bypass
-// the ordering by migrating. In the other test cases, nothing else happens, and the scheduler must leave "b"
-// alone.
+// The test then tries three situations: "b" has to move, "b" has to restart, or nothing else
+// changes. In the first two, the blocked action must not run, and "b" must not bypass the
+// ordering by migrating. In the third, the scheduler must leave "b" alone.
 func TestAsymmetricalOrderingWithDisabledPrerequisite(t *testing.T) {
 	for _, b := range resourceKinds("b") {
 		for _, then := range []string{"start", "stop", "demote"} {

@@ -22,9 +22,8 @@ import (
 type orderedPair struct {
 	t    *testing.T
 	root *etree.Element
-	// These two roles describe the ordering constraint. The field "needed" is the role that resource "a" must
-	// reach first. The field "dependent" is the role that resource "b" may have only after that, and only for as
-	// long as "a" has its role on some node.
+	// These two fields describe the ordering constraint. Resource "b" may have the role
+	// "dependent" only while resource "a" has the role "needed" on some node.
 	needed, dependent status.Role
 }
 

@@ -67,10 +67,13 @@ func TestDependentKeepsRunningWhileEnoughInstancesRemain(t *testing.T) {
 	}
 }
 
-// This test checks that resource "b", which is ordered after clone "a", does not restart because of instances of
-// "a" that can never start. Clone "a" is itself ordered after clone "c", and is interleaved with it. Clone "c" is
-// started or promoted on only one node, so the instances of "a" on the other nodes are blocked. The scheduler
-// nevertheless plans to start those instances in every transition. Resource "b" must keep running.
+// This test checks that clone instances that can never start do not make a dependent resource
+// restart.
+//
+// The ordering is: first clone "c", then the interleaved clone "a", then resource "b". Clone
+// "c" is started or promoted on only one node, so "a" cannot start on the other nodes. The
+// scheduler nevertheless plans those blocked starts in every transition. Resource "b" must
+// keep running.
 func TestDependentsKeepRunningWhenInstanceCannotStart(t *testing.T) {
 	for action, meta := range map[string][]string{"start": {"clone-max", "1"}, "promote": {"promotable", "true"}} {
 		for name, instance := range map[string]string{"primitive": pairPrimitive("a1"), "group": pairGroup("ag", "a")} {

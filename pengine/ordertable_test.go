@@ -15,8 +15,8 @@ import (
 	"github.com/quorate/quorate/pengine/simulate"
 )
 
-// A resourceKind describes the "first" or "then" side of an ordering constraint. It consists of a resource and an
-// action.
+// A resourceKind is a resource and one of its actions, for use as either the "first" or the
+// "then" side of an ordering constraint.
 type resourceKind struct {
 	name, xml, action string
 	last              string // the ID of the last primitive
@@ -60,8 +60,9 @@ func (p *orderedPair) migrateHalfway() {
 	if err := w.run(); err != nil || !w.took("migrate_to") {
 		p.t.Fatalf("no migration has begun: %v", err)
 	}
-	// Make all existing history entries one second older, so that the results of later operations are newer than
-	// the migrate_to entry. This is necessary because the simulated clock does not advance.
+	// The simulated clock does not advance, so later operations would get the same timestamp
+	// as the migrate_to entry. Make all existing history entries one second older, so that
+	// later operations count as newer.
 	for op := range document.All(p.root, "lrm_rsc_op") {
 		document.Set(op, "last-rc-change", fmt.Sprint(testTime.Unix()-1))
 	}

@@ -125,10 +125,10 @@ func (p *constraintModel) parseColocation(e *etree.Element) {
 	}
 }
 
-// parseOrder parses an rsc_order element. The invariants check only mandatory orderings, but parseOrder also
-// records optional orderings in order to detect duplicates. As in Pacemaker, if two orderings link the same two
-// actions, only the ordering that is listed first takes effect. An optional ordering can therefore cancel a
-// mandatory duplicate.
+// parseOrder parses an rsc_order element. The invariants check only mandatory orderings, but
+// parseOrder records optional orderings too, because an optional ordering can disable a
+// mandatory one. As in Pacemaker, if two orderings link the same two actions, only the first
+// one in the CIB takes effect.
 func (p *constraintModel) parseOrder(e *etree.Element) {
 	if document.Get(e, "kind") != "Mandatory" {
 		p.orders = append(p.orders, pairConstraint{a: document.Get(e, "first"), b: document.Get(e, "then")})

@@ -121,9 +121,9 @@ func randomWalk(t *rapid.T, root *etree.Element, round int) error {
 	return w.compareWithCIB(unpack(t, root))
 }
 
-// maxTransitionsToStabilize is the maximum number of transitions that a cluster may need to become stable. One
-// transition is not enough if it brings nodes online. Further transitions then have to probe those nodes and place
-// resources on them.
+// maxTransitionsToStabilize is the maximum number of transitions that a cluster may need to
+// become stable. A cluster needs more than one if the first transition brings new nodes
+// online. Later transitions have to probe those nodes and place resources on them.
 const maxTransitionsToStabilize = 3
 
 // TestClusterBecomesStable checks that nothing is left to do after a few transitions. It excludes:

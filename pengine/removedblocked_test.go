@@ -39,8 +39,10 @@ func (p *orderedPair) setCloneMax(value string) {
 	setPair(document.ByID(p.root, "clone", "a"), "meta_attributes", "a-meta", "clone-max", value)
 }
 
-// This test checks that the history of a removed instance is not deleted unless the instance has stopped. An unmanaged
-// later member of its group blocks the stop. In the control, that member is managed.
+// This test checks that the scheduler keeps the operation history of a removed clone instance
+// while the instance is still running. The test removes one instance of a cloned group by
+// lowering clone-max. The group's second member is unmanaged, so the first member cannot stop.
+// In the control case, the second member is managed and nothing blocks the stop.
 func TestHistoryOfRemovedInstanceStaysWhileItsStopIsBlocked(t *testing.T) {
 	for name, managed := range map[string]string{"control": "true", "blocked": "false"} {
 		t.Run(name, func(t *testing.T) {
@@ -55,8 +57,9 @@ func TestHistoryOfRemovedInstanceStaysWhileItsStopIsBlocked(t *testing.T) {
 	}
 }
 
-// This test checks that a removed instance loses its fail count, so that it starts afresh if clone-max is raised again.
-// In the control, the whole clone is deleted.
+// This test checks that the scheduler clears the fail count of a clone instance that is
+// removed by lowering clone-max. The instance can then start without old failures if clone-max
+// is raised again. The control case deletes the whole clone from the configuration.
 func TestFailCountOfRemovedInstanceIsCleared(t *testing.T) {
 	for _, name := range []string{"control", "removed"} {
 		t.Run(name, func(t *testing.T) {

@@ -35,8 +35,9 @@ const (
 )
 
 const (
-	// The constant Most limits the number of files in a series even if the configured limit is negative, which
-	// means "unlimited". Pacemaker lets an unlimited series grow until the disk is full.
+	// Most is the upper limit for the number of files in a series. It also applies if the
+	// series is configured as unlimited (a negative limit). Pacemaker, in contrast, lets an
+	// unlimited series grow until the disk is full.
 	Most = 5000
 
 	queueSize = 16 // maximum number of inputs waiting to be written

@@ -10,7 +10,9 @@ import (
 	"testing"
 )
 
-// A named pipe takes the place of a file on a hung disk: reading it blocks until the test writes to it.
+// This test checks that Save returns even if the disk hangs. To simulate the hang, the test
+// replaces the file that holds the next sequence number with a named pipe. Reading the pipe
+// blocks until the test writes to it.
 func TestSaveReturnsWhileDiskHangs(t *testing.T) {
 	a := open(t, t.TempDir())
 	defer a.Close()
@@ -26,7 +28,8 @@ func TestSaveReturnsWhileDiskHangs(t *testing.T) {
 	if err := os.WriteFile(pipe, []byte("4\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	// The first input was still waiting for the disk, and has taken the number 4.
+	// The first Save returned early, but its background work continued when the disk
+	// responded. That work took sequence number 4, so the next input gets number 5.
 	if got := filepath.Base(a.Save(Item{Series: Warn, Most: 9, CIB: cib(2)})); got != "pe-warn-5.bz2" {
 		t.Errorf("after the hang, an input went to %s, want pe-warn-5.bz2", got)
 	}

@@ -52,10 +52,14 @@ func (x *search) addQuorumCause(r *status.Resource) {
 	})
 }
 
-// explainClearedFlag finds out why the given action is required, or why it cannot run. The scheduler makes an
-// action required by clearing its "optional" flag, and unrunnable by clearing its "runnable" flag. The caller
-// passes the name of one of these flags. explainClearedFlag then finds the other actions that caused the scheduler
-// to clear that flag.
+// explainClearedFlag finds out why an action is required, or why it cannot run. The argument
+// "flag" selects the question:
+//
+//   - "optional": why is the action required?
+//   - "runnable": why can the action not run?
+//
+// In both cases, the scheduler has cleared that flag of the action. The causes are the other
+// actions that made the scheduler clear it.
 func (x *search) explainClearedFlag(t *sched.ResourceTrace, a *sched.ActionTrace, flag string, depth int) {
 	for _, l := range a.Losses {
 		if l.Flag == "optional" && l.Resource == t.Resource.ID && l.Task == "" {
@@ -93,9 +97,9 @@ func (x *search) explainClearedFlag(t *sched.ResourceTrace, a *sched.ActionTrace
 	}
 }
 
-// explainViaOwnAction continues the search for causes when an action is required or unrunnable because of a second
-// action of the same resource. The second action may also belong to an ancestor of the resource, such as its
-// group. The function finds out why the second action is required or unrunnable.
+// explainViaOwnAction follows a chain of causes within one resource. It is called when action
+// A is required or unrunnable because of action B, and B belongs to the same resource or to an
+// ancestor such as its group. It continues the search with the causes of B.
 func (x *search) explainViaOwnAction(other *sched.ResourceTrace, l sched.LossTrace, flag string, depth int) {
 	for i := range other.Actions {
 		if b := &other.Actions[i]; b.Task == l.Task && (l.Node == "" || b.Node == l.Node) {

@@ -161,8 +161,8 @@ func (x *search) setAttr(node, name, value string) Edit {
 // maxRuleEdits limits the number of edits that are derived from one rule.
 const maxRuleEdits = 6
 
-// thresholdEdits returns two edits for a rule that compares a node attribute with a number.
-// They set the attribute to that number minus 1 and plus 1.
+// thresholdEdits returns two edits for a rule that compares a node attribute with a number N.
+// One edit sets the attribute to N-1, and the other sets it to N+1.
 func thresholdEdits(e Edit, limit string) []Edit {
 	n, ok := status.ParseAmount(limit)
 	if !ok {

@@ -206,9 +206,9 @@ func rankOf(f Fate, name, node string) int {
 	return rank
 }
 
-// outcomesAt returns the outcomes to include in the answer. The first element is the argument f, which belongs to
-// the instance that the answer is about. The remaining elements belong to other instances of the resource. An
-// instance is included if it runs on the given node before or after the transition.
+// outcomesAt returns the outcomes to include in the answer. The list starts with f, the
+// outcome of the instance that the answer is about. It continues with the outcome of each
+// other instance that runs on the given node before or after the transition.
 func (x *search) outcomesAt(f Fate, node string) []Fate {
 	out := []Fate{f}
 	for _, o := range x.outcomes {

@@ -84,9 +84,9 @@ func (x *search) explainUnassigned(t *sched.ResourceTrace, depth int) {
 	x.explainDependency(other, depth+1)
 }
 
-// explainViaContainer explains the placement of a resource inside a bundle. Such a resource follows
-// its container, so the function examines the container's placement. It returns true if no further
-// causes are needed.
+// explainViaContainer explains the placement of a resource inside a bundle. Such a resource
+// runs wherever its container runs, so the function explains the container's placement. It
+// returns true if the caller does not need to look for further causes.
 func (x *search) explainViaContainer(t *sched.ResourceTrace, n *status.Node, depth int) bool {
 	r := t.Resource
 	if !r.InBundle() || r.Is(status.ReplicaContainer) {
@@ -220,9 +220,10 @@ func (x *search) explainLowerScore(t *sched.ResourceTrace, p *sched.PlaceTrace, 
 	x.addUtilizationCause(t.Resource, p.Node)
 }
 
-// suggestHigherScore suggests raising the score of a location constraint, so that the resource would prefer the
-// desired node to the node that the scheduler chose. The argument p is the trace of the resource's score on the
-// desired node. The argument "best" is the trace of its score on the chosen node.
+// suggestHigherScore suggests raising the score of a location constraint on the node that the
+// user asked about. The new score is high enough to beat the node that the scheduler chose.
+// The argument p holds the resource's scores on the user's node, and "best" holds its scores
+// on the chosen node.
 func (x *search) suggestHigherScore(t *sched.ResourceTrace, p, best *sched.PlaceTrace) {
 	need := best.Score - p.Score + 1
 	for i := range p.Steps {
@@ -483,8 +484,8 @@ func (x *search) healthEdits(node string) []Edit {
 	return append(out, Edit{Kind: SetOption, Name: "node-health-strategy", Value: "none"})
 }
 
-// addUtilizationCause records the placement strategy as a cause if the strategy considers
-// the resource's utilization.
+// addUtilizationCause records the placement-strategy option as a cause. It does nothing if the
+// option is "default" or if the resource has no utilization attributes.
 func (x *search) addUtilizationCause(r *status.Resource, node string) {
 	if x.v.c.Options.Placement == "default" || len(r.Utilization) == 0 {
 		return

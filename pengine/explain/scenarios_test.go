@@ -204,14 +204,19 @@ func TestExplanationMentionsPendingFencing(t *testing.T) {
 	}
 }
 
-// This test checks that a change is not suggested if the resulting transition could never complete.
+// This test checks that a change is not suggested if the resulting transition could never
+// complete.
 //
-// The cluster has no quorum, and the resource "base" has failed. A group with the members "first" and "last" is
-// ordered after "base", and "first" is unmanaged. The test asks for an explanation of what happens to "last".
+// The cluster has no quorum, and the resource "base" has failed. A group of two resources,
+// "first" and "last", is ordered after "base". The member "first" is unmanaged. The test asks
+// for an explanation of what happens to "last".
 //
-// Restoring quorum would be a bad suggestion. The scheduler would then plan to restart "last", but the start would
-// have to wait until "base" has recovered. That recovery has to wait until the whole group has stopped, and the
-// unmanaged member "first" never stops.
+// The explanation must not suggest restoring quorum, because the restart of "last" would then
+// be blocked:
+//
+//   - The start of "last" waits for the recovery of "base".
+//   - The recovery of "base" waits for the whole group to stop.
+//   - The group never stops, because "first" is unmanaged.
 func TestSuggestionsNeverLeadToBlockedTransitions(t *testing.T) {
 	s := scenario{
 		rsc:       dummy("base", "") + `<group id="g">` + dummy("first", "is-managed=false") + dummy("last", "") + `</group>`,

@@ -167,8 +167,8 @@ func (x *search) scheduleWithEdits(edits ...Edit) *view {
 	return newView(r)
 }
 
-// changesToManage returns changes that make the queried resource managed again. A change qualifies even if the
-// resource would stay where it is.
+// changesToManage returns changes that make the queried resource managed again. Such a change
+// is suggested even if it does not affect where the resource runs.
 func (x *search) changesToManage(edits []Edit) []Change {
 	isManaged := func(s *subject) bool {
 		return !slices.ContainsFunc(s.prims,
@@ -193,8 +193,9 @@ func (x *search) changesToManage(edits []Edit) []Change {
 	return out
 }
 
-// changesToLiftBan returns changes that allow the queried resource to run on the node that the question names. A
-// change qualifies even if the scheduler would still place the resource elsewhere.
+// changesToLiftBan returns changes that allow the queried resource to run on the node that the
+// user asked about. Such a change is suggested even if the scheduler would still choose
+// another node.
 func (x *search) changesToLiftBan(edits []Edit) []Change {
 	banned := func(v *view, s *subject) bool {
 		for _, t := range s.prims {

@@ -89,9 +89,10 @@ func (l *Ledger) Find(key graph.Key) (id int, ok bool) {
 	return id, ok
 }
 
-// Ended records the result of an action, and reports whether the DC must run the scheduler again. That is the case
-// if other actions were omitted from the plan to wait for this result, and those actions can now be planned. If
-// the action was never fired, Ended records it as failed.
+// Ended records the result of an action, and reports whether the DC must run the scheduler
+// again. A plan omits new actions for a set of related resources while the set has unfinished
+// actions from an earlier transition. Ended returns true when the last of those unfinished
+// actions ends. If the action was never fired, Ended records it as failed.
 func (l *Ledger) Ended(id int, failed bool) (again bool) {
 	a := l.acts[id]
 	if a == nil || a.state >= Done {
@@ -196,8 +197,11 @@ func (a *trackedAction) restoreHistoryEntry(cib *etree.Element) {
 	}
 }
 
-// markPromotion records in the history that a hidden action is a promotion. If the promoted role loses a ticket with
-// loss-policy=fence, the node must be fenced without waiting for the promotion to end.
+// markPromotion tells the scheduler that a promotion is in progress, although [Ledger.Show]
+// hides the promote action itself. It sets an attribute in the resource's history. The
+// scheduler needs this information if the promoted role depends on a ticket with
+// loss-policy=fence. If that ticket is lost, the node must be fenced without waiting for the
+// promotion to end.
 func (a *trackedAction) markPromotion(cib *etree.Element) {
 	if h := historyOf(cib, a.src); h != nil && a.src.Operation == "promote" {
 		document.Set(h, status.PromotingAttr, "true")

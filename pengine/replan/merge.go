@@ -13,9 +13,13 @@ import (
 // infinity is the priority of the synapses that still fire after an abort.
 const infinity = 1000000
 
-// remainingSynapses returns the synapses that the transition would still execute after an abort. These are the
-// synapses of all running actions, and the synapses of the pseudo events and notifications that follow running or
-// completed actions. A notification is included only if its priority is infinite.
+// remainingSynapses returns the synapses that the transition would still execute after an
+// abort:
+//
+//   - the synapses of all running actions;
+//   - the pseudo events that follow running or completed actions;
+//   - the notifications that follow running or completed actions, if their
+//     priority is infinite.
 func (l *Ledger) remainingSynapses() map[*graph.Synapse]bool {
 	most := len(l.graph.Synapses)
 	left := map[*graph.Synapse]bool{}
@@ -158,9 +162,12 @@ func (m *merger) carryOver(s *graph.Synapse) {
 	m.out.Synapses = append(m.out.Synapses, c)
 }
 
-// copyNewActions copies the actions of the new graph into the plan. It omits the actions that must wait for a
-// later plan, and all actions that depend on them. It also omits the actions that have already completed, because
-// their results arrived after the scheduler's input was prepared.
+// copyNewActions copies the actions of the new graph into the plan. It omits two kinds of
+// action:
+//
+//   - actions that must wait for a later plan, and all actions that depend on them;
+//   - actions that completed while the scheduler was running. The new graph
+//     contains these only because the scheduler did not see their results.
 func (m *merger) copyNewActions() {
 	n := m.n
 	out := map[int]bool{} // the actions that are deferred to a later plan
