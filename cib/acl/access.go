@@ -21,9 +21,8 @@ const (
 	Write
 )
 
-// forChild returns a user's access level for a child element. The receiver r is the user's access level for the
-// parent element. The argument k holds the permissions (read, write, deny) that the ACLs set directly on the
-// child.
+// forChild returns a user's right to a child element, given the user's right r to the parent.
+// k holds the permissions (read, write, deny) that the ACLs set directly on the child.
 func (r Right) forChild(k kind) Right {
 	switch {
 	case k&deny != 0:

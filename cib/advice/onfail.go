@@ -12,9 +12,12 @@ import (
 	"github.com/quorate/quorate/internal/value"
 )
 
-// checkIgnoredFailures looks for operations on which on-fail=ignore is unsafe or has no effect. It sets
-// [Hint.Chosen] in its hints to mark the setting as possibly deliberate. Otherwise crmsh and pcs would reject a
-// configuration that Pacemaker accepts.
+// checkIgnoredFailures looks for operations on which on-fail=ignore is unsafe or has no
+// effect.
+//
+// Its hints are marked as possibly deliberate ([Hint.Chosen]), so that crm_verify omits them
+// when crmsh or pcs calls it. Those tools would otherwise reject a configuration that
+// Pacemaker accepts.
 func (c *checker) checkIgnoredFailures() {
 	for op := range document.All(document.Section(c.root, "resources"), "op") {
 		onFail, isSet := document.Lookup(op, "on-fail")

@@ -237,9 +237,11 @@ func homeSet(root, owner *etree.Element, tag, usual string, anySet bool, fits fu
 	return UnusedID(root, usual)
 }
 
-// UnusedID chooses an ID for a new nvpair. The ID does not occur anywhere within the given element, because a
-// modify request with a duplicate ID would overwrite the existing nvpair. UnusedID returns the given default ID if
-// that ID is free. The default ID can be taken because an nvpair was renamed, or because [SanitizeID] maps two
+// UnusedID chooses an ID for a new nvpair. It returns the default ID (the argument "usual") if
+// no element in the given subtree has that ID. Otherwise it appends a number, because a modify
+// request with a duplicate ID would overwrite the existing nvpair.
+//
+// The default ID can already be in use if an nvpair was renamed, or if [SanitizeID] maps two
 // names to the same ID.
 func UnusedID(within *etree.Element, usual string) string {
 	return firstFreeID(usual, func(id string) bool { return document.ByID(within, "", id) != nil })

@@ -91,8 +91,9 @@ func (t *Table) updateOne(root *etree.Element, up Update, name string) (Timer, e
 			ErrFull, name, MaxEntries)
 	}
 	if up.SetDampen {
-		// If the dampening delay cannot be stored, refuse the update only if it would create a new attribute. If
-		// the attribute exists, update it anyway. The delay then does not apply to later updates.
+		// setDampening fails if too many attributes already have a dampening delay. In that
+		// case, refuse to create a new attribute. An existing attribute is still updated, but
+		// its delay is not remembered for later updates.
 		if err := t.setDampening(name, up); err != nil && !known {
 			return Timer{}, err
 		}
@@ -121,9 +122,14 @@ func (t *Table) updateOne(root *etree.Element, up Update, name string) (Timer, e
 	case !had && nv != nil && !next.Deleted && next.Value == old:
 		return Timer{}, nil // the document already has this value
 	case wait > 0 && nv == nil && next.Deleted && !e.Pending && (had || t.hasRoom()):
-		// The update deletes an attribute that is not in the document, so no write is needed. Do not start a
-		// dampening timer, because the next update would share that timer and be written too early. Store the
-		// entry in the table anyway, because older releases store it and all replicas must have the same table.
+		// The update deletes an attribute that is not in the document, so no write is needed.
+		//
+		// Do not start a dampening timer. If a timer were running, it would also apply to the
+		// attribute's next update, which would then be written before its own delay had
+		// passed.
+		//
+		// Do store the deletion in the table. Older releases store it, and all replicas must
+		// have the same table.
 		next.Pending = true
 		t.put(next)
 		return Timer{}, nil

@@ -10,8 +10,10 @@ import (
 	"testing"
 )
 
-// This test checks that Load reports foreign data in the first record of the log, which intact records follow. Most
-// binary data contains a zero byte, as an interrupted write does, but other control characters come before it.
+// This test checks that Load reports damage if binary garbage has overwritten part of the
+// first log record, while the later records are intact. The garbage may contain a zero byte,
+// which normally indicates an interrupted write rather than damage. Load must still recognize
+// the garbage, because other control characters precede the zero byte.
 func TestLoadReportsBinaryDataInLogRecord(t *testing.T) {
 	for name, garbage := range map[string]string{"control": "\x91\xfe\x01\x7f\xc3", "data with a zero byte": "\x91\x07\x00\x7f\xc3"} {
 		t.Run(name, func(t *testing.T) {

@@ -135,8 +135,8 @@ func TestLoadIgnoresIncompleteLogRecord(t *testing.T) {
 	checkLoads(t, s.dir, v[3])
 }
 
-// This test changes one byte at a time in the synced records of the log. Load must report the damage until cib.xml
-// has been rewritten, and no longer after that.
+// This test damages the synced records of the change log, one byte at a time. Load must report
+// the damage every time. Once cib.xml has been rewritten, Load must stop reporting it.
 func TestLoadReportsDamagedLogRecord(t *testing.T) {
 	s, v := open(t, t.TempDir()), growingVersions(5)
 	for _, root := range v[:4] {
@@ -147,7 +147,8 @@ func TestLoadReportsDamagedLogRecord(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// Damage to the end marker of the last record cannot be told from an interrupted write.
+	// Skip the end marker of the last record, because damage to that marker looks the same as
+	// an interrupted write.
 	for n := 0; n < bytes.LastIndex(intact, []byte(recordEnd)); n += 5 {
 		damaged := slices.Clone(intact)
 		damaged[n] ^= 1

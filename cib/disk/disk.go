@@ -187,11 +187,13 @@ func ReadLatest(dir string) (*etree.Element, error) {
 	return root, nil
 }
 
-// Ahead returns roughly how many bytes of the stored document are not yet in cib.xml. It returns 0 if cib.xml is
-// up to date. Normally the result is the size of the changes that were logged after cib.xml was written.
+// Ahead returns roughly how many bytes of stored data have not been written to cib.xml yet. It
+// returns 0 if cib.xml is up to date. Normally the result is the size of the changes that were
+// logged since cib.xml was last written.
 //
-// After [Store.Load], the whole loaded file counts as missing from cib.xml in three cases: the file was a backup,
-// the file had no digest, or Load had to apply logged changes to it.
+// After [Store.Load], the result also includes the size of the whole loaded file if cib.xml
+// needs to be rewritten. That is the case if Load used a backup, if the file had no digest, or
+// if Load had to apply logged changes.
 func (s *Store) Ahead() int { return s.pendingBytes }
 
 // Size returns the approximate size of the document in bytes.
@@ -422,7 +424,9 @@ func withoutStatus(root *etree.Element) *etree.Element {
 	empty := emptyStatus
 	for _, t := range root.Child {
 		if e, ok := t.(*etree.Element); ok && e.Tag == "status" {
-			// A CIB without a schema can have several status sections. A patchset needs a distinct element for each.
+			// A CIB without a schema can have several status sections. Use the shared
+			// emptyStatus only for the first, because computing a patchset requires each
+			// section to be a separate element in memory.
 			t, empty = cmp.Or(empty, document.New("status")), nil
 		}
 		b.Child = append(b.Child, t)
@@ -439,7 +443,8 @@ func storedDigest(data []byte) string {
 	return strings.TrimSuffix(string(bytes.TrimSpace(data[i+len(digestBegin):])), " -->")
 }
 
-// Decode is the inverse of [Encode]. It verifies the digest if the data has one. Data with a [Mark] must have one.
+// Decode is the inverse of [Encode]. If the data ends with a digest, Decode verifies it. The
+// digest is optional, unless the data contains a [Mark].
 func Decode(data []byte) (*etree.Element, error) {
 	if i := bytes.LastIndex(data, []byte(digestBegin)); i >= 0 {
 		sum := sha256.Sum256(data[:i])

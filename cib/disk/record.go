@@ -81,11 +81,15 @@ func cutRecord(data []byte) (body, rest []byte, ok bool) {
 	return body, rest, crc32.Checksum(body, castagnoli()) == sum
 }
 
-// isDamaged reports whether data, which does not begin with an intact record, was damaged after it had been
-// written. The alternative is a write that a power loss interrupted. The missing blocks of such a write read as
-// zeros or lie beyond the end of the file, and a record never contains a zero byte. A record whose end comes before
-// the first zero byte was therefore written completely. A record contains no other control characters
-// either, except for white space.
+// isDamaged distinguishes disk corruption from a write that a power loss interrupted. The
+// argument is log data whose first record is invalid. The result is true for corruption.
+//
+// After an interrupted write, the missing blocks read as zeros or lie beyond the end of the
+// file. A valid record never contains a zero byte. isDamaged therefore examines only the bytes
+// before the first zero, and looks for two signs of corruption:
+//
+//   - The end marker of a record, which shows that the record was written completely.
+//   - A control character other than white space, which no valid record contains.
 func isDamaged(data []byte) bool {
 	written, _, _ := bytes.Cut(data, []byte{0})
 	isBinary := func(b byte) bool { return b < ' ' && b != '\n' && b != '\t' && b != '\r' }

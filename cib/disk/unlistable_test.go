@@ -14,8 +14,10 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// enforceFileModes makes file permissions apply to the calling goroutine even if it runs as root. The thread ends
-// together with the goroutine, because it stays locked.
+// enforceFileModes makes file permissions apply to the calling goroutine even if the test runs
+// as root. It locks the goroutine to its thread and drops the thread's capabilities. The
+// thread is never unlocked, so Go terminates it when the goroutine ends, and no other test is
+// affected.
 func enforceFileModes(t *testing.T) {
 	t.Helper()
 	runtime.LockOSThread()
@@ -26,8 +28,9 @@ func enforceFileModes(t *testing.T) {
 	}
 }
 
-// This test checks that Load reports a problem if it cannot list the change log. Without a note, the engine keeps
-// the node's voter flag although the loaded document lacks a stored change.
+// This test checks that Load reports a problem if it cannot list the files of the change log.
+// In that case, the loaded document lacks the logged changes. If Load did not report the
+// problem, the engine would still count this node toward a majority of up-to-date replicas.
 func TestLoadReportsUnlistableChangeLog(t *testing.T) {
 	for name, mode := range map[string]os.FileMode{"control": 0o700, "the directory cannot be listed": 0o300} {
 		t.Run(name, func(t *testing.T) {

@@ -124,9 +124,10 @@ func (e *Engine) setPermanentAttr(ctx context.Context, up cib.AttrUpdate, nodeID
 			document.Add(nodes, "nvpair", "id", document.ID(nv), "name", place.Name)
 		}
 	}
-	// Send the request even if the attributes already have the requested values. The existing values might come
-	// from a write that was never acknowledged, in which case a later merge of partitions could replace them. The
-	// caller must be able to rely on the values.
+	// Send the request even if the attributes already have the requested values. Those values
+	// might come from a write that was never acknowledged, so a later merge of partitions
+	// could still discard them. Sending the request ensures that the values are durable when
+	// the caller is told that the update succeeded.
 	req.Data = document.Compact(nodes)
 	if entries := nodes.ChildElements(); !up.Delete && len(entries) > 0 && !place.NeedsCreate(root) {
 		// Apply the request to the node's own element instead of the whole nodes section, so that the write fails
@@ -140,10 +141,12 @@ func (e *Engine) setPermanentAttr(ctx context.Context, up cib.AttrUpdate, nodeID
 	return err
 }
 
-// notAttempted returns the error for an attribute update that was never sent. The argument err is the error of the
-// cib_sync request that had to precede the update. The result is normally err itself. However, err might claim
-// that a change has or might have taken effect, which is not true of the update. In that case the result is a new
-// error with the outcome "nothing changed".
+// notAttempted returns the error for an attribute update that was never sent because the
+// preceding cib_sync request failed with err.
+//
+// It normally returns err itself. However, if the outcome of err is OutcomeOpen or
+// OutcomeMade, the client would wrongly conclude that the update might have taken effect. In
+// that case notAttempted returns a new error which says that nothing was changed.
 func notAttempted(err error) error {
 	if failed, ok := errors.AsType[*cib.Error](err); ok && (failed.What == cib.OutcomeOpen || failed.What == cib.OutcomeMade) {
 		return &cib.Error{

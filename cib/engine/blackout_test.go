@@ -91,9 +91,10 @@ func TestLongTicketNamesDoNotCauseDataLoss(t *testing.T) {
 	}
 }
 
-// This test checks that a node whose disk has damaged an acknowledged write no longer counts as a voter. Node 3
-// misses some writes, and all nodes lose power. One byte is then damaged on the disk of node 2, which starts
-// together with node 3.
+// This test checks that a node stops being a voter if disk corruption has destroyed its copy
+// of an acknowledged write. (Only voters count toward a majority of up-to-date replicas.)
+// Nodes 1 and 2 acknowledge some writes while node 3 is cut off, and then all nodes lose
+// power. The test damages one byte on node 2's disk, and starts only nodes 2 and 3.
 func TestNodeWithDamagedFileIsNoVoter(t *testing.T) {
 	for name, pattern := range map[string]string{"control": "cib.xml", "change log": "changes-*.log"} {
 		t.Run(name, func(t *testing.T) {

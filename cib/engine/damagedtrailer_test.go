@@ -15,8 +15,9 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// trailerDamage holds ways to damage the last line of cib.xml, which begins at the given index. The controls damage only
-// the digest.
+// trailerDamage holds functions that damage the last line of cib.xml, which is the XML comment
+// with the digest. The argument "line" is the offset of that line. The control cases damage
+// only the digest and leave the start of the comment intact.
 var trailerDamage = map[string]func(data []byte, line int) []byte{
 	"control with a flipped bit":  func(data []byte, line int) []byte { data[line+len(trailerLabel)] ^= 1; return data },
 	"control with a short digest": func(data []byte, line int) []byte { return data[:line+30] },
@@ -36,8 +37,10 @@ func (c *blackoutCluster) damageTrailer(node int, damage func(data []byte, line 
 	c.must(os.WriteFile(path, damage(data, bytes.LastIndex(data, []byte(trailerLabel))), 0o600))
 }
 
-// This test checks that a damaged cib.xml cannot outrank the majority's configuration. Node 3 is cut off, and accepts
-// three writes without quorum. The majority acknowledges one write. Node 3 then restarts with the damage.
+// This test checks that a node with a damaged cib.xml cannot overwrite the majority's
+// configuration in a merge. Node 3 is cut off, and accepts three writes without quorum, while
+// the majority acknowledges only one write. The test then damages the last line of node 3's
+// cib.xml, restarts node 3 and heals the split. The majority's write must survive.
 func TestNodeWithDamagedTrailerLosesMerge(t *testing.T) {
 	for name, damage := range trailerDamage {
 		t.Run(name, func(t *testing.T) {
@@ -62,9 +65,11 @@ func TestNodeWithDamagedTrailerLosesMerge(t *testing.T) {
 	}
 }
 
-// This test checks that a node whose cib.xml is damaged either recovers its logged writes or stops counting as a
-// voter. Node 3 misses two writes, and all nodes lose power. Node 2 then starts with the damage, together with
-// node 3.
+// This test checks that a node whose cib.xml is damaged either recovers its writes from the
+// change log or stops being a voter. (Only voters count toward a majority of up-to-date
+// replicas.) Nodes 1 and 2 acknowledge two writes while node 3 is cut off, and then all nodes
+// lose power. The test damages the last line of node 2's cib.xml, and starts only nodes 2 and
+// 3.
 func TestNodeWithDamagedTrailerIsNoVoter(t *testing.T) {
 	for name, damage := range trailerDamage {
 		t.Run(name, func(t *testing.T) {

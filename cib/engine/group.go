@@ -196,8 +196,12 @@ func (e *Engine) learnName(ctx context.Context, id messaging.NodeID) error {
 	return nil
 }
 
-// retryName repeats the lookup of this node's name until it succeeds or ctx ends. Every write needs the name, and the
-// lookup can fail without ending the membership in the process group, which has its own connection.
+// retryName repeats the lookup of this node's name until it succeeds or ctx ends. Every write
+// needs the name.
+//
+// The lookup needs its own retry loop because it uses a different connection than the process
+// group. It can fail while the engine stays in the group, so the engine cannot count on
+// repeating the lookup when it rejoins.
 func (e *Engine) retryName(ctx context.Context, id messaging.NodeID) {
 	for wait := firstRetry; ctx.Err() == nil; wait = min(2*wait, maxRetry) {
 		sleepOrWake(ctx, e.clk, wait, nil)

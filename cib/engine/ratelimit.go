@@ -10,9 +10,10 @@ import (
 	"github.com/quorate/quorate/internal/clock"
 )
 
-// Most of the cost of a small change is in waking up the watchers, the disk and the ring. An isolated
-// change is therefore handled immediately, but under heavy load changes are delayed briefly so that they
-// can be batched.
+// These constants control batching. Most of the cost of a small change is the fixed overhead
+// of waking up the watchers, the disk and the ring. Under heavy load, changes are therefore
+// delayed briefly so that they can share that overhead. An isolated change is handled
+// immediately.
 const (
 	paceBurst = 32                    // loop iterations allowed in a burst
 	paceStep  = 10 * time.Millisecond // minimum interval between a watcher's iterations after a burst

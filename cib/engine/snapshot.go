@@ -25,9 +25,9 @@ const (
 	// snapshotHead is the format of the first line of each record in the snapshot file: the kernel's boot ID,
 	// the uptime in nanoseconds, and the checksum and length of the body.
 	snapshotHead = "%s %d %08x %d\n"
-	// minSnapshotRoom is the minimum number of bytes of changes that can be appended to the snapshot file. If the
-	// snapshot itself is larger, the limit is the size of the snapshot. Once the changes exceed the limit, the
-	// whole file is rewritten.
+	// minSnapshotRoom helps to decide when the snapshot file is rewritten. Changes are
+	// appended to the file until their total size exceeds both minSnapshotRoom and the size of
+	// the snapshot itself. The whole file is then rewritten.
 	minSnapshotRoom = 256 << 10
 	// snapshotEvery is the interval between snapshots while the replica's state keeps changing. snapshotRefresh is
 	// the interval while the state stays the same.

@@ -273,9 +273,10 @@ func (e *Engine) saveAndRequestRestart() error {
 	if err := e.copyToRunDir(e.current.Load().root, e.disk.mark); err != nil {
 		return err
 	}
-	// The restarted daemon must load the temporary copy of the CIB even if it finds the CIB directory empty, which
-	// can happen if the directory is on another file system by then. Remove the marker file that would make the
-	// daemon ignore the copy (see [Engine.needsStoredFile]).
+	// Remove the marker file that makes a daemon ignore the temporary copy of the CIB when the
+	// CIB directory is empty (see [Engine.needsStoredFile]). The restarted daemon must load
+	// the copy in any case. It might well find the directory empty, because another file
+	// system might have been mounted there.
 	if err := os.RemoveAll(e.needsStoredFile()); err != nil {
 		return err
 	}
@@ -362,9 +363,11 @@ func (e *Engine) rescueDir() string { return e.cfg.RunDir + "/cib-unsaved" }
 // the CIB by emptying the CIB directory while the daemon is stopped.
 func (e *Engine) needsStoredFile() string { return e.rescueDir() + "/needs-stored" }
 
-// recoverUnsaved looks in RunDir for a document that the daemon could not store before it was restarted. The first
-// argument is the document that the caller has loaded from the CIB directory. recoverUnsaved returns the newer of
-// the two documents. The second argument is true if the CIB directory has no CIB file at all, not even a damaged
+// recoverUnsaved looks in RunDir for a document that the daemon could not store before it was
+// restarted. It compares that document with root, which the caller has loaded from the CIB
+// directory, and returns the newer of the two.
+//
+// The argument empty is true if the CIB directory has no CIB file at all, not even a damaged
 // or unreadable one.
 func (e *Engine) recoverUnsaved(root *etree.Element, empty bool) *etree.Element {
 	if e.cfg.RunDir == "" {
@@ -424,9 +427,9 @@ func (e *Engine) checkRoom(req cib.Request, p *publishedDoc, meta operation.Meta
 	if err == nil {
 		return nil
 	}
-	// The disk could not store a configuration change, but this request might not be one. A request that uses an
-	// XPath expression or addresses the whole document might affect only the status section. Use a dry run to find
-	// out.
+	// The disk cannot store a configuration change, so find out with a dry run whether this
+	// request would change the configuration. Even a request that uses an XPath expression or
+	// addresses the whole document might affect only the status section.
 	if out, refused := operation.Apply(p.root, req, meta); refused != nil || !out.Config {
 		return nil
 	}

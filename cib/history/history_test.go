@@ -213,7 +213,9 @@ func TestUndoFailsIfPositionInGroupIsAmbiguous(t *testing.T) {
 	}
 }
 
-// This test checks that undoing the move of a resource into a group does not restore the resource after its deletion.
+// This test checks that an undo does not bring back a deleted resource. A change moves a
+// resource into a group, and a later change deletes the resource. Undoing the move must then
+// fail with a conflict.
 func TestUndoOfMoveFailsIfResourceWasDeleted(t *testing.T) {
 	group := func(members string) string { return `<group id="g">` + members + `</group>` }
 	before, after := parse(t, db+group(ip)), parse(t, group(ip+db))
@@ -224,7 +226,9 @@ func TestUndoOfMoveFailsIfResourceWasDeleted(t *testing.T) {
 	}
 }
 
-// This test checks that a restored member keeps its place among the members, wherever the group's other children are.
+// This test checks that undoing the removal of a group member puts the member back between its
+// former neighbors. The position of the group's other children, such as meta_attributes, must
+// not affect the result.
 func TestUndoRestoresMemberBetweenItsNeighbors(t *testing.T) {
 	const meta = `<meta_attributes id="m"/>`
 	group := func(children string) *etree.Element { return parse(t, `<group id="g">`+children+`</group>`) }

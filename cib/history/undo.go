@@ -35,7 +35,9 @@ func Undo(now, before, after *etree.Element) (*etree.Element, error) {
 	if u.err != nil {
 		return nil, u.err
 	}
-	// The comparison above sees a moved resource as an unrelated removal and addition. The merge follows resources by ID.
+	// revertElement treats a resource that has moved as one removal and one unrelated
+	// addition, so it can miss conflicts. Also run a three-way merge, which recognizes a moved
+	// resource by its ID.
 	_, conflicts := reverse.Apply(now)
 	isDeleted := func(c merge.Conflict) bool {
 		var tag string // An object of another kind may have taken the ID since. A remote node shares its ID with a resource.
@@ -152,9 +154,9 @@ func (u *undoer) revertAddition(now, here, counterpart *etree.Element) {
 	}
 }
 
-// revertRemoval restores an element that the change removed. The element is inserted
-// after the sibling that used to precede it, unless that would change its order among
-// the siblings with the same tag.
+// revertRemoval restores an element that the change removed. It normally inserts the element
+// after the sibling that used to precede it. If necessary, it adjusts that position so that
+// the element keeps its original order relative to the siblings with the same tag.
 func (u *undoer) revertRemoval(now, here *etree.Element, was childList, i int) {
 	e := was.at[was.keys[i]]
 	if here != nil {

@@ -13,7 +13,8 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// renamedObjects holds a configuration for each kind of object. The verb stands for the object's ID.
+// renamedObjects holds a configuration for each kind of object that the test renames. The %s
+// is replaced with the object's ID.
 var renamedObjects = map[string]string{
 	"control": `<resources><primitive id="%s" class="ocf" type="pgsql"/></resources><constraints/>`,
 	"bundle":  `<resources><bundle id="%s"><podman image="db" replicas="1"/></bundle></resources><constraints/>`,
@@ -54,7 +55,9 @@ func TestUndoOfRenameFailsIfAnyResourceWasDeleted(t *testing.T) {
 	}
 }
 
-// This test checks that the entry of a remote node does not make its deleted connection resource look present.
+// This test checks that undoing the rename of a remote node's connection resource fails if the
+// resource has since been deleted. The nodes section still has an entry with the same ID as
+// the resource. Undo must not mistake that entry for the resource.
 func TestUndoOfRenameFailsIfNodeEntryHasIDOfDeletedResource(t *testing.T) {
 	const remote = `<resources><primitive id="%s" class="ocf" provider="pacemaker" type="remote"/></resources>`
 	for name, nodes := range map[string]string{"control": `<nodes/>`, "entry": `<nodes><node id="b" uname="b" type="remote"/></nodes>`} {

@@ -44,12 +44,15 @@ func replacements(was, is siblings) map[childKey][]childKey {
 	return out
 }
 
-// mergeReplacements handles replaced members of a group or resource set, such as renamed resources. The last three
-// arguments list the members before the change, after the change, and in the target document.
+// mergeReplacements merges replacements of members in a group or resource set. A typical
+// replacement is a renamed resource. The arguments was, is and here list the members before
+// the change, after the change, and in the target document.
 //
-// If the change replaced a member, mergeReplacements gives that member its new ID in the target document and in
-// the last argument. The returned map describes the members that had already been replaced in the target document.
-// It maps each old member to its replacement, or to the last replacement if there are several.
+// If the change replaced a member, mergeReplacements gives that member its new ID in the
+// target document, and updates the list "here" to match.
+//
+// The result describes the replacements that the other side made in the target document. It
+// maps each old member to its replacement, or to the last replacement if there are several.
 func (m *merger) mergeReplacements(now *etree.Element, was, is, here siblings) map[childKey]*etree.Element {
 	if !hasOrderedMembers(now) {
 		return nil
@@ -87,10 +90,14 @@ func precedence(s siblings) func(a, b childKey) bool {
 	return func(a, b childKey) bool { return place[a] > 0 && place[a] < place[b] }
 }
 
-// sortMembers sorts the members of a merged group or resource set. It decides the order for each pair of members.
-// If either side of the merge (the change or the target document) has swapped the two members, they stay swapped.
-// Otherwise they keep the order that they have on the side that contains both. If these decisions contradict each
-// other, sortMembers records a conflict and moves nothing.
+// sortMembers sorts the members of a merged group or resource set. The two sides of the merge
+// are the change and the target document. The order of each pair of members is decided as
+// follows:
+//
+//   - If either side has swapped the two members, they stay swapped.
+//   - Otherwise they keep the order that they have on a side that contains both.
+//
+// If no order satisfies all pairs, sortMembers records a conflict and moves nothing.
 func (m *merger) sortMembers(now *etree.Element, was, is, here siblings) {
 	if !hasOrderedMembers(now) {
 		return

@@ -20,12 +20,14 @@ func (c Change) RenamedTwice(root *etree.Element) []string {
 	return ids
 }
 
-// lostRenames finds the primitives that the change has renamed, but that no longer exist under either ID in a
-// configuration in flat form (see [flatten]). The first result lists all of them. The second lists those that the
-// other side has renamed too, instead of deleting them.
+// lostRenames finds the primitives that the change renamed but that the target configuration
+// no longer has, under either the old or the new ID. The argument is the target configuration
+// in flat form (see [flatten]). The first result lists all such primitives. The second lists
+// only the primitives that are missing because the other side has renamed them too, rather
+// than deleted them.
 //
-// A change does not record renames. A primitive therefore counts as renamed if it was removed and a new primitive
-// with the same agent was added.
+// A change does not record renames. A primitive therefore counts as renamed if it was removed
+// and a new primitive with the same agent was added.
 func (c Change) lostRenames(flat *etree.Element) (all, renamedTwice []string) {
 	resources := func(e *etree.Element) siblings { return childrenOf(document.Child(e, tagPool)) }
 	was, is, here := resources(c.before), resources(c.after), resources(flat)

@@ -87,14 +87,14 @@ func sum(params map[string]string, escape func(*strings.Builder, string)) string
 // All returns the op-digest of an operation. params may include CRM_meta_* parameters.
 func All(params map[string]string) string { return Sum(Filter(params)) }
 
-// Only returns the digest of the named parameters. It is the op-restart-digest if names lists the
-// parameters that force a restart.
+// Only returns a digest that covers only the named parameters. To compute the
+// op-restart-digest, pass the names of the parameters that force a restart.
 func Only(params map[string]string, names []string) string {
 	return Sum(filterByName(Filter(params), names, true))
 }
 
-// Without returns the digest of all parameters except the named ones. It is the op-secure-digest if names
-// lists the private parameters.
+// Without returns a digest that covers all parameters except the named ones. To compute the
+// op-secure-digest, pass the names of the private parameters.
 func Without(params map[string]string, names []string) string {
 	return Sum(filterByName(Filter(params), names, false))
 }

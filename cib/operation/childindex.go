@@ -20,8 +20,9 @@ type childIndex struct {
 	byRef map[referenceKey]*etree.Element // the first reference with each key; nil if there are none
 }
 
-// indexChildren builds an index of the children of parent. The second argument is an element that is about to be
-// merged into parent. The index covers only the tags and ids that occur among the children of the second argument.
+// indexChildren builds an index of the children of parent, in preparation for merging another
+// element (the second argument) into parent. Only the tags and ids that the merge will look up
+// are indexed, namely those of the other element's children.
 func indexChildren(parent, wanted *etree.Element) *childIndex {
 	m := &childIndex{byID: make(map[[2]string]*etree.Element, len(wanted.Child)), byTag: map[string]*etree.Element{}}
 	for c := range document.Children(wanted, "") {

@@ -302,8 +302,9 @@ func (w *writer) replaceAll(in *etree.Element) error {
 	}
 	w.startDraft(next)
 	if w.req.Force && isOlder(in, w.old) {
-		// The new document has an older version, but keep the current version number anyway. If the number
-		// decreased, the next merge of partitions would prefer an outdated copy of the document from another node.
+		// The caller forced a replacement with a document that has an older version. Keep the
+		// current version number instead of the older one. If the number decreased, the next
+		// merge of partitions would prefer an outdated copy of the document from another node.
 		a, e, n := document.Versions(w.old)
 		document.SetVersions(w.root, a, e, n)
 	}

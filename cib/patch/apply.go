@@ -36,8 +36,10 @@ var (
 // modified, so pass a clone if the original is still needed.
 func Apply(root, diff *etree.Element) (*etree.Element, error) { return ApplyAround(root, diff, nil) }
 
-// ApplyAround is like [Apply], but for a patchset whose author could not see the given XML nodes of the tree. The
-// positions in the patchset ignore those nodes.
+// ApplyAround is like [Apply], but for a patchset that was made from a partial view of the
+// document, such as a view filtered by ACLs. The argument unseen holds the XML nodes that were
+// missing from that view. Those nodes are not counted when a position in the patchset is
+// interpreted.
 func ApplyAround(root, diff *etree.Element, unseen map[etree.Token]bool) (*etree.Element, error) {
 	if diff.Tag != "diff" || document.Get(diff, "format") != "2" {
 		return nil, fmt.Errorf("%w: <diff format=\"2\"> expected", ErrFormat)

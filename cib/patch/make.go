@@ -55,10 +55,10 @@ func WithoutVersions(diff *etree.Element) {
 	}
 }
 
-// IgnoreStatusVersion ties a patchset to the version of the configuration only. The patchset then stays valid if
-// the status section changes, and becomes invalid if the configuration changes. The function replaces the
-// patchset's versions with the admin_epoch and epoch of the document root. Only [CheckEpochs] checks these two
-// numbers; [Apply] and older releases ignore them.
+// IgnoreStatusVersion modifies a patchset so that it stays valid when the status section
+// changes, but becomes invalid when the configuration changes. It removes the patchset's
+// source and target versions, and stores the admin_epoch and epoch of root in their place.
+// Only [CheckEpochs] checks these two numbers; [Apply] and older releases ignore them.
 func IgnoreStatusVersion(diff, root *etree.Element) {
 	WithoutVersions(diff)
 	admin, epoch, _ := document.Versions(root)
@@ -188,8 +188,9 @@ func (m *diffBuilder) diffChildren(w, b *etree.Element) {
 	}
 }
 
-// indexAfterPredecessor returns the index at which child i of the new element must be placed. The index refers to
-// the working copy of the child list (the argument now), and is the position just after child i-1.
+// indexAfterPredecessor returns the index at which to place child i of the new element, which
+// is directly after child i-1. The index refers to the slice "now", the working copy of the
+// child list.
 func (m *diffBuilder) indexAfterPredecessor(now []etree.Token, first int, partner []etree.Token, i int) int {
 	if i == 0 {
 		return first
@@ -198,10 +199,12 @@ func (m *diffBuilder) indexAfterPredecessor(now []etree.Token, first int, partne
 	return from + slices.Index(now[from:], partner[i-1]) + 1
 }
 
-// moveDeletesFirst moves the deletions before all other changes, as Pacemaker does. This is
-// normally safe, because the deletions within one parent are recorded before its other
-// changes anyway. However, the order matters if a path contains an index or a deletion has a
-// position. In that case the order is left unchanged.
+// moveDeletesFirst reorders the patchset so that the deletions come before all other changes,
+// as in Pacemaker's patchsets. Reordering is normally safe, because each element's deleted
+// children are already recorded before the other changes to its children.
+//
+// Reordering is unsafe if any path contains an index, or if any deletion has a position. In
+// those cases the method does nothing.
 func (m *diffBuilder) moveDeletesFirst() {
 	if !m.deletes {
 		return

@@ -14,7 +14,9 @@ import (
 
 // This file interprets the positions in a patchset whose author could not see the whole document. See [ApplyAround].
 
-// indexOf converts a position that ignores the unseen children of parent to an index among all children.
+// indexOf converts a position in a patchset to an index into parent's children. The two can
+// differ because the position does not count the children that the patchset's author could not
+// see.
 func indexOf(parent *etree.Element, position int, unseen map[etree.Token]bool) int {
 	if parent == nil || len(unseen) == 0 {
 		return position
@@ -27,14 +29,17 @@ func indexOf(parent *etree.Element, position int, unseen map[etree.Token]bool) i
 	return position
 }
 
-// checkNeighbors returns an error if the element e would become a member of a group or resource set next to an unseen
-// member. The patchset does not say which of the two must start first. The argument at is the result of [indexOf].
+// checkNeighbors returns an error if e would be inserted into a group or resource set next to
+// a member that the patchset's author could not see. The start order would be ambiguous,
+// because the patchset cannot say whether e belongs before or after the hidden member. The
+// argument at is the result of [indexOf].
 func checkNeighbors(parent *etree.Element, at int, e *etree.Element, unseen map[etree.Token]bool) error {
 	if len(unseen) == 0 || !document.IsMember(parent, e) {
 		return nil
 	}
 	at = insertionIndex(parent, at)
-	// Other children, such as meta_attributes, can lie between two members that are neighbors.
+	// Find the nearest member on each side. Skip children that are not members, such as
+	// meta_attributes.
 	before := slices.Clone(parent.Child[:at])
 	slices.Reverse(before)
 	for _, side := range [][]etree.Token{before, parent.Child[at:]} {
@@ -45,9 +50,13 @@ func checkNeighbors(parent *etree.Element, at int, e *etree.Element, unseen map[
 	return nil
 }
 
-// checkMove is like [checkNeighbors], for an element that has just been removed from the index "from". It also returns
-// an error if a member would pass an unseen member. A patchset can express a swap as a move of either element, so its
-// author might not have meant to move this one.
+// checkMove is like [checkNeighbors], but for an element that is being moved. The caller has
+// already removed the element from the index "from".
+//
+// checkMove also returns an error if the move would take a member past a member that the
+// patchset's author could not see. The author's intent is unclear in that case. For example,
+// suppose that the author swaps a and b, which have a hidden member between them. The patchset
+// could move either a or b, and the two moves result in different start orders.
 func checkMove(parent *etree.Element, from, to int, e *etree.Element, unseen map[etree.Token]bool) error {
 	to = insertionIndex(parent, to)
 	isUnseenMember := func(t etree.Token) bool { return unseen[t] && document.IsMember(parent, t) }

@@ -67,9 +67,9 @@ func (c *Core) checkWriteAccess(req cib.Request, meta operation.Meta) error {
 	return nil
 }
 
-// checkAttrAccess checks an update of transient attributes against the ACLs. The user needs
-// permission to write the values to the current document, even if the actual write is
-// delayed or never happens.
+// checkAttrAccess checks an update of transient attributes against the ACLs. It checks the
+// update as if the values were written to the document right now. This also holds for dampened
+// values, which are written later, and for values that are never written.
 func (c *Core) checkAttrAccess(up attrs.Update) error {
 	u := acl.User{Name: up.User, Groups: up.Groups}
 	rules, bound := acl.Of(c.root, u)
