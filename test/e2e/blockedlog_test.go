@@ -13,8 +13,9 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// freezeJournal pauses journald on the node, and fills the log sockets of the given daemons. The daemons would
-// eventually fill them by themselves.
+// freezeJournal pauses journald on the node, and fills the log sockets of the given daemons.
+// Filling the sockets only saves time, because the daemons' own messages would eventually fill
+// them too.
 func (c *cluster) freezeJournal(n *lab.Node, daemons ...string) {
 	c.t.Helper()
 	c.run(n, "systemctl", "kill", "--signal=STOP", "systemd-journald")

@@ -51,9 +51,10 @@ esac
 	}
 }
 
-// This test checks that a running stop operation continues when the executor (lrmd) crashes or restarts under
-// systemd. Repeating the stop is not a substitute for waiting: Debian's Delay agent answers "already stopped" to a
-// second stop, so the resource would move before the first stop has finished.
+// This test checks that a stop operation in progress keeps running when the executor (lrmd)
+// crashes or restarts under systemd. The new executor must wait for that stop instead of
+// repeating it. Debian's Delay agent answers "already stopped" to a second stop, so the
+// resource would move before the first stop has finished.
 func TestStopOperationSurvivesExecutorRestartUnderSystemd(t *testing.T) {
 	const delay = 25 * time.Second
 	for name, command := range map[string]string{

@@ -69,10 +69,11 @@ func TestPowerLossCausesFailoverWithinFourSeconds(t *testing.T) {
 	}
 }
 
-// slowAgentAllowance returns the extra time that a failover is allowed to take on a busy machine. The function
-// compares the start time of the web group with the usual start time, and returns three times the difference. The
-// difference counts once for the start on the new node. It counts twice more for the time that the cluster gives
-// the lost node to stop its resources.
+// slowAgentAllowance returns the extra time that a failover is allowed to take on a busy
+// machine. It measures how much longer than usual the web group took to start, and returns
+// three times that delay. The delay counts once because the group must start on the new node.
+// It counts twice more because the cluster gives the lost node twice the start time to stop
+// its resources.
 func (c *cluster) slowAgentAllowance(n *lab.Node) time.Duration {
 	c.t.Helper()
 	const usual = 300 * time.Millisecond

@@ -11,7 +11,9 @@ import (
 	"time"
 )
 
-// This test checks that a group stops in order at poweroff if an administrator has asked for a restart during the drain.
+// This test checks that the members of a group stop in order when their node is powered off.
+// An administrator stops pacemaker.service, asks for a restart while the resources are still
+// stopping, and then runs "systemctl poweroff".
 func TestPoweroffAfterRestartDuringDrainKeepsOrder(t *testing.T) {
 	t.Parallel()
 	const (
@@ -44,8 +46,11 @@ func TestPoweroffAfterRestartDuringDrainKeepsOrder(t *testing.T) {
 	}
 }
 
-// This test checks that a slow reload of systemd does not get a draining node fenced. After a repeated restart, five
-// daemons keep extending their stop timeouts, and systemd reads none of those messages until the reload ends.
+// This test checks that a slow reload of systemd does not get a node fenced while the node is
+// draining (stopping its resources before a shutdown). The test requests a restart of the
+// cluster stack twice, which makes systemd tell five daemons to stop. During the drain, these
+// daemons keep asking systemd to extend their stop timeouts. systemd reads none of those
+// requests until its reload ends.
 func TestSlowReloadDuringDrainCausesNoFencing(t *testing.T) {
 	t.Parallel()
 	const agent = `#!/bin/sh

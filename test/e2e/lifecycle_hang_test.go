@@ -16,8 +16,8 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// This test checks that the cluster recovers a failed service if the DC's controller hangs, and an administrator then
-// stops the stack.
+// This test checks that the cluster recovers a failed service although the DC's controller
+// hangs. While the controller hangs, an administrator stops the cluster stack on the DC.
 func TestClusterRecoversIfHungDCIsToldToStop(t *testing.T) {
 	for _, name := range []string{"control", "stop"} {
 		t.Run(name, func(t *testing.T) {

@@ -9,8 +9,8 @@ import (
 	"time"
 )
 
-// This test checks that a node is not fenced, and that its service keeps running, if a daemon dies or the services
-// around it restart.
+// This test checks that a node is not fenced, and that its service keeps running, if a cluster
+// daemon dies or restarts. The same must hold if journald or dbus restarts.
 func TestServiceOutlivesDisturbedDaemons(t *testing.T) {
 	const logSomething = "; sleep 1; crm_attribute -n probe -v 1; crm_resource --refresh -r app"
 	for _, tc := range []struct{ name, command string }{

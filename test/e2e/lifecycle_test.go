@@ -52,8 +52,10 @@ func (c *cluster) expectNoFencing(period time.Duration) {
 	})
 }
 
-// This test checks that the cluster still recovers a failed service after the DC's controller has hung. systemd
-// turns off the watchdog of a unit that begins to stop, so the controller needs its own during a drain.
+// This test checks that the cluster recovers a failed service even if the DC's controller
+// hangs while the DC is shutting down. Normally, systemd's watchdog detects a hung controller,
+// but systemd turns that watchdog off when the unit begins to stop. The controller therefore
+// needs a watchdog of its own during the shutdown.
 func TestClusterRecoversIfDCHangsWhileItDrains(t *testing.T) {
 	for _, name := range []string{"control", "draining"} {
 		t.Run(name, func(t *testing.T) {
@@ -81,7 +83,8 @@ func TestClusterRecoversIfDCHangsWhileItDrains(t *testing.T) {
 	}
 }
 
-// This test checks that a node is not fenced if an administrator asks for a restart while the node is draining.
+// This test checks that a node is not fenced if an administrator asks for a restart of the
+// cluster stack while the node is already stopping its resources for a shutdown or restart.
 func TestRestartDuringDrainCausesNoFencing(t *testing.T) {
 	for _, tc := range []struct{ name, first, second string }{
 		{"control", "", "restart corosync pacemaker"},
@@ -106,8 +109,10 @@ func TestRestartDuringDrainCausesNoFencing(t *testing.T) {
 	}
 }
 
-// This test checks that no daemon is killed during a drain that outlasts their stop timeouts and watchdog intervals. A
-// repeated restart has told all of them to stop, and systemd is reloaded again and again.
+// This test checks that systemd kills no daemon while a node is slow to stop its resources.
+// The stop takes longer than the daemons' stop timeouts and watchdog intervals. The test
+// requests a restart twice, which makes systemd tell all daemons to stop. It then reloads
+// systemd repeatedly.
 func TestLongDrainOutlastsTimeoutsOfDaemons(t *testing.T) {
 	c := clusterWithSlowService(t)
 	n := c.otherNode(c.dc())
@@ -124,8 +129,9 @@ func TestLongDrainOutlastsTimeoutsOfDaemons(t *testing.T) {
 	c.awaitOnline(c.members()...)
 }
 
-// This test checks that "systemctl restart corosync" drains a node on which a daemon has once failed to start.
-// systemd restarts that daemon and the node works, but pacemaker.service remains in the failed state.
+// This test checks that "systemctl restart corosync" stops a node's resources cleanly even if
+// a daemon failed on its first attempt to start. After such a failure, systemd restarts the
+// daemon and the node works, but pacemaker.service remains in the failed state.
 func TestRestartOfCorosyncDrainsNodeAfterFailedStartOfDaemon(t *testing.T) {
 	const failOnce = "[Service]\nExecStartPre=+/bin/sh -c '! rm /run/fail-once'\n"
 	for _, tc := range []struct{ name, fault, units string }{
@@ -149,9 +155,9 @@ func TestRestartOfCorosyncDrainsNodeAfterFailedStartOfDaemon(t *testing.T) {
 	}
 }
 
-// This test checks that "systemctl restart corosync" drains a node that first started with a mistake in
-// corosync.conf. The node joins by itself when the file is corrected, but corosync.service and pacemaker.service
-// stay down.
+// This test checks that "systemctl restart corosync" stops a node's resources cleanly even if
+// the node first started with a mistake in corosync.conf. Once the file is corrected, such a
+// node joins the cluster by itself, but corosync.service and pacemaker.service stay down.
 func TestRestartOfCorosyncDrainsNodeAfterCorrectedConfiguration(t *testing.T) {
 	c := clusterWithSlowService(t)
 	n := c.otherNode(c.dc())

@@ -71,7 +71,8 @@ func TestReinstallationDoesNotFailResources(t *testing.T) {
 	}
 }
 
-// This test checks that the uninstaller leaves a running remote node alone, as it does a running cluster node.
+// This test checks that the uninstaller refuses to run on an active remote node, just as it
+// refuses to run on an active cluster node.
 func TestUninstallerRefusesRunningRemoteNode(t *testing.T) {
 	t.Parallel()
 	for _, name := range []string{"control", "remote node"} {

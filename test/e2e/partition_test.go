@@ -14,14 +14,15 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// This test checks that the majority of a three-node cluster takes over from an isolated node. The test
-// disconnects the node that runs the web group. That node must stop the group, and one of the other two nodes must
-// start it. After the network is repaired, the nodes must form one cluster again, and only one node may run the
-// group.
+// This test checks that the majority of a three-node cluster takes over from an isolated node.
+// The test disconnects the node that runs the web group. That node must stop the group, and
+// one of the other two nodes must start it. After the network is repaired, the nodes must form
+// one cluster again, and only one node may run the group.
 //
-// Fencing is disabled, so the majority only waits for twice the time that the resources took to start (ADR 5). The
-// test therefore checks a duration and must not run in parallel. If another lab booted during the stops, they
-// could take longer than that wait.
+// Fencing is disabled, so the majority cannot confirm that the isolated node has stopped its
+// resources. Instead, it waits twice as long as the resources took to start, and then takes
+// over (ADR 5). The test therefore depends on timing and must not run in parallel. If another
+// test booted its nodes at the same time, the stops could take longer than that wait.
 func TestMajorityTakesOverFromIsolatedNode(t *testing.T) {
 	for _, cut := range []struct {
 		name string

@@ -30,8 +30,9 @@ property enable-acl=true`)
 			b.t.Errorf("%s: %d", q, got)
 		}
 	}
-	// Check that the console passes the user's identity to the controller. Only the controller checks permissions
-	// for a device check. If the request is rejected, the controller must therefore have received the identity.
+	// Check that the console passes the user's identity on to the controller. The console does
+	// not check the permission to test a fence device; only the controller does. A rejection
+	// therefore shows that the controller has received the identity.
 	if got := b.post("/check-device", "id=power"); got != http.StatusForbidden {
 		b.t.Errorf("device check: got status %d, want 403", got)
 	}

@@ -148,7 +148,9 @@ func twoAdministrators(b *tab) {
 	b.apply("Stop import")
 }
 
-// post sends a request directly, with the session's action key, and returns the HTTP status.
+// post sends a request directly, without using the page's controls, and returns the HTTP
+// status. The request carries the login session's action key, which is the secret that
+// authorizes changes.
 func (b *tab) post(path, body string) int {
 	return awaitJS[int](b, `import("/assets/page.js").then(m => m.request(%s, new URLSearchParams(%s))).then(r => r.status)`, path, body)
 }

@@ -35,8 +35,9 @@ func powerCut(b *tab) {
 	b.press("nav", "Fencing")
 	b.awaitText("#proof-3", `worked \d+ s ago`)
 	b.auditPage("fencing")
-	// Wait until node3 has rejoined. If node3 was the DC before it lost power, no other node has the scheduler
-	// inputs from that time.
+	// Wait until node3 has rejoined, because the history page needs the saved scheduler inputs
+	// from before the power loss. If node3 was the DC at that time, only node3 has those
+	// inputs.
 	b.awaitNodes()
 	b.press("nav", "History")
 	b.awaitText("#content", `node3 is lost.*node3 is fenced.*shop-web goes down with node3, starts on.*node3 was fenced \(reboot\) with power`, "!No response", "!reading")

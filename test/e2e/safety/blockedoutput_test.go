@@ -16,7 +16,9 @@ import (
 	"github.com/quorate/quorate/test/e2e/bare"
 )
 
-// fillLogPipe fills a daemon's log pipe until nothing reads it any more. The daemon would eventually fill it by itself.
+// fillLogPipe fills a daemon's log pipe. It writes in several rounds, so that any buffers
+// downstream of the pipe fill up too. This only saves time, because the daemon's own messages
+// would eventually fill the pipe.
 func (c *cluster) fillLogPipe(node int, daemon string) {
 	pid := bare.Processes(c.path(name(node)), daemon)[0]
 	fd, err := syscall.Open(fmt.Sprintf("/proc/%d/fd/2", pid), syscall.O_WRONLY|syscall.O_NONBLOCK, 0)
@@ -30,7 +32,8 @@ func (c *cluster) fillLogPipe(node int, daemon string) {
 	}
 }
 
-// This test checks that a node under "quorate run" is not fenced if the reader of its output hangs.
+// This test checks that a node that was started with "quorate run" is not fenced if the
+// process that reads the command's output hangs.
 func TestBlockedOutputOfSupervisorCausesNoFencing(t *testing.T) {
 	for _, reader := range []string{"working", "hung"} {
 		t.Run(reader, func(t *testing.T) {

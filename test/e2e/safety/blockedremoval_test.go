@@ -10,13 +10,17 @@ const uniquePair = tracedDatabase + "clone dbs db meta promotable=true clone-max
 	"location lead dbs role=Promoted 1000: node2\nlocation deputy dbs role=Promoted 10: node1\n" +
 	"location first dbs 300: node1\nlocation second dbs 50: node2\nlocation never dbs -inf: node3\n"
 
-// tellInstancesApart is a step that makes the agent's monitor find each instance of uniquePair only on its own node.
+// tellInstancesApart is a script step that edits the agent's monitor action. Afterward, the
+// monitor reports instance 0 of uniquePair as stopped on node2, and instance 1 as stopped on
+// node1.
 const tellInstancesApart = `|sh for at in db:0.node2 db:1.node1; do ` +
 	`sed -i "2a case \$1.\$OCF_RESOURCE_INSTANCE.\${QUORATE_ROOT##*/} in monitor.$at) exit 7;; esac" ocf/test/traced; done`
 
-// This test checks that a removed instance is not forgotten while its stop is blocked. A dependent's stop fails with
-// on-fail=block, so the promoted instance has to keep running. No other instance may be promoted beside it. In the
-// control, the promoted instance is banned instead of removed.
+// This test checks that the cluster keeps track of a removed clone instance while that
+// instance cannot be stopped. An administrator removes the promoted instance by lowering
+// clone-max. A dependent resource fails to stop and has on-fail=block, so the instance has to
+// keep running. No other instance may be promoted during that time. In the control case, the
+// promoted instance is banned instead of removed.
 func TestRemovedInstanceIsNotForgottenWhileDependentIsBlocked(t *testing.T) {
 	const (
 		blocked = uniquePair + "primitive app ocf:test:traced op stop interval=0 on-fail=block\n" +
@@ -31,8 +35,11 @@ func TestRemovedInstanceIsNotForgottenWhileDependentIsBlocked(t *testing.T) {
 	})
 }
 
-// This test checks the same without any failure. The instances are groups, and the last member is unmanaged while
-// clone-max is lowered. That blocks the stop of the first member, which must stop once the last is managed again.
+// This test checks that the cluster keeps track of a removed clone instance whose stop is
+// blocked by an unmanaged resource. Each instance is a group of two members. An administrator
+// makes the second member unmanaged, and then lowers clone-max. The first member cannot stop
+// before the second, so it keeps running. It must stop once the second member is managed
+// again.
 func TestRemovedInstanceIsNotForgottenWhileMemberIsUnmanaged(t *testing.T) {
 	const (
 		held = tracedDatabase + "primitive tail ocf:test:traced params many=1\ngroup both db tail\n" +
@@ -47,8 +54,10 @@ func TestRemovedInstanceIsNotForgottenWhileMemberIsUnmanaged(t *testing.T) {
 	})
 }
 
-// This test checks that a removed instance is not forgotten if the clone is refreshed before the instance has stopped.
-// The instance must be stopped in the end, and no other instance may be promoted before that.
+// This test checks that a refresh does not make the cluster lose track of a removed clone
+// instance that is still running. An administrator lowers clone-max while the instance is not
+// managed, and then refreshes the clone. Once the instance is managed again, it must stop. No
+// other instance may be promoted before that stop.
 func TestRefreshKeepsRemovedUniqueInstance(t *testing.T) {
 	const (
 		ready   = uniquePair + "|file top.db.node2" + tellInstancesApart
@@ -65,8 +74,10 @@ func TestRefreshKeepsRemovedUniqueInstance(t *testing.T) {
 	})
 }
 
-// This test checks that the promoted service of a removed replica is demoted and stopped before its container stops,
-// even if the bundle is in maintenance during the removal. In the control, the bundle is not in maintenance.
+// This test checks the order of actions when a bundle's promoted replica is removed. The
+// service in the replica must be demoted and stopped before the container stops, even if the
+// bundle is in maintenance during the removal. In the control case, the bundle is not in
+// maintenance.
 func TestServiceOfRemovedReplicaStopsBeforeItsContainer(t *testing.T) {
 	box := promotedSecondReplica("2", "") + "|file top.db.box-podman-1@*"
 	const stopped = "|event stop box-podman-1|sh grep -q 'demote db box-podman-1' events.log"
@@ -77,8 +88,10 @@ func TestServiceOfRemovedReplicaStopsBeforeItsContainer(t *testing.T) {
 	})
 }
 
-// This test checks that another replica is promoted only after the removed, promoted replica has gone, even if the
-// bundle is managed again while the removed container is still stopping. In the control, it is managed throughout.
+// This test checks that a bundle does not promote another replica until a removed, promoted
+// replica has stopped. An administrator removes the promoted replica while the bundle is
+// unmanaged. The bundle is made managed again while that replica's container is still
+// stopping. In the control case, the bundle is managed throughout.
 func TestPromotionWaitsForContainerOfRemovedReplica(t *testing.T) {
 	box := promotedSecondReplica("2", "") + "|file top.db.box-podman-1@*|sh echo 8 >slow.stop.box-podman-1"
 	const promoted = "|file top.db.box-podman-0@*"
@@ -88,8 +101,10 @@ func TestPromotionWaitsForContainerOfRemovedReplica(t *testing.T) {
 	})
 }
 
-// This test checks that the container of a removed replica does not stop under a resource that is ordered after the
-// bundle's promotion. The bundle is in maintenance during the removal, or the dependent's stop fails with on-fail=block.
+// This test checks that the container of a removed, promoted replica does not stop while a
+// dependent resource is still running. The dependent resource is ordered after the bundle's
+// promotion. In one case, the bundle is in maintenance during the removal. In another case,
+// the dependent resource fails to stop and has on-fail=block.
 func TestContainerOfRemovedReplicaStopsAfterDependent(t *testing.T) {
 	const watch = `|sh sed -i '/^stop)$/a if has top.db.$r@$m && has up.app.*; then note VIOLATION: app still runs; fi' ocf/test/traced ocf/heartbeat/podman`
 	box := promotedSecondReplica("2", "leads=up.app") + "primitive app ocf:test:traced op stop interval=0 on-fail=block\n" +

@@ -12,8 +12,9 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// This test checks that an instance is notified of a promotion even if it is refreshed while the notification is
-// queued behind a slow monitor.
+// This test checks that a refresh does not discard a queued clone notification. On node1, the
+// notification of a promotion is queued behind a slow monitor when an administrator refreshes
+// the resource. The instance on node1 must still get the notification.
 func TestRefreshKeepsQueuedNotification(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := newHookedCluster(t, "")

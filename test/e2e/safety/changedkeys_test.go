@@ -27,8 +27,9 @@ func reservationCluster(t *testing.T, params, meta string) *cluster {
 	return c
 }
 
-// checkTakeoverFollowsRevocation fails the test if another node has started the service while node3 still runs the
-// service and can write to the disk. If node3 still has its key, the status must also show that it is not fenced.
+// checkTakeoverFollowsRevocation checks that no other node takes over the service until
+// node3's reservation key has been revoked. As long as node3 has its key, the service must not
+// be active on two nodes, and the status must show node3 as unclean.
 func (c *cluster) checkTakeoverFollowsRevocation() {
 	c.t.Helper()
 	c.pause(20 * time.Second)

@@ -85,8 +85,8 @@ func TestRenamedPropertySetDoesNotDisableRecovery(t *testing.T) {
 	c.awaitIdle(2)
 }
 
-// This test checks that a node that has not joined since the cluster started is still subject to startup fencing
-// after an attribute has been set for it.
+// This test checks that setting an attribute for a node does not exempt the node from startup
+// fencing. The node has been down ever since the cluster started, so it must be fenced.
 func TestAttributeOfUnseenNodeDoesNotPreventFencing(t *testing.T) {
 	c := startedCluster(t, fenceDevice+service)
 	c.powerOff(1, 2, 3)

@@ -45,8 +45,8 @@ func (c *cluster) killCIBOf(nodes ...int) {
 	}
 }
 
-// This test checks that a service is recovered, and that the commands which change only the status still work,
-// while the CIB disks of all nodes are full and a node has failed.
+// This test fills the CIB disks of all nodes and then powers off one node. The service must
+// still be recovered. Commands that change only the CIB's status section must still work.
 func TestStatusCommandsWorkOnFullCIBDisks(t *testing.T) {
 	c := newCluster(t, 3)
 	c.smallCIBDisks(1, 2, 3)

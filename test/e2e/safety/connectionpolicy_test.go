@@ -5,8 +5,9 @@ package safety
 
 import "testing"
 
-// This test checks that the clean shutdown of a remote node does not get the cluster nodes fenced. Each of them
-// tries to connect to the absent node, and the failed attempt must not be taken for a fault of the cluster node.
+// This test checks that the clean shutdown of a remote node does not get any cluster node
+// fenced. Each cluster node tries to connect to the remote node and fails. These failures must
+// not count as faults of the cluster nodes, even if op_defaults sets on-fail=fence.
 func TestShutdownOfRemoteNodeFencesNoClusterNode(t *testing.T) {
 	const steps = tracedRemote + tracedService + "location far svc 200: node4|sh kill $(cat remote.pid)|sleep 22|calm"
 	runWalkCases(t, map[string]string{
@@ -15,8 +16,9 @@ func TestShutdownOfRemoteNodeFencesNoClusterNode(t *testing.T) {
 	})
 }
 
-// This test checks that the loss of a remote node with a bundle replica does not get a cluster node fenced. That
-// cluster node only holds the connections to the remote node and to the replica.
+// This test checks that no cluster node is fenced when a remote node that runs a bundle
+// replica is lost. A cluster node runs the connections to the remote node and to the replica,
+// but is not at fault when those connections fail.
 func TestLossOfRemoteNodeWithReplicaFencesNoClusterNode(t *testing.T) {
 	const steps = tracedRemote + tracedService + serviceBundle + "location far box 200: node4|file up.svc.*@node4|off 4|wait 25000|" +
 		"event fencing node4|never fencing node1|never fencing node2|never fencing node3"

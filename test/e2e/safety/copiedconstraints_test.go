@@ -9,7 +9,8 @@ import (
 	"testing"
 )
 
-// checkDStaysStoppedWithoutC lets the resources start, and checks that d does not, because c is disabled.
+// checkDStaysStoppedWithoutC turns off stop-all-resources, and checks that resource d does not
+// start. Resource d must stay stopped because its prerequisite, c, is disabled.
 func (c *cluster) checkDStaysStoppedWithoutC() {
 	c.t.Helper()
 	c.t.Log(c.run(1, "crm configure show type:order"))
@@ -21,10 +22,12 @@ func (c *cluster) checkDStaysStoppedWithoutC() {
 	}
 }
 
-// This test checks that an edit of a group's order constraint applies to all former members if the group is deleted
-// meanwhile. A session makes the order mandatory with "filter", which works like "edit". Before it commits, another
-// administrator deletes the group "a d". The commit must either be refused or make d wait for c. In the control,
-// the group is deleted before the session begins.
+// This test checks that an edit of a group's order constraint is not lost if the group is
+// deleted concurrently. The group has the members a and d, and is ordered after resource c. A
+// "crm configure" session makes that order mandatory by using "filter", which works like
+// "edit". Before the session commits, another administrator deletes the group. The commit must
+// either be refused or make d wait for c. In the control case, the group is deleted before the
+// session begins.
 func TestEditedOrderReachesMembersOfConcurrentlyDeletedGroup(t *testing.T) {
 	withControl(t, func(t *testing.T, concurrent bool) {
 		c := editableChain(t, "group g a d\norder o Optional: c g symmetrical=false")
@@ -36,8 +39,10 @@ func TestEditedOrderReachesMembersOfConcurrentlyDeletedGroup(t *testing.T) {
 	})
 }
 
-// This test checks that the rollback of a commit restores a mandatory order for all members of a group. The commit
-// makes the order optional, and somebody tries to delete the group before the rollback. In the control, nobody does.
+// This test checks that a rollback restores a mandatory order for all members of a group. An
+// unconfirmed commit makes the group's order constraint optional. Before that commit is rolled
+// back, another administrator tries to delete the group. In the control case, nobody tries to
+// delete the group.
 func TestRollbackOfOrderReachesMembersOfDeletedGroup(t *testing.T) {
 	withControl(t, func(t *testing.T, deleted bool) {
 		c := editableChain(t, "group g a d\norder o Mandatory: c g symmetrical=false")
@@ -52,8 +57,10 @@ func TestRollbackOfOrderReachesMembersOfDeletedGroup(t *testing.T) {
 	})
 }
 
-// This test checks that a committed cluster option takes effect. A session enables fencing. Before it commits,
-// another administrator disables fencing under the option's newer name. The commit must either be refused or prevail.
+// This test checks that a committed cluster option is not overridden by a concurrent change
+// under the option's other name. A "crm configure" session sets stonith-enabled=true. Before
+// the session commits, another administrator sets fencing-enabled=false. The commit must
+// either be refused or enable fencing.
 func TestCommittedOptionPrevailsOverConcurrentSynonym(t *testing.T) {
 	withControl(t, func(t *testing.T, concurrent bool) {
 		c := startedCluster(t, fenceDevice+service+preferNode3)
@@ -68,8 +75,10 @@ func TestCommittedOptionPrevailsOverConcurrentSynonym(t *testing.T) {
 	})
 }
 
-// This test checks that a forced commit of a rename succeeds if another administrator has meanwhile renamed the other
-// resource of an order constraint. In the control, the other rename happens before the session begins.
+// This test checks that two concurrent renames both take effect in an order constraint between
+// the resources c and d. A "crm configure" session renames c. Another administrator then
+// renames d, and the session runs "commit force". In the control case, d is renamed before the
+// session begins.
 func TestForcedRenameKeepsConcurrentRenameInConstraint(t *testing.T) {
 	withControl(t, func(t *testing.T, concurrent bool) {
 		c := editableChain(t, "order o Mandatory: c d")

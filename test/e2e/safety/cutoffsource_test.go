@@ -33,9 +33,11 @@ func migratableOnDisk(t *testing.T, hasStatus bool, options string) *cluster {
 	return c
 }
 
-// This test checks that an old copy of a service does not regain the disks through a live migration after a cold start.
-// Node3 is cut off, and the service is recovered on node1. An administrator puts node3 into standby, stops the other
-// two stacks, and starts all three.
+// This test checks that the old copy of a service on a fenced node does not regain the disks
+// through a live migration. Node3 is cut off from its disks while it runs the service, and the
+// service is recovered on node1. An administrator puts node3 in standby, stops the cluster
+// stack on the other two nodes, and starts it on all three. The old copy on node3 must then be
+// stopped, not migrated.
 func TestOldCopyDoesNotMigrateAfterColdStart(t *testing.T) {
 	for device, hasStatus := range map[string]bool{"with status": true, "without status": false} {
 		for title, migrates := range map[string]string{"control": "false", "live migration": "true"} {
@@ -55,8 +57,9 @@ func TestOldCopyDoesNotMigrateAfterColdStart(t *testing.T) {
 	}
 }
 
-// This test checks that multiple-active=stop_unexpected does not keep the old copy on a node that was cut off, and
-// that the service is running afterward.
+// This test checks that multiple-active=stop_unexpected does not keep the wrong copy of a
+// service. Node3 is cut off from its disks, and later rejoins with its old copy still active.
+// The cluster must stop that copy, and the service must be running afterward.
 func TestOldCopyIsNotTheExpectedCopy(t *testing.T) {
 	c := cutOffCluster(t, func(c *cluster) {
 		c.run(1, "crm resource meta svc set multiple-active stop_unexpected")
@@ -71,9 +74,11 @@ func TestOldCopyIsNotTheExpectedCopy(t *testing.T) {
 	c.awaitService(1, 3)
 }
 
-// This test checks that an old copy on a node that was cut off does not satisfy a mandatory order. The service is
-// recovered on node1, stopped and made unmanaged, and a dependent is added. Node3 then returns with its old copy, which
-// has no disks. In the control, node3 stays away.
+// This test checks that the old copy of a service on a fenced node does not satisfy a
+// mandatory order. Node3 is cut off from its disks, and the service is recovered on node1. An
+// administrator stops the service, adds a resource that is ordered after it, and makes the
+// service unmanaged. Node3 then rejoins with its old copy, which cannot access the disks. The
+// dependent resource must not start. In the control case, node3 does not rejoin.
 func TestOldCopyDoesNotSatisfyOrder(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := cutOffCluster(t, killStackOfNode3)

@@ -10,9 +10,11 @@ import (
 	"time"
 )
 
-// This test checks that node2 and node3 are not reset if the port of node1 fails for less than the token timeout,
-// and afterward sends but does not receive. In the control, the port never stops sending. The result depends on
-// whether node1 has the token at that moment, so each case runs several times.
+// This test checks that a faulty network port on node1 does not cause a watchdog reset of
+// node2 or node3. The port first fails in both directions, for less than the token timeout.
+// Afterward, node1 can send packets but cannot receive any. In the control case, node1 can
+// send the whole time. The result depends on whether node1 has the token when the port fails,
+// so each case runs several times.
 func TestPortThatReturnsDeafDoesNotResetPeers(t *testing.T) {
 	const (
 		chain    = "chain in { type filter hook input priority 0; "

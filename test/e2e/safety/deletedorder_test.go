@@ -8,17 +8,21 @@ import (
 	"testing"
 )
 
-// This test deletes running resources together with their constraints, as a tool does when it pushes a whole
-// configuration. The service stops slowly, so its prerequisite sees a violation if it does not wait.
+// This test checks that deleted resources stop in the order that their deleted constraints
+// required. It deletes running resources together with their constraints, as a tool does when
+// it pushes a whole configuration. The service stops slowly. If its prerequisite is stopped
+// too early, the prerequisite's agent finds the service still running and reports a violation.
 func TestDeletedResourcesStopInTheirFormerOrder(t *testing.T) {
 	const (
 		pair = "primitive base ocf:test:traced params serves=up.svc\nprimitive svc ocf:test:traced params needs=up.base\n"
-		// The order joins resources on different nodes.
+		// In this configuration, the two ordered resources run on different nodes.
 		apart = pair + "order o Mandatory: base svc\nlocation a base 100: node1\nlocation b svc 100: node3"
 		slow  = "|sh echo 3 >slow.stop.svc|"
 		done  = "|event stop base|idle|calm"
 	)
-	// remove deletes the objects in one write. A step may not contain "|", and an argument may not contain spaces.
+	// remove returns a script step that deletes the given objects in one CIB write. The XPath
+	// expression avoids "|" and spaces, because the script uses them to separate steps and
+	// arguments.
 	remove := func(ids ...string) string {
 		return `cibadmin --delete-all --force --xpath //configuration//*[(@id="` + strings.Join(ids, `")or(@id="`) + `")]`
 	}

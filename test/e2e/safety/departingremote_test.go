@@ -49,10 +49,12 @@ func TestFailedMigrationToRemoteNodeDuringShutdown(t *testing.T) {
 	})
 }
 
-// This test checks that a remote node remembers an interrupted migration although the status section is lost. Maintenance
-// begins while the service migrates to node4, so migrate_from never runs. All stacks then restart, and the remote daemon
-// stops before node4 has been probed. The test prevents that probe with a node attribute. Node4 must be fenced before the
-// service starts elsewhere.
+// This test checks that the cluster does not forget an interrupted migration to a remote node
+// when the CIB's status section is lost. Maintenance mode begins while the service is
+// migrating to the remote node node4, so migrate_from never runs. The cluster stack then
+// restarts on all cluster nodes, which erases the status section. The remote daemon stops
+// before node4 has been probed; the test prevents that probe with a node attribute. Node4 must
+// be fenced before the service starts elsewhere.
 func TestRemoteNodeRemembersInterruptedMigration(t *testing.T) {
 	c := newCluster(t, 3, "token: 5000")
 	c.write("ocf/test/hooked", 0o755, strings.ReplaceAll(hookedAgent, "@DIR@", c.dir))

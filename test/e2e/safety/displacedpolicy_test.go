@@ -10,8 +10,9 @@ import (
 	"time"
 )
 
-// This test checks that a monitor's on-fail=stop keeps a crashed primary stopped, even if its demotion then
-// reports "not running". In the control, the demotion reports success.
+// This test checks that a promoted instance stays stopped after a crash if its monitor has
+// on-fail=stop. The policy must apply even if the demotion that follows the crash reports "not
+// running". In the control case, the demotion reports success.
 func TestMonitorPolicySurvivesDemotionOfCrashedInstance(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := newHookedCluster(t, hookedService+"op monitor interval=1s role=Promoted on-fail=stop\nclone db svc meta promotable=true")

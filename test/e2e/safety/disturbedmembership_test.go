@@ -48,8 +48,8 @@ func (w *membershipWalk) injectFault(node int, fault string, lasts time.Duration
 	}
 }
 
-// writeWithQuorum makes configuration changes until done is closed. It records those that were acknowledged while
-// the node had quorum.
+// writeWithQuorum makes configuration changes on a node until done is closed. It records each
+// acknowledged change, provided that the node had quorum both before and after the change.
 func (w *membershipWalk) writeWithQuorum(node int, done <-chan struct{}) {
 	hasQuorum := func() bool {
 		out, _ := w.try(node, "crm_node -q")
@@ -70,8 +70,9 @@ func (w *membershipWalk) writeWithQuorum(node int, done <-chan struct{}) {
 	}
 }
 
-// disturbedStep adds, removes or restarts a node while two other nodes suffer a fault each. It returns the nodes
-// that may be fenced.
+// disturbedStep adds, removes or restarts a node, and injects a random fault into each of two
+// nodes at the same time. It returns the nodes that the cluster is allowed to fence as a
+// result.
 func (w *membershipWalk) disturbedStep() []int {
 	order := slices.Clone(w.listed)
 	w.rng.Shuffle(len(order), func(i, j int) { order[i], order[j] = order[j], order[i] })
@@ -147,7 +148,9 @@ func (w *membershipWalk) disturbedStep() []int {
 	return victims
 }
 
-// This test checks the guarantees if two faults strike while a node is added, removed or restarted.
+// This test injects two faults while a node is being added, removed or restarted. It checks
+// that the service ends up on exactly one node, that no node is fenced without a cause, and
+// that no acknowledged write is lost.
 func TestDisturbedMembershipChangesKeepGuarantees(t *testing.T) {
 	t.Parallel()
 	for i := range uint64(6) {

@@ -16,8 +16,9 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// checkingAgent serves the resource "svc" and its dependent "app". It writes each double activation and each broken
-// order to violations.log. While the file hold-RESOURCE-ACTION-NODE exists, that action waits halfway.
+// checkingAgent is the resource agent of both "svc" and "app", which depends on svc. The agent
+// writes to violations.log if a resource becomes active on two nodes, or if an action runs out
+// of order. An action pauses halfway for as long as the file hold-RESOURCE-ACTION-NODE exists.
 const checkingAgent = `#!/bin/sh
 cd @DIR@
 node=${QUORATE_ROOT##*/} rsc=${OCF_RESOURCE_INSTANCE%:*} action=$1
@@ -53,8 +54,9 @@ esac
 exit 0
 `
 
-// This test disturbs node3 twice while one of its operations is running. No guarantee may be broken, and both
-// resources must end up active and monitored.
+// This test disturbs node3 twice while an operation is running there. Each disturbance is a
+// crash or restart of a daemon, or a refresh. No node may be fenced, no resource may run
+// twice, and no action may run out of order. Both resources must end up active and monitored.
 func TestOperationSurvivesTwoDisturbances(t *testing.T) {
 	const (
 		both = "primitive svc ocf:test:checking op monitor interval=2s timeout=60s op monitor interval=3s role=Promoted timeout=60s\n" +
@@ -114,7 +116,9 @@ func TestOperationSurvivesTwoDisturbances(t *testing.T) {
 	}
 }
 
-// checkSettlesAndIsMonitored waits for the resources of checkingAgent, and then checks that the loss of each one is noticed.
+// checkSettlesAndIsMonitored waits until the cluster is idle and "app" is running, and checks
+// that there was no fencing or violation. If "svc" runs on node3, the function then makes svc
+// fail, and checks that the cluster notices the failure.
 func (c *cluster) checkSettlesAndIsMonitored() {
 	c.t.Helper()
 	active := func(pattern string) []string {
