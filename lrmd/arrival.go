@@ -5,11 +5,14 @@ package lrmd
 
 import "context"
 
-// A MigrationTarget is an [Executor] that can be told about an incoming live migration. The executor runs no part of a
-// migration before migrate_from, so it would otherwise keep reporting the resource as stopped.
+// A MigrationTarget is an [Executor] that can be told about an incoming live migration. On the
+// target node, the first operation of a migration is migrate_from. Without advance notice, the
+// executor would report the resource as stopped until that operation runs.
 type MigrationTarget interface {
-	// ExpectArrival records the resource as an [Instance] with an unknown agent, unless it already has a record. The record lasts
-	// until a new result shows the resource's state. The old results are kept, so the resource is a stray only after they are deleted.
+	// ExpectArrival records that the resource might be active, by adding an [Instance] with an
+	// unknown agent. It does nothing if the resource already has an Instance. The record lasts
+	// until a new result shows the resource's state. Earlier results are kept, so the resource
+	// appears in the Strays field of [Snapshot] only if those results are deleted later.
 	ExpectArrival(ctx context.Context, resource string) error
 }
 

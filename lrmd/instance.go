@@ -21,18 +21,20 @@ type Instance struct {
 	// is active but does not know its configuration.
 	Agent  Agent
 	Params map[string]string // without meta-attributes
-	// Failed is set if a probe or a stop has failed after the resource was last started or found running. If the
-	// executor has seen neither event and only suspects that the resource is active, any failed probe or stop sets
-	// the field.
+	// Failed is set if a probe or a stop has failed since the resource was last started or
+	// found running. If the resource is only suspected to be active, and was never started or
+	// found running, any failed probe or stop sets the field.
 	Failed bool
 	// Disowned is set if the cluster has stopped tracking the resource but has left it running (see [Disowner]).
 	// The resource then no longer counts as active. Its parameters are kept only in case the cluster had already
 	// requested a stop or demotion, which needs them.
 	Disowned bool
-	// The Reloaded field holds the parameters of the last reload. If a later stop or demotion has different
-	// parameters, it must run twice, once with each set. The sets can differ if the reload failed, or if the stop
-	// was requested before the reload ended. The field is nil if there was no reload, and an empty map if the
-	// reload had no parameters.
+	// The Reloaded field holds the parameters of the last reload. The field is nil if there
+	// was no reload, and an empty map if the reload had no parameters.
+	//
+	// A later stop or demotion can have different parameters, because the reload failed or
+	// because the stop was requested before the reload ended. The stop or demotion must then
+	// run twice: once with its own parameters and once with these.
 	Reloaded map[string]string `json:",omitzero"`
 	// The Probed field holds the parameters of the last probe. The field is set only if the service might be using
 	// either those parameters or the ones in the Params field; see [Op.PreferringRecordedParams]. A stop or
@@ -96,9 +98,11 @@ func (i Instance) OtherParams(op Op) map[string]string {
 	return nil
 }
 
-// IsKeptBy reports whether a result must not replace the instance's recorded parameters. That is the case for a
-// probe that was marked with [Op.KeepingParams] and has found the service running. In addition, the probe must
-// have used the instance's agent, and the instance must not have failed.
+// IsKeptBy reports whether the instance keeps its recorded parameters despite the result res.
+// All of the following must be true:
+//   - The result is from a probe that was marked with [Op.KeepingParams].
+//   - The probe used the instance's agent and found the service running.
+//   - The instance has not failed.
 func (i Instance) IsKeptBy(res Result) bool {
 	return res.ShowsActive() && res.Op.Params[keepsParams] != "" && i.Agent == res.Op.Agent && !i.Failed
 }

@@ -5,10 +5,13 @@ package systemd
 
 import "sync"
 
-// An activation records what has been observed about a service since the service last became active. The record
-// matters mainly for a service with RemainAfterExit=yes, because the current state of such a service does not show
-// whether a stop has succeeded. systemd discards the settings of a masked unit, and does not report whether a
-// failed unit ever had a daemon.
+// An activation records what has been observed about a service since the service last became
+// active.
+//
+// The record matters mainly for a service with RemainAfterExit=yes. To judge whether such a
+// service has stopped, the cluster must know whether the service has stop commands and whether
+// it had a daemon. systemd cannot always answer these questions: it discards the settings of a
+// masked unit, and it does not report whether a failed unit ever had a daemon.
 type activation struct {
 	ID             uint64 `json:"id"`               // see service.activated
 	HasStopCommand bool   `json:"has_stop_command"` // set only for Type=oneshot or RemainAfterExit=yes; kept if the unit is masked
@@ -18,9 +21,10 @@ type activation struct {
 	StopRequested  bool   `json:"stop_requested"` // the cluster has begun a stop, which has not succeeded
 	StopSucceeded  bool   `json:"stop_succeeded"` // the service has failed, but its stop commands were seen to succeed
 	StatusWorks    bool   `json:"status_works"`   // the service's init script has reported that the service runs
-	// RanOutOfMemory is set if the out-of-memory killer ended the service before the cluster began to stop the
-	// service. The killed process is then assumed to have been the service's daemon. The field is not set once the
-	// stop has begun, because the killed process could then be a stop command.
+	// RanOutOfMemory is set if the out-of-memory killer ended the service before the cluster
+	// began to stop it. The killed process is assumed to have been the service's daemon. A
+	// kill during the stop does not set the field, because the killed process might have been
+	// a stop command.
 	RanOutOfMemory bool `json:"ran_out_of_memory,omitempty"`
 }
 

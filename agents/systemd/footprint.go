@@ -13,11 +13,15 @@ import (
 	"time"
 )
 
-// systemd can lose track of a running service in four ways. It drops an alias when the unit is disabled, it
-// discards the main PID when it unloads a stopped unit, and it deletes the PID file after a failed start. It also
-// forgets the tie between a unit and a part if the file that declares it is lost. In each case, the resource would
-// appear to be stopped. The Class therefore keeps its own record of the unit's primary name, parts, main processes
-// and PID files. [Class.queryUnit] combines that record with the state that systemd reports.
+// systemd can lose track of a running service in four ways:
+//   - It drops an alias when the unit is disabled.
+//   - It discards the main PID when it unloads a stopped unit.
+//   - It deletes the PID file after a failed start.
+//   - It forgets a PartOf= dependency if the unit file that declares it is lost.
+//
+// In each case, the resource would appear to be stopped. The Class therefore keeps its own
+// record of the unit's primary name, parts (see parts.go), main processes and PID files.
+// [Class.queryUnit] combines that record with the state that systemd reports.
 
 // A footprint records where a resource might still be running. It is kept until the resource is known to be stopped.
 type footprint struct {
@@ -32,8 +36,10 @@ type footprint struct {
 	StartedAt uint64 `json:"started_at,omitempty"`
 	// Parts holds the names of the parts and workers that the unit had when it was last seen active.
 	Parts []string `json:"parts,omitempty"`
-	// Oneshots lists the oneshot parts and workers that might have run along with the unit. The value is a monotonic
-	// time in microseconds. An activation of the part that began and ended before that time is ignored.
+	// Oneshots has an entry for each oneshot service that belongs to the resource (as a part
+	// or worker) and might have run while the resource was active. The value is a cutoff,
+	// given as a monotonic time in microseconds. Any run of the service that began and ended
+	// before the cutoff is ignored.
 	Oneshots map[string]uint64 `json:"oneshots,omitempty"`
 	// Processes holds the main processes of the unit and its parts.
 	Processes []knownProcess `json:"processes,omitempty"`
@@ -220,8 +226,9 @@ func (c *Class) recordStart(ctx context.Context, name string, u unit) {
 	}()
 }
 
-// unwatchIdleParts stops watching the PID files of the parts that a start has not started, for example because of a
-// condition. Another service might use such a file later.
+// unwatchIdleParts stops watching the PID files of the parts that stayed inactive when the
+// resource was started, for example because their Condition= checks failed. An unrelated
+// service might later write its PID to one of those files.
 func (c *Class) unwatchIdleParts(ctx context.Context, name string) {
 	for part := range c.footprints.get(name).PIDFiles {
 		if part == "" {

@@ -9,23 +9,28 @@ import (
 	"slices"
 )
 
-// The tie between a unit and a part is declared in a unit file. If that file is removed, masked or made invalid,
-// systemd no longer stops the part along with the unit. This file finds such parts in the resource's footprint.
+// A unit becomes a part of another unit through a dependency, such as PartOf=, that is
+// declared in a unit file. If the unit file is removed, masked or made invalid, systemd no
+// longer stops the two units together. The code here finds these lost parts with the help of
+// the resource's [footprint], which lists the parts that were seen earlier.
 
 func hasUsableFile(u unit) bool { return u.load == "loaded" && !u.lacksFile }
 
 func isIdle(u unit) bool { return hasEnded(u) && !u.hasJob }
 
-// addLostParts adds to u the recorded parts that systemd no longer ties to the unit. It ignores them if the files of
-// all the units involved are usable, because the administrator has then detached the parts on purpose. A former part that
-// has become a resource itself is always ignored.
+// addLostParts updates u with the units that were recorded as its parts, but that systemd no
+// longer lists as parts. Those units are ignored if all unit files involved are intact,
+// because the administrator must have removed the dependency on purpose. A former part that
+// has become a cluster resource itself is always ignored.
 func (c *Class) addLostParts(ctx context.Context, name string, u *unit) error {
 	f := c.footprints.get(name)
 	if f.isEmpty() {
 		return nil
 	}
-	// A timer or a job is a leftover only while the cluster has a record of the unit's activation. It might
-	// otherwise have started long after the unit stopped.
+	// Also treat an active timer, a socket or a starting service as left over from the
+	// resource. That is valid only because the resource has a footprint, which means that it
+	// has not been seen to stop completely. Without a footprint, such a unit might have been
+	// started long after the resource stopped.
 	u.leftoverPart = cmp.Or(u.busyPart, u.leftoverPart)
 	var untied []unit
 	for _, partName := range f.Parts {

@@ -35,8 +35,10 @@ type unit struct {
 	// forgetsFailure is set if systemd unloads the unit as soon as the unit fails. A failed unit then looks like a
 	// unit that has stopped cleanly.
 	forgetsFailure bool
-	// unstoppablePart names an active oneshot part that has lost its stop commands. unstoppedPart names one whose stop
-	// commands have not succeeded, and is set only if the unit has ended. See [Class.checkOneshotParts].
+	// These fields name oneshot services that are parts of the unit; see
+	// [Class.checkOneshotParts]. unstoppablePart names an active service whose stop commands
+	// systemd no longer knows. unstoppedPart names a service whose stop commands have not
+	// succeeded. It is set only if the unit itself is inactive or failed.
 	unstoppablePart, unstoppedPart string
 	// These two fields are set only for an active umbrella unit; see [judgeParts].
 	startingPart, deadPart string

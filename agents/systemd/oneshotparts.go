@@ -10,9 +10,11 @@ import (
 	"slices"
 )
 
-// A part with Type=oneshot has no main process, so only its stop commands can undo its work. systemd does not report
-// their failure in the stop job of the resource's unit. The Class therefore keeps an activation record for each such
-// part, and judges the part by the same rules as the resource's own unit.
+// A resource's unit can have a part (a PartOf= unit) with Type=oneshot. Such a part has no
+// main process, so only its stop commands can undo its work. If those commands fail, the stop
+// job of the resource's unit does not report the failure. The Class therefore keeps an
+// [activation] record for each oneshot part, and checks the part's stop in the same way as the
+// stop of the resource's own unit.
 
 // addOneshots adds oneshot parts to the footprint, unless they are already recorded.
 func (f *footprint) addOneshots(parts []string, since uint64) {
@@ -48,7 +50,8 @@ func (c *Class) checkOneshotParts(ctx context.Context, name string, u *unit) err
 		if a.hasLostStopCommand(part) {
 			u.unstoppablePart = cmp.Or(u.unstoppablePart, partName)
 		}
-		// A part can still be marked as failed because of a stop that was dealt with before the resource's start.
+		// Ignore a "failed" state that the part has kept from an old stop. That failure was
+		// already handled before the resource was last started.
 		isCurrent := a.Exited || a.ID >= oneshots[partName]
 		if hasEnded(*u) && isCurrent && c.hasFailedStop(partName, part) {
 			u.unstoppedPart = cmp.Or(u.unstoppedPart, partName)

@@ -33,16 +33,19 @@ func (s *resourceSet) contains(ctx context.Context, properties map[string]any) b
 	return isMarked && !neighborsIn(ctx).rulesOut(names...)
 }
 
-// neighbors holds the executor's view of the resources. That view is needed because a resource can be
-// deleted without a stop. No action runs in that case, so the unit stays in the [resourceSet] and keeps its drop-in file.
+// neighbors holds the executor's list of the resources on this node. The [resourceSet] alone
+// can be out of date, because a resource can be deleted from the configuration without being
+// stopped. In that case no action runs, so the unit stays in the resourceSet and keeps its
+// drop-in file.
 type neighbors struct {
 	class   *Class
 	ownType string // the agent type of the action's own resource
 	current func() agents.Neighbors
 }
 
-// rulesOut reports whether the unit with the given names is known not to be a resource. It is not enough that the unit
-// is missing from the active resources, because a resource can be stopped.
+// rulesOut reports whether the unit with the given names is certainly not a cluster resource.
+// A unit that is absent from the list of active resources could still be a stopped resource,
+// so absence alone is not enough.
 func (n neighbors) rulesOut(names ...string) bool {
 	if n.current == nil {
 		return false
@@ -68,7 +71,8 @@ func (n neighbors) isFilesystem(name string) bool {
 
 type neighborsKey struct{}
 
-// withNeighbors returns a context that carries the neighbors of a request to every query of its action.
+// withNeighbors returns a context that carries the request's information about the other
+// resources on this node. Every systemd query of the action can then use that information.
 func (c *Class) withNeighbors(ctx context.Context, req agents.Request) context.Context {
 	return context.WithValue(ctx, neighborsKey{}, neighbors{class: c, ownType: req.Type, current: req.Neighbors})
 }

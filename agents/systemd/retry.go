@@ -59,7 +59,9 @@ func (c *Class) hasSucceeded(ctx context.Context, action, name string) bool {
 	}
 	switch action {
 	case "stop":
-		// After an init script's failed start, only the script can tell whether its daemon runs, and there is no time to ask.
+		// If the start of an init script has failed, only the script's status action can tell
+		// whether the daemon is running. The timeout has already expired, so there is no time
+		// to run that action.
 		mayBeHalfStarted := u.service.script != "" && u.service.isHalfStarted
 		return isStopped(u) && !c.hasFailedStop(name, u) && remainingPart(u) == "" && u.unstoppedPart == "" && !mayBeHalfStarted
 	case "start", "monitor", "status":

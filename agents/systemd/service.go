@@ -22,11 +22,12 @@ type service struct {
 	// hasYoungProcess is set if the service has processes but no main process, and became active less than
 	// maxSetupTime ago. Those processes might be short-lived helpers.
 	hasYoungProcess bool
-	// hasExited is set if systemd reports the service as active although the service's daemon is known to have
-	// ended.
+	// hasExited is set if systemd reports the service as active although the service's daemon
+	// is known to have ended.
 	//
-	// hidesExit is set if the service still has a process, and a later exit of the daemon would go unnoticed. The
-	// exit would look the same as the normal end of a setup command.
+	// hidesExit is set if the service still has a process, but the death of its daemon could
+	// not be detected later. To systemd, that death would look like the normal end of a setup
+	// command.
 	hasExited, hidesExit bool
 	hasLostMain          bool // the main process has ended, but systemd has not noticed
 	isHalfStarted        bool // the start is still in progress, or has failed
@@ -35,8 +36,9 @@ type service struct {
 	// started successfully and later entered the state "failed", and nothing shows that its stop commands
 	// succeeded.
 	stopUnproven bool
-	// stopFailed is set if the service is in the state "failed", and its stop commands were seen to fail when its
-	// last activation ended. Unlike stopUnproven, it stays set after a failed start or the loss of the unit's file.
+	// stopFailed is set if the service is in the state "failed" and systemd's signals showed
+	// that its stop commands failed the last time it stopped. Unlike stopUnproven, the field
+	// stays set if a later start fails or the unit file is lost.
 	stopFailed bool
 }
 

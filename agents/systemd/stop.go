@@ -79,12 +79,13 @@ func (c *Class) stop(ctx context.Context, name string) agents.Result {
 	return c.checkStopped(ctx, name, result, u)
 }
 
-// refusesStopJob reports whether systemd would refuse to stop a unit. It does so if the unit is inactive and cannot be
-// loaded. It accepts a stop job for a failed unit, and passes that job on to the unit's parts.
+// refusesStopJob reports whether systemd would refuse to stop a unit. systemd refuses if the
+// unit is inactive and cannot be loaded. If the unit is in the state "failed", systemd accepts
+// the stop job and also stops the unit's parts.
 func refusesStopJob(u unit) bool { return isMissing(u) && u.active == "inactive" }
 
-// remainingPart returns the name of a part that is still running or mounted although its unit has ended, or "" if
-// there is none.
+// remainingPart returns the name of a part that is still running or mounted although the unit
+// u is inactive or failed. It returns "" if there is no such part.
 func remainingPart(u unit) string { return cmp.Or(u.leftoverPart, u.mountedPart) }
 
 // stopParts stops the parts of a unit that systemd does not stop by itself. The callback selects the next such part
@@ -119,9 +120,10 @@ func (c *Class) stopParts(ctx context.Context, name string, next func(unit) stri
 func (c *Class) checkStopped(ctx context.Context, name, result string, before unit) agents.Result {
 	limit := halfway(ctx)
 	u, err := c.waitUntilSettled(ctx, name)
-	// If a client (a dependent unit that only uses the resource) is still stopping, wait for it too, but for at
-	// most half of the remaining time. The apparent client might really do some of the resource's work, having
-	// been started by a command instead of by a dependency.
+	// If a client (a dependent unit that only uses the resource) is still stopping, wait for
+	// it too, but for at most half of the remaining time. A unit that looks like a client
+	// might really do some of the resource's work. That happens if the resource starts the
+	// unit with a command rather than through a dependency.
 	for err == nil && u.hasStoppingClient && time.Now().Before(limit) && c.pause(ctx, deadlockPoll) {
 		u, err = c.waitUntilSettled(ctx, name)
 	}
@@ -200,7 +202,9 @@ func (c *Class) hasFailedStop(name string, u unit) bool {
 	if !u.service.stopUnproven && !u.service.stopFailed {
 		return false
 	}
-	// A stop that failed before a later start matters only if the cluster still has a record of that activation.
+	// If only stopFailed is set, the stop might have failed long ago, before a later attempt
+	// to start the service. That failure counts only if the activation record shows that the
+	// cluster saw the service active.
 	a := c.activations.observe(name, u, true)
 	return a.needsStopCommand() && !a.StopSucceeded && (u.service.stopUnproven || a.Exited)
 }

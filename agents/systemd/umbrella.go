@@ -29,11 +29,13 @@ func isUmbrella(name string, u unit) bool {
 type memberKind int
 
 const (
-	// A partMember is a member whose PartOf= setting names either the resource's unit or another partMember.
-	// PropagatesStopTo= has the same effect.
+	// A partMember is a member whose PartOf= setting names either the resource's unit or
+	// another partMember. A member also qualifies if one of those units names it in
+	// PropagatesStopTo=.
 	partMember memberKind = iota
-	// A directMember is a member that has a direct dependency, such as BindsTo=, on the resource's unit, or the
-	// other way around. A member that qualifies as a partMember is not a directMember.
+	// A directMember is a member that is not a partMember, but is linked to the resource's
+	// unit by a direct dependency such as BindsTo=. The dependency can point in either
+	// direction.
 	directMember
 	// An indirectMember is a member that is neither a partMember nor a directMember. It might be merely a
 	// prerequisite or a metrics exporter. A mount unit is always an indirectMember unless it is a partMember.
@@ -60,9 +62,10 @@ type member struct {
 	isWanted  bool // the resource's unit starts it, directly or through other parts
 	isRunning bool // it is an active service, or a part that is an active mount
 	isBusy    bool // it is active or starting, whatever its type
-	// hasEnded is set if the member has failed, could not be started or has lost its main process. If the member is a
-	// [partMember], a successful exit also sets the field. If a member is started on demand, for example by a socket
-	// unit, only a lost main process sets the field.
+	// hasEnded is set if the member has failed, could not be started or has lost its main
+	// process. For a [partMember], a successful exit also counts as having ended. For a member
+	// that is started on demand, for example by a socket unit, only the loss of the main
+	// process counts.
 	hasEnded   bool
 	isStarting bool
 	isOneshot  bool // it is a starting or active service with Type=oneshot and RemainAfterExit=yes
@@ -102,12 +105,14 @@ func hasNeverRun(p map[string]any) bool {
 	return p["ActiveState"] == "inactive" && p["InactiveExitTimestampMonotonic"] == uint64(0) && !isJob(p["Job"]) && !isSkipped
 }
 
-// membersOf returns the members of a resource, that is, the units that do some of its work. The argument
-// properties describes the resource's unit.
+// membersOf returns the members of a resource, that is, the units that do some of its work.
+// The properties are those of the resource's unit. The members are:
+//   - the direct and indirect parts (PartOf=);
+//   - the direct and indirect workers, even if they are cluster resources themselves;
+//   - the units with StopWhenUnneeded=yes that the resource's unit starts.
 //
-// The members include the parts (PartOf=) and the workers, both direct and indirect. A worker is a unit that names the
-// resource's unit in BindsTo=, or that both depends on that unit and is started by it. Such a unit is returned even if
-// it is a cluster resource itself. A unit with StopWhenUnneeded=yes is also a member if the resource's unit starts it.
+// A worker is a unit that names the resource's unit in BindsTo=, or that both depends on the
+// resource's unit and is started by it.
 func (c *connection) membersOf(ctx context.Context, properties map[string]any, resources *resourceSet) ([]member, error) {
 	related, err := c.relativesOf(ctx, properties, resources)
 	if err != nil {

@@ -71,7 +71,8 @@ func (f *agentFiles) await(ctx context.Context, req agents.Request) *agents.Resu
 	case <-done:
 		return nil
 	case <-ctx.Done():
-		// A canceled read does not count as hung, because many monitors can be canceled at once.
+		// Do not count this read as hung. Many monitors can be canceled at once, and counting
+		// their reads could exceed maxHungReads.
 		return &agents.Result{Exit: agents.GenericError, Status: agents.StatusCancelled}
 	case <-timer.C():
 	}

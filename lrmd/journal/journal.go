@@ -45,7 +45,7 @@ const (
 
 // An Origin describes what an agent process was started for.
 type Origin struct {
-	// The Run field identifies the execution of an operation that started the process and has not finished yet.
+	// The Run field identifies the unfinished run of an operation that started the process.
 	// The field is 0 if the executor has already tried to kill the process and failed.
 	Run queue.Run `json:"-"`
 	// Changes lists the resources that the process may change. It is empty for a monitor.

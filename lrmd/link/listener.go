@@ -216,14 +216,17 @@ func (d *Door) answerLocked(conn net.Conn, number uint64, req request) (*Session
 	case req.Hold.Node == "" || req.Hold.Host == "" || strings.Contains(req.Hold.Node, "\n"):
 		err = errors.New("the request has no valid node name")
 	case req.Verb != Check && number < d.grantedOn:
-		// A later request has overtaken this one. TCP can deliver a request after its sender has given up, and an old
-		// release must not end a new session. Close the connection. A sender that is still waiting then tries again.
+		// This request is stale, because a newer request has already been granted. TCP can
+		// deliver a request after its sender has given up, and a stale Release request must
+		// not end a new session. Close the connection without a reply. If the sender is still
+		// waiting, it will retry.
 		return nil, nil
 	case req.Verb == Claim && d.closing && d.hold == Hold{}:
 		return nil, nil // behave as if the daemon had already exited
 	case req.Verb == Claim && d.hold != Hold{} && !began.IsZero() && began.Before(d.claimedAt):
-		// Refuse this claim, because the cluster node that controls this remote node has made a newer claim. While
-		// the older claim was delayed, its sender might have been cut off from the cluster.
+		// Refuse this claim, because it is older than the claim of the cluster node that now
+		// controls this remote node. The sender might have been cut off from the cluster while
+		// its claim was delayed.
 	case req.Verb == Claim && (d.session == nil || d.hold.Node == req.Hold.Node):
 		if err = d.setHoldLocked(req.Hold); err == nil {
 			d.claimedAt, d.grantedOn = began, number

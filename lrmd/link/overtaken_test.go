@@ -30,7 +30,8 @@ func openEarly(t *testing.T, d Dialer, to Target) *tls.Conn {
 	return conn
 }
 
-// A request is delayed in the network until a cluster node has claimed the remote node again and opened a session.
+// This test checks that a delayed request does not end a newer session. While the request is
+// delayed in the network, a cluster node claims the remote node and opens a session.
 func TestOvertakenRequestDoesNotEndSession(t *testing.T) {
 	for verb, host := range map[Verb]string{Release: "one", attach: "one", Claim: "two"} {
 		t.Run(string(verb), func(t *testing.T) {

@@ -15,10 +15,11 @@ import (
 // uncheckedReason is the prefix of the exit reason for a probe that could not check an active resource.
 const uncheckedReason = "the resource was active on this node, and the probe cannot check it: "
 
-// minSecondRun is the minimum timeout for the second run of an operation that is repeated with different
-// parameters. An operation whose configured timeout is shorter than minSecondRun uses its configured timeout as
-// the minimum. The DC waits for an operation's timeout plus cluster-delay, so minSecondRun is well below the
-// default cluster-delay.
+// minSecondRun is the minimum timeout for the second run of an operation that is repeated with
+// different parameters. If the operation's configured timeout is shorter, that timeout is the
+// minimum instead. The two runs together can thus exceed the configured timeout by up to
+// minSecondRun. The DC allows only cluster-delay of extra time, so minSecondRun is well below
+// the default cluster-delay.
 const minSecondRun = 20 * time.Second
 
 // The instances method returns the resources that might be active. It also looks at the Results and Strays fields,
@@ -49,10 +50,10 @@ func (c *Core) checkProbe(res lrmd.Result) lrmd.Result {
 	return res
 }
 
-// isFailureCleanedUp reports whether an administrator has run a cleanup after a probe or stop of the resource
-// failed. It detects a cleanup by the fact that the resource's history was erased. The arrival of a new probe
-// would not prove a cleanup, because the scheduler also repeats a failed probe when the failure expires. In that
-// case no administrator has checked the node.
+// isFailureCleanedUp reports whether an administrator has run a cleanup after a probe or stop
+// of the resource failed. A cleanup is recognized by the erased history, not by the arrival of
+// a new probe. The scheduler also sends a new probe when a failure expires, even though no
+// administrator has checked the node.
 func (c *Core) isFailureCleanedUp(resource string) bool {
 	probe, hasProbe := c.history[Key{Resource: resource, Action: "monitor"}]
 	wasBelieved := hasProbe && isUnchecked(probe)
@@ -155,13 +156,14 @@ func succeeded(res lrmd.Result) bool {
 	return res.Status == lrmd.StatusDone && res.ExitCode == outcome.OK
 }
 
-// opToRun returns the operation to pass to the agent for the entry e. The first run uses the operation as it was
-// submitted.
+// opToRun returns the operation to pass to the agent for the entry e. The first run uses the
+// operation as it was submitted. A second run uses different settings:
+//   - A stop or demotion uses the parameters from [lrmd.Instance.OtherParams].
+//   - A probe uses the agent and parameters that are recorded in the [lrmd.Instance].
+//     If its first run already used those, it uses the parameters from OtherParams.
 //
-// The second run of a stop or demotion uses the parameters from [lrmd.Instance.OtherParams]. The second run of a
-// probe normally uses the recorded agent and parameters. If the probe's first run has already used the recorded
-// agent and parameters, its second run also uses the parameters from OtherParams. In all cases, the duration of
-// the first run is subtracted from the timeout of the second run.
+// In all cases, the duration of the first run is subtracted from the timeout of the second
+// run.
 func (c *Core) opToRun(e *entry) lrmd.Op {
 	if e.firstRun == nil {
 		return e.op
@@ -199,19 +201,21 @@ func (c *Core) chooseResult(e *entry, res lrmd.Result) lrmd.Result {
 	return stop
 }
 
-// chooseProbe decides which result to report for a probe that ran twice.
+// chooseProbe decides which result to report for a probe that ran twice. The first run used
+// the new parameters, and the second run used the old ones.
 //
-// The first run uses the new parameters, and the second run uses the old ones. Normally the second result is
-// reported, so that the scheduler sees the change and restarts the resource. The first result is reported instead
-// if the second run found the resource stopped.
+// Normally the second result is reported, so that the scheduler sees the changed parameters
+// and restarts the resource. The first result is reported instead if the second run found the
+// resource stopped.
 //
-// The first result is also reported if the second run failed and the resource has failed before. This applies only
-// if the earlier failure was a failed probe or stop that an administrator has cleaned up. Repeated failures
-// suggest that the old parameters are wrong. The administrator must be able to recover by correcting the
-// parameters and running a cleanup.
+// The first result is also reported if the second run failed and an administrator has already
+// cleaned up an earlier failed probe or stop. The repeated failure suggests that the old
+// parameters are wrong. The administrator must be able to recover by correcting the parameters
+// and running a cleanup.
 //
-// If the first run found an unpromoted instance of a promotable clone, [Core.chooseRole] decides. In that case the
-// second run might have used the parameters of a failed reload instead of the old parameters.
+// If the first run found an unpromoted instance of a promotable clone, [Core.chooseRole]
+// decides. In that case the second run might have used the parameters of a failed reload
+// instead of the old parameters.
 func (c *Core) chooseProbe(e *entry, res lrmd.Result) lrmd.Result {
 	switch {
 	case res.ExitCode == outcome.NotRunning:

@@ -11,10 +11,12 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// This test checks that a notify action does not wait for a queued monitor of the same resource. Only one monitor
-// may run at a time, and the monitor of resource nfs hangs, so the monitor of resource db stays queued. A notify
-// action for db must start anyway. Otherwise it would delay the stop or promotion that depends on the
-// notification. This situation can arise because the controller does not cancel monitors before a notify action.
+// This test checks that a notify action does not wait for a queued monitor of the same
+// resource. Waiting would delay the stop or promotion that depends on the notification. The
+// situation can arise because the controller does not cancel monitors before a notify action.
+//
+// The test allows only one monitor to run at a time. The monitor of resource nfs hangs, so the
+// monitor of resource db stays queued. A notify action for db must start anyway.
 func TestNotificationDoesNotWaitForQueuedMonitor(t *testing.T) {
 	c := New(Config{MaxOnce: 1, MaxRecurring: 1, MaxOps: 10})
 	agent := lrmd.Agent{Class: "ocf"}

@@ -105,12 +105,12 @@ func New(cfg Config) *Core {
 	}
 }
 
-// Submit accepts an operation and returns its call ID. A retried request returns the original call ID and
-// runs nothing.
+// Submit accepts an operation and returns its call ID. A retried request returns the original
+// call ID and runs nothing.
 //
-// A recurring operation replaces any existing operation with the same key, and the old operation is reported as
-// canceled. The replacement normally runs immediately, even if it has a start delay. It is delayed only if it has
-// a start delay and the old operation was still waiting for its own start delay.
+// A recurring operation replaces any existing operation with the same key, and the old
+// operation is reported as canceled. The new operation skips its start delay, unless the old
+// operation was still waiting for its own start delay.
 func (c *Core) Submit(now time.Duration, op lrmd.Op) (int, []Output, error) {
 	if err := check(op); err != nil {
 		return 0, nil, err

@@ -45,10 +45,12 @@ func TestDemotionRunsOnceAfterSuccessfulReload(t *testing.T) {
 	}
 }
 
-// This test checks that a probe runs a second time, with the parameters of a failed reload, if its first run finds
-// the instance unpromoted. A reload with new parameters fails. An administrator then restores the old parameters
-// and runs a cleanup, so the next probe uses the old parameters. The second run is needed because the agent might
-// be able to detect the promoted role only with the new parameters.
+// This test checks that a probe is repeated with the parameters of a failed reload if it finds
+// the instance unpromoted. The failed reload might have applied its parameters, and the agent
+// might be able to detect the promoted role only with those parameters.
+//
+// In the test, a reload with new parameters fails. An administrator then restores the old
+// parameters and runs a cleanup, so the first run of the next probe uses the old parameters.
 func TestProbeChecksRoleWithParametersOfFailedReload(t *testing.T) {
 	c := New(DefaultConfig(1))
 	runToEnd(t, c, operation("start", "old"), 0)

@@ -10,9 +10,10 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// This test checks that a running resource is never reported as stopped because a parameter was mistyped. The
-// agent rejects each probe that has the mistyped parameter. The test runs a cleanup and a probe several times.
-// That can happen in maintenance mode, where the cluster does not stop a resource after a failed probe.
+// This test checks that a running resource is never reported as stopped because a parameter
+// was mistyped. The agent rejects each probe that has the mistyped parameter. The test repeats
+// a cleanup and a probe several times, with no stop in between. That sequence is possible in
+// maintenance mode, where the cluster does not stop a resource after a failed probe.
 func TestRejectedProbeIsRetriedWithOldParameters(t *testing.T) {
 	for _, rejected := range []lrmd.ExitCode{2, 5} {
 		c := New(DefaultConfig(1))

@@ -25,19 +25,23 @@ import (
 // executor makes a reset happen neither later nor earlier.
 
 const (
-	// deadlineFile holds four numbers in nanoseconds. The first is the time at which the watchdog will expire,
-	// measured from boot. The second is the watchdog timeout that the controller requested. The third and fourth
-	// are the deadlines by which the controller and the SBD watcher must feed the watchdog again. If the third and
-	// fourth numbers are missing, both deadlines count as expired.
+	// deadlineFile holds four numbers, all in nanoseconds:
+	//   - the time at which the watchdog will expire, measured from boot;
+	//   - the watchdog timeout that the controller requested;
+	//   - the deadline for the controller's next feed;
+	//   - the deadline for the SBD watcher's next feed.
+	//
+	// If the last two numbers are missing, both deadlines count as expired.
 	deadlineFile = paths.WatchdogDeadline
 	// deviceHeadStart is how long the executor waits after the watchdog deadline before it resets the machine
 	// itself. The delay gives the watchdog device a chance to reset the machine first.
 	deviceHeadStart = 10 * time.Millisecond
 	// maxLogDelay is how long a reset waits for its log message to be written.
 	maxLogDelay = 100 * time.Millisecond
-	// maxOverdue limits how far in the past a recorded deadline can be. A deadline that is further in the past is
-	// ignored, because it is probably stale. An executor from an older release might have run in the meantime.
-	// Such an executor feeds or disarms the watchdog without updating deadlineFile.
+	// maxOverdue limits how far in the past a recorded deadline can be. An older deadline is
+	// probably stale and is ignored. A stale deadline can be left behind if an executor from
+	// an older release has run since it was recorded, because older releases feed and disarm
+	// the watchdog without updating deadlineFile.
 	maxOverdue = time.Minute
 )
 

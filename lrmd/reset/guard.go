@@ -33,10 +33,10 @@ const (
 	// in the disks' headers are added to this value. The value matches the default of the sbd daemon, and allows
 	// for a slow iSCSI login.
 	diskStartTimeout = 2 * time.Minute
-	// maxRequestWait is how long a request from the controller may wait for a slow watchdog driver. After that
-	// time the controller has stopped waiting for the answer, so a request to feed the watchdog or a health report
-	// is refused. Two kinds of requests are never refused for being late: a request to disarm the watchdog, and a
-	// report that the node has left the cluster.
+	// maxRequestWait is how long a request from the controller may be held up by a slow
+	// watchdog driver. After that time, the controller no longer waits for the answer. A late
+	// feed request or a late health report is therefore refused. There are two exceptions: a
+	// request to disarm the watchdog, and a report that the node has left the cluster.
 	maxRequestWait = time.Second
 )
 
@@ -52,8 +52,9 @@ type savedState struct {
 	Unchecked []string `json:",omitempty"`
 }
 
-// A refusal records that the watchdog device rejected a timeout. It is recorded only while the controller and the
-// SBD watcher are sharing the device. It holds the timeout that the controller requested and the resulting error.
+// A refusal records that the watchdog device rejected a timeout while the controller and the
+// SBD watcher were sharing the device. It holds the timeout that the controller requested and
+// the resulting error.
 type refusal struct {
 	timeout time.Duration
 	err     error
@@ -108,9 +109,10 @@ func (g *Guard) Feed(timeout time.Duration) (string, error) {
 	was := g.claims[controllerUser]
 	err := g.feedLocked(controllerUser, timeout, arrived)
 	if err != nil && timeout != was.timeout {
-		// The controller asked for a different timeout, and the request has failed. Remove the controller's
-		// deadline, so that the SBD watcher can still use the watchdog. A failed request with an unchanged timeout
-		// is not handled this way, because the other nodes still rely on the controller's deadline.
+		// The controller's attempt to change its timeout has failed. Remove the controller's
+		// deadline, so that the SBD watcher can still use the watchdog. In contrast, the
+		// deadline is kept if a feed with an unchanged timeout fails, because the other nodes
+		// already rely on that deadline.
 		g.claims[controllerUser] = claim{}
 	}
 	if errors.Is(err, syscall.EBUSY) && g.isSBDRunning() {
@@ -123,17 +125,19 @@ func (g *Guard) Feed(timeout time.Duration) (string, error) {
 	return g.name, err
 }
 
-// lockForRequest locks mu to handle a request from the controller. The first result is the time at which the
-// request's watchdog timeout begins. The second result is true if the request waited for the lock for longer than
-// maxRequestWait.
+// lockForRequest locks mu to handle a request from the controller. It returns the time from
+// which to count the request's watchdog timeout, and whether the request waited for the lock
+// for longer than maxRequestWait.
 //
-// The timeout normally begins when the request arrived, not when the lock was acquired. The wait for the lock can
-// be long, because mu is held during calls to the watchdog driver. That wait must not postpone a reset, because
-// the other nodes do not allow extra time for a slow driver.
+// Normally the timeout is counted from the arrival of the request, not from the moment when
+// the lock was acquired. The wait for the lock can be long, because mu is held during calls to
+// the watchdog driver. That wait must not postpone a reset, because the other nodes do not
+// allow extra time for a slow driver.
 //
-// For a request that waited too long, the timeout begins at the current time instead. Otherwise the request could
-// shorten a deadline that was renewed during the wait. The caller must not treat such a late request as proof that
-// the node is healthy.
+// If the request waited too long, the current time is returned instead. The deadline might
+// have been renewed during the wait, and counting from the old arrival time would move the
+// deadline backward. The caller must not treat such a late request as proof that the node is
+// healthy.
 func (g *Guard) lockForRequest() (arrived time.Duration, isLate bool) {
 	arrived = g.Clock.Now()
 	g.mu.Lock()
@@ -143,8 +147,9 @@ func (g *Guard) lockForRequest() (arrived time.Duration, isLate bool) {
 	return arrived, false
 }
 
-// feedLocked renews the deadline of one user of the watchdog, which is either the controller or the SBD watcher.
-// It then feeds the watchdog device, but only if the device would still fire by the deadline of the other user.
+// feedLocked renews the deadline of one of the watchdog's two users, the controller and the
+// SBD watcher. It then feeds the watchdog device, unless that would postpone the reset beyond
+// the other user's deadline.
 func (g *Guard) feedLocked(who int, timeout, now time.Duration) error {
 	defer g.recordDeadlineLocked()
 	g.claims[who] = claim{timeout, now + timeout}
@@ -155,8 +160,8 @@ func (g *Guard) feedLocked(who int, timeout, now time.Duration) error {
 	err := g.feedDeviceLocked(timeout, now)
 	asked, forSBD := g.claims[controllerUser].timeout, g.claims[sbdUser].timeout
 	if errors.Is(err, errBadTimeout) && asked > 0 && forSBD > 0 {
-		// Rejecting the timeout has left the device disarmed. Arm the device again with the SBD watcher's timeout,
-		// because the other nodes still rely on SBD to fence this node.
+		// The device has rejected the timeout and is now disarmed. Arm it again with the SBD
+		// watcher's timeout, because the other nodes still rely on SBD to fence this node.
 		g.claims[controllerUser], g.refusal = claim{}, refusal{asked, err}
 		err = errors.Join(err, g.feedDeviceLocked(forSBD, now))
 	}

@@ -12,12 +12,14 @@ import (
 	"github.com/quorate/quorate/agents/sbd/disks"
 )
 
-// This test checks that a node obeys a poison pill during startup, even if one disk still has an old slot for the
-// node. The node stops its cluster stack and leaves its resources running. It frees its SBD slots on two disks,
-// but cannot free its slot on the third disk, which is unavailable at that moment. A peer begins to fence the node
-// just before the node's stack starts again. The node then claims new slots on the first two disks, and the peer
-// writes poison pills to them. The node must obey those pills, because its watchdog is not armed yet and would not
-// reset it.
+// This test checks that a node obeys a poison pill during startup, even if one of its three
+// SBD disks still has an old slot for the node. The scenario is:
+//   - The node stops its cluster stack and leaves its resources running.
+//   - It frees its slots on two disks. The third disk is unavailable, so that slot remains.
+//   - A peer begins to fence the node, and then the node's stack starts again.
+//   - The node claims new slots on the first two disks, and the peer writes pills to them.
+//
+// The node must act on those pills itself, because its watchdog is not armed yet.
 func TestStartingNodeObeysPoisonPillDespiteStaleSlot(t *testing.T) {
 	for name, leftover := range map[string]bool{"all slots are freed": false, "one slot is left": true} {
 		t.Run(name, func(t *testing.T) {

@@ -11,10 +11,10 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// This test checks that the cluster stops relying on SBD to fence a node whose watchdog device has disappeared.
-// The test stops the executor a minute after the device disappears. By then, the executor must have either reset
-// the node or answered a health report by saying that the node has no SBD watcher. The test ignores any answer
-// that comes with an error, as the controller does.
+// This test checks that the cluster stops relying on SBD to fence a node whose watchdog device
+// has disappeared. Within a minute, the executor must either reset the node or tell the
+// controller that the node has no SBD watcher. It tells the controller in its answer to a
+// health report. Like the controller, the test ignores any answer that comes with an error.
 func TestSBDFencingAfterWatchdogDisappears(t *testing.T) {
 	for name, disappears := range map[string]bool{"watchdog works": false, "watchdog disappears": true} {
 		t.Run(name, func(t *testing.T) {

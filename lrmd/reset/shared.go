@@ -21,13 +21,13 @@ type claim struct{ timeout, deadline time.Duration }
 
 type claims [2]claim
 
-// timeoutToFeed returns the timeout to set on the watchdog device, or 0 if the device should be disarmed. It also
-// reports whether the device may be fed now. The device must not be fed if it would then fire later than the
-// deadline of the controller or the SBD watcher.
+// timeoutToFeed returns the timeout to set on the watchdog device, or 0 if the device should
+// be disarmed. It also reports whether the device may be fed now. Feeding is not allowed if it
+// would postpone the reset beyond the deadline of either the controller or the SBD watcher.
 //
-// If both the controller and the SBD watcher use the watchdog, the result is one second less than
-// the shorter of their timeouts. That margin is needed because they feed the watchdog at different
-// times.
+// If both the controller and the SBD watcher use the watchdog, the result is one second less
+// than the shorter of their timeouts. That margin is needed because they feed the watchdog at
+// different times.
 func (c claims) timeoutToFeed(now time.Duration) (time.Duration, bool) {
 	a, b := c[controllerUser].timeout, c[sbdUser].timeout
 	timeout := max(a, b)
