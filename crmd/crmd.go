@@ -110,9 +110,10 @@ func Tag(ctx context.Context) string {
 // node. The names are separated by spaces.
 const AttrUnusableDaemons = "unusable-daemons"
 
-// AttrOutdatedCIB is a transient node attribute that the DC sets on its own node while the DC's CIB might be out
-// of date. The CIB might be out of date if another node could have a newer CIB but is not running its CIB daemon.
-// While the attribute is set, the DC does not start or promote resources, and does not fence nodes.
+// AttrOutdatedCIB is a transient node attribute that the DC sets on its own node while the
+// DC's CIB might be out of date. This happens when a node that might hold a newer CIB is not
+// running its CIB daemon, so that the two copies cannot be compared. While the attribute is
+// set, the DC does not start or promote resources, and does not fence nodes.
 const AttrOutdatedCIB = "cib-outdated"
 
 // AttrStartsRefused is a transient node attribute. It says why the node refuses to start or promote resources although

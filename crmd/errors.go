@@ -28,7 +28,8 @@ var (
 // A FenceError wraps [ErrFencing] and adds the cause of the failure.
 type FenceError struct {
 	Err error
-	// Cause is "timeout", "no device", or "" if a device attempted the fencing and failed.
+	// Cause is "timeout" or "no device". It is empty if a device attempted the fencing and
+	// failed.
 	Cause string
 }
 

@@ -174,8 +174,9 @@ func TestHarmlessDetachedProcessesAreNotKilled(t *testing.T) {
 			n, call := detach(t, action, then, 2*time.Second)
 			n.result(call)
 			path, _ := n.fifo()
-			// Run a reload that starts a second detached process and then fails. The reload exits with code 2
-			// (invalid parameter), which keeps lrmd from using the reload's parameters for an additional stop.
+			// Run a reload that starts a second detached process and then fails. After most
+			// reload failures, lrmd would run an additional stop with the reload's parameters.
+			// The reload exits with code 2 (invalid parameter) to avoid that additional stop.
 			n.result(n.execute(lrmd.Op{
 				Resource: "db", Action: "reload", Timeout: time.Minute,
 				Params: map[string]string{"dir": n.root, "fifo": path, "in": "reload", "then": "exit 2"},

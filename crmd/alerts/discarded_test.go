@@ -10,9 +10,10 @@ import (
 	"github.com/quorate/quorate/cib"
 )
 
-// This test checks that a discarded configuration triggers the alerts that select only node events. The cluster
-// can discard a configuration when partitions merge, and it reports this as an attribute event. Other attribute
-// events must not trigger those alerts.
+// This test checks that an alert that selects only node events is also triggered when the
+// cluster discards a configuration. When partitions merge, the cluster can discard one
+// partition's configuration, and reports the loss as an attribute event. No other attribute
+// event may trigger the alert.
 func TestDiscardedConfigurationTriggersAlerts(t *testing.T) {
 	c := Config{{id: "a", kinds: map[Kind]bool{Node: true}}}
 	for name, want := range map[string]int{cib.AttrDiscarded: 1, "other": 0} {

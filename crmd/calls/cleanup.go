@@ -66,8 +66,9 @@ func (b *Book) cleanup(ev step.Cleanup) error {
 	return nil
 }
 
-// A cleanupTarget is a node on which a cleanup runs. If the target is a remote node, the field "remote" holds its
-// name. The embedded Node is then the cluster node that hosts the remote node's connection resource.
+// A cleanupTarget is a node on which a cleanup runs. For a remote node, the field "remote"
+// holds the remote node's name, and the embedded Node is the cluster node that hosts the
+// connection resource.
 type cleanupTarget struct {
 	*peer.Node
 	remote string

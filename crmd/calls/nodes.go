@@ -45,9 +45,10 @@ func (b *Book) removeNode(ev step.RemoveNode) error {
 		return fmt.Errorf("%w: remote node %s may still run resources: fence it, or turn it off and run stonith_admin --confirm %[2]s",
 			crmd.ErrInvalid, ev.Node)
 	case b.DefinesRemote(remote) && b.Options.Bool("stonith-enabled"):
-		// Refuse the removal while the connection resource is configured, because the remote node would remain
-		// part of the cluster. The removal would only delete the node's status. Without the status, the cluster
-		// could not tell that the node is idle, and would fence the node.
+		// Refuse the removal while the connection resource is configured. The removal would
+		// delete the remote node's status, but the node would remain part of the cluster.
+		// Without the status, the cluster could not tell that the node is idle, and would
+		// fence the node.
 		return fmt.Errorf("%w: remote node %s is still configured: delete its resource first", crmd.ErrInvalid, ev.Node)
 	}
 	if b.Member == (messaging.MemberID{}) {
@@ -74,10 +75,12 @@ func (b *Book) checkOutsideRing(node string) error {
 	return nil
 }
 
-// RemovalDelivered continues the pending calls to remove a node, after the removal message has been delivered to
-// the controllers. For each call, it starts to delete the node's CIB entry. If the local CIB had no entry for the
-// node, it replies immediately instead. If the node has rejoined the ring in the meantime, the controllers ignore
-// the removal message, so the calls fail.
+// RemovalDelivered is called when the message that removes a node has been delivered to the
+// controllers. It continues each pending API call to remove that node, in one of three ways:
+//
+//   - If the node has rejoined the ring in the meantime, the controllers ignore the message, so the call fails.
+//   - If the local CIB had no entry for the node, the call succeeds immediately.
+//   - Otherwise, the method starts to delete the node's CIB entry.
 func (b *Book) RemovalDelivered(node string) {
 	for _, t := range slices.Sorted(maps.Keys(b.removals)) {
 		r := b.removals[t]

@@ -67,8 +67,9 @@ type Config struct {
 	// Vouch tells the executor whether the node may keep running if it loses its SBD disks. It returns the
 	// name of the program that watches those disks.
 	Vouch func(context.Context, lrmd.Standing) (string, error)
-	// KeepLease saves the watchdog lease, so that a restarted controller can keep feeding the watchdog until the
-	// lease expires. KeepLease may be nil.
+	// KeepLease saves the watchdog lease, which is the period during which this node is
+	// allowed to feed its watchdog. If the controller restarts, it can then keep feeding the
+	// watchdog until the saved lease expires. KeepLease may be nil.
 	KeepLease func(step.Lease)
 	// Feed feeds the watchdog and returns the watchdog's name. A timeout of 0 disarms the
 	// watchdog.
@@ -98,8 +99,8 @@ type Engine struct {
 	cancel context.CancelCauseFunc
 	wg     sync.WaitGroup
 	done   chan struct{}
-	// The flushed channel is closed once all CIB writes queued before the LeaveGroup
-	// action are done.
+	// The flushed channel signals that the controller can leave the process group. It is
+	// closed once all CIB writes that were queued before the LeaveGroup action are done.
 	flushed chan struct{}
 
 	// The queues and state of the workers.

@@ -37,9 +37,10 @@ func (l *Lazy) Health(ctx context.Context) error {
 	return nil
 }
 
-// As returns a controller that checks access for the given user. If there is no engine yet, As returns a placeholder
-// that always reports that the controller is starting. The placeholder has no access checks, so it must not forward
-// calls to an engine that is set later.
+// As returns a controller that checks access for the given user. If there is no engine yet, As
+// returns a placeholder that always reports that the controller is starting. The placeholder
+// keeps doing so after an engine has been set, because forwarding calls to the engine would
+// bypass the access checks.
 func (l *Lazy) As(u acl.User) crmd.Controller {
 	if e := l.e.Load(); e != nil {
 		return e.As(u)

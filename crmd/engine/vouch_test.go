@@ -16,10 +16,10 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// This test checks the deadline for delivering a report to the SBD watcher. The deadline must be measured from the
-// moment when the controller decided on the report, even if the report is sent later. A report tells the watcher
-// whether the node may keep running without its SBD disks. A report that arrived too late could prevent a
-// necessary reset of the node.
+// This test checks the deadline of a report from the controller to the SBD watcher. The report
+// tells the watcher whether the node may keep running without its SBD disks, so an outdated
+// report could prevent a necessary reset. The deadline must therefore count from when the
+// controller made its decision, not from when the report is sent.
 func TestDeadlineOfReportToSBDWatcher(t *testing.T) {
 	for age, want := range map[time.Duration]time.Duration{0: feedLimit, feedLimit / 4: feedLimit * 3 / 4, 2 * feedLimit: 0} {
 		synctest.Test(t, func(t *testing.T) {

@@ -32,9 +32,10 @@ func (e *Engine) feed(x step.Feed) {
 	ctx, cancel := context.WithTimeout(e.ctx, left)
 	defer cancel()
 	if x.IfQuorate {
-		// Treat the node as having no quorum while its messaging daemon has not formed a ring yet. A valid
-		// watchdog lease makes no difference here. The DC might run an older release, and older releases do not
-		// wait for a lease to expire.
+		// Do not feed the watchdog unless the messaging daemon confirms quorum. A daemon that
+		// has not formed a ring yet counts as having no quorum, even if this node's watchdog
+		// lease is still valid. The lease is not enough because the DC might run an older
+		// release, which does not wait for leases to expire.
 		if st, err := e.cfg.Bus.Status(ctx); err != nil || !st.View.Quorate {
 			e.cfg.Log.Error("not feeding the watchdog because this node may be running resources without quorum",
 				"resets_within", x.Timeout)

@@ -28,10 +28,10 @@ type executorConn struct {
 	lrmd.Executor
 	ctx context.Context //nolint:containedctx // ends when the remote node is detached
 	end context.CancelFunc
-	// The field turn is a channel that serves as a lock. The engine holds the lock while it fetches a snapshot
-	// from the executor and passes the snapshot to the state machine. Without the lock, the answer to a request
-	// could overtake an older snapshot. The state machine would then receive a snapshot in which the answered
-	// request has not taken effect.
+	// The turn channel is a lock that keeps the executor's snapshots and replies in order. The
+	// engine holds the lock from when it requests a snapshot until it has passed the snapshot
+	// to the state machine. Without the lock, the state machine could receive the reply to a
+	// request first, and then an older snapshot that does not reflect the request.
 	turn chan struct{}
 }
 
@@ -83,8 +83,9 @@ func (e *Engine) forget(m *executorConn, x step.ForgetRsc) {
 	e.post(step.Cancelled{Token: x.Token, Known: true, Err: err})
 }
 
-// inform sends a request whose answer the state machine does not need. It only logs a failure, because an executor of an
-// older release rejects such requests.
+// inform sends the executor a request whose answer the state machine does not need. If the
+// request fails, inform merely logs the error. Failures are expected, because executors of
+// older releases reject these requests.
 func (e *Engine) inform(m *executorConn, subject string, send func() error) {
 	if err := e.withRetries(m, send); err != nil {
 		e.cfg.Log.Info("cannot inform an executor", "about", subject, "error", err)

@@ -12,8 +12,9 @@ import (
 	"github.com/quorate/quorate/internal/clock"
 )
 
-// This test checks that a device that provides unfencing runs "off" when it is asked for a "reboot". A reboot ends
-// with "on", which would restore the disk access of a node that is still running.
+// This test checks that "reboot" is replaced with "off" on a fence device that provides
+// unfencing. Such a device only revokes disk access and leaves the node running. A reboot ends
+// with "on", which would give the running node its disk access back.
 func TestStorageFencingUsesOffInsteadOfReboot(t *testing.T) {
 	for name, c := range map[string]struct {
 		provides, automatic bool

@@ -133,9 +133,10 @@ func (f *Fencer) prepare(ctx context.Context, d fencing.Device, action, target s
 		}
 	}
 	if action == "on" && info.OnAutomatic && !info.OnTarget && !d.Unfences {
-		// Refuse this "on", because it might be the last step of a reboot and would then unfence the target by
-		// accident. The agent's metadata says that the agent provides unfencing. However, the controller has not
-		// read that metadata yet, so the controller treats the device as a power switch.
+		// Refuse this "on", because it could unfence the target by accident. According to its
+		// metadata, the agent provides unfencing. The controller has not read that metadata
+		// yet, and assumes that the device is a power switch. The controller might therefore
+		// have sent this "on" as the last step of a reboot.
 		return nil, fmt.Errorf("device %s: refusing to unfence %s before the controller has read the metadata of %s; "+
 			"set the meta-attribute provides=unfencing on the device", d.ID, target, d.Agent)
 	}
@@ -212,9 +213,9 @@ func (f *Fencer) checkTarget(ctx context.Context, j *job) error {
 	return nil
 }
 
-// checkStatus asks the device for the target's state. A device that knows the state can
-// fence the target. A device without a status action is assumed to be able to fence the
-// target.
+// checkStatus uses the status action to find out whether the device can fence the target. If
+// the device can report the target's state, whether on or off, it can also fence the target.
+// If the device has no status action, checkStatus assumes that it can fence the target.
 func (f *Fencer) checkStatus(ctx context.Context, j *job) error {
 	if !j.info.Supports("status") {
 		return nil
@@ -240,10 +241,10 @@ func (f *Fencer) queryTimeout(j *job, action string) time.Duration {
 	return min(j.device.Options.Timeout(action, AskTimeout), (j.deadline-f.Clock.Now())/2)
 }
 
-// listHosts returns the nodes that a device can fence. If a recently cached list contains the
-// target, it returns that list. Otherwise it asks the device, and falls back on an older cached
-// list if the query fails. It returns an error if it remains unknown whether the device can fence
-// the target.
+// listHosts returns the nodes that a device can fence. If the cached list is recent and
+// contains the target, listHosts returns the cached list. Otherwise it asks the device. If
+// that query fails, an expired cached list is still used, provided that it contains the
+// target. Without such a list, listHosts returns an error.
 func (f *Fencer) listHosts(ctx context.Context, j *job) (hosts []string, err error) {
 	last, known := f.lastList(j.device)
 	wasListed := known && j.device.Options.InDynamic(j.call.Target, last.hosts)

@@ -12,11 +12,11 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// This test checks that the annotations of an operation record are ignored after an older release has updated the
-// record. Annotations are extra XML attributes that older releases do not know. When an older release records a
-// new operation, the annotations of the previous operation therefore remain in the record. If the scheduler
-// trusted those stale annotations, it would conclude that the parameters had changed, and would restart the
-// instance again and again.
+// This test checks that the scheduler ignores stale annotations in an operation record.
+// Annotations are extra XML attributes that older releases do not know. When an older release
+// writes a new operation into the record, it leaves the annotations of the previous operation
+// in place. If the scheduler trusted those annotations, it would conclude that the parameters
+// had changed, and would restart the instance again and again.
 func TestStaleAnnotationsAreIgnored(t *testing.T) {
 	n := NewNode("1", "node1")
 	result := func(call int, action string) lrmd.Result {

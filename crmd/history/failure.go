@@ -18,12 +18,13 @@ import (
 
 func (r *Resource) failureID() string { return r.ID + "_last_failure_0" }
 
-// displacedBy preserves a monitor failure that the given record is about to overwrite. It returns the extra record to
-// write, if any.
+// displacedBy preserves a monitor failure that the given record is about to overwrite. It
+// returns the extra record to write, if any.
 //
-// A resource has only one last_failure record, so a new failure can overwrite the failure of another monitor. If
-// that monitor is still failing, its failure is copied to the monitor's regular record. Without the copy, the
-// scheduler might never see the failure, because the executor does not report the same result twice.
+// A resource has only one last_failure record, so a new failure can overwrite the failure of
+// another monitor. If that monitor is still failing, displacedBy copies the old failure to the
+// monitor's own record, such as RSC_monitor_10000. The executor does not report the same
+// result twice, so without the copy the scheduler might never see the failure.
 func (r *Resource) displacedBy(record *etree.Element) []*etree.Element {
 	key := document.Get(r.Records[r.failureID()], "operation_key")
 	if document.ID(record) != r.failureID() || document.Get(record, "operation_key") == key {
@@ -98,12 +99,13 @@ func isSuccess(record *etree.Element) bool {
 	return document.Get(record, "op-status") == "0" && document.Get(record, "rc-code") == strconv.Itoa(status.TargetRC(record))
 }
 
-// EndMonitor records that a recurring operation was canceled or replaced. The argument is the operation key. Call
-// the method before the operation's regular record is deleted or overwritten.
+// EndMonitor records that the recurring operation with the given operation key was canceled or
+// replaced. Call it before deleting or overwriting the operation's own record, such as
+// RSC_monitor_10000.
 //
-// If the last_failure record belongs to that operation, the method marks the record as canceled and returns the
-// record. However, it leaves the record unchanged if a one-shot operation has completed after the failure. The
-// method returns nil if it has marked no record, or if r is nil.
+// EndMonitor marks the last_failure record as canceled if the failure came from this operation
+// and no one-shot operation has completed since. It returns the marked record. It returns nil
+// if it has marked no record, or if r is nil.
 func (r *Resource) EndMonitor(key string) *etree.Element {
 	if r == nil {
 		return nil
@@ -116,10 +118,12 @@ func (r *Resource) EndMonitor(key string) *etree.Element {
 	return failure
 }
 
-// DropClearedFailures removes failures from the history if they have already been cleared from the CIB. It
-// considers only failures of one-shot operations. The method is needed because [Node.Restore] rebuilds the history
-// from the executor, and the executor still has the last result of each action. A failure counts as cleared if the
-// given node_state element lacks the failure but contains a later operation of the same resource.
+// DropClearedFailures removes the failures that [Node.Restore] has brought back although they
+// had been cleared from the CIB. Restore brings them back because it rebuilds the history from
+// the executor, which still has the last result of each action.
+//
+// A failure counts as cleared if the given node_state element lacks the failure but contains a
+// later operation of the same resource. Only failures of one-shot operations are removed.
 func (n *Node) DropClearedFailures(state *etree.Element) {
 	recorded := n.recorded(state)
 	for _, r := range n.resources {
@@ -157,8 +161,10 @@ func changesState(action string) bool {
 	return slices.Contains([]string{"start", "stop", "promote", "demote", "migrate_to", "migrate_from"}, action)
 }
 
-// remember keeps a result in the field latest if it helps to describe the resource's present state. A reload does not
-// show the resource's role, so its result is kept together with the last result that does.
+// remember updates r.latest with a new result. A result that shows the resource's state
+// replaces the previous contents. The result of a reload does not show whether the resource is
+// promoted, so it is stored in addition to the last result that shows the state. All other
+// results are ignored.
 func (r *Resource) remember(res lrmd.Result) {
 	switch {
 	case res.Op.ShowsState():
@@ -168,7 +174,9 @@ func (r *Resource) remember(res lrmd.Result) {
 	}
 }
 
-// isUnrecoveredFailure reports whether one of a resource's latest results needs a recovery that a probe may not cause.
+// isUnrecoveredFailure reports whether a result from r.latest is a failed reload, or a failed
+// attempt to change the resource's role or node. Such a failure needs recovery, even if a
+// later probe finds nothing wrong.
 func isUnrecoveredFailure(res lrmd.Result) bool {
 	return (changesState(res.Op.Action) || res.Op.IsReload()) && Failed(res, 0)
 }
@@ -184,14 +192,16 @@ func (r *Resource) FailedAction() string {
 	return action
 }
 
-// UnrecoveredFailures returns the results of failed operations that the executor lost when it restarted. A failure
-// is included only if it is the latest result of its resource. Probing the resource again would not make up for
-// the lost result. The failed operation might have left something behind that a probe does not detect. A failed
-// reload is preceded by the last result that shows the resource's role.
+// UnrecoveredFailures returns the failed results that a restarted executor has lost and that
+// still need recovery, because the failure is the latest result of its resource. The caller
+// must keep these results. A new probe cannot replace them, because the failed operation might
+// have left something behind that a probe does not detect. For a failed reload, the list has
+// two entries: the last result that shows the resource's role, and then the reload's result.
 //
-// The method considers only the resources in [lrmd.Snapshot.Strays], which the executor still lists as possibly
-// active. If that list has an entry, the executor's journal must have survived the restart. Later operations
-// therefore get higher call IDs than the failed operation.
+// The method considers only the resources in [lrmd.Snapshot.Strays], which the executor still
+// lists as possibly active. The executor can list such a resource only if its journal survived
+// the restart. In that case the executor also continues its call IDs, so later operations get
+// higher call IDs than the returned results.
 func (n *Node) UnrecoveredFailures(snap lrmd.Snapshot) []lrmd.Result {
 	var failures []lrmd.Result
 	for _, id := range snap.Strays {

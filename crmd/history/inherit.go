@@ -25,12 +25,13 @@ func (r *Resource) ContinueAfter(recorded *etree.Element) {
 	}
 }
 
-// annotate adds information for the scheduler to new records, such as the sequence number.
-// Call it before the new records replace the old ones.
+// annotate adds information for the scheduler, such as the sequence number, to the new records
+// for the result res. Call it before the new records replace the old ones.
 //
-// The argument "erased" is normally nil. If the resource's history was erased and res is the first result after
-// the erasure, that argument holds the old history. The argument wasPromoted is the value that
-// [lrmd.Instance.Promoted] had before res arrived. Erasing the history does not change that value.
+// If res is the first result after the resource's history was erased, the argument "erased"
+// holds the old history. Otherwise it is nil. The argument wasPromoted is the value that
+// [lrmd.Instance.Promoted] had before res arrived. That value survives an erasure of the
+// history.
 func (r *Resource) annotate(res lrmd.Result, records []*etree.Element, erased *Resource, wasPromoted bool) {
 	sequence := r.sequenceFloor
 	for _, e := range r.Records { // any order: only the maximum matters
@@ -61,12 +62,14 @@ func (r *Resource) annotate(res lrmd.Result, records []*etree.Element, erased *R
 	}
 }
 
-// outdatesProbe reports whether the record of a probe must keep the parameter digests from the resource's start
-// operation. The argument is the probe's result, and the receiver is the resource's erased history, or nil.
+// outdatesProbe reports whether the record of a probe must carry the parameter digests of the
+// earlier start operation. The argument is the probe's result. The receiver is the history
+// that the resource had before a refresh erased it, and may be nil.
 //
-// The digests must be kept if the probe found the service running, but the service might have been started with
-// different parameters. This rule applies only if the cluster was managing the resource, because an administrator
-// could have restarted an unmanaged service with the new parameters.
+// The start's digests are needed if the probe found the service running and the service might
+// have been started with different parameters. The scheduler would otherwise miss the
+// parameter change. This rule does not apply to an unmanaged resource, because an
+// administrator could have restarted it with the new parameters.
 func (r *Resource) outdatesProbe(res lrmd.Result) bool {
 	isProbe := res.Op.Action == "monitor" && res.Op.Interval == 0
 	if r == nil || !r.managed || !isProbe || !res.ShowsActive() {
@@ -99,10 +102,11 @@ func sequenceOf(record *etree.Element) int {
 	return n
 }
 
-// staysPromoted reports whether the record for the result res must be marked with the promoted role. The mark is
-// needed if the instance might be promoted and the result itself does not show the role. The new record replaces
-// the previous record, so the role would be lost without the mark. The argument wasPromoted supplies the role if
-// the previous record does not show the role, for example because the history was erased.
+// staysPromoted reports whether the new record for the result res must be marked as promoted.
+// The new record replaces the previous record. If the instance might be promoted and res does
+// not show the role, the mark is the only way to preserve the role. The argument wasPromoted
+// says whether the instance was promoted before res. It is needed when the previous record
+// does not show the role, for example because the history was erased.
 func staysPromoted(res lrmd.Result, previous *etree.Element, wasPromoted bool) bool {
 	switch res.Op.Action {
 	case "start", "promote", "demote", "notify", "migrate_to", "migrate_from":

@@ -103,8 +103,9 @@ func (n *Node) InheritRole(id string, state *etree.Element) {
 	isListed := slices.ContainsFunc(activelist.Parse(document.Get(lrm, activelist.Attr)), func(e activelist.Entry) bool {
 		return e.ID == id && e.Role == activelist.Promoted
 	})
-	// The CIB's list of active resources can be outdated, because the list is not updated when a result arrives.
-	// Use the list only if the resource has no completed operation.
+	// Prefer the resource's last completed operation, and use the CIB's list of active
+	// resources only if there is no such operation. The list can be outdated, because it is
+	// not updated when a result arrives.
 	last := Last(document.ChildWith(document.Child(lrm, "lrm_resources"), "lrm_resource", "id", id))
 	if MayBePromoted(last) || isListed && (last == nil || IsPending(last)) {
 		n.instances[id] = lrmd.Instance{Resource: id, Promoted: true}
@@ -117,9 +118,10 @@ func (n *Node) copyInstance(r *Resource) {
 	r.Started, r.StartedBy = i.Params, i.Agent
 }
 
-// Forget deletes the operation history of a resource. If the last operation was a failed stop, the resource counts
-// as inactive after the call. The method does not delete the knowledge that an instance was promoted. If the next
-// probe or stop of such an instance fails, the instance counts as promoted.
+// Forget deletes the operation history of a resource. If the last operation was a failed stop,
+// the resource counts as inactive after the call. The node still remembers whether the
+// resource was promoted. If the next probe or stop fails and so does not show the role, a
+// formerly promoted resource still counts as promoted.
 func (n *Node) Forget(id string) {
 	if r := n.resources[id]; r != nil && r.Active() {
 		if last := r.Last(); document.Get(last, "operation") != "stop" || IsPending(last) && n.instances[id].Known() {
@@ -144,17 +146,20 @@ func (n *Node) SetManaged(id string, managed bool) {
 	}
 }
 
-// PrepareProbe returns the probe to submit to the executor. It adjusts the given probe if the resource's
-// configuration has changed after the service was started.
+// PrepareProbe returns the probe to submit to the executor. If the resource's configuration
+// has changed since the service was started, PrepareProbe adjusts the probe so that the old
+// agent or parameters are not lost. The adjustment depends on why the resource has no history.
 //
-// After a refresh, the probe is adjusted only if the cluster has managed the service continuously from its start.
-// If the agent has changed, the probe uses the old agent, and the probe's record then makes the scheduler restart
-// the service. If only the parameters have changed, the probe gets a flag that makes the executor keep the old
-// parameters for the later stop.
+// If a refresh erased the history, the probe is adjusted only if the cluster has managed the
+// service ever since it was started:
 //
-// The history can also be missing without a refresh, because the controller has restarted. It is then unknown
-// which parameters the service is running with. In that case, the probe gets a flag that gives preference to the
-// parameters that the executor has recorded; see [lrmd.Op.PreferringRecordedParams].
+//   - If the agent has changed, the probe uses the old agent. The scheduler then sees the old agent in the probe's
+//     record, and restarts the service.
+//   - If only the parameters have changed, the probe tells the executor to keep the old parameters for the later stop.
+//
+// If the history is missing because the controller has restarted, it is unknown which
+// parameters the service is using. The probe then tells the executor to prefer the parameters
+// that the executor has recorded; see [lrmd.Op.PreferringRecordedParams].
 func (n *Node) PrepareProbe(probe lrmd.Op) lrmd.Op {
 	erased, i := n.unconfirmed[probe.Resource], n.instances[probe.Resource]
 	switch {
@@ -169,8 +174,8 @@ func (n *Node) PrepareProbe(probe lrmd.Op) lrmd.Op {
 	return probe
 }
 
-// IsIdle reports whether the scheduler considers every resource stopped. Unlike [Resource.Active], it takes a failed stop
-// with on-fail=ignore for a success.
+// IsIdle reports whether the scheduler considers every resource stopped. Unlike
+// [Resource.Active], IsIdle treats a failed stop as successful if the stop has on-fail=ignore.
 func (n *Node) IsIdle() bool {
 	return !slices.ContainsFunc(n.Resources(), func(r *Resource) bool { return r.Active() && !n.hasIgnoredStop(r) })
 }
@@ -180,8 +185,9 @@ func (n *Node) hasIgnoredStop(r *Resource) bool {
 	return n.Policy != nil && document.Get(last, "operation") == "stop" && !IsPending(last) && n.Policy(r.ID, last) == status.OnFailIgnore
 }
 
-// hasUnrecoveredFault reports whether a resource has a failure that no later operation has recovered. It skips the failures of
-// monitors with on-fail=ignore, which are never recovered.
+// hasUnrecoveredFault reports whether a resource has failed and has not been recovered since.
+// Failures of monitors with on-fail=ignore do not count, because the cluster never attempts to
+// recover from them.
 func (n *Node) hasUnrecoveredFault(r *Resource) bool {
 	records := maps.Clone(r.Records)
 	if status.RecoveredAfter(r.lastRecord(), records[r.failureID()]) != "" {

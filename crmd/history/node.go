@@ -44,8 +44,9 @@ type Resource struct {
 	probeInconclusive bool
 	// The probed field is true once any result has shown whether the resource is active.
 	probed bool
-	// The field latest holds the last result that shows the resource's state, and then the result of the last reload
-	// that has followed it, if any. See [Node.UnrecoveredFailures].
+	// The field latest holds up to two results; see [Node.UnrecoveredFailures]. The first is
+	// the last result that shows the resource's state. The second is the result of the most
+	// recent reload after that, if there was one.
 	latest []lrmd.Result
 	// The managed field is set if the cluster was in control of the resource when its history was erased.
 	managed bool
@@ -88,8 +89,9 @@ func (r *Resource) Last() *etree.Element {
 func Last(rsc *etree.Element) *etree.Element { return status.LastOp(rsc) }
 
 // Runs reports whether a resource may be running, given the record of its last one-shot
-// operation. It returns false if there is no record, and true after an inconclusive probe. It also
-// returns true after a successful migrate_to, because an agent may do all of its work in migrate_from.
+// operation. It returns false if there is no record, and true after an inconclusive probe. It
+// also returns true after a successful migrate_to. The resource might still be on the source
+// node at that point, because some agents do all the work of a migration in migrate_from.
 func Runs(last *etree.Element) bool {
 	if last == nil {
 		return false
@@ -336,11 +338,11 @@ func (n *Node) Restore(snap lrmd.Snapshot, state *etree.Element) {
 	n.KeepMonitorFailures(state)
 }
 
-// restoreResult adds an operation result to the history. The argument "old" holds the records that are already in
-// the CIB. If one of those records describes the same execution, the method normally keeps that record and
-// discards the newly built record. The exception is an old record that lacks the promoted role or the start
-// parameters, as records from older releases do. If the new record has the missing information, the method keeps
-// the new record.
+// restoreResult adds an operation result to the history. The argument "old" holds the records
+// that are already in the CIB. If an old record describes the same execution, restoreResult
+// prefers it to the newly built record. However, the new record wins if it contains the
+// promoted role or the start parameters and the old record does not. Records from older
+// releases lack both.
 func (n *Node) restoreResult(res lrmd.Result, old map[string]*etree.Element) {
 	if res.Status == lrmd.StatusCancelled {
 		return

@@ -29,10 +29,12 @@ func (n *Node) keepWorseFailure(r *Resource, record *etree.Element) {
 	}
 }
 
-// outranks reports whether an existing monitor failure takes precedence over a new failure of a different monitor.
-// Two conditions must hold. First, the existing failure must still require a stop, a standby or a fencing. Unlike
-// the milder on-fail policies, these three policies stay in force even if the monitor succeeds again. Second, the
-// policy of the new failure must not be more severe than the policy of the existing failure.
+// outranks reports whether an existing monitor failure takes precedence over a new failure of
+// a different monitor. Both of these conditions must hold:
+//
+//   - The existing failure has the on-fail policy stop, standby or fence, and that policy still applies. Unlike the
+//     milder policies, these three stay in force even if the monitor succeeds again.
+//   - The on-fail policy of the existing failure is at least as severe as that of the new failure.
 func (n *Node) outranks(r *Resource, old, record *etree.Element) bool {
 	isOtherMonitor := status.HistoryInterval(old) > 0 && document.Get(old, "operation_key") != document.Get(record, "operation_key")
 	if last := r.Last(); n.Policy == nil || !isOtherMonitor || last != nil && follows(last, old) {

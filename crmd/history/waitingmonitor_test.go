@@ -11,8 +11,9 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// This test checks that a restored history has a record of every monitor that the executor repeats, even of one that has
-// not run yet. The scheduler cancels only the monitors that have a record.
+// This test checks that a restored history has a record for every recurring monitor in the
+// executor, including a monitor that has not run yet. Without a record, the scheduler could
+// not cancel the monitor.
 func TestRestoredHistoryShowsWaitingMonitor(t *testing.T) {
 	const dc = ":11111111-2222-3333-4444-555555555555"
 	agent := lrmd.Agent{Class: "ocf", Provider: "heartbeat", Type: "Dummy"}

@@ -96,8 +96,9 @@ func (l *Node) checkAccess() {
 	a.holdsStarts = isUrgent || a.isLost
 	a.inDoubt, a.isRepeatDue, a.isLost = false, false, false
 	if a.isDeferred = a.unfencing == nil && !l.anyActive(); a.isDeferred {
-		// No check is needed yet. No resource can start on this node until the CIB shows the node as unfenced,
-		// which takes an unfencing or a CIB merge.
+		// No check is needed yet, because the CIB does not show this node as unfenced, so no
+		// resource can start here. Defer the check until an unfencing or a CIB merge changes
+		// that.
 		return
 	}
 	a.round, a.joinAt = l.NextToken(), l.Now.Mono+maxJoinWait
@@ -194,9 +195,9 @@ func (l *Node) isShownUnfenced() bool {
 	return !slices.Contains([]string{"", "0"}, l.Seen.Attr(l.uuid, nodes.UnfencedAttr))
 }
 
-// joinAwaitsAccess reports whether this controller must delay its first join until the disk access check has
-// finished. Otherwise the DC could unfence the node while resources from an earlier controller are still running on
-// it.
+// joinAwaitsAccess reports whether this controller must delay its first join until the disk
+// access check has finished. Without the delay, the DC could unfence the node while resources
+// that an earlier controller started are still running there.
 func (l *Node) joinAwaitsAccess() bool {
 	a := &l.access
 	return !a.hasJoined && a.awaited > 0 && l.Now.Mono < a.joinAt && (l.hasStrays() || !l.isShownUnfenced())

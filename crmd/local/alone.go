@@ -46,9 +46,10 @@ func (l *Node) onMessagingTimeout() {
 	l.stopAll()
 }
 
-// GroupJoined returns the node to normal operation if the node was stopping its resources without a DC. The method
-// has this effect only once the controller is back in the process group and has a view of the ring. The node
-// continues to stop its resources if it is shutting down, has been fenced, or has an unusable CIB daemon.
+// GroupJoined returns the node to normal operation if the node was stopping its resources
+// without a DC. For this, the controller must be back in the process group and must know the
+// ring's membership. The node continues to stop its resources if it is shutting down, has been
+// fenced, or has an unusable CIB daemon.
 func (l *Node) GroupJoined() {
 	if len(l.shutdown) == 0 && !l.fenced && !l.withdrawing && l.isConnected() {
 		l.alone = false

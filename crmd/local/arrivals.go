@@ -16,11 +16,11 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// If live migration is enabled, a node can never be sure that it runs no resources. A migration can bring a
-// resource to the node before the node has run any action, and the node's CIB might be too old to show the
-// migration. Even a node that seems idle must therefore let its watchdog reset the machine whenever a node with
-// running resources would. The reset is needed because the other nodes consider the node fenced once they have
-// waited for the watchdog's timeout.
+// If live migration is enabled, a node can never be sure that it runs no resources. Another
+// node can migrate a resource here before this node has run any action, and this node's CIB
+// might be too old to show the migration. A node that seems idle must therefore treat its
+// watchdog as if it had running resources. Otherwise the node might survive while the other
+// nodes, having waited for the watchdog's timeout, consider it fenced.
 
 // noteMigratableResources sets the resourcesMigrate flag if any resource has allow-migrate enabled. The flag is
 // never cleared, because a resource can still arrive after allow-migrate was removed. A migration might already be
@@ -51,9 +51,10 @@ func (l *Node) noteMigrationOrder(m *wire.Invoke) {
 	}
 }
 
-// expectArrival lists a resource as possibly active on the target of its migration. If the migration is interrupted,
-// the scheduler then probes the target even if probes are turned off. A remote node's executor is told too, because its
-// record outlasts the status section.
+// expectArrival lists a resource as possibly active on the target of its migration. If the
+// migration is interrupted, the scheduler then probes the target even if probes are turned
+// off. If the target is a remote node, expectArrival also informs that node's executor, which
+// keeps the information even if the CIB's status section is lost.
 func (l *machine) expectArrival(migrateTo *graph.Action) {
 	if migrateTo.Primitive == nil {
 		return
@@ -68,16 +69,18 @@ func (l *machine) expectArrival(migrateTo *graph.Action) {
 	}
 }
 
-// mayMissArrival reports whether a resource could migrate to this node unnoticed while the other nodes rely on this
+// mayMissArrival reports whether this node must assume that it runs resources, because one
+// could have migrated here unnoticed. This matters only while the other nodes rely on this
 // node's watchdog.
 func (l *Node) mayMissArrival() bool {
 	return l.watchdog.resourcesMigrate && (l.wantedTimeout() > 0 || l.watchdog.armed > 0) && !l.isQuorumDown()
 }
 
-// isQuorumDown reports whether quorum is lost only because all absent nodes have shut down or been fenced. In that
-// case there is no other partition that expects this node's watchdog to fire. Without this check, stopping a
-// cluster one node at a time would reset the nodes that are stopped last. The check ignores an absent node that is
-// not in the nodelist, unless that node is known to have joined the cluster.
+// isQuorumDown reports whether quorum is lost only because nodes have shut down or been
+// fenced. In that case there is no other partition that expects this node's watchdog to fire.
+// Without this check, stopping a cluster one node at a time would reset the nodes that are
+// stopped last. An absent node is taken into account only if it is in the nodelist or is known
+// to have joined the cluster.
 func (l *Node) isQuorumDown() bool {
 	counts := func(n *peer.Node) bool { return n.Configured || l.hasJoined(n) }
 	return l.isConnected() && !l.Quorum.Quorate && !slices.ContainsFunc(l.possibleRivals(), counts)

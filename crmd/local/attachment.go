@@ -17,8 +17,9 @@ import (
 // down or hung. Such a write could erase or replace the history that the new host has written, and the resources
 // on the remote node would then be started a second time.
 
-// attachmentAttr is the node_state attribute that holds the ID of the connection that last recorded the remote node as
-// connected. Nodes of older releases leave it unchanged.
+// attachmentAttr is an attribute of a remote node's node_state element. Whenever a cluster
+// node records the remote node as connected, it stores the ID of its connection in this
+// attribute. Cluster nodes of older releases leave the attribute unchanged.
 const attachmentAttr = "attachment"
 
 // newAttachmentID returns a value for [attachmentAttr]. All values of one controller process have the same prefix.

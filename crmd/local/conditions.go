@@ -11,8 +11,9 @@ import (
 	"github.com/quorate/quorate/crmd/wire"
 )
 
-// whyUnneeded returns why a fence device must no longer be run, or "" if it still has to run. Either the cause of the
-// fencing has ended, or this partition has lost the right to fence the target.
+// whyUnneeded returns a reason to cancel the run of a fence device, or "" if the device still
+// has to run. There are two possible reasons: the cause of the fencing has ended, or this
+// partition has lost the right to fence the target.
 func (l *Node) whyUnneeded(run *wire.FenceRun) string {
 	return cmp.Or(l.whyCauseEnded(run), l.whyOutOfReach(run))
 }
@@ -32,10 +33,11 @@ func (l *Node) whyCauseEnded(run *wire.FenceRun) string {
 	return ""
 }
 
-// whyTargetEscaped returns a reason to cancel the run of a power device if the target has rebooted and rejoined
-// after the order arrived. Otherwise it returns "". The check covers the second and later devices of a fencing
-// level, whose orders carry no boot ID. The DC recalls such an order too, but a new DC might not know of the
-// order.
+// whyTargetEscaped returns a reason not to run a power fence device if the target has rebooted
+// and rejoined since the fencing order arrived. Otherwise it returns "". This check is for the
+// second and later devices of a fencing level. Their orders carry no boot ID, so the usual
+// check for a reboot does not cover them. The DC normally cancels such an order itself, but a
+// newly elected DC might not know of the order.
 func (l *Node) whyTargetEscaped(d delayedRun) string {
 	run, anywhere := &d.action.Run, func(string) bool { return true }
 	if run.BootID != "" || run.Action == "on" || d.action.Device.Unfences || l.Fences.ClientAsks(run.Target, anywhere) {
@@ -57,10 +59,11 @@ func (l *Node) mayHaveReturned(run *wire.FenceRun) bool {
 	return run.Action != "on" && n != nil && l.Record(n).Is(nodes.Member) && !l.Record(n).Working()
 }
 
-// whyOutOfReach returns the reason why this partition is not allowed to fence the target, or "" if the fence
-// device may run. There are two exceptions to the usual restrictions. First, a fencing level that has begun may
-// always be completed. Second, a fencing may run if a client in this partition has requested it. The second
-// exception does not apply to an order that was sent before two partitions merged.
+// whyOutOfReach returns the reason why this partition is not allowed to fence the target, or
+// "" if the fence device may run. The device may always run in these cases:
+//
+//   - It continues a fencing level that has already begun.
+//   - A client in this partition has requested the fencing, and no partitions have merged since the order was sent.
 func (l *Node) whyOutOfReach(run *wire.FenceRun) string {
 	isHere := func(name string) bool {
 		n := l.Peers.ByName(name)

@@ -48,7 +48,8 @@ func (l *Node) beginShutdown(first bool) {
 	case l.mayLeaveBeforeFirstPlan():
 		l.shutDownAlone()
 	case l.Member == (messaging.MemberID{}):
-		// The controller may be joining the group. If it exited now, the other nodes would consider it lost.
+		// Wait, because the controller might be in the middle of joining the process group. If
+		// it exited now, the other nodes would consider it lost.
 	case first:
 		l.requestShutdown()
 	}

@@ -9,15 +9,17 @@ import (
 	"github.com/quorate/quorate/crmd/history"
 )
 
-// The DC learns the result of an operation from the CIB. If its CIB daemon is down, a refresh or a restart of the
-// executor can erase the result before the DC has seen it. The DC would then record a timeout, and if the operation
-// was a stop, this node would be fenced. The node therefore tells the DC about each result that it erases. A DC that
-// has already seen the result ignores the notice.
+// The DC learns the result of an operation from the CIB. While the DC's CIB daemon is down,
+// the DC can miss a result, because a refresh or a restart of the executor can erase the
+// result in the meantime. The DC would then record a timeout, and if the operation was a stop,
+// this node would be fenced. This node therefore sends the DC a notice for each result that it
+// erases. A DC that has already seen the result ignores the notice.
 
-// noteErasure records that the history r, which may be nil, is about to be erased.
+// noteErasure records that the history r is about to be erased, so that the DC gets a notice
+// for the last result. r may be nil.
 //
-// A migrate_to is left out. A recorded timeout is useful in that case, because it makes the scheduler check the
-// migration's target node.
+// No notice is sent for a migrate_to. It is better for the DC to record a timeout in that
+// case, because the timeout makes the scheduler check the migration's target node.
 func (l *machine) noteErasure(r *history.Resource) {
 	if r == nil {
 		return
@@ -29,9 +31,10 @@ func (l *machine) noteErasure(r *history.Resource) {
 	}
 }
 
-// withErasureNotices wraps the callback, which may be nil, of a CIB write that replaces the histories of the given
-// resources. The wrapper sends the notices for those resources. They carry the version of the write, so that the DC's
-// next plan does not rely on the old histories.
+// withErasureNotices returns the callback for a CIB write that replaces the histories of the
+// given resources. The callback tells the DC which of their results were erased, and then
+// calls "then" if it is not nil. Each notice carries the CIB version of the write, so that the
+// DC's next plan does not rely on the old histories.
 func (l *machine) withErasureNotices(then func(cib.Version, error), resources ...string) func(cib.Version, error) {
 	var keys []string
 	for _, rsc := range resources {

@@ -86,8 +86,9 @@ func (m method) promiseAttr() string { return string(m) + "-promise" }
 // storedPromise returns the value of this node's promise in the CIB, or "" if there is none.
 func (l *Node) storedPromise(m method) string { return l.nodeAttribute(m.promiseAttr(), l.uuid) }
 
-// inheritedPromise returns the stored promise, unless this controller has completed a retraction. The CIB may show the
-// promise for a moment after that.
+// inheritedPromise returns this node's promise to fence itself by method m, as stored in the
+// CIB. If this controller has already retracted the promise, inheritedPromise returns
+// recordRetracted instead, because the CIB can briefly still show the old value.
 func (l *Node) inheritedPromise(m method) string {
 	if l.records.hasRetracted[m] {
 		return recordRetracted
@@ -146,14 +147,14 @@ func (l *Node) evidence(m method, uuid string) string {
 	return cmp.Or(l.storedRecord(m, uuid), l.reportedRecord(m, uuid))
 }
 
-// checkSelfFencing returns an error unless there is evidence that node n resets itself by method m. The usual
-// evidence is the node's self-fencing record. The record is not trusted if the node_state element contradicts it,
-// because the record might come from an old backup.
+// checkSelfFencing returns an error unless there is evidence that node n resets itself by
+// method m. The usual evidence is the node's self-fencing record. The record can still be set
+// although the node no longer resets itself, so it is not trusted in these cases:
 //
-// There are two more cases in which the record is not trusted, because the record might still be set although the
-// node no longer resets itself. In the first case, the node has shut down cleanly without stopping its resources.
-// In the second case, the node has been absent ever since the cluster started, and the cluster was in maintenance
-// mode for part of that time.
+//   - The node_state element contradicts the record. The record might come from an old backup.
+//   - The node has shut down cleanly without stopping its resources.
+//   - The node has been absent ever since the cluster started, and the cluster was in maintenance mode for part of
+//     that time.
 func (l *Node) checkSelfFencing(m method, n *peer.Node) error {
 	if m == byWatchdog && !n.Configured && n.ID != l.Cfg.Self {
 		// A node that was removed from the nodelist may still compute its quorum from the old nodelist, and so may
@@ -212,8 +213,9 @@ func (l *Node) hasDetached(n *peer.Node) bool {
 	return r.Is(nodes.Detached) || r.Is(nodes.Unknown, nodes.Pending) && document.Get(l.NodeState(n.UUID()), "expected") == "down"
 }
 
-// wasFenced reports whether a node was fenced and has not joined since. It consults the CIB if the node's controller
-// left before the local controller started.
+// wasFenced reports whether node p was fenced and has not joined since. If p left before the
+// local controller started, the local controller cannot have seen the fencing, so wasFenced
+// consults the CIB.
 func (l *Node) wasFenced(p *peer.Node) bool {
 	r := l.Record(p)
 	return r.WasFenced() || !l.Nodes.Get(l.uuid).SawLeave(r) && l.ShowsFenced(p)

@@ -18,13 +18,14 @@ import (
 // This file handles the controller's abnormal exits: after its node was fenced, and after a
 // shutdown that cannot be completed.
 
-// exitAfterFencing ends the controller on a node that has survived its own fencing and has stopped its resources.
-// Normally the controller leaves cleanly, and the other nodes start those resources. If unmanaged resources are still
-// active, it exits without leaving the process group, so that the node counts as lost.
+// exitAfterFencing ends the controller on a node that has survived its own fencing and has
+// stopped its resources. Normally the controller leaves cleanly, and the other nodes start
+// those resources. If unmanaged resources are still active, the controller exits without
+// leaving the process group, so that the node counts as lost.
 //
-// If this node is the target of a live migration, it resets itself instead of exiting. Otherwise the resource could
-// arrive after the exit. The next controller would not know that the resource is running, and would let the cluster
-// unfence the node.
+// If this node is the target of a live migration, the node resets itself instead. If the
+// controller merely exited, the resource could still arrive afterward. The next controller
+// would not know that the resource is running, and would let the cluster unfence the node.
 func (l *Node) exitAfterFencing() {
 	if l.awaitsMigration() {
 		l.resetAfterFencing("a live migration may still bring a resource to this node")

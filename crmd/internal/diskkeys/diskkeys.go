@@ -40,10 +40,11 @@ const (
 	// unknown is recorded in place of a node's key if an unfencing with a new key has begun and has not succeeded
 	// yet.
 	unknown Key = "unknown"
-	// unknownPosition is recorded in place of a node's key if the node was unfenced after its position in the
-	// nodelist had changed. Such an unfencing might not have registered the node's new key. The new key previously
-	// belonged to another node, and fence_scsi silently skips the registration of a key that already holds the
-	// reservation.
+	// unknownPosition is recorded in place of a node's key if the node was unfenced after it
+	// had moved to another position in the nodelist. The key is derived from the position, so
+	// the node's new key used to belong to another node. If that key already holds the disk
+	// reservation, fence_scsi silently skips the registration. It is therefore unknown whether
+	// the unfencing registered the new key.
 	unknownPosition = positionPrefix + unknown
 )
 
@@ -143,9 +144,9 @@ func (r Record) Complete(u Use, configured []Use) {
 	}
 }
 
-// NeedsUnfencing reports whether the node must be unfenced again in order to replace an outdated key. A registered
-// key is outdated if none of the configured devices would revoke that key in a fencing. The method returns true
-// only if an unfencing would actually replace the key.
+// NeedsUnfencing reports whether the node has registered an outdated key that another
+// unfencing would replace. A key is outdated if no configured device would revoke it when
+// fencing the node.
 func (r Record) NeedsUnfencing(configured []Use) bool {
 	for _, u := range configured {
 		for _, disk := range u.Disks {

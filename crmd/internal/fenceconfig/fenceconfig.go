@@ -32,10 +32,11 @@ type Tracker struct {
 	announced map[messaging.MemberID]cib.Version
 }
 
-// Observe records the local CIB, and reports whether the caller has to announce the CIB's version. An announcement
-// is needed if the fencing configuration has changed. It is also needed if the CIB's version has dropped below the
-// version that was last announced. The other controllers would otherwise wait for a version that has been
-// discarded.
+// Observe records the local CIB, and reports whether the caller has to announce the CIB's
+// version to the other controllers. An announcement is needed if the fencing configuration has
+// changed. It is also needed if the CIB has gone back to a version below the last announced
+// one. Without a new announcement, the other controllers would keep waiting for the discarded
+// version.
 func (t *Tracker) Observe(root *etree.Element, version cib.Version) bool {
 	version.NumUpdates = 0
 	maps.DeleteFunc(t.announced, func(_ messaging.MemberID, v cib.Version) bool { return v.Compare(version) <= 0 })
@@ -105,8 +106,12 @@ func digestOf(root *etree.Element) string {
 	return string(hash.Sum(nil))
 }
 
-// fencingElements returns the resources and templates that contain a fence device, the fencing levels, and the resource
-// defaults, which can disable a device. It returns nil if there are no devices.
+// fencingElements returns the CIB elements that affect fencing, or nil if there are no fence
+// devices. The elements are:
+//
+//   - the resources and templates that contain a fence device
+//   - the fencing levels
+//   - the resource defaults, because a default can disable a device
 func fencingElements(root *etree.Element) []*etree.Element {
 	resources := document.Section(root, "resources")
 	templates := map[string]bool{}

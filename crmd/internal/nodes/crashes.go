@@ -90,16 +90,19 @@ func (r *Record) NoteOperations(summary string) (changed bool) {
 	return changed
 }
 
-// CheckCrashLoop updates whether the node is in a crash loop or is being evacuated. It returns the time at which it
-// must be called again. Call it also whenever the node's controller dies or sends an [Introduction].
+// CheckCrashLoop updates whether the node is in a crash loop or is being evacuated. It returns
+// the time at which it must be called again. Call it also whenever the node's controller dies
+// or sends an [Introduction].
 //
-// A crash loop begins in two cases. In the first case, the controller has died at least twice without completing a
-// join in between, and the grace period has expired. In the second case, the controller has died crashLimit times
-// within crashWindow.
+// A crash loop begins in either of these cases:
 //
-// If fencing is disabled, the second case begins an evacuation instead, and the crash loop begins only when the
-// evacuation stops making progress. However, no evacuation begins if the latest controller process ran for longer
-// than the grace period. The DC then has enough time to manage the node between the crashes.
+//   - The controller has died at least twice without completing a join in between, and the grace period has expired.
+//   - The controller has died crashLimit times within crashWindow.
+//
+// If fencing is disabled, the second case is handled differently. The DC first evacuates the
+// node, that is, moves all resources away. The crash loop begins only if the evacuation stops
+// making progress. The evacuation is skipped if the last controller ran for longer than the
+// grace period, because the DC then has enough time to manage the node between crashes.
 func (r *Record) CheckCrashLoop(now, grace time.Duration, fencing bool) (next Mark) {
 	c := &r.crashes
 	switch {

@@ -33,13 +33,15 @@ type Report struct {
 	// machine was not reset. With such a result, the fencing can be confirmed while the node stays in the ring,
 	// provided that the node has no controller.
 	ProvesIdle bool
-	// CoversReturn is set if the node returned to the ring while a poison pill was in its SBD slot. If a node
-	// finds a pill when it boots, the node does not start its controller until the fence agent has finished. Such
-	// a node cannot have started resources. As long as the node has no controller, the fencing result is therefore
-	// treated as if the node had never returned.
+	// CoversReturn is set if the fencing is still valid although the node has returned to the
+	// ring. This is the case if a poison pill was in the node's SBD slot when the node
+	// returned. A node that finds a pill at boot does not start its controller until the fence
+	// agent has finished, so it cannot have started resources. The fencing stays valid only as
+	// long as the node has no controller.
 	CoversReturn bool
-	// LeaveBy is the time by which the node must have left the ring if the device really switched the machine off.
-	// If the node leaves the ring later, the node has survived the fencing and might still be running.
+	// LeaveBy is the deadline for the node to leave the ring. A machine that was really
+	// switched off leaves before this time. A node that leaves later has survived the fencing,
+	// and might still be running.
 	LeaveBy time.Duration
 	// Deadline is the time by which a node that survived the fencing must have stopped its
 	// resources or reset itself.
@@ -81,9 +83,10 @@ func (r *Record) hasLaterController() bool {
 	return r.hasController() && r.controller != r.report.controller
 }
 
-// endReport stops treating the node as fenced if the node has a controller that started after the fencing report.
-// Call it whenever a DC might have allowed that controller to join. The DC might not have known of the fencing, so
-// it might have unfenced the node and started resources on the node.
+// endReport stops treating the node as fenced if the node's controller started after the fence
+// device reported success. Call it whenever a DC might have allowed that new controller to
+// join. A DC that did not know of the fencing might have unfenced the node and started
+// resources there.
 func (r *Record) endReport(now time.Duration) {
 	if r.hasLaterController() {
 		r.Apply(readmitted, now)
@@ -120,17 +123,17 @@ func (r *Record) Depart(in Input, now time.Duration) {
 	}
 }
 
-// confirmReport confirms an earlier fencing report. If the node's record is marked as unverified, the mark is
-// kept. The node might have joined another partition after the report and then dropped out of that partition, and
-// the old report would not cover that loss.
+// confirmReport confirms an earlier fencing report. An unverified record stays unverified,
+// because the report says nothing about what happened later. Since the report, the node might
+// have joined another partition and been lost again, which would require a new fencing.
 func (r *Record) confirmReport(in Input, now time.Duration) {
 	unverified, outdated := r.isUnverified, r.isOutdated
 	r.Apply(in, now)
 	r.isUnverified, r.isOutdated = unverified, outdated
 }
 
-// AwaitsIdle reports whether only one condition is missing before the node's fencing is confirmed: the CIB must
-// show that no resource is active on the node. See [Record.Idle].
+// AwaitsIdle reports whether the node's fencing will be confirmed as soon as the CIB shows
+// that no resource is active on the node. See [Record.Idle].
 func (r *Record) AwaitsIdle() bool { return r.Is(Unconfirmed) && r.report.exited && !r.hasController() }
 
 // A Verdict is the outcome of checking whether a node is really down after a fence device has
@@ -179,9 +182,9 @@ func (r *Record) Review(now time.Duration) (v Verdict, next Mark) {
 	return v, next
 }
 
-// RefutedDevice returns the ID of the fence device that last reported a false success for the node. A success is
-// false if the node stayed in the ring. The method returns "" if no device has reported a false success. It also
-// returns "" if the node was fenced or joined the cluster after that report.
+// RefutedDevice returns the ID of the last fence device that reported success although the
+// node stayed in the ring. It returns "" if there is no such device, or if the node has since
+// been fenced or has joined the cluster.
 func (r *Record) RefutedDevice() string { return r.refutedDevice }
 
 // SetAnnounced records whether this DC has announced the [Verdict] on the node's latest fencing.

@@ -60,7 +60,8 @@ func (r *Record) Identify(in Introduction, now time.Duration) {
 		id.bootedAt, id.upSince = now, Mark{}
 	case comparable:
 	case id.run == "" && in.Run != "":
-		// This controller has not seen the node before. A node that reports no uptime may have just booted.
+		// This controller has not seen the node before, so estimate the boot time from the
+		// reported uptime. If there is no uptime, assume that the node has just booted.
 		id.bootedAt = max(now-max(in.Uptime, 0), id.bootedAt)
 	case id.isAway && (in.Run == "" || in.Run != id.previousRun):
 		id.bootedAt = max(id.enteredAt, id.bootedAt)
@@ -72,10 +73,11 @@ func (r *Record) Identify(in Introduction, now time.Duration) {
 	if in.Run != "" {
 		id.run = in.Run
 	}
-	// Suppose that the node's current controller has already joined another partition. The node's transient
-	// attributes are then still valid. If that is possible, record the current controller as the node's previous
-	// one, so that the attributes are kept. Do this only if the node reports a boot ID, which the DC needs to
-	// detect attributes from an earlier boot.
+	// The node's transient attributes are kept if the node returns with the controller process
+	// named in previousRun. They should also be kept if a newer controller has already joined
+	// another partition, because they are valid there. If that might have happened, store the
+	// current controller in previousRun. Do this only if the node reports a boot ID, because
+	// the DC needs the ID to detect attributes from an earlier boot.
 	if !id.isAway || id.mayHaveRejoined && in.Boot != "" {
 		id.previousRun, id.mayHaveRejoined = id.run, false
 	}
@@ -101,9 +103,9 @@ func (r *Record) Joined(now time.Duration) {
 	r.endReport(now)
 }
 
-// StartedBeforeJoinOf reports whether the controller of node r has witnessed the latest completed join of a second
-// node, which is passed as the argument. That is the case if the controller of r was already in the process group
-// at the time of that join.
+// StartedBeforeJoinOf reports whether the controller of node r has witnessed the latest join
+// of the other node. That is the case if the controller of r was already in the process group
+// when the other node completed that join.
 func (r *Record) StartedBeforeJoinOf(other *Record) bool {
 	return !other.Away() && r.crashes.startedAt < other.identity.joinedAt
 }
@@ -157,8 +159,9 @@ func (r *Record) BootedAt() time.Duration {
 // EnteredAt returns when the node last entered the ring, or 0 if this controller has never seen it there.
 func (r *Record) EnteredAt() time.Duration { return r.identity.enteredAt }
 
-// UpSince returns the earliest time at which the node is known to have been running. It considers only the boot in
-// which the node's most recent controller ran. The returned mark is unset if no such time is known.
+// UpSince returns the time since which the machine is known to have been up without a reboot.
+// The time refers to the boot in which the node's most recent controller ran. The returned
+// mark is unset if no such time is known.
 func (r *Record) UpSince() Mark { return r.identity.upSince }
 
 // Outlived reports whether the node is known to have rebooted since the boot with the given ID.

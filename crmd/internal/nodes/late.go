@@ -17,8 +17,8 @@ import "time"
 // the node counts as fenced. This is safe under both explanations, because the node runs no
 // resources. In all other cases the node is fenced again.
 
-// lateAnswerLimit is the longest time by which a fence device's report of success may follow the loss of the
-// target node. If the report comes later than that, the device does not count as the cause of the loss.
+// lateAnswerLimit is how long after the loss of the target node a fence device may report
+// success and still count as the cause of the loss.
 const lateAnswerLimit = 5 * time.Second
 
 // A lateReport is a successful result that arrived after its target had rebooted.
@@ -35,9 +35,10 @@ func (r *Record) MayGetResources(now time.Duration) { r.usedAt, r.usedBoot = now
 // own operations, the migration can continue after this node has rebooted.
 func (r *Record) MayGetMigration(now time.Duration) { r.migrationAt = now }
 
-// BeginProbe records that the DC has told the node to run a probe. It undoes the last call of
-// [Record.MayGetResources] if the node has rebooted and rejoined after that call. This is safe for two reasons.
-// The reboot has stopped all resources on the node, and the probe shows that the DC does not rely on the old
+// BeginProbe records that the DC has told the node to run a probe. If the node has rebooted
+// and rejoined since the last call of [Record.MayGetResources], BeginProbe undoes that call,
+// so the node again counts as having no resources. This is safe because the reboot has stopped
+// all resources on the node, and because a DC that orders a probe no longer relies on the old
 // operation history.
 func (r *Record) BeginProbe() {
 	if r.Outlived(r.usedBoot) && !r.Away() {
@@ -64,13 +65,13 @@ func (r *Record) Heard() { r.late = lateReport{} }
 // consider.
 func (r *Record) HasLate() bool { return r.late.answered.Set }
 
-// ConfirmLate marks a lost node as fenced if a result from [Record.FenceLate] explains the loss. This requires that
-// the node was lost at about the time of that result. It also requires that the rebooted node has received no
-// resources since the fence device was told to act.
+// ConfirmLate marks a lost node as fenced if the late fencing result from [Record.FenceLate]
+// explains the loss. Two conditions must hold: the node was lost at about the time of that
+// result, and no resource has been sent to the node since the fence device was told to act.
 //
-// The argument "empty" is true if the CIB shows that the node has been probed and runs no resources. ConfirmLate
-// trusts this argument only if the node has joined after its reboot. Until the node joins, the CIB still holds the
-// operation history from before the reboot.
+// The argument "empty" is true if the CIB shows that the node has been probed and runs no
+// resources. ConfirmLate trusts this argument only if the node has joined after its reboot.
+// Until the node joins, the CIB still holds the operation history from before the reboot.
 func (r *Record) ConfirmLate(empty bool, now time.Duration) (confirmed bool) {
 	late := r.late
 	if !late.answered.Set || r.isPresent() {

@@ -26,13 +26,15 @@ type Entry struct {
 	Active bool
 }
 
-// Reconcile updates the record from the node's entry in the CIB. The caller specifies whether the whole CIB was
-// replaced, as happens when partitions merge. Pass the zero Entry if the CIB has no entry for the node.
+// Reconcile updates the record from the node's entry in the CIB. Pass the zero Entry if the
+// CIB has no entry for the node. The argument "replaced" is true if the whole CIB was
+// replaced, as happens when partitions merge.
 //
-// If the CIB shows the node as down, the record copies that state, which then survives a loss of the CIB's status
-// section. The copied state is unverified. If the CIB later shows the node as a member, an unverified record stops
-// treating the node as down. After a call of [Registry.Distrust], the record also stops treating the node as down
-// if the CIB has no entry for the node.
+// If the CIB shows the node as down, the record copies that state, so that the state survives
+// a loss of the CIB's status section. Because this controller did not see the node go down,
+// the record is marked as unverified. An unverified record stops treating the node as down if
+// the CIB later shows the node as a member. After a call of [Registry.Distrust], a missing CIB
+// entry has the same effect.
 func (r *Record) Reconcile(e Entry, replaced bool, now time.Duration) {
 	if !e.Down && r.ExpectedDown() && r.isContradicted(e, replaced) {
 		r.Apply(contradicted, now)
@@ -49,7 +51,8 @@ func (r *Record) Reconcile(e Entry, replaced bool, now time.Duration) {
 	}
 }
 
-// isContradicted reports whether a CIB entry that does not show the node as down overrides this record.
+// isContradicted reports whether to believe the CIB when this record shows the node as down
+// and the CIB entry does not.
 func (r *Record) isContradicted(e Entry, replaced bool) bool {
 	if e.Remote && e.Up && r.recordedAsDown {
 		return true

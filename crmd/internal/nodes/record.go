@@ -104,13 +104,14 @@ func (r *Record) Clean() bool { return !r.hasController() && r.Is(Stopped, Fence
 // down with no active resource, and the node cannot have joined another partition since.
 func (r *Record) IsStopped() bool { return r.Is(Stopped) && !r.hasController() && !r.isUnverified }
 
-// WasFenced reports whether the node was fenced and has not completed a join since. The record's [State] does not show
-// that, because a fenced node that enters the ring and leaves it again is [Stopped].
+// WasFenced reports whether the node was fenced and has not completed a join since. This
+// cannot be derived from the record's [State]. If a fenced node enters the ring and leaves
+// again, its state changes to [Stopped].
 func (r *Record) WasFenced() bool { return r.wasFenced }
 
-// SawLeave reports whether the controller of node r has witnessed the latest departure of a second node, which is
-// passed as the argument. That is the case if the controller of r was already in the process group when the second
-// node's controller left the group.
+// SawLeave reports whether the controller of node r has witnessed the latest departure of the
+// other node. That is the case if the controller of r was already in the process group when
+// the other node's controller left.
 func (r *Record) SawLeave(other *Record) bool { return r.crashes.startedAt < other.goneAt }
 
 // Apply updates the record for an input.

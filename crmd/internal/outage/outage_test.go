@@ -40,9 +40,9 @@ func TestDaemonStaysDownUntilAllSymptomsClear(t *testing.T) {
 	}
 }
 
-// This test checks that a daemon does not count as failing between a reconnection and the next ping. The
-// controller can reconnect to a repaired daemon before that ping is due, and the node then starts resources at
-// once.
+// This test checks that a daemon does not count as failing if the controller has reconnected
+// to it but has not pinged it yet. Once the controller has reconnected to a repaired daemon,
+// the node starts resources immediately, without waiting for the next ping.
 func TestReconnectedDaemonGetsTimeToAnswerPing(t *testing.T) {
 	var d Tracker
 	d.Down(0, Disconnected)

@@ -38,9 +38,10 @@ func UnmanagedOrphans(cib *etree.Element, host Node, now time.Time) []string {
 // does not probe even this resource, it cannot probe anything on the node.
 const controlID = "self-stop-control"
 
-// NeverProbed returns those of the given resources that the scheduler would not probe on a node, even if the node
-// had no operation history. If the argument "remote" is empty, the node in question is the argument "host".
-// Otherwise it is the named remote node, whose connection resource must be running on the host.
+// NeverProbed returns the subset of ids that the scheduler would not probe on a node, even if
+// the node had no operation history. The node is normally "host". If "remote" is not empty,
+// the node is the remote node of that name, and its connection resource must be running on
+// "host".
 //
 // The result is nil if the scheduler fails, or if it cannot probe anything on the node.
 func NeverProbed(cib *etree.Element, host Node, remote string, ids []string, now time.Time) []string {
