@@ -111,8 +111,8 @@ type session struct {
 	incompatible bool
 }
 
-// A slot is an entry in a session's cipher cache. It holds the ciphers that are derived from one cluster key to
-// decrypt the session's packets.
+// A slot is an entry in a session's cipher cache. The cache has one slot per cluster key, and
+// the slot holds the decryption ciphers that are derived from that key.
 type slot struct {
 	cluster uint64
 	aeads   [2]cipher.AEAD // for the current and the next epoch
@@ -259,8 +259,9 @@ type Opened struct {
 	// Proven is true if the handshake has verified the sender's boot ID. The packet then cannot be a replay, so it
 	// proves that the sender is alive. Proven is false for a hello whose sender has not completed the handshake.
 	Proven bool
-	// The Believed field is true if the peer has verified this node's boot ID and therefore accepts this node's
-	// packets. This node learns of that verification from the peer's hello packets.
+	// Believed is true if the peer accepts this node's packets. The peer starts to accept them
+	// once it has verified this node's boot ID, and it confirms the verification in its hello
+	// packets.
 	Believed bool
 	// NewBoot is true if this packet completed the handshake for a new boot ID. The peer has then
 	// either restarted or made contact for the first time.
@@ -400,10 +401,12 @@ func (g *Guard) unseal(dst []byte, p *peer, s *session, h header, packet []byte,
 	return plain[len(dst):], ""
 }
 
-// cipherFor returns the cipher that decrypts a packet. The cipher depends on the key epoch, which
-// is the upper half of the packet counter. A session's first packet may have any epoch. Later
-// packets must have the current epoch or the next epoch. Key derivation is rate limited, because
-// forged packets can trigger it.
+// cipherFor returns the cipher that decrypts a packet. The cipher depends on the key epoch,
+// which is the upper 32 bits of the packet counter. A session's first packet may have any
+// epoch. Later packets must have the current epoch or the next epoch.
+//
+// A forged packet can make this method derive a key, because the packet cannot be
+// authenticated without the key. Key derivation is therefore rate limited.
 func (g *Guard) cipherFor(p *peer, s *session, h header, now time.Duration) (cipher.AEAD, Reason) {
 	epoch := uint32(h.counter >> 32)
 	if s.win.top == 0 { // no packet of this session has been opened yet

@@ -89,14 +89,16 @@ func (g *Guard) Speaks(id messaging.NodeID) protocol.Range {
 	return protocol.Range{}
 }
 
-// handleHelloLocked processes an authenticated hello. If the hello correctly answers this node's
-// challenge, the sender's boot ID counts as verified, and the sender's previous boot ID is rejected
-// from then on. The method then generates a new challenge, so that an attacker cannot replay the
-// answer.
+// handleHelloLocked processes an authenticated hello (a handshake packet). If the hello
+// correctly answers this node's challenge, the sender's current boot ID counts as verified,
+// and packets with its previous boot ID are rejected. The method then generates a new
+// challenge, so that an attacker cannot replay the answer.
 //
-// This node replies to every hello until both nodes have verified each other's boot IDs. It also replies to the
-// hello that lets it verify the sender's boot ID, to tell the sender that the verification succeeded. The whole
-// handshake takes four hellos.
+// The whole handshake takes four hellos. This node replies to a hello in two cases:
+//
+//   - One of the two nodes has not yet verified the other node's boot ID.
+//   - This node has just verified the sender's boot ID. The reply tells the sender
+//     that the verification succeeded.
 func (g *Guard) handleHelloLocked(p *peer, s *session, h hello) (newBoot, reply bool) {
 	p.echo = h.challenge
 	s.versions, s.incompatible = h.speaks, !h.speaks.And(g.cfg.Speaks).Valid()

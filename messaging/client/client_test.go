@@ -270,9 +270,10 @@ func BenchmarkOrder(b *testing.B) {
 	}
 }
 
-// This test checks that a process group uses a direct stream, which is a separate connection that bypasses gRPC.
-// The call options that the generated gRPC client adds must not prevent the use of a direct stream. The test joins
-// the CIB's process group, because joining that group also makes the server check the client's credentials.
+// This test checks that a process group talks to the daemon over a direct stream, which is a
+// separate connection that bypasses gRPC. The generated gRPC client adds call options of its
+// own, and those options must not cause a fallback to gRPC. The test joins the CIB's process
+// group in order to cover the credential check that the server performs for that group.
 func TestGroupsUseDirectStreams(t *testing.T) {
 	_, path := serveOne(t)
 	g, err := dial(t, path).Join(t.Context(), messaging.GroupCIB)

@@ -45,8 +45,8 @@ type group struct {
 // Callers find the ExpectBurst method by a type assertion, so check its signature at compile time.
 var _ interface{ ExpectBurst() } = (*group)(nil)
 
-// An event is a process group event that has been received but that the caller has not read yet. If message
-// buffers are reused, the frame field is the buffer that holds the message's body.
+// An event is a process group event that is waiting for the caller to read it. If message
+// buffers are reused, the frame field points to the buffer that holds the message's body.
 type event struct {
 	messaging.Event
 	frame *frame

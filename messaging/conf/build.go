@@ -112,9 +112,9 @@ func (b *builder) warn(line int, format string, args ...any) {
 	b.cfg.Warnings = append(b.cfg.Warnings, Warning{b.cfg.File, line, fmt.Sprintf(format, args...)})
 }
 
-// parseSection interprets one section of the file. The path argument is the section's name in the schema, and the
-// prefix argument is the section's name in cmap. The two names differ for sections that can be repeated, such as
-// node, because cmap numbers repeated sections.
+// parseSection interprets one section of the file. The path argument is the section's name in
+// the schema, such as "nodelist.node". The prefix argument is the section's name in cmap,
+// which includes an index if the section can be repeated, as in "nodelist.node.0".
 func (b *builder) parseSection(s *Section, path, prefix string) {
 	seen := map[string]string{}
 	for _, k := range s.Keys {

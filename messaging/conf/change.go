@@ -101,8 +101,9 @@ func (c *Config) Amend(fresh *Config) (merged *Config, kept []Change, err error)
 	return merged, changes(merged.Entries, fresh.Entries), nil
 }
 
-// keepStartupSettings copies the keys that a reload cannot change from the old section into the new section s. It
-// does the same for subsections, except for those that can appear more than once in a file.
+// keepStartupSettings copies the startup-only keys, which a reload cannot change, from the old
+// section into the new section s. It recurses into subsections, but skips repeatable ones such
+// as interface and node.
 func keepStartupSettings(s, old *Section, path string) {
 	keepKeys(s, old, path)
 	for _, name := range []string{"totem", "quorum", "logging", "system"} {
@@ -125,8 +126,8 @@ func keepStartupSettings(s, old *Section, path string) {
 	}
 }
 
-// keepKeys handles the keys that a reload cannot change. It resets each of those keys in the section s to the
-// value that the key has in the old section.
+// keepKeys resets the startup-only keys in section s to their values in the old section,
+// because a reload cannot change such keys.
 func keepKeys(s, old *Section, path string) {
 	s.Keys = slices.DeleteFunc(s.Keys, func(k Key) bool { return isStartupOnly(path, k.Name) })
 	for _, k := range old.Keys {

@@ -205,8 +205,8 @@ type Warning struct {
 // String formats the warning with its file and line.
 func (w Warning) String() string { return fmt.Sprintf("%s:%d: %s", w.File, w.Line, w.Text) }
 
-// Token returns the effective token timeout. It starts with the base value, and adds the
-// coefficient once for each node in the nodelist after the second.
+// Token returns the effective token timeout. For a nodelist with n > 2 nodes, the timeout is
+// token + (n-2) * token_coefficient. For fewer nodes, it is the value of token.
 func (c *Config) Token() time.Duration {
 	t := c.Timers.Token.Millis(DefaultToken)
 	if n := len(c.Nodes); n > 2 {

@@ -3,9 +3,8 @@
 
 package conf
 
-// These maps list the sections and keys for which Quorate warns that they are ignored. The warning is needed
-// because an administrator might rely on those settings. Quorate silently ignores some other keys, because
-// ignoring those keys has no visible effect.
+// These maps list settings that Quorate ignores with a warning, because an administrator might
+// rely on them. Other ignored keys have no visible effect and cause no warning.
 var (
 	ignoredSections = map[string]string{
 		"nozzle":            "Quorate does not provide a network device on top of the ring",

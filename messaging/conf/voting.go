@@ -49,10 +49,12 @@ func (c *Config) Voting(self messaging.NodeID) quorum.Config {
 	return out
 }
 
-// deviceID returns a hash that identifies the arbitration server or the quorum disk. The hash also covers the
-// settings that determine the device's votes, but does not cover the nodelist. The result is never 0, even if no
-// quorum device is configured. The calculation must not change, because nodes store the result and send it to each
-// other.
+// deviceID returns a hash that identifies the quorum device, which is an arbitration server or
+// a quorum disk. The hash includes the device's settings that determine its number of votes,
+// but not the nodelist. The result is never 0, even if no device is configured.
+//
+// The hash function must stay the same across releases, because nodes save the result and send
+// it to each other.
 func (c *Config) deviceID() uint64 {
 	h := fnv.New64a()
 	switch d := &c.Quorum.Device; d.Model {
@@ -67,8 +69,9 @@ func (c *Config) deviceID() uint64 {
 	return max(h.Sum64(), 1)
 }
 
-// isTwoNode reports whether two_node is set and at most two nodes are configured. Without a
-// nodelist, the number of nodes follows from the expected votes.
+// isTwoNode reports whether two_node is set and at most two nodes are configured. If there is
+// no nodelist, the number of nodes is taken to be the expected votes divided by the votes per
+// node.
 func (c *Config) isTwoNode() bool {
 	if len(c.Nodes) == 0 {
 		return c.Quorum.TwoNode && uint64(c.ExpectedVotes()) <= 2*c.Quorum.Votes.Or(1)

@@ -39,8 +39,8 @@ const (
 	KindSync  Kind = kindSync
 )
 
-// KindOf returns the kind of an encoded message, or 0 if it is none of the exported
-// kinds.
+// KindOf returns the kind of an encoded message. It returns 0 if the kind is not one of the
+// exported Kind constants.
 func KindOf(b []byte) Kind {
 	switch {
 	case len(b) == 0 || b[0] == kindService || b[0] > kindPacked:

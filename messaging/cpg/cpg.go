@@ -23,7 +23,7 @@ type Submit struct {
 	Sync bool
 }
 
-// Deliver hands an event to one local member.
+// A Deliver action asks the caller to pass an event to one local group member.
 type Deliver struct {
 	Client uint64
 	Event  messaging.Event
@@ -146,16 +146,19 @@ func (c *Core) ServiceMessage(body []byte) []byte {
 	return append([]byte{kindService}, body...)
 }
 
-// The Transitional method handles Totem's transitional configuration. That configuration lists the nodes that move
-// to the next ring together with this node. The method immediately removes all group members whose node is not in
-// the list. From this point on, such a node might receive different messages than this node. Removing the members
-// later would break virtual synchrony, as in this example:
+// Transitional handles Totem's transitional configuration, which lists the nodes that move to
+// the next ring together with this node. Any other node might receive different messages than
+// this node from now on, so the method immediately removes the group members on those nodes.
 //
-//  1. Nodes 2 and 3 are partitioned. A client on node 2 sends a message, and then a client on node 3
-//     joins the same group. Node 2 delivers both events, but node 3 never receives the message and
-//     delivers only the join.
-//  2. Both nodes report the join to their clients. If both reports listed the same members, the
-//     clients would have received different messages between the same two membership changes.
+// Removing the members later would break virtual synchrony, as in this example:
+//
+//  1. The network separates node 2 from node 3. A client on node 2 has sent a message,
+//     and a client on node 3 has then joined the same group.
+//  2. Node 2 delivers the message and the join. Node 3 never receives the message,
+//     and delivers only the join.
+//  3. Both nodes report the join as a membership change with the same members. The
+//     clients on the two nodes have now seen the same two membership changes, but
+//     different messages in between.
 func (c *Core) Transitional(members []messaging.NodeID) {
 	c.trans = setOf(members)
 	if !c.syncing {
@@ -163,8 +166,9 @@ func (c *Core) Transitional(members []messaging.NodeID) {
 	}
 }
 
-// removeDeparted removes each group member whose node does not move to the next ring together with this node. The
-// group learns of the removal from its next membership change.
+// removeDeparted removes the group members on nodes that are missing from the transitional
+// configuration. The removal is reported to the remaining members as part of the group's next
+// membership change.
 func (c *Core) removeDeparted() {
 	maps.DeleteFunc(c.known, func(id messaging.NodeID, _ bool) bool { return !c.trans[id] })
 	c.dropUnknown()
@@ -200,7 +204,7 @@ func (c *Core) Word(extra []byte) *Submit {
 	return &Submit{Body: encodeSync(c.ring, extra, c.locals(c.self)), Sync: true}
 }
 
-// dropUnknown removes each group member whose node is missing from the Core.known map.
+// dropUnknown removes the group members on all nodes that are not in c.known.
 func (c *Core) dropUnknown() {
 	for _, name := range slices.Sorted(maps.Keys(c.groups)) {
 		for _, id := range c.sortedMembers(name) {
@@ -237,10 +241,10 @@ func (c *Core) Deliver(from messaging.NodeID, body []byte) []Action {
 	return c.process(nil, from, m)
 }
 
-// deliverDuringSync handles a message that arrives during a synchronization round. Any message other than a sync
-// message is a protocol violation. A correct node sends other messages only after the round has ended on that
-// node. Because of the total order, the round has then also ended on each receiver by the time such a message is
-// delivered.
+// deliverDuringSync handles a message that arrives during a synchronization round. Any message
+// other than a sync message is a protocol violation. A correct node sends other messages only
+// after it has delivered the last sync message of the round. The total order then guarantees
+// that every receiver also delivers that sync message first, which ends the receiver's round.
 func (c *Core) deliverDuringSync(from messaging.NodeID, m message, err error) []Action {
 	if !slices.Contains(c.nodes, from) || c.refused[from] {
 		return nil
@@ -378,8 +382,9 @@ func (c *Core) remove(id messaging.MemberID, name string) {
 	}
 }
 
-// sortedMembers returns the members of a group as a sorted slice, which is never modified afterward. The slice is
-// cached, because one node that joins or leaves the ring can add or remove thousands of members at once.
+// sortedMembers returns the members of a group as a sorted slice, which is never modified
+// afterward. The slice is cached to avoid sorting once per member, because a ring change can
+// add or remove thousands of members at once.
 func (c *Core) sortedMembers(name string) []messaging.MemberID {
 	g := c.groups[name]
 	if g == nil {

@@ -57,7 +57,7 @@ func newRingModel(n int, fail func(string, ...any)) *ringModel {
 }
 
 func (w *ringModel) newNode(id messaging.NodeID, fail func(string, ...any)) *wnode {
-	// Client IDs are higher after a restart, as in the engine.
+	// Like the engine, give a restarted node higher client IDs than it had before.
 	next := uint64(0)
 	if old := w.nodes[id]; old != nil {
 		next = old.next + 1000
@@ -125,8 +125,9 @@ func (w *ringModel) deliver(n *wnode, upTo int) {
 	}
 }
 
-// changeRings installs one new ring for each of the given partitions. Nodes that move from the
-// same old ring to the same new ring first deliver the same messages.
+// changeRings installs one new ring for each of the given partitions. If several nodes move
+// together from one ring to the next, they all deliver the same messages of the old ring
+// before the change.
 func (w *ringModel) changeRings(parts [][]messaging.NodeID, cut func(lo, hi int) int) {
 	type move struct {
 		n    *wnode
@@ -149,10 +150,11 @@ func (w *ringModel) changeRings(parts [][]messaging.NodeID, cut func(lo, hi int)
 				}
 				continue
 			}
-			// Simulate the loss of one message. The loss affects the set of nodes that move to the new ring
-			// together, so choose a message that no node in the set has sent or received. Each node in the set
-			// first delivers all earlier messages, and then delivers the transitional configuration. After that,
-			// the node delivers a later message only if the sender is also in the set.
+			// Simulate a lost message. The nodes in ids move to the new ring together, and a
+			// message is lost only if all of them lack it. So choose a message that none of
+			// them has sent or received. Each node then delivers, in this order: the messages
+			// before the lost message, the transitional configuration, and the later messages
+			// whose sender is in ids.
 			gaps := []int{len(old.log)}
 			lo := 0
 			for _, id := range ids {
@@ -278,18 +280,16 @@ func split(t *rapid.T, ids []messaging.NodeID) [][]messaging.NodeID {
 	return slices.DeleteFunc(parts[:], func(p []messaging.NodeID) bool { return len(p) == 0 })
 }
 
-// compareIntervals checks that all clients that saw the same two consecutive views saw the
-// same messages between them.
+// compareIntervals checks virtual synchrony: if two clients saw the same two consecutive
+// views, they must have seen the same messages between those views.
 //
-// An interval is the sequence of messages between two consecutive views. To match the intervals of different
-// clients, the function compares the views at both ends. For the starting view, it compares only the ring and the
-// members. It ignores the Joined and Left lists of that view, because those lists differ between the two sides of
-// a merge.
+// The first view of a pair counts as the same if its ring and members match. Its Joined and
+// Left lists are ignored, because the two sides of a merge get different lists.
 //
-// For the view that ends an interval, the function also compares the Joined and Left lists. Those lists matter
-// when two nodes separate and merge again before a synchronization round ends. Both nodes then report the same
-// members, but each node has seen its peer leave and rejoin. The two nodes are therefore allowed to have seen
-// different messages.
+// The second view counts as the same only if its Joined and Left lists match too. For example,
+// two nodes can separate and merge again before a synchronization round ends. Both nodes then
+// report the same members, but each node reports that its peer left and rejoined. The lists
+// differ, so the two nodes may have seen different messages.
 func compareIntervals(t *rapid.T, nodes []*wnode) {
 	type span struct{ from, to string }
 	between := map[span]string{}

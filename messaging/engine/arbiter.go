@@ -49,8 +49,8 @@ func (e *Engine) runArbiter(ctx context.Context) {
 	e.arbitration.start()
 }
 
-// minStallLimit is the lower bound for the result of stallLimit, which is how long a node keeps quorum while its
-// disk hangs. The bound applies only if there is no quorum device.
+// minStallLimit is the minimum time for which a node without a quorum device keeps quorum
+// while its disk hangs. See stallLimit.
 const minStallLimit = 10 * time.Second
 
 // stallLimit returns how long this node keeps quorum while a write to its local disk hangs. Such a write blocks
@@ -164,14 +164,13 @@ func (e *Engine) expectVoteWithin(limit time.Duration) {
 	a.device = e.cfg.Clock.AfterFunc(limit, func() { e.post(e.onDeviceTimeout) })
 }
 
-// denyPreviousView handles a quorum device that refuses its vote during a ring change. If quorum depends on that
-// vote, the method immediately marks the published view as inquorate. Otherwise, clients would see the old ring as
-// quorate until the new ring had counted its votes.
+// denyPreviousView is called when the quorum device refuses its vote for the given ring.
+// During a ring change, clients keep seeing the old ring's quorum until the new ring has
+// counted its votes. The method ends that quorum immediately in two cases:
 //
-// Quorum depends on the vote in two cases. In the first case, the old ring needs the vote, either for a majority
-// or to extend the quorum lease (see extendLease). Quorum is then revoked, no matter which ring the device has
-// refused to vote for. In the second case, the new ring needs the vote, and the device has refused to vote for the
-// new ring.
+//   - The old ring needs the device's vote, either for a majority or to extend the
+//     quorum lease (see extendLease). A refusal for any ring counts.
+//   - The new ring needs the device's vote, and the refusal is for the new ring.
 func (e *Engine) denyPreviousView(ring messaging.RingID) {
 	a := &e.arbitration
 	viewDepends := e.votes.DeviceDecides(e.countedSet) || a.decisive.Load() != nil

@@ -164,14 +164,15 @@ func (c *witnessClient) Run(ctx context.Context, poll engine.Poll) error {
 
 const lmsDevice = "device {\nmodel: net\nnet {\nhost: 192.0.2.100\nalgorithm: lms\n}\n}"
 
-// This test checks that a node drops the arbitration server's vote when the node loses its connection to the
-// server. Nodes 1 and 2 are partitioned from each other, and the server votes for node 1. Node 1 then loses its
-// connection, and the server moves the vote to node 2. If node 1 kept the vote, both nodes would be quorate.
+// This test checks that a node drops the arbitration server's vote when the node loses its
+// connection to the server. Nodes 1 and 2 are partitioned from each other, and the server
+// votes for node 1. Node 1 then loses its connection, and the server moves the vote to node 2.
+// If node 1 kept the vote, both nodes would be quorate.
 //
-// The test enables wait_for_all to show that this option alone does not prevent the split brain. The option
-// affects only a node that has lost quorum, and node 2 can avoid losing quorum if a quorum lease is configured.
-// Node 2 then waits for node 1's lease to expire before it counts the votes. The server's vote can reach node 2
-// during that wait.
+// The test enables wait_for_all to show that this option alone does not prevent the split
+// brain. The option holds back only a node that has lost quorum, and node 2 might never lose
+// it. If a quorum lease is configured, node 2 postpones counting its votes until node 1's
+// lease has expired. By that time, node 2 can already have the server's vote.
 func TestNodeDropsVoteAfterLosingArbitrationServer(t *testing.T) {
 	withControl(t, func(t *testing.T, lease bool) {
 		options := "wait_for_all: 1\n"

@@ -30,10 +30,14 @@ func moveNode(c *engine.Config, id messaging.NodeID, to netip.Addr) {
 	}
 }
 
-// This test checks that there is no split brain if a node reloads its file by itself because its address has
-// changed. The administrator writes a new address for node 3 and a new device section into all files, and then
-// changes the address of that machine. Nobody requests a reload, so nobody has asserted that nodes 1 and 2 are down.
-// At most one side may have quorum. In the control case, node 3 restarts with the same file instead.
+// This test checks that an automatic reload does not cause a split brain. A node reloads
+// corosync.conf automatically when its own address changes.
+//
+// The administrator edits the file on all nodes, giving node 3 a new address and changing the
+// quorum device. The address of node 3's machine then changes, so node 3 reloads alone. Unlike
+// a reload by the administrator, this reload does not imply that the absent nodes 1 and 2 are
+// down. At most one side may have quorum. In the control case, node 3 gets the edited file by
+// restarting instead.
 func TestNoSplitBrainAfterAutomaticReloadForNewAddress(t *testing.T) {
 	for _, c := range []struct{ name, before, after string }{
 		{"add a server", "", serverSection("203.0.113.1")},
@@ -113,7 +117,8 @@ func removeFourthNode(t *testing.T, isInterrupted bool) *fileLab {
 		asked <- err
 	}()
 	time.Sleep(500 * time.Millisecond)
-	// Send a message from node 3, so that node 3 holds the token.
+	// Send a message from node 3, so that node 3 holds the token. On an idle ring, the token
+	// stays with the last sender.
 	if _, err := l.Nodes[3].Bus.Join(t.Context(), "g"); err != nil {
 		t.Fatal(err)
 	}
@@ -127,9 +132,10 @@ func removeFourthNode(t *testing.T, isInterrupted bool) *fileLab {
 	return l
 }
 
-// This test checks that the expected votes drop on all nodes once they have caught up with an interrupted reload that
-// removes a node. After the network has recovered, all three nodes run the new nodelist. Node 1 then fails, and the
-// other two must keep quorum. In the control case, the reload is not interrupted.
+// This test checks that all nodes lower their expected votes after the removal of a node, even
+// if the reload that removes the node is interrupted. Only node 3 applies the reload at first.
+// Nodes 1 and 2 apply it once the network has recovered. Node 1 then fails, and nodes 2 and 3
+// must keep quorum. In the control case, the reload is not interrupted.
 func TestMajorityIsQuorateAfterCatchingUpWithRemovalOfNode(t *testing.T) {
 	for _, c := range []struct {
 		name  string
@@ -163,8 +169,10 @@ func TestMajorityIsQuorateAfterCatchingUpWithRemovalOfNode(t *testing.T) {
 	}
 }
 
-// Node 1 fails before it has confirmed an interrupted reload of the quorum device. This test checks that nodes 2 and 3
-// get quorum when the administrator asserts that node 1 is down. In the control case, the reload is not interrupted.
+// This test checks that quorum.cancel_wait_for_all restores quorum after an interrupted change
+// of the quorum device. A network split interrupts the reload, and node 1 fails before it has
+// confirmed the new device. Nodes 2 and 3 must get quorum once the administrator sets the key
+// to assert that node 1 is down. In the control case, the reload is not interrupted.
 func TestCancelingWaitRestoresQuorumAfterCatchingUpWithNewDevice(t *testing.T) {
 	withControl(t, func(t *testing.T, isInterrupted bool) {
 		l := newDeviceLab(t, 3, serverSection("203.0.113.1"))
@@ -191,9 +199,10 @@ func TestCancelingWaitRestoresQuorumAfterCatchingUpWithNewDevice(t *testing.T) {
 	})
 }
 
-// This test checks that the members of one ring agree on expected votes that an administrator has raised. Node 5 is
-// down, and node 4 misses a reload and catches up. The administrator later raises the expected votes, and node 5 starts.
-// In the control case, node 4 takes part in the reload.
+// This test checks that all ring members agree on the expected votes, even if one member has
+// applied a reload late. While node 5 is down, node 4 misses a reload and applies it after
+// rejoining. The administrator then raises the expected votes and starts node 5, which must
+// get the same value as node 1. In the control case, node 4 takes part in the reload.
 func TestMembersAgreeOnRaisedExpectedVotesAfterCatchingUp(t *testing.T) {
 	withControl(t, func(t *testing.T, missesReload bool) {
 		l := newDeviceLab(t, 5, "")

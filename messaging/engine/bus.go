@@ -31,8 +31,8 @@ const (
 	// messages of the maximum size. Messages pile up in the engine while the ring is synchronizing or has lost the
 	// token.
 	maxWaiting = 2 * (messaging.MaxMessage + sendOverhead)
-	// maxJoins limits how many join requests may be waiting for the ring. Leave requests need no
-	// limit of their own, because each one follows a join request.
+	// maxJoins limits how many join requests may be waiting to be multicast. Leave requests
+	// need no separate limit, because there is at most one for each join.
 	maxJoins = cpg.MaxLocal
 	// sendOverhead is added to the size of each message when the message is counted
 	// against maxMemberBacklog and maxWaiting.
@@ -325,10 +325,11 @@ func (w *watch) Next(ctx context.Context) (messaging.QuorumView, error) {
 			w.version, w.quorate = version, v.Quorate
 			return v, nil
 		}
-		// Poll if the published view is quorate but this watch has found that the lease or the device's vote has
-		// expired. The watch has then reported a loss of quorum that the engine has not noticed yet. If the lease
-		// or the vote is renewed soon, the engine never notices the loss and never wakes the watch. Without
-		// polling, the watch would not learn that quorum is back.
+		// The watch can notice before the engine that the lease or the device's vote has
+		// expired. The watch then reports a loss of quorum while the engine's published view
+		// is still quorate. Poll in that state. If the lease or the vote is renewed soon, the
+		// engine's view never changes, so nothing else would tell the watch that quorum is
+		// back.
 		var recheck <-chan time.Time
 		if published, _, _ := w.e.views.get(); published.Quorate && !v.Quorate {
 			recheck = w.e.cfg.Clock.NewTimer(expiryRecheck).C()

@@ -96,9 +96,12 @@ type arbitration struct {
 	formedAt    time.Duration // when the latest ring was formed
 	release     clock.Timer
 	syncTimer   clock.Timer
-	// These fields are used by extendLease. The field named stayed lists the members that have remained connected
-	// to this node since votes were last counted. The field named installed holds the number of tokens that this
-	// node had accepted when the latest ring was formed.
+	// These fields are used by extendLease:
+	//
+	//   - stayed lists the members that have been connected to this node ever since the
+	//     votes were last counted.
+	//   - installed is this node's count of accepted tokens at the time when the latest
+	//     ring was formed.
 	stayed    []messaging.NodeID
 	installed uint64
 	// These fields detect a hung disk write that keeps this node from forming a ring. The field inRing is the last
@@ -112,7 +115,7 @@ type arbitration struct {
 	// The field named decisive points to the quorum device while this node needs the device's vote for quorum.
 	// Otherwise the field is nil.
 	decisive atomic.Pointer[expiringArbiter]
-	// The field named agreed holds the latest value that was passed to saveAgreedDevice. The mutex below it
+	// agreed holds the latest value that was passed to saveAgreedDevice. The mutex below
 	// serializes the goroutines that write this value to disk.
 	agreed atomic.Pointer[quorum.DeviceTerms]
 	saving sync.Mutex
@@ -143,9 +146,10 @@ func (e *Engine) holdSync(c *totem.ConfChange) {
 	a.holding, a.stalled = true, false
 	e.notifyArbiter()
 	if alive {
-		// Give the quorum device a longer timeout, because the device is silent while it decides whether to vote
-		// for the new ring. With the usual timeout, the engine could declare the device dead. The engine would
-		// then count the votes of this ring and of the next ring without waiting for the device.
+		// Extend the timeout of the quorum device, because the device is silent while it
+		// decides whether to vote for the new ring. With the usual timeout, the engine could
+		// wrongly declare the device dead. It would then stop waiting for the device's vote,
+		// both in this ring and in the next.
 		e.expectVoteWithin(e.cfg.Device.SyncTimeout)
 	}
 	if a.needsDevice {
@@ -267,9 +271,11 @@ func (e *Engine) publishLeaseExpiry() {
 // expired, or if quorum depends on a device vote that has expired. The expiry timers are not
 // enough, because they may not have fired yet after this process has been paused.
 func (e *Engine) currentView() (v messaging.QuorumView, version uint64, changed <-chan struct{}) {
-	// Check the device's vote before reading the view. In the opposite order, this function could read a quorate
-	// view just before the engine handles the expiry of the vote. The check would then find no expired vote, and
-	// the function would return the outdated view as quorate.
+	// Check the device's vote before reading the view. The opposite order has a race:
+	//
+	//   1. This function reads a quorate view.
+	//   2. The engine handles the expiry of the vote, and stops tracking the vote.
+	//   3. The check finds no expired vote, so this function returns the stale view.
 	voteExpired := e.hasDecisiveVoteExpired()
 	v, version, changed = e.views.get()
 	if v.Quorate && (voteExpired || e.cfg.Lease > 0 && int64(e.cfg.Clock.Now()) >= e.arbitration.expiry.Load()) {

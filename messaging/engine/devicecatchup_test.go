@@ -11,11 +11,12 @@ import (
 	"time"
 )
 
-// This test checks that there is no split brain if a node catches up with an interrupted reload that changes the
-// quorum device. All three nodes are present when the reload starts. The network separates them just as node 3
-// commits the reload, so nodes 1 and 2 keep the former device. The link between nodes 2 and 3 then returns, and
-// node 2 applies the reload by itself. Node 1 has never confirmed the change, so at most one side may have quorum.
-// In the control case, nodes 2 and 3 are never separated.
+// This test checks that there is no split brain if a node belatedly applies a reload that
+// changes the quorum device. All three nodes are present when the reload starts. The network
+// separates them just as node 3 commits the reload, so nodes 1 and 2 keep the old device. Node
+// 2 then reconnects to node 3 and applies the reload that it missed. Node 1 still uses the old
+// device. At most one side may have quorum. In the control case, nodes 2 and 3 are never
+// separated.
 func TestNoSplitBrainAfterCatchingUpWithReloadOfQuorumDevice(t *testing.T) {
 	for _, c := range []struct{ name, before, after string }{
 		{"replace the server", serverSection("203.0.113.1"), serverSection("203.0.113.2")},
@@ -45,9 +46,11 @@ func TestNoSplitBrainAfterCatchingUpWithReloadOfQuorumDevice(t *testing.T) {
 	}
 }
 
-// This test checks that a change of device.votes from 0 to the default counts as a change of the quorum device.
-// Node 3 restarts with the new file. Nodes 1 and 2 then lose contact with both node 3 and the arbitration server.
-// At most one side may have quorum. The control case writes the default value, 2, into the new file.
+// This test checks that deleting the line "votes: 0" from the device section counts as a
+// change of the quorum device, because the device then gets its default of 2 votes. Node 3
+// restarts with the edited file. Nodes 1 and 2 then lose contact with both node 3 and the
+// arbitration server. At most one side may have quorum. The control case sets "votes: 2"
+// instead of deleting the line.
 func TestNoSplitBrainAfterDeviceVotesChangeFromZeroToDefault(t *testing.T) {
 	withControl(t, func(t *testing.T, isOmitted bool) {
 		withVotes := func(votes string) string {
@@ -88,10 +91,11 @@ func TestLastNodeGetsQuorumAfterUnregisteringUnreachableDevice(t *testing.T) {
 	})
 }
 
-// This test checks that there is no split brain if a node catches up with an interrupted reload that lowers the
-// total votes. With all nodes present, a reload lowers the votes of node 1 from three to one. The network separates
-// the nodes just before node 3 approves the reload. The link between nodes 2 and 3 then returns. At most one side
-// may have quorum. In the control case, nodes 2 and 3 are never separated.
+// This test checks that there is no split brain if a node belatedly applies a reload that
+// lowers the total votes. With all nodes present, a reload lowers the votes of node 1 from
+// three to one. The network separates the nodes just before node 3 approves the reload, so
+// only node 3 applies it. Node 2 then reconnects to node 3 and applies the reload too. At most
+// one side may have quorum. In the control case, nodes 2 and 3 are never separated.
 func TestNoSplitBrainAfterCatchingUpWithReloadOfNodeVotes(t *testing.T) {
 	withControl(t, func(t *testing.T, catchesUp bool) {
 		l := reweighedLab(t, []uint32{3, 1, 1}, []uint32{1, 1, 1})
@@ -102,7 +106,8 @@ func TestNoSplitBrainAfterCatchingUpWithReloadOfNodeVotes(t *testing.T) {
 			asked <- err
 		}()
 		time.Sleep(500 * time.Millisecond)
-		// Send a message from node 3, so that node 3 holds the token.
+		// Send a message from node 3, so that node 3 holds the token. On an idle ring, the
+		// token stays with the last sender.
 		if _, err := l.Nodes[3].Bus.Join(t.Context(), "g"); err != nil {
 			t.Fatal(err)
 		}

@@ -159,9 +159,9 @@ func (l *deviceLab) load(c *engine.Config) {
 	}
 }
 
-// deviceChanges lists test cases. Each case consists of an edit to the device section of corosync.conf, and the
-// two sides of a network split. The edit takes effect first on the second side, which contains the node with the
-// highest ID.
+// deviceChanges lists test cases for a change of the quorum device. Each case gives the device
+// section of corosync.conf before and after the change, and the two sides of a network split.
+// The change takes effect first on sides[1], which contains the node with the highest ID.
 var deviceChanges = []struct {
 	name, before, after string
 	sides               []side
@@ -239,14 +239,17 @@ func TestNoSplitBrainAfterInterruptedReloadOfQuorumDevice(t *testing.T) {
 	}
 }
 
-// This test checks that there is no split brain if only some nodes restart with a changed quorum device. The test
-// edits the device section of corosync.conf, restarts the nodes on one side of a network split, and requires that
-// at most one side has quorum.
+// This test checks that there is no split brain if only some nodes restart with a changed
+// quorum device. The test edits the device section of corosync.conf, restarts the nodes on one
+// side of a network split, and requires that at most one side has quorum.
 //
-// Each node normally records on disk which quorum device the cluster has adopted. In the control case, the nodes
-// have that record, and the restart happens during the split. In the fault case, the records are deleted, as if
-// the machines had been replaced. The restart then happens before the split, so the restarted nodes first rejoin
-// the whole cluster.
+// Each node normally records on disk which quorum device the cluster has adopted. The test has
+// two cases:
+//
+//   - In the control case, the nodes have that record. The network splits first, and
+//     then the nodes restart.
+//   - In the fault case, the records are deleted, as if the machines had been replaced.
+//     The nodes restart and rejoin the whole cluster, and then the network splits.
 func TestNoSplitBrainWhenOneSideChangesQuorumDevice(t *testing.T) {
 	if testing.Short() {
 		t.Skip("this test simulates several minutes")

@@ -68,9 +68,8 @@ func diskLab(t *testing.T, lag time.Duration) *conformance.Lab {
 	return l
 }
 
-// atEachPhase runs a scenario five times, each time with a different value for the scenario's delay argument. The
-// values are spread evenly between zero and the given period. With -short, the scenario runs only once, with a
-// delay of zero.
+// atEachPhase runs a scenario five times, with delays that are spread evenly between zero and
+// the given period. With -short, it runs the scenario only once, with a delay of zero.
 func atEachPhase(t *testing.T, period time.Duration, scenario func(t *testing.T, delay time.Duration)) {
 	phases := time.Duration(5)
 	if testing.Short() {

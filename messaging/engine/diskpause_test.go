@@ -33,8 +33,9 @@ func (d *stallingDisk) Read(into []byte) error {
 	return d.memoryDisk.Read(into)
 }
 
-// stallingDiskLab starts a cluster with a quorum disk whose leader is node 1, and returns each node's path to the
-// disk. The checks map holds the heuristics of the nodes that have any.
+// stallingDiskLab starts a cluster with a quorum disk, and makes node 1 the disk's leader. It
+// returns each node's stallingDisk. The checks map optionally gives a node health checks
+// (heuristics).
 func stallingDiskLab(t *testing.T, count int, checks map[messaging.NodeID]*heuristics.Runner,
 ) (*conformance.Lab, map[messaging.NodeID]*stallingDisk) {
 	t.Helper()
@@ -70,10 +71,11 @@ func stallingDiskLab(t *testing.T, count int, checks map[messaging.NodeID]*heuri
 	return l, paths
 }
 
-// This test checks that an isolated node does not get quorum from a quorum disk that returns after a pause. The
-// disk pauses for 6 s on all nodes, and node 3 is separated from nodes 1 and 2 at the start of the pause. In the
-// fault case, node 3's read completes 50 ms before those of the other nodes. In the control case, it completes
-// 50 ms after them. Node 3 must never be quorate alone, because it would fence the larger partition.
+// This test checks that an isolated node does not get the quorum disk's vote when the disk
+// resumes after a stall. Reads from the disk stall for 6 s on all nodes. When the stall
+// begins, node 3 is separated from nodes 1 and 2. Node 3 must never be quorate alone, because
+// it would fence the larger partition. In the fault case, the disk resumes for node 3 first,
+// 50 ms before the other nodes. In the control case, it resumes for node 3 last.
 func TestIsolatedNodeGetsNoQuorumAfterQuorumDiskPauses(t *testing.T) {
 	withControl(t, func(t *testing.T, isFirst bool) {
 		l, paths := stallingDiskLab(t, 3, nil)
@@ -100,9 +102,10 @@ func TestIsolatedNodeGetsNoQuorumAfterQuorumDiskPauses(t *testing.T) {
 	})
 }
 
-// This test checks that a healthy node gets the quorum disk's vote if a heuristic of the leader never returns. A
-// fake probe that ignores its deadline stands in for a program that is blocked in uninterruptible I/O. In the
-// control case, the probe fails at its deadline.
+// This test checks that a healthy node gets the quorum disk's vote if a health check
+// (heuristic) hangs on the disk's leader. The leader is the node that controls the vote. The
+// fake health check ignores its deadline, like a program that is blocked in uninterruptible
+// I/O. In the control case, the health check fails at its deadline.
 func TestHealthyNodeGetsDiskVoteWhenFakeHeuristicOfLeaderHangs(t *testing.T) {
 	withControl(t, func(t *testing.T, hangs bool) {
 		var isBroken atomic.Bool

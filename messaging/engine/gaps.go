@@ -29,8 +29,9 @@ func (e *Engine) suggestTokenTimeout() {
 		gap.Milliseconds(), e.cfg.Totem.Token.Milliseconds(), tokengap.Least(gap).Milliseconds())
 }
 
-// gapsPrefix is the prefix of the cmap keys that report the longest intervals (gaps) between two received tokens.
-// The keys report the longest gap overall, and the longest gap of each recent hour, starting with the latest hour.
+// gapsPrefix is the prefix of the cmap keys that report token gaps. A gap is the time between
+// two consecutive tokens. The keys give the longest gap overall, and the longest gap in each
+// recent hour, newest first.
 const gapsPrefix = statsPrefix + "token_gap."
 
 func (e *Engine) gapEntries() []messaging.CmapEntry {

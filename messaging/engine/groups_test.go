@@ -43,9 +43,9 @@ func expectOneEvent(t testing.TB, groups []messaging.Group, f func(messaging.Eve
 	}
 }
 
-// isChange reports whether ev is a membership change that results in the given number of members. The last two
-// arguments are the expected reasons for one member's join and for one member's leave. A reason of 0 means that no
-// member may join or leave, respectively.
+// isChange reports whether ev is a membership change that results in the given number of
+// members. If joined is not 0, exactly one member must have joined, for that reason. If joined
+// is 0, no member may have joined. The left argument works the same way for members that left.
 func isChange(ev messaging.Event, members int, joined, left messaging.Reason) bool {
 	cc, ok := ev.(*messaging.ConfigChange)
 	if !ok || len(cc.Members) != members {

@@ -11,10 +11,13 @@ import (
 	"github.com/quorate/quorate/messaging/link"
 )
 
-// losesLastLink reports whether a change of the configuration could disconnect a peer, which would then be fenced. At
-// least one good link to the peer must remain. If no link is good, traffic uses all links that are up, so all of those
-// must remain. A link that is needed may move only if no other link is in trouble, because it might otherwise move to
-// the failed network.
+// losesLastLink reports whether the next configuration could disconnect a peer, which would
+// then be fenced. The next configuration must keep at least one good link to the peer. If no
+// link is good, traffic is sent on all links that are up, so the configuration must keep all
+// of those links.
+//
+// A link whose addresses change counts as kept only if it is the only link, or if all links to
+// the peer are good. Otherwise the new addresses might be on the faulty network.
 func losesLastLink(peer messaging.NodeID, old, next *Config, states []link.State) bool {
 	if !slices.ContainsFunc(next.Nodes, func(n Node) bool { return n.ID == peer }) {
 		return false

@@ -36,7 +36,8 @@ func TestLosesLastLink(t *testing.T) {
 		{"the only working link is exchanged with the failed one", []int{1}, networks{0: 11, 1: 10}, true},
 		{"no link works", nil, networks{0: 10}, false},
 	} {
-		// A link that does not work is down in the first round, and is slow or loses packets in the second.
+		// Run each case twice. The faulty links are down in the first run. In the second run,
+		// they are up but of poor quality.
 		for _, isUp := range []bool{false, true} {
 			states := []link.State{{Peer: 3, Link: 0, Up: true, Good: true}, {Peer: 3, Link: 1}}
 			for number := range 2 {

@@ -20,10 +20,13 @@ const (
 	leavePoll = 50 * time.Millisecond
 )
 
-// PrepareToLeave waits until this node can leave the ring without costing the other members their quorum. It returns
-// at once unless they will need the quorum device, and one of them has just started and has had no answer from the
-// device yet. That member would lose quorum until the answer came, which could stop its resources or let its watchdog
-// expire. The callback is called once if there is a reason to wait.
+// PrepareToLeave waits until this node can leave the ring without making the remaining members
+// lose quorum. It calls onWait once if it has to wait.
+//
+// Waiting is necessary only if the remaining members will need the quorum device's vote, and
+// one of them has just started and is still waiting for its first answer from the device. If
+// this node left now, that member would be inquorate until the answer arrived. The member
+// might then stop its resources, or its watchdog might expire.
 func (e *Engine) PrepareToLeave(ctx context.Context, onWait func()) {
 	for waited := time.Duration(0); waited < maxLeaveDelay; waited += leavePoll {
 		var mustWait bool
@@ -42,9 +45,14 @@ func (e *Engine) PrepareToLeave(ctx context.Context, onWait func()) {
 	}
 }
 
-// isPeerAwaitingDevice reports whether the other members need the quorum device without this node, and one of them may
-// still get its first answer from the device. A device that has been silent for longer than its failover time since the
-// ring was formed is assumed to be down.
+// isPeerAwaitingDevice reports whether this node should delay leaving the ring. That is the
+// case if both of these conditions hold:
+//
+//   - The remaining members would need the quorum device's vote.
+//   - One of them is still waiting for its first answer from the device.
+//
+// Once the ring is older than the device's failover time, a device that has not answered is
+// assumed to be down, and the result is false.
 func (e *Engine) isPeerAwaitingDevice() bool {
 	others := slices.DeleteFunc(slices.Clone(e.ringSet), func(id messaging.NodeID) bool { return id == e.cfg.Self })
 	if e.cfg.Clock.Now()-e.arbitration.formedAt >= e.cfg.Device.Failover || !e.votes.DeviceDecides(others) {

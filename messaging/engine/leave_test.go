@@ -12,8 +12,10 @@ import (
 	"github.com/quorate/quorate/messaging/qdevice/disk"
 )
 
-// This test checks that a node keeps quorum if its only peer stops just after the node has restarted. The restarted node
-// was the leader of the quorum disk, so the disk needs several seconds to vote again. In the control case, it has done so.
+// This test checks that a node that has just restarted keeps quorum when its only peer shuts
+// down. Node 1, the leader of the quorum disk, restarts, and the disk then needs several
+// seconds before it votes again. Node 2 must delay its shutdown until node 1 has that vote. In
+// the control case, node 1 already has the vote when node 2 begins to shut down.
 func TestLeavingNodeWaitsUntilPeerHasVoteOfDevice(t *testing.T) {
 	for name, tc := range map[string]struct {
 		pause    time.Duration

@@ -82,9 +82,9 @@ func (e *Engine) enqueue(ctx context.Context, ev any) error {
 	}
 }
 
-// serve handles events until ctx is canceled or the engine fails. The caller must hold the engine's lock. The
-// method releases the lock while it waits for events, and acquires the lock again before it returns. The caller
-// therefore holds the lock throughout startup and shutdown, and no event can interfere with either.
+// serve handles events until ctx is canceled or the engine fails. The caller must hold the
+// engine's lock, and holds it again when serve returns, so that no event can interfere with
+// startup or shutdown. In between, serve releases the lock while it waits for events.
 func (e *Engine) serve(ctx context.Context) {
 	t := &e.lock
 	t.open = true

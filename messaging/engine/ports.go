@@ -7,14 +7,16 @@ package engine
 // restarted.
 type portKeeper interface{ KeepPorts(keep bool) }
 
-// keepPortsIfUseful decides whether this daemon's UDP ports should stay open if the daemon crashes. The goal is
-// that the peers wait as long as possible before they declare this node dead. If the ports are closed, the peers
-// wait for Link.RefusedSilence. If the ports are open but silent, the peers wait for Link.NodeLimit, which depends
-// on the token timeout. The ports are therefore kept open if Link.NodeLimit is the longer of the two times.
+// keepPortsIfUseful decides whether this daemon's UDP ports should stay open if the daemon
+// crashes. It picks the option that makes the peers wait longer before they declare this node
+// dead:
 //
-// Whether the ports stay open or not, the peers wait for at least Link.RefusedSilence after this daemon crashes.
-// In a cluster without fencing, this node needs that time to stop its resources before the peers take over those
-// resources.
+//   - If the ports are closed, the peers wait for Link.RefusedSilence.
+//   - If the ports are open but silent, the peers wait for Link.NodeLimit, which depends
+//     on the token timeout.
+//
+// The peers therefore always wait for at least Link.RefusedSilence. In a cluster without
+// fencing, this node needs that time to stop its resources before the peers take them over.
 func (e *Engine) keepPortsIfUseful() {
 	e.keepPorts(e.cfg.Link.NodeLimit > e.cfg.Link.RefusedSilence)
 }

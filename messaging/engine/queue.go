@@ -22,9 +22,10 @@ const (
 	eventOverhead   = 64 // bytes added to the size of each event's body
 )
 
-// These constants limit the memory that a slow reader keeps in use. A message body normally points into a large
-// receive buffer, which prevents the whole buffer from being freed. To avoid this, a queue that already holds
-// longQueue events stores a copy of each further body. Bodies of more than maxCopiedBody bytes are not copied.
+// These constants limit the memory that a slow reader keeps in use. A message body normally
+// points into a large receive buffer, and so keeps the whole buffer from being freed. Once a
+// queue holds longQueue events, it therefore stores copies of further bodies, unless they are
+// larger than maxCopiedBody bytes.
 const (
 	longQueue     = 1024
 	maxCopiedBody = 8 << 10

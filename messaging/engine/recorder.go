@@ -44,9 +44,9 @@ func (e *Engine) stepCore(ev totem.Event) []totem.Action {
 	return actions
 }
 
-// serializeRecording encodes the contents of the flight recorder as a recording file. If the argument named final
-// is true, the result also includes the current state of the state machines. The caller may pass true only if that
-// state is consistent.
+// serializeRecording encodes the contents of the flight recorder as a recording file. If final
+// is true, the result also includes the current state of the state machines, so the caller
+// must make sure that this state is consistent.
 func (e *Engine) serializeRecording(why string, final bool) []byte {
 	return e.tape.Dump(recorder.Header{Node: uint32(e.cfg.Self), Program: buildVersion(), Wall: e.cfg.Clock.Wall(), Why: why}, final)
 }

@@ -68,9 +68,9 @@ func missTheDecision(t *testing.T, away time.Duration) {
 	close(gate)
 	l.Await(3, false, 3)
 	l.Await(1, true, 1, 2)
-	// The reload was interrupted when node 3 was partitioned. The reload has either succeeded on nodes 1 and 2, or
-	// failed with ErrAgain, in which case the test repeats it. After node 3 returns, all nodes must run the new
-	// configuration.
+	// Partitioning node 3 has interrupted the reload. The reload either succeeded on nodes 1
+	// and 2 anyway, or failed with ErrAgain. Repeat it if it failed. After node 3 returns, all
+	// nodes must run the new configuration.
 	if err := <-asked; err != nil && !errors.Is(err, messaging.ErrAgain) {
 		t.Fatal(err)
 	} else if err != nil {

@@ -37,10 +37,11 @@ func useLastManStanding(t *testing.T, c *engine.Config, votes ...uint32) {
 	c.Quorum = file.Voting(c.Self)
 }
 
-// This test checks that the engine ignores last_man_standing if any node has more or fewer than one vote. The
-// option is safe only together with wait_for_all, which keeps restarted nodes from forming a second quorate
-// partition. The configuration parser normally enables wait_for_all together with last_man_standing, but only if
-// every node has exactly one vote. With other votes, last_man_standing would therefore be unsafe.
+// This test checks that the engine ignores last_man_standing unless every node has exactly one
+// vote. The option is safe only together with wait_for_all, which keeps restarted nodes from
+// forming a second quorate partition. The configuration parser enables wait_for_all
+// automatically, but only if every node has exactly one vote. In any other cluster,
+// last_man_standing would run without that protection.
 func TestLastManStandingRequiresOneVotePerNode(t *testing.T) {
 	skipIfShort(t)
 	for name, tc := range map[string]struct {

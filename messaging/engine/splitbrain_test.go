@@ -119,10 +119,12 @@ func TestTwoNodeOptionHasNoEffectWithThreeNodes(t *testing.T) {
 	})
 }
 
-// This test checks that at most one half of an evenly split cluster is quorate, even if the halves disagree about
-// which node is the tie breaker. The test first isolates node 1, which is the tie breaker. Nodes 2, 3 and 4 then
-// form a ring, and begin to make node 2 the tie breaker. Before all three nodes know of that change, the test
-// splits the network again. One half consists of node 1 and a node that has missed the change (node 3 or node 4).
+// This test checks that at most one half of an evenly split cluster is quorate, even if the
+// halves disagree about which node is the tie breaker. The test first isolates node 1, which
+// is the tie breaker. Nodes 2, 3 and 4 then form a ring, and begin to make node 2 the new tie
+// breaker. Before all three nodes know of that change, the test splits the cluster into
+// halves. Node 2 is in one half. The other half consists of node 1 and a node that has missed
+// the change, so it still regards node 1 as the tie breaker.
 func TestNoSplitBrainWhenNodesDisagreeOnTieBreaker(t *testing.T) {
 	withControl(t, func(t *testing.T, interrupted bool) {
 		var armed atomic.Pointer[conformance.Lab]
@@ -133,9 +135,10 @@ func TestNoSplitBrainWhenNodesDisagreeOnTieBreaker(t *testing.T) {
 				if a.Text != "Members[3]: 2 3 4" {
 					return
 				}
-				// Split the network while only this node has finished counting the votes. A node delivers its own
-				// messages to itself before it transmits them. The node that sends its votes last is therefore the
-				// first node to have all votes. After the split, this node's votes cannot reach the other side.
+				// Split the network now, while this node is the only one that has counted all
+				// votes. This node was the last to send its votes, and a node delivers its own
+				// messages to itself before it transmits them. The split keeps those votes
+				// from reaching the other side.
 				if l := armed.Swap(nil); l != nil {
 					sides := []side{{2, 3}, {1, 4}}
 					if self == 4 {

@@ -47,9 +47,10 @@ func TestSurvivorsKeepQuorumWhileWaitingForLease(t *testing.T) {
 	}
 }
 
-// This test checks that the running nodes keep quorum while another node starts. Nodes 1 to 3 are running, node 5
-// is down, and node 4 starts. Because a node is absent, node 4 waits for the duration of one quorum lease before
-// it joins the ring. Node 1 must stay quorate during that wait.
+// This test checks that the running nodes keep quorum while another node starts. Nodes 1 to 3
+// are running, node 5 is down, and node 4 starts. Node 4 cannot tell whether the absent node 5
+// holds a quorum lease, so it waits for one lease period before it joins the ring. Node 1 must
+// stay quorate during that wait.
 func TestRunningNodesKeepQuorumWhileAnotherNodeStarts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := votingLab(t, 5, "lease: 5000", nil)

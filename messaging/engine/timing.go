@@ -42,8 +42,8 @@ func (t *timing) clear() {
 	t.count, t.sum, t.least, t.max = 0, 0, 0, 0
 }
 
-// The statistics method returns the average, maximum and minimum duration in nanoseconds. Their names are formed
-// by appending "ave", "max" and "min" to the argument key.
+// statistics returns the average, maximum and minimum duration in nanoseconds. The three
+// statistics are named key+"ave", key+"max" and key+"min".
 func (t *timing) statistics(key string) []statistic {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -189,8 +189,10 @@ var opKinds = map[uint8]serviceKind{
 	opExpected: voteChange, opVotes: voteChange, opCancelWFA: voteChange, opReload: cfgReload, opKill: cfgKill, opInfo: voteInfo,
 }
 
-// A corosyncService maps Quorate's message counters to the cmap statistics of one corosync service, such as cpg.
-// Corosync numbers the message types of each service, and messages[n] lists the Quorate equivalents of type n.
+// A corosyncService describes how to present Quorate's message counters as the cmap statistics
+// of one corosync service, such as cpg. Corosync has one counter for each numbered message
+// type of a service. The entry messages[n] lists the kinds of Quorate messages that count as
+// corosync's type n.
 type corosyncService struct {
 	id       uint64
 	name     string

@@ -18,13 +18,17 @@ import (
 // pauseToken is the token timeout in the tests of this file.
 const pauseToken = 10 * time.Second
 
-// A pauseCase describes a five-node cluster in which something happens to node 5, and then to node 4. Nodes 1 to 3
-// stay healthy. An event is "deaf" (the node sends packets but receives none), "off" (it loses power), "start" or
-// "stop".
+// A pauseCase describes two events in a five-node cluster. The first event happens to node 5,
+// and the second to node 4. Nodes 1 to 3 stay healthy. The possible events are:
+//
+//   - "deaf": the node keeps sending packets but receives none.
+//   - "off": the node loses power.
+//   - "start" and "stop": the node starts or shuts down.
 type pauseCase struct {
 	first, second string
 	after         time.Duration // the time between the events
-	// ignoresDeafFlag makes the nodes ignore a peer's report that it receives nothing, as older releases do.
+	// ignoresDeafFlag simulates an older release, which ignores the heartbeat flag by which a
+	// peer reports that it receives no packets.
 	ignoresDeafFlag bool
 }
 
@@ -101,8 +105,10 @@ func TestSecondFailureDoesNotOutlastWatchdogLeases(t *testing.T) {
 	}
 }
 
-// If the report of a node that receives nothing is lost or ignored, its removal takes almost a whole watchdog
-// lease. This test checks that a further change of the proposed membership does not prolong the wait for that node.
+// This test checks that a second membership change does not prolong the removal of a deaf
+// node, which is a node that sends packets but receives none. A deaf node normally reports its
+// fault in its heartbeats. If the other nodes miss or ignore the report, the removal takes so
+// long that their watchdog leases almost expire.
 func TestMembershipChangeDoesNotProlongWaitForDeafNode(t *testing.T) {
 	for second, after := range map[string]time.Duration{"start": 31 * time.Second, "stop": 31 * time.Second, "off": 21 * time.Second} {
 		pauseCase{first: "deaf", second: second, after: after, ignoresDeafFlag: true}.check(t)

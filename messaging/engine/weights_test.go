@@ -88,10 +88,11 @@ func TestMajorityIsQuorateAfterReloadRedistributesVotes(t *testing.T) {
 	})
 }
 
-// This test checks that there is no split brain if a network split interrupts a reload that redistributes the
-// votes. With all nodes present, a reload moves two votes from node 3 to node 1, so the expected votes stay the
-// same. Node 1 is the last to approve the reload. Just before node 1 approves, node 3 is partitioned from the
-// other nodes, so node 3 keeps the old votes. At most one partition may be quorate.
+// This test checks that there is no split brain if a network split interrupts a reload that
+// redistributes the votes. With all nodes present, a reload moves two votes from node 3 to
+// node 1, which leaves the expected votes unchanged. Node 3 is partitioned from the other
+// nodes just before node 1 sends the last approval of the reload. Node 3 therefore never
+// applies the reload, and keeps its old votes. At most one partition may be quorate.
 func TestNoSplitBrainAfterInterruptedReloadOfNodeVotes(t *testing.T) {
 	withControl(t, func(t *testing.T, interrupted bool) {
 		l := reweighedLab(t, []uint32{1, 1, 3}, []uint32{3, 1, 1})
@@ -118,13 +119,13 @@ func TestNoSplitBrainAfterInterruptedReloadOfNodeVotes(t *testing.T) {
 	})
 }
 
-// This test checks that a restarted node waits for the quorum lease of its old partition to expire before it makes
-// another partition quorate. At first, nodes 1 and 3 have quorum, and node 2 is isolated. Node 3 then restarts and
-// joins node 2.
+// This test checks that a restarted node does not help a new partition to get quorum while its
+// old partition still holds a quorum lease. At first, nodes 1 and 3 have quorum, and node 2 is
+// isolated. Node 3 then restarts and joins node 2. It must wait for node 1's lease to expire.
 //
-// A node skips the wait if its new ring has too few votes for quorum. However, node 3 does not yet know how many
-// votes node 2 has. If node 3 assumed too few votes and skipped the wait, nodes 1 and 2 would be quorate at the
-// same time.
+// A node may skip that wait if its new ring has too few votes for quorum. However, node 3 does
+// not yet know how many votes node 2 has. If node 3 underestimated them and skipped the wait,
+// nodes 1 and 2 would be quorate at the same time.
 func TestLeasePreventsTwoQuorumsWhenVotesAreUnequal(t *testing.T) {
 	withControl(t, func(t *testing.T, unequal bool) {
 		votes := []uint32{1, 1, 1}

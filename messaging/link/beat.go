@@ -10,21 +10,23 @@ const BeatLen = 17
 
 // A Beat is the content of a heartbeat on one link.
 type Beat struct {
-	// These flags tell the recipient of the heartbeat how well the recipient's own packets arrive on this link.
-	// The flag Hears is set if those packets are arriving. The flag Well is set if, in addition, almost none of
-	// the recipient's heartbeats are lost.
+	// These flags describe how well the sender of the heartbeat receives the recipient's
+	// packets on this link. Hears is set if the packets arrive at all. Well is set if, in
+	// addition, almost no heartbeats are lost.
 	Hears, Well bool
 	// Group is set if the sender also receives the recipient's multicast packets on this
 	// link.
 	Group bool
 	// Probe requests an immediate reply.
 	Probe bool
-	// The flag Deaf is set if the sender has just declared all of its peers down, because of packet loss or
-	// because they fell silent together. Quorate's second release (commit 70c3bf3) and earlier releases ignore
-	// the flag.
+	// Deaf tells the recipient that the sender receives few or no packets. The sender sets it
+	// for a short time after it has declared all of its peers down, either because of packet
+	// loss or because they all fell silent at once. Quorate's second release (commit 70c3bf3)
+	// and earlier releases ignore the flag.
 	Deaf bool
-	// Seq is the heartbeat's sequence number on its link. A probe that might exceed the path MTU has a Seq of 0.
-	// The loss of such a probe therefore does not lower the link's measured quality.
+	// Seq is the heartbeat's sequence number on its link. The receiver detects packet loss
+	// from gaps in these numbers. A probe that might exceed the path MTU has a Seq of 0, so
+	// that losing the probe does not count against the link's quality.
 	Seq uint32
 	// Stamp is the sender's time in microseconds. In a reply to a probe, the Echo field repeats the
 	// probe's Stamp.

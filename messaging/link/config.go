@@ -29,9 +29,10 @@ type Config struct {
 	// value must therefore leave enough time for that restart. The required silence also prevents
 	// forged ICMP errors from marking a live peer as down.
 	RefusedSilence time.Duration
-	// CheckLoss makes a peer count as down while most of the packets from that peer are lost. If CheckLoss is set,
-	// the caller must pass every heartbeat to [Core.Beat], even from a peer for which [Core.Up] returns false. The
-	// caller must discard all other packets from such a peer.
+	// CheckLoss enables the detection of heavy packet loss. A peer then counts as down while
+	// most of its packets are lost, even though some still arrive. While a peer is down (see
+	// [Core.Up]), the caller must keep passing its heartbeats to [Core.Beat], and must discard
+	// all its other packets.
 	CheckLoss bool
 	// MaxDelay is the round-trip time at which a peer counts as too slow. A peer is declared down if it stays too
 	// slow on all links for the time given by NodeLimit. This check requires that MaxDelay is not zero and that
@@ -65,8 +66,8 @@ const (
 	RestartGrace = 1100 * time.Millisecond
 	// MinIntervals is the minimum number of heartbeat intervals that Config.Limit must cover.
 	MinIntervals = 3
-	// These constants are percentages of the token timeout. linkLimitPercent is the basis for the default of
-	// Config.Limit, and nodeLimitPercent is the basis for the default of Config.NodeLimit.
+	// These constants are the percentages of the token timeout from which the defaults of
+	// Config.Limit and Config.NodeLimit are computed.
 	linkLimitPercent = 60
 	nodeLimitPercent = 90
 	// maxDelayPercent is the default Config.MaxDelay as a percentage of the token timeout. The rest of the token

@@ -10,10 +10,13 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// This file handles a node that still sends packets but receives too few. Such a node says so in its heartbeats.
+// This file handles a deaf node, which is a node that still sends packets but receives few or
+// none. A deaf node reports its condition with a flag in its heartbeats.
 
-// announceDeafness makes the next few heartbeats carry the flag [Beat.Deaf], provided that no peer is up. The
-// flag must last long enough to convince a peer that has only just begun to hear this node again.
+// announceDeafness starts a short period in which heartbeats carry the [Beat.Deaf] flag
+// whenever all peers are down. The period covers several heartbeats, because a peer that has
+// only just begun to hear this node again does not trust the flag at first; see
+// believesDeafness.
 func (c *Core) announceDeafness() { c.deafUntil = c.now + 3*c.unusualSilence() }
 
 // isDeaf reports whether outgoing heartbeats should carry the flag [Beat.Deaf], which makes the recipient declare
@@ -21,10 +24,13 @@ func (c *Core) announceDeafness() { c.deafUntil = c.now + 3*c.unusualSilence() }
 // would treat its peer as down forever.
 func (c *Core) isDeaf() bool { return c.now < c.deafUntil && !slices.ContainsFunc(c.order, c.Up) }
 
-// onDeafPeer declares a peer down after the peer has sent a heartbeat with the flag [Beat.Deaf]. The flag means
-// that the peer has left the ring, although its packets still arrive. If this node ignored the flag, the ring
-// would have to wait for the token timeout and the consensus timeout. The peer has already taken some time to notice
-// the fault, so the total delay could let the watchdog lease of the healthy nodes expire.
+// onDeafPeer declares a peer down because its heartbeat has the [Beat.Deaf] flag. The flag
+// means that the peer receives too few packets and has left the ring, although its own packets
+// still arrive.
+//
+// Without the flag, the ring would remove the peer only after the token timeout and the
+// consensus timeout. Those timeouts would add to the time that the peer needed to notice the
+// fault, and the watchdog leases of the healthy nodes could expire in the meantime.
 func (c *Core) onDeafPeer(id messaging.NodeID) []Action {
 	ps := c.peers[id]
 	if !ps.up {
@@ -37,10 +43,13 @@ func (c *Core) onDeafPeer(id messaging.NodeID) []Action {
 	return []Action{&PeerDown{id, "receiving too few packets, according to its heartbeats"}}
 }
 
-// longGap returns the shortest interruption that could explain why a peer has stopped hearing this node.
+// longGap returns the minimum length of a process pause or network outage that could make a
+// healthy peer report that it no longer hears this node.
 func (c *Core) longGap() time.Duration { return max(c.cfg.NodeLimit/2, c.maxNormalSilence()) }
 
-// tickSteadiness updates how long each peer has been heard without a long gap. A pause of this process is such a gap.
+// tickSteadiness updates, for each peer, how long its packets have been arriving without
+// interruption. The time is reset if the peer is silent, or this process is paused, for at
+// least longGap.
 func (c *Core) tickSteadiness(step time.Duration) {
 	for _, id := range c.order {
 		ps := c.peers[id]
@@ -51,11 +60,15 @@ func (c *Core) tickSteadiness(step time.Duration) {
 	}
 }
 
-// believesDeafness reports whether the flag [Beat.Deaf] in a heartbeat shows a fault of the peer that sent it. A
-// healthy peer also sets the flag if it has noticed a pause of this node, or a network outage that has since ended.
-// The flag is therefore believed in only two cases. In the first, this node has been running and hearing the peer
-// for the whole time in which the peer heard nothing. In the second, the peer still does not hear this node,
-// although several heartbeats have been exchanged since the last gap.
+// believesDeafness reports whether to trust the [Beat.Deaf] flag in a peer's heartbeat, by
+// which the peer reports that it receives nothing. The flag does not always mean that the peer
+// is faulty. A healthy peer also sets it after a pause of this node, or after a temporary
+// network outage. The flag is therefore trusted in only two cases:
+//
+//   - This node was running and receiving the peer's packets for the whole time in which
+//     the peer received nothing.
+//   - The last interruption ended several heartbeats ago, but the peer still reports
+//     that it does not hear this node.
 func (c *Core) believesDeafness(now time.Duration, id messaging.NodeID, b Beat) bool {
 	steady := c.peers[id].steady
 	return now-c.now < c.longGap() && (steady >= c.cfg.NodeLimit || !b.Hears && steady >= c.unusualSilence())

@@ -19,16 +19,16 @@ import (
 
 // roundTrips summarizes the recent replies to the probes on one link.
 //
-// The fields lateFor and slowLeft are updated whenever a reply arrives, by the time that has passed since the
-// previous reply. This keeps a single delay from making the link look slow for long. After a process pause or a
-// burst of traffic, all delayed replies arrive almost at once, so they increase lateFor only slightly.
+// The timers lateFor and slowLeft advance only when a reply arrives, by the time since the
+// previous reply. This limits the effect of a one-time delay, such as a process pause or a
+// burst of traffic. All the delayed replies then arrive almost at once, so they add little to
+// lateFor.
 type roundTrips struct {
 	hasReply   bool
 	last       time.Duration // the latest round-trip time
 	age        time.Duration // the time since the latest reply
 	sinceProbe time.Duration
-	// The field lateFor is the length of the current period in which all round trips have taken at least
-	// Config.MaxDelay.
+	// lateFor is how long the round-trip time has continuously been at least Config.MaxDelay.
 	lateFor time.Duration
 	// The field slowLeft is the remaining time for which the link counts as slow. Each long round trip restarts
 	// this countdown.
@@ -37,12 +37,13 @@ type roundTrips struct {
 
 func (c *Config) checksDelay() bool { return c.CheckLoss && c.MaxDelay > 0 }
 
-// slowDelay returns the round-trip time at which a link counts as slow. Only a peer with shorter round trips
-// counts as healthy in tickDelayCheck.
+// slowDelay returns the round-trip time at which a link counts as slow. tickDelayCheck treats
+// a peer as healthy only if its round trips are shorter than this.
 //
-// The value is far below MaxDelay, because the delay might be caused by this node's own network port. All peers
-// then have similar round-trip times. If the two thresholds were close together, one peer could be above MaxDelay
-// while a second peer was below slowDelay. This node would then wrongly blame the first peer.
+// The value is far below MaxDelay in order to leave a wide margin between healthy peers and
+// peers that are too slow. If this node's own network port causes the delay, all peers have
+// similar round-trip times. With a narrow margin, one peer could look too slow while another
+// looked healthy, and this node would wrongly blame the first peer.
 func (c *Config) slowDelay() time.Duration { return c.MaxDelay / 2 }
 
 func (c *Core) recordRoundTrip(r *roundTrips, took time.Duration) {
@@ -92,18 +93,18 @@ func (c *Core) isPrompt(id messaging.NodeID) bool {
 	return r.hasReply && r.slowLeft == 0
 }
 
-// tickDelayCheck declares a peer down if the peer's round trips are too slow. It distinguishes two kinds of peers.
-// A peer is "late" if its round trips have taken at least Config.MaxDelay for too long. A peer is "prompt" if its
-// round trips are short. If a peer was declared down but has become prompt again, the next packet from that peer
-// marks it as up.
+// tickDelayCheck declares slow peers down. A peer is "prompt" if its round trips are short,
+// and "late" if they have taken at least Config.MaxDelay for too long. If there is a late
+// peer, the outcome depends on how much of the cluster this node and the prompt peers make up:
 //
-// A late peer is declared down only if this node and the prompt peers (those with short round trips) form a
-// majority of the cluster. Without that majority, the fault might be on this node, or the whole network might be
-// slow. In either case, excluding a peer would not help.
+//   - More than half: the slow peers are declared down.
+//   - Exactly half: the slow peers are declared down only if some late peer has been slow
+//     ever since it came up. If all late peers were prompt earlier, the existing ring
+//     might still work.
+//   - Less than half: no peer is declared down. The fault might be on this node, or the
+//     whole network might be slow, so excluding a peer would not help.
 //
-// There is one exception, which applies if this node and the prompt peers are exactly half of the cluster. The
-// slow peers are then declared down if at least one late peer has been slow ever since it came up. If all late
-// peers had short round trips earlier, they stay up, because the ring with those peers might still work.
+// Once an excluded peer is prompt again, its next packet marks it as up.
 func (c *Core) tickDelayCheck(out []Action) []Action {
 	prompt, hasLate, hasLateNewcomer := 1, false, false
 	for _, id := range c.order {
