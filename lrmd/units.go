@@ -10,11 +10,13 @@ func (a Agent) MayBeUnit() bool {
 	return a.Class == "systemd" || a.Class == "service" || a.Class == "lsb"
 }
 
-// A UnitSetter is an [Executor] that can be told which systemd units are resources. An executor cannot find that out by
-// itself, because a resource can be deleted without any operation.
+// A UnitSetter is an [Executor] that can be told which systemd units are cluster resources.
+// The executor cannot track that by itself, because a resource can be deleted from the
+// configuration without any operation being run.
 type UnitSetter interface {
-	// SetUnits replaces the list of the configured resources for which [Agent.MayBeUnit] is true. The list holds
-	// their agent types, and is kept until the executor exits.
+	// SetUnits replaces the executor's list of resources that might be systemd units. The list
+	// holds the agent type of each configured resource for which [Agent.MayBeUnit] is true.
+	// The executor keeps the list until it exits.
 	SetUnits(ctx context.Context, types []string) error
 }
 

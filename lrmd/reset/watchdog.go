@@ -56,9 +56,9 @@ type Watchdog struct {
 	timeout time.Duration // guarded by mu; timeout set on the open device
 	kept    bool          // guarded by mu; systemd's store holds the open device
 	timer   clock.Timer   // guarded by mu
-	// The reliedOn field is set if the cluster already relied on this node's SBD watcher when the executor
-	// started. In that case the executor accepts even an unreliable watchdog driver, because the SBD watcher could
-	// not keep running without a watchdog.
+	// The reliedOn field is set if the cluster was already counting on SBD to fence this node
+	// when the executor started. In that case the executor accepts even an unreliable watchdog
+	// driver, because rejecting the driver would leave the SBD watcher without any watchdog.
 	reliedOn bool
 
 	fakeIoctl func(f *os.File, request uint, value int) (int, error) // replaces the driver in tests
@@ -178,10 +178,10 @@ func (w *Watchdog) feedDeviceLocked(path string, timeout time.Duration) error {
 		if err := w.setTimeoutLocked(path, timeout); err != nil {
 			return errors.Join(err, w.disarmLocked())
 		}
-		// Enable the device explicitly. Opening a device normally arms it. However, this executor might have
-		// received an already open device from a crashed executor, which might have disabled the device just
-		// before the crash. An error can be ignored: if the driver does not support this ioctl, the crashed
-		// executor cannot have disabled the device with it either.
+		// Enable the device explicitly. Opening a device normally arms it, but this executor
+		// might have inherited an open device that the previous executor disabled just before
+		// it crashed. An error can be ignored, because disabling uses the same ioctl: a driver
+		// that does not support the ioctl cannot have been disabled with it.
 		_, _ = w.ioctl(unix.WDIOC_SETOPTIONS, enableCard)
 		w.timeout = timeout
 		if w.armedDevice() != path {

@@ -27,9 +27,10 @@ func outlastsExecutor(action string) bool {
 	return action == "stop" || action == "promote" || action == "demote"
 }
 
-// handoverFile returns the path of the file in which an agent's parent process (the subreaper) saves the result of
-// an operation on the resource. The file name depends on the kernel's boot ID, so a file from before a reboot is
-// never used. Such a file can exist if the node runs with --root, because the directory then survives a reboot.
+// handoverFile returns the path of the file in which an agent's parent process (the subreaper)
+// saves the result of an operation on the resource. The file name depends on the kernel's boot
+// ID, so that a file from before a reboot is never used. The directory is normally emptied by
+// a reboot, but not if the node runs with --root.
 func (e *Executor) handoverFile(resource string) string {
 	return filepath.Join(e.cfg.Dir, fmt.Sprintf("outcome-%x", sha256.Sum256([]byte(e.kernel+resource))))
 }
@@ -84,19 +85,19 @@ func (e *Executor) runAfterHandover(ctx context.Context, c classes.Class, req ag
 	}
 	e.dropSavedOutcome(req)
 	runAgain := func() agents.Result {
-		// Wait briefly for the subreaper (the parent process) of the agent that the earlier executor started,
-		// because it might be about to exit. Without the wait, the subreaper would count as a leftover process,
-		// and that would cause an unnecessary extra run of the agent.
+		// The earlier executor's agent ran under a subreaper process, which might be about to
+		// exit. Wait briefly for that exit. Otherwise the subreaper would count as a leftover
+		// process, and the agent would needlessly run one more time.
 		e.awaitRemnants(ctx, inherited, exitGrace)
 		return e.runConclusively(ctx, c, req)
 	}
 	if req.Action != "stop" && req.Action != "demote" || !e.isHandedOver(req.Instance) {
 		return runAgain()
 	}
-	// The saved result might be out of date. While no executor was running, processes left over from some other
-	// operation could have changed the resource and then exited. It is unknown which action started those
-	// processes. Assume that it was a promotion, which is the worst case: its leftover processes can invalidate
-	// more kinds of results than those of other actions.
+	// The saved result might be out of date. While no executor was running, leftover processes
+	// of an earlier operation could have changed the resource and then exited. The action that
+	// started those processes is unknown, so assume the worst case. That is a promotion, whose
+	// leftover processes can invalidate both "stopped" and "unpromoted".
 	saved := c.Run(ctx, req)
 	if !canOverturn("promote", req, saved) {
 		return saved
@@ -104,11 +105,13 @@ func (e *Executor) runAfterHandover(ctx context.Context, c classes.Class, req ag
 	return resultOfTwoRuns(req, saved, runAgain())
 }
 
-// dropSavedOutcome deletes the result that was saved for an earlier executor's operation on the resource. It
-// deletes the result if req shows that the controller will not repeat that operation. The result is kept if req is
-// recurring. It is also kept if req is a notification, because the controller sends notifications before it
-// repeats the operation. If req is a stop, promotion or demotion, package exec decides whether the saved result
-// belongs to the same command.
+// dropSavedOutcome deletes the saved result of an earlier executor's operation on the
+// resource, if req shows that the controller will not repeat that operation. The result is
+// kept if req is one of the following:
+//   - A recurring operation.
+//   - A notification. The controller sends notifications before it repeats the operation.
+//   - A stop, promotion or demotion. Package exec then decides whether the saved result
+//     belongs to the same command.
 func (e *Executor) dropSavedOutcome(req agents.Request) {
 	if req.Interval == 0 && req.Action != "notify" && !outlastsExecutor(req.Action) {
 		_ = os.Remove(e.handoverFile(req.Instance))

@@ -101,16 +101,18 @@ func (e *Executor) subreaperFor(run queue.Start) *agents.Subreaper {
 	return s
 }
 
-// runConclusively runs an agent and makes sure that the leftover processes of an earlier failed operation
-// cannot invalidate the result.
+// runConclusively runs an agent and makes sure that the leftover processes of an earlier
+// failed operation cannot invalidate the result.
 //
-// For a stop, the agent runs first, so that it can shut down a half-started service cleanly. If its result can
-// count as "stopped", the leftover processes are then killed. (The leftover processes of a migration have already
-// been killed by then.) For a probe or a demotion, the leftover processes are not killed. If they keep running,
-// the operation fails, and the cluster then stops the resource.
+// For a stop, the agent runs first, so that it can shut down a half-started service cleanly.
+// If the agent's result means "stopped", the leftover processes are then killed. (Those of a
+// migration were already killed when the migration failed.)
 //
-// Once the leftover processes are gone, the agent runs a second time, because they might have changed the resource
-// after the first run. Each run gets the whole timeout.
+// For a probe or a demotion, the leftover processes are not killed. If they do not exit by
+// themselves, the operation fails, and the cluster then stops the resource.
+//
+// Once the leftover processes are gone, the agent runs a second time, because they might have
+// changed the resource after the first run. Each run gets the whole timeout.
 func (e *Executor) runConclusively(ctx context.Context, c classes.Class, req agents.Request) agents.Result {
 	began, remnants := e.cfg.Clock.Now(), e.lingering.of(req.Instance)
 	first := c.Run(ctx, req)

@@ -19,7 +19,8 @@ func (e *Executor) SetUnits(ctx context.Context, types []string) error {
 	})
 }
 
-// updateNeighbors publishes a description of the node's resources for the running agents. It must be called on the event loop.
+// updateNeighbors rebuilds the summary of the node's resources that agent classes read through
+// currentNeighbors. It must be called on the event loop.
 func (e *Executor) updateNeighbors() {
 	var n agents.Neighbors
 	if e.units != nil {
@@ -38,7 +39,8 @@ func (e *Executor) updateNeighbors() {
 	e.neighbors.Store(&n)
 }
 
-// currentNeighbors returns the last published description. It may be called from any goroutine.
+// currentNeighbors returns the latest summary of the node's resources, as built by
+// updateNeighbors. It may be called from any goroutine.
 func (e *Executor) currentNeighbors() agents.Neighbors {
 	if n := e.neighbors.Load(); n != nil {
 		return *n

@@ -88,8 +88,9 @@ func opAttrs(call int, op lrmd.Op) []any {
 	}
 }
 
-// logEnd logs the result of an agent run. For a recurring operation, it logs at debug level, unless the result is
-// a failure that differs from the previous result or the agent cannot be killed.
+// logEnd logs the result of an agent run. A recurring operation is normally logged at debug
+// level. A higher level is used if the operation has a new failure or its agent cannot be
+// killed.
 func (e *Executor) logEnd(s queue.Start, r agents.Result, took time.Duration, changed bool) {
 	attrs := append(opAttrs(s.CallID, s.Op), "rc", int(r.Exit), "status", r.Status.String(), "took_ms", took.Milliseconds())
 	if r.Reason != "" {

@@ -70,10 +70,11 @@ func (e *Executor) killLeftOvers(old journal.State) {
 		if known && slices.ContainsFunc(origin.Changes, e.isHandedOver) {
 			continue
 		}
-		// An agent usually dies of SIGPIPE when the executor crashes, but the agent's children could still
-		// complete the operation. Kill the children only if the journal shows that the operation is unfinished. If
-		// the operation has finished, the children might be the service that it started. If the journal has lost a
-		// record, any operation might have finished, so no children are killed.
+		// An agent usually dies of SIGPIPE when the executor crashes, but the agent's children
+		// could still complete the operation. Kill the children only if the journal shows that
+		// the operation is unfinished, because the children of a finished start might be the
+		// service itself. If the journal has lost a record, it cannot show that reliably, so
+		// no children are killed.
 		interrupted := origin.Run != 0 && len(origin.Changes) > 0 && !old.Gap
 		kills.Go(func() {
 			if exec.KillLeftOver(p) || interrupted && exec.KillOrphans(p, mark) {

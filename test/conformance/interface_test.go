@@ -35,8 +35,9 @@ func TestXMLOutputMatchesAPISchema(t *testing.T) {
 	for i, file := range files {
 		s := newSubject(t, file, i)
 		for k := range optionSets {
-			// Skip the combinations of options whose output is known to violate the schema. In the revised cluster
-			// status, the schema allows neither fail counts nor the attributes that the transition has set.
+			// Skip the combinations of options whose output is known to violate the schema.
+			// Those options add fail counts, or attributes set by the transition, to the
+			// "Revised Cluster Status" section. The schema allows neither in that section.
 			set := &optionSets[k]
 			line := set.args(s)
 			if !strings.HasPrefix(set.name, "xml") || k%3 != i%3 || set.name == "xml all" || set.name == "xml op fails" {

@@ -13,9 +13,11 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// This test checks that a healthy remote node is not fenced when the last two cluster nodes enter standby at about the same
-// time. The first command begins to migrate the connection, and the second leaves it without a node. There is no fault.
-// The controls either allow probes or let the migration finish first.
+// This test checks that a healthy remote node is not fenced when the last two available
+// cluster nodes enter standby at almost the same time. The first standby makes the remote
+// connection begin to migrate. The second standby leaves no node that can host the connection.
+// Probes are disabled, and no fault is injected. The control cases either enable probes or let
+// the migration finish first.
 func TestRemoteNodeIsNotFencedWhenUnprobedConnectionIsAbandoned(t *testing.T) {
 	const text = "cluster compute-time=%s\nremote\nresource name=vm prefer=far\nstandby node=node3 for=100s\n" +
 		"standby node=node1 for=30s after=15s\nstandby node=node2 for=30s after=%s\nwrite after=40s"
@@ -51,8 +53,9 @@ func TestRemoteNodeIsNotFencedWhenUnprobedConnectionIsAbandoned(t *testing.T) {
 	}
 }
 
-// This test checks that a remote node is not fenced if its connection's migrate_from succeeds while the scheduler is
-// running. The remote node pauses for one second, which delays migrate_from but does not make it fail.
+// This test checks that a remote node is not fenced if the migration of its connection
+// resource completes during a scheduler run. To get that timing, the test freezes the remote
+// node for one second, which delays migrate_from without making it fail.
 func TestRemoteNodeIsNotFencedIfConnectionArrivesDuringScheduling(t *testing.T) {
 	const text = "cluster compute-time=100ms\nremote\nresource name=vm prefer=far\nstandby node=node3 for=100s\n" +
 		"freeze node=far for=1s after=17s\nstandby node=node1 for=30s after=1ms\nstandby node=node2 for=30s after=980ms\nwrite after=40s"

@@ -111,8 +111,9 @@ func (w *world) fenceByHand(l Line) {
 	}, check)
 }
 
-// unfenceByHand runs stonith_admin --unfence. It does nothing if the target runs in another partition, because the
-// command would then falsely confirm that the target runs no resources.
+// unfenceByHand runs stonith_admin --unfence. It does nothing if the target is running in
+// another partition. An administrator who unfences a node confirms that the node runs no
+// resources, and that might be untrue for such a target.
 func (w *world) unfenceByHand(l Line) {
 	target, via := w.pick(l.text("node", "node1")), w.adminNode(l, controllerDaemon)
 	if via == nil || target.on && !sameRing(via, target) {

@@ -12,8 +12,10 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// This test checks that a banned resource does not start elsewhere while it still runs on a reachable remote node. A
-// constraint with a score of 0 turns off its probes there. The ban itself is an ordinary one.
+// This test checks that a resource that is banned from a remote node does not start elsewhere
+// while it is still running on that node. The remote node is reachable throughout. Probes of
+// the resource on that node are disabled by a separate constraint with
+// resource-discovery=never and a score of 0, not by the ban itself.
 func TestBannedResourceWithoutDiscoveryWaitsForRemoteNode(t *testing.T) {
 	const (
 		text = "cluster\nremote\nresource name=vm prefer=far stop=5s\n"
@@ -36,8 +38,10 @@ func TestBannedResourceWithoutDiscoveryWaitsForRemoteNode(t *testing.T) {
 	}
 }
 
-// This test checks that a healthy remote node is not fenced when all stacks stop at about the same time. With timing 0, its
-// connection begins to move to node3, whose own shutdown request arrives a moment later. The control uses maintenance mode.
+// This test checks that a healthy remote node is not fenced when all cluster nodes shut down
+// at about the same time. With timing seed 0, the remote connection begins to move to node3
+// just before node3's own shutdown request arrives. The control case shuts the nodes down in
+// maintenance mode.
 func TestRemoteNodeIsNotFencedWhenStacksRestart(t *testing.T) {
 	const text = "cluster\nremote\nresource name=vm kind=vm prefer=node3 migrate_to=5s\nmove resource=vm to=far after=30s\n" +
 		"write on=migrate_to after=1s\ncold-start orderly=yes after=7s\nwrite after=70s"

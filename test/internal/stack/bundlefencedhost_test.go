@@ -14,8 +14,9 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// wrapInBundle replaces the container "box-podman-0" and the primitive "db" with the equivalent bundle "box". The
-// simulated machines keep their model of both resources, because the bundle's parts have the same names.
+// wrapInBundle edits the CIB to replace the container "box-podman-0" and the primitive "db"
+// with the equivalent bundle "box". The simulated agents need no change, because the resources
+// that the bundle generates have the same names as the original two.
 func wrapInBundle(root *etree.Element) {
 	resources := document.Section(root, "resources")
 	container, db := document.ByID(root, "primitive", "box-podman-0"), document.ByID(root, "primitive", "db")

@@ -8,10 +8,11 @@ import (
 	"github.com/quorate/quorate/crmd/wire"
 )
 
-// A deception tracks the state of a false report: a fence device claims to have fenced a machine that is still
-// running. The cluster has to believe the report if the machine is unreachable or is lost soon afterward. However,
-// if the cluster later sees the machine's controller exit, the machine evidently kept running. The cluster must
-// then stop believing the report.
+// A deception tracks a false fencing report, in which a fence device claims to have fenced a
+// machine that is still running. The cluster has no choice but to believe the report if the
+// machine is unreachable, or becomes unreachable soon afterward. However, if the cluster later
+// sees the machine's controller exit, it has proof that the machine kept running. From then
+// on, the cluster must not rely on the report.
 type deception int
 
 const (
@@ -46,12 +47,13 @@ func (st *fencingStatus) exposeLie() {
 	}
 }
 
-// waiveDeceivedCopies exempts some copies of a resource instance from the check for duplicate instances. A copy is
-// exempt if two conditions hold. A fence device has falsely reported fencing the machine that runs the copy, and
-// the node in the argument "holder" is not in contact with that machine.
+// waiveDeceivedCopies exempts certain running copies of a resource instance from the check for
+// duplicates. A copy is exempt if a fence device has falsely reported fencing its machine, and
+// the given cluster node (holder) is not in contact with that machine.
 //
-// Call waiveDeceivedCopies when the node "holder" sends a start or promote request to one of its remote nodes. The
-// cluster cannot cancel the request, even if it discovers the false report while the request is still in transit.
+// Call waiveDeceivedCopies when the holder sends a start or promote request to one of its
+// remote nodes. The exemption is needed because the cluster cannot cancel a request in
+// transit, even if it discovers in the meantime that the report was false.
 func (w *world) waiveDeceivedCopies(holder *machine, instance string) {
 	for _, o := range w.machines {
 		if s := o.services[instance]; s.active() && !s.leaked && isDeceived(o) && !inSameGroup(holder, o) {

@@ -139,8 +139,9 @@ func (w *world) checkStop(m *machine, s *service, action string) {
 	for _, o := range w.machines {
 		for _, then := range o.sortedServices() {
 			inTheWay := then.spec.first == s.spec && then.healthy() && !then.waived && o.hasDisks()
-			// If a resource is ordered after a clone, the order is checked only if the resource is also colocated
-			// with the clone. The order then applies to the clone instance on the same node.
+			// Check an ordering constraint on a clone only if the dependent resource is also
+			// colocated with the clone. In that case the dependent must wait for the clone
+			// instance on its own node.
 			inTheWay = inTheWay && (then.spec.beside || !s.spec.cloned())
 			canWait := w.allMembersWorking() && inSameGroup(m, o) && !m.fencingStatus.falselyFenced
 			if inTheWay && (o == m || !then.spec.beside && canWait) {

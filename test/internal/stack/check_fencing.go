@@ -56,10 +56,11 @@ type fencingStatus struct {
 	// quorum. Until then, the cluster cannot have recorded that the machine has a watchdog.
 	armedWithQuorum bool
 	armed           bool // the watchdog is running
-	// leftUnarmed is set in two cases. In the first case, the watchdog could not be armed because the executor was
-	// down. In the second case, the controller disarmed the watchdog and exited while services might still have
-	// been running. The flag is cleared when the machine is a healthy member and feeds its watchdog. Only then can
-	// the partition with quorum learn that the watchdog is armed again.
+	// leftUnarmed is set if the other nodes cannot rely on this machine's watchdog, for one of
+	// two reasons. Either the executor was down, so the watchdog could not be armed, or the
+	// controller disarmed the watchdog and exited while services might still have been
+	// running. The flag is cleared when the machine feeds its watchdog as a healthy member.
+	// The partition with quorum cannot learn any earlier that the watchdog is armed again.
 	leftUnarmed bool
 
 	requested requestedFencing // the latest manually requested fence agent run since the machine booted

@@ -11,10 +11,11 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// A knowledge value tracks whether a controller can still be sure that a machine is down. While the controller
-// lacks quorum, it would not notice if the machine booted, joined another partition and started resources. After
-// the controller regains quorum, it therefore has to rely on the CIB. The machine's state is uncertain if the
-// controller then receives a CIB that does not show the machine as down.
+// A knowledge value tracks whether a controller can still be sure that a machine is down. A
+// controller can lose that certainty while it lacks quorum, because the machine could boot,
+// join another partition and start resources unnoticed. After regaining quorum, the controller
+// therefore has to rely on the CIB. If the CIB that it receives does not show the machine as
+// down, the machine's state is uncertain.
 type knowledge struct {
 	inquorate   bool
 	inquorateAt time.Duration // when the controller last lacked quorum, if it has quorum now

@@ -13,11 +13,13 @@ import (
 	"github.com/quorate/quorate/crmd"
 )
 
-// waitsForCurrentCIB reports whether the DC is allowed to delay recovery because its CIB might be outdated. Three
-// conditions must hold. First, the configuration requires a majority of the nodes for quorum. Second, at most half
-// of the CIB daemons are in the ring. Third, the status on every healthy node shows that recovery is blocked.
+// waitsForCurrentCIB reports whether the DC is allowed to delay recovery because its CIB might
+// be outdated. Three conditions must hold:
+//   - The configuration requires a majority of the nodes for quorum.
+//   - At most half of the CIB daemons are in the ring.
+//   - The status on every healthy node shows that recovery is blocked.
 //
-// A CIB daemon with a new or replaced disk does not count as being in the ring, because the disk might lack writes
+// A CIB daemon with a new or replaced disk is not counted, because the disk might lack writes
 // that the node once acknowledged.
 func (w *world) waitsForCurrentCIB(able []*machine) bool {
 	ring := able[0].bus.ring

@@ -110,7 +110,8 @@ func (w *world) beforeStep(l Line) {
 	w.faultsUntil = max(w.faultsUntil, w.now)
 }
 
-// onRemoteOrder records that a node has sent an operation to a remote machine, where it may arrive much later or never.
+// onRemoteOrder records that a cluster node has sent an operation to a remote node. The
+// operation may arrive much later, or not at all.
 func (w *world) onRemoteOrder(holder *machine, op lrmd.Op) {
 	if op.Interval > 0 {
 		return
@@ -139,9 +140,9 @@ func (w *world) isConnecting() bool {
 	})
 }
 
-// hasAgentSince reports whether any agent has been running since the given time or longer. Such an agent might be
-// a hung monitor. The cluster then looks idle, but stop actions from an earlier scenario step might still be
-// queued behind the monitor.
+// hasAgentSince reports whether an agent that started at or before the given time is still
+// running. Such an agent might be a hung monitor. The cluster then looks idle, but stop
+// actions from an earlier scenario step might still be queued behind the monitor.
 func (w *world) hasAgentSince(at time.Duration) bool {
 	return slices.ContainsFunc(w.machines, func(m *machine) bool {
 		return slices.ContainsFunc(m.agents, func(r *agentRun) bool { return r.began <= at })
@@ -409,12 +410,14 @@ func (m *machine) monitors(s *service) bool {
 	return slices.ContainsFunc(m.executor.core.Snapshot().Recurring, func(op lrmd.Op) bool { return op.Resource == s.name })
 }
 
-// runsInCompetingHalf detects a special case of split brain in a two-node cluster without fencing. The argument
-// "able" holds one of the two cluster nodes. The function reports whether the second cluster node is connected to
-// a remote node, and the resource runs on that side of the split.
+// runsInCompetingHalf reports whether the resource runs on the other side of a split two-node
+// cluster that has a remote node and no fencing. The argument "able" holds the cluster node on
+// this side of the split. The result is true only if the cluster node on the other side
+// currently holds the connection to the remote node.
 //
-// In this situation both cluster nodes have quorum, so they keep taking the remote connection from each other.
-// Each cluster node then stops the resources that its peer started on the remote node.
+// In this situation both cluster nodes have quorum, so they keep taking the remote connection
+// from each other. Each cluster node then stops the resources that its peer started on the
+// remote node.
 func (w *world) runsInCompetingHalf(r *resource, able []*machine) bool {
 	return w.cfg.fencing == "none" && w.isSplit() && slices.ContainsFunc(w.remotes, func(far *machine) bool {
 		holder := far.managingNode()

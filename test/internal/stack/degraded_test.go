@@ -75,8 +75,9 @@ disable resource=app for=30s after=70s` + refresh + `
 set resource=web after=3s
 move resource=web to=node3 after=90s`
 	)
-	// After a refresh, the simulated agent normally stops the service even if it gets the new parameters. A real
-	// agent does not, so turn that tolerance off.
+	// After a refresh, the simulated agent normally stops the service even if it is called
+	// with the new parameters. Turn that tolerance off, because a real agent needs the old
+	// parameters.
 	requireOldParams := func(w *world) {
 		if s := w.machine("node2").services["web"]; s != nil {
 			s.forgotten = false

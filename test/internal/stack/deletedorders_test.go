@@ -12,7 +12,8 @@ import (
 	"github.com/quorate/quorate/cib"
 )
 
-// deleteUnits deletes all units and constraints in one write.
+// deleteUnits deletes all constraints and all resources except fence devices, in one CIB
+// write.
 func (o *orderWorld) deleteUnits(l Line) {
 	m := o.adminNode(l, cibDaemon)
 	if m == nil {
@@ -25,10 +26,11 @@ func (o *orderWorld) deleteUnits(l Line) {
 	o.submit(m.cib, cib.Request{Op: cib.OpDeleteAll, XPath: path}, func() {})
 }
 
-// generateDeletedOrders returns a scenario of [generateOrders] that ends with the deletion of all units, often while
-// their actions are running.
+// generateDeletedOrders takes a scenario from [generateOrders] and appends a step that deletes
+// all resources. The deletion often happens while actions of those resources are running.
 func generateDeletedOrders(seed uint64) []Line {
-	// A step with a duration would later change the deleted resource again.
+	// Remove the "disable" and "ban" steps. They are undone after some time, which would
+	// modify a resource that has been deleted by then.
 	lines := slices.DeleteFunc(generateOrders(seed), func(l Line) bool { return l.Verb == "disable" || l.Verb == "ban" })
 	rng := rand.New(rand.NewPCG(seed, 32)) //nolint:gosec // a seed must be repeatable
 	at := lines[len(lines)-1].duration("at", 0) + time.Duration(1+rng.IntN(150))*100*time.Millisecond

@@ -70,9 +70,9 @@ func describeFenceAgent(agent string) fence.Info {
 	return fence.Info{Actions: []string{"on", "off", "reboot", "status"}, OnAutomatic: reserves, OnTarget: reserves}
 }
 
-// A sightings map records which boot of each node the other nodes saw last in the controllers' process group. Each
-// key names an observing node and an observed node. The value is the boot count that the observed node had at that
-// time.
+// A sightings map records which incarnation of each node was last seen by each other node in
+// the controllers' process group. The key names the observing node and the observed node. The
+// value is the observed node's boot count at the time.
 type sightings map[sighting]int
 
 // A sighting is a pair of nodes. The field "by" is the observing node, and the field "of" is the node that was
@@ -228,9 +228,10 @@ func (w *world) provesDown(run agentStart) bool {
 	if len(w.cfg.devicesOfLevel(circuit.level)) > 1 || circuit.kind != "switch" || run.fault == "lies" {
 		return false
 	}
-	// In a cluster with storage fencing, a successful agent also proves nothing if the target returned from a
-	// network split while the agent ran. The target might have become the DC. A DC ignores the agent's result
-	// unless the DC is sure to have had quorum ever since the fencing was requested.
+	// With storage fencing, there is one more case in which a successful agent proves nothing:
+	// the target returned from a network split while the agent was running. The target might
+	// then have become the DC. A DC accepts an agent's result only if it is sure that it has
+	// had quorum ever since the fencing was requested.
 	return !w.isFencingInconclusive(run) && (!w.cfg.hasStorage() || run.target.limits.splitEndedAt < run.at)
 }
 
@@ -258,18 +259,20 @@ type agentStart struct {
 	timesOut   bool   // the agent will time out after the device has acted
 }
 
-// isFencingInconclusive reports whether the cluster is allowed to doubt that the target is down, even though the
-// fence agent succeeded. That is possible only if the target has rejoined after the agent started. A rebooted
-// target counts as rejoined once its controller is in the controllers' process group, even if other daemons are
-// still starting. The fencing is then inconclusive in two cases.
+// isFencingInconclusive reports whether the cluster is allowed to doubt that the target is
+// down, even though the fence agent succeeded.
 //
-// In the first case, nodes other than the target have also joined or left. The current DC might then never have
-// seen the fencing operation, or might have abandoned the operation.
+// Doubt is allowed only if the target rejoined after the agent started. (A rebooted target has
+// rejoined once its controller is in the controllers' process group, even if other daemons are
+// still starting.) In addition, one of the following must be true:
+//   - Other nodes have also joined or left. The current DC might then never have seen the
+//     fencing operation, or might have abandoned it.
+//   - The target's controller has restarted, so the target might have booted after the
+//     fence agent acted. The cluster must then fence the target again.
 //
-// In the second case, the target's controller has restarted, so the target might have booted after the fence agent
-// acted. The cluster must then fence the target again. There is one exception: the cluster is in contact with the
-// target, and has successfully probed every resource there. The exception does not apply if quorum depends on the
-// vote of a node whose controller is down.
+// The second reason does not count if the cluster has since probed every resource on the
+// target successfully and is still in contact with it. However, such probes are not enough if
+// quorum depends on the vote of a node whose controller is down.
 func (w *world) isFencingInconclusive(run agentStart) bool {
 	const bootToJoin = 10 * time.Second
 	m, st := run.target, &run.target.fencingStatus

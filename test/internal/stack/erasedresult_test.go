@@ -5,8 +5,9 @@ package stack
 
 import "testing"
 
-// This test checks that a node is not fenced over a successful stop whose result the DC never sees. The stop ends while
-// the DC's CIB daemon is down, and a clean restart of the executor then erases the result.
+// This test checks that a node is not fenced just because the DC never receives the result of
+// a successful stop. The stop finishes while the DC's CIB daemon is down. A clean restart of
+// the executor then erases the result.
 func TestResultErasedByExecutorRestartCausesNoFencing(t *testing.T) {
 	const restart = "\nrestart-lrmd node=node3 after=1200ms"
 	v := variant{text: `cluster nodes=3

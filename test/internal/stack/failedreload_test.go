@@ -10,7 +10,8 @@ import (
 	"testing"
 )
 
-// This test restarts an executor after a failed reload or migration.
+// This test checks that the on-fail policy of a failed reload or migration still applies if an
+// executor restarts after the failure.
 func TestFailedMoveOrReloadSurvivesExecutorRestart(t *testing.T) {
 	for kind, rsc := range map[string]string{
 		"vm":    "resource name=r kind=vm prefer=node1 %s\n",
@@ -49,7 +50,9 @@ func TestFailedMoveOrReloadSurvivesExecutorRestart(t *testing.T) {
 	}
 }
 
-// This test restarts an executor after a failed reload of a promoted instance, or of a resource in a guest.
+// This test checks that a resource with on-fail=block stays blocked after a failed reload,
+// even if executors restart. It covers a promoted instance, a resource in a guest node and a
+// resource on a remote node.
 func TestFailedReloadOfInstanceSurvivesExecutorRestarts(t *testing.T) {
 	for kind, rsc := range map[string]string{
 		"promotable": "resource name=r kind=promotable max=1 %s\n",

@@ -73,7 +73,8 @@ func (w *world) killDaemon(l Line) {
 	m.kill(d)
 }
 
-// restartExecutor stops the executor of a cluster node cleanly and starts it again. That does not justify a fencing.
+// restartExecutor stops the executor of a cluster node cleanly and starts it again. The
+// checkers do not accept such a restart as a reason to fence the node.
 func (w *world) restartExecutor(l Line) {
 	m := w.pick(l.text("node", "dc"))
 	if m.remote == nil && !m.stopping && m.procs[executorDaemon].running() && !m.executor.closing {

@@ -10,8 +10,9 @@ import (
 	"strings"
 )
 
-// GenerateDelays takes a scenario from another generator and gives some of its operations a start delay. Such an
-// operation waits in the executor, so faults and commands often arrive between its order and its execution.
+// GenerateDelays takes a scenario from another generator and gives some of its operations a
+// start delay. A delayed operation waits in the executor, so faults and commands often arrive
+// after the operation has been requested but before it runs.
 func GenerateDelays(seed uint64) Scenario {
 	g := &generator{rng: rand.New(rand.NewPCG(seed, 14))} //nolint:gosec // a seed must be repeatable
 	s := oneOf(g, Generate, Generate, GenerateOptions, GenerateFailures, GenerateUnmanaged)(g.rng.Uint64())

@@ -8,8 +8,8 @@ import (
 	"slices"
 )
 
-// GenerateDeletions takes a scenario from another generator, deletes one of its resources while that may be running, and
-// creates the resource again later.
+// GenerateDeletions takes a scenario from another generator and adds a step that deletes one
+// of the resources and later creates it again. The resource may be running when it is deleted.
 func GenerateDeletions(seed uint64) Scenario {
 	g := &generator{rng: rand.New(rand.NewPCG(seed, 15))} //nolint:gosec // a seed must be repeatable
 	for {
@@ -22,8 +22,9 @@ func GenerateDeletions(seed uint64) Scenario {
 	}
 }
 
-// deletableResources returns the names of the resources that have no order, ticket or guest. The checkers would go on
-// enforcing those relations, although a deletion ends them.
+// deletableResources returns the names of the resources that a scenario may delete. It omits
+// resources that have an ordering constraint, a group, a ticket or a guest node. Deleting a
+// resource ends those relationships, but the checkers would keep enforcing them.
 func deletableResources(c *config) []string {
 	var names []string
 	for _, r := range c.resources {

@@ -16,8 +16,9 @@ var failureTheme = theme{
 	interferences: "kill kill kill refresh refresh cleanup cleanup set ban standby maintenance shutdown power-off",
 }
 
-// GenerateFailures returns a scenario in which several actions of ordered resources fail, while an administrator cleans up
-// and daemons restart. The other generators rarely let an action fail during the recovery from another failure.
+// GenerateFailures returns a scenario in which several actions fail on resources that have
+// ordering constraints. Meanwhile, an administrator runs cleanups and daemons restart. The
+// other generators rarely make an action fail during the recovery from another failure.
 func GenerateFailures(seed uint64) Scenario {
 	g := &generator{rng: rand.New(rand.NewPCG(seed, 9)), theme: &failureTheme} //nolint:gosec // a seed must be repeatable
 	g.features = []string{"order", g.word(g.theme.features), g.word(g.theme.features)}
