@@ -9,10 +9,13 @@ import (
 	"testing"
 )
 
-// This test checks that a node keeps the latest value of its own transient attribute through any two faults. A fault
-// is the isolation of a node, the restart of a replica from its snapshot, or the reboot of another node. The test tries
-// every order of the faults and their repairs, and sets or deletes the attribute at every point in between. In an
-// order, a and b are the faults, A and B their repairs, and U the update.
+// This test checks that a node keeps the latest value of its own transient attribute through
+// any two faults. There are three kinds of fault: a node is isolated, a replica restarts from
+// its snapshot, or another node reboots. The test tries each order of the faults and their
+// repairs, and sets or deletes the attribute at each point in between.
+//
+// An order is written as a string such as "aUbAB". The letters a and b stand for the two
+// faults, A and B for their repairs, and U for the update of the attribute.
 func TestOwnAttributeSurvivesAnyTwoFaults(t *testing.T) {
 	type fault struct {
 		kind string

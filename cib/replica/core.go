@@ -80,8 +80,8 @@ type membership struct {
 	presentVoters []messaging.NodeID
 	auth          quorumState
 	reports       map[messaging.MemberID]*ringReport // each member's latest report in this group
-	// The hadQuorum flag is set if this member had quorum when its quorum state was last known (see
-	// [Core.standingOf]). The flag keeps its value while that state is unknown.
+	// The hadQuorum flag records whether this member has quorum (see [Core.standingOf]). While
+	// the quorum state is unknown, the flag keeps its last known value.
 	hadQuorum  bool
 	fresh      freshness
 	lostQuorum bool // see [statement.LostQuorum]
@@ -398,9 +398,10 @@ func (c *Core) onViewChange(ch *messaging.ConfigChange) {
 		c.resume, c.former.reason = nil, ringChanged
 	}
 	if len(ch.Joined) > 0 || len(c.withoutExcluded(ch.Members)) == 0 {
-		// Readmit the members that were excluded because they do not support the group's protocol version. If a
-		// node is joining, that node might have been upgraded. If only excluded members remain, the group would be
-		// empty without them.
+		// Some members may have been excluded because they do not support the group's protocol
+		// version. Readmit them in two cases. If a node is joining, it might be an excluded
+		// node that has since been upgraded. If only excluded members remain, the group would
+		// otherwise be empty.
 		c.negotiated.refused = nil
 	}
 	c.members = c.withoutExcluded(ch.Members)

@@ -49,13 +49,14 @@ func needsDevice(view messaging.QuorumView) bool {
 	return view.Quorate && slices.Contains(view.Flags, "Qdevice") && memberVotes(view) < view.Quorum
 }
 
-// replicasNeedDevice reports whether the replicas in the group are a majority but still need the quorum device's
-// votes for quorum. It counts only the votes of nodes that run a replica, so it can return true even if the whole
-// ring does not need the device.
+// replicasNeedDevice reports whether the group contains a majority of the replicas and yet
+// would lack quorum without the quorum device's votes.
 //
-// Nodes without a running replica are left out because of the quorum device's lms (last man standing) algorithm.
-// With lms, a single node can have quorum and revoke a ticket. Even after that node has rejoined the ring, the
-// other replicas cannot learn of the revocation until the node's replica is running again.
+// It does not count the votes of nodes that are in the ring but run no replica, so it can
+// return true even if the ring has quorum without the device. The reason is the device's lms
+// (last man standing) algorithm, which lets a single node have quorum and revoke a ticket. If
+// that node rejoins the ring without its replica, the other replicas still know nothing of the
+// revocation.
 func (c *Core) replicasNeedDevice() bool {
 	view, present := c.ring.view, nodesOf(c.members)
 	view.Nodes = slices.DeleteFunc(slices.Clone(view.Nodes), func(n messaging.Node) bool { return !slices.Contains(present, n.ID) })
@@ -87,19 +88,25 @@ func (c *Core) trackContinuity(view messaging.QuorumView) {
 	}
 }
 
-// dropInherited stops relying on another member's quorum as proof that this replica has missed no ticket
-// revocation. It is called when that member might have left or lost quorum. If c.continuity has the value
-// [inherited], the method changes it to [interrupted]. Otherwise the method does nothing.
+// dropInherited changes c.continuity from [inherited] to [interrupted], and leaves any other
+// value unchanged.
+//
+// The value inherited means that another member has kept quorum, which proves that this
+// replica has missed no ticket revocation. The method is called when that proof no longer
+// holds, because the other member might have left or lost quorum.
 func (c *Core) dropInherited() {
 	if c.continuity == inherited {
 		c.setContinuity(interrupted)
 	}
 }
 
-// adoptContinuity updates c.continuity after a synchronization has chosen a status section. The argument source is
-// the member that supplies the section. The section cannot have missed a ticket revocation if at least one of the
-// members that used it has kept quorum. Older releases do not report whether they have kept quorum. If the group
-// includes such a release, the method assumes that no revocation was missed.
+// adoptContinuity decides whether the status section that a synchronization has chosen might
+// have missed a ticket revocation, and updates c.continuity accordingly. The argument source
+// is the member that supplies the section.
+//
+// No revocation was missed if at least one member that was using this section has kept quorum.
+// Older releases do not report whether they have kept quorum, so in a group with such a
+// release the method assumes that no revocation was missed.
 func (c *Core) adoptContinuity(source messaging.MemberID) {
 	states := c.sync.states
 	hadSection := func(m messaging.MemberID) bool {

@@ -87,10 +87,13 @@ func describeChanges(from, to *etree.Element) string {
 	return text
 }
 
-// failWaiting fails all writes that are waiting to be stored on enough disks. It is called after this replica has
-// adopted another member's configuration or ticket grants, because the adopted state might lack those writes.
-// Comparing positions in the message order would not show whether the other member has applied a write. Just
-// before a split, two partitions can apply different writes at the same position.
+// failWaiting fails all writes that are waiting to be stored on enough disks. It is called
+// after this replica has adopted another member's configuration or ticket grants, because the
+// adopted state might lack those writes.
+//
+// The replica cannot tell which of the writes the other member has applied. Their positions in
+// the message order do not help, because just before a split, two partitions can apply
+// different writes at the same position.
 func (c *Core) failWaiting() {
 	for _, o := range c.waits {
 		if o.durable() && o.err == nil {

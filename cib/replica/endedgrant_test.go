@@ -61,10 +61,14 @@ func (w *simCluster) cleanUpTicket(n *node) {
 	}
 }
 
-// This test checks that an old snapshot does not restore a ticket that a majority deleted after the snapshot was
-// taken. First, cibd dies on nodes 2 and 3. Node 1's cibd then saves a snapshot in which the ticket is granted,
-// and dies too. On nodes 2 and 3, cibd restarts with an empty status section, acknowledges the deletion of the
-// ticket, and dies again. Finally, cibd starts on all three nodes together, and node 1 must drop the ticket.
+// This test checks that an old snapshot does not restore a ticket that a majority deleted
+// after the snapshot was taken. The steps are:
+//
+//  1. cibd dies on nodes 2 and 3.
+//  2. On node 1, cibd saves a snapshot in which the ticket is granted, and dies too.
+//  3. On nodes 2 and 3, cibd restarts with an empty status section, acknowledges the
+//     deletion of the ticket, and dies again.
+//  4. cibd starts on all three nodes together. Node 1 must drop the ticket.
 func TestSnapshotDoesNotRestoreTicketAfterMissedTerm(t *testing.T) {
 	w := newRunningCluster(t, 3, nil)
 	w.quiet = true

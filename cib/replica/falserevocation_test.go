@@ -93,10 +93,11 @@ func TestTicketRevocationInMinoritySurvivesMerge(t *testing.T) {
 	}
 }
 
-// This test checks that a merge revokes a ticket, and logs the reason, if the order of a grant and a revocation is
-// unknown. In a two_node cluster, a client on node 2 revokes a ticket that is not granted. Node 2 stores the
-// revocation, and loses power before node 1 has received it. A client on node 1 then grants the ticket, and node 2
-// returns.
+// This test checks that a merge revokes a ticket, and logs the reason, if it cannot tell
+// whether a grant came before or after a revocation. In a two_node cluster, a client on node 2
+// revokes a ticket that is not granted. Node 2 stores the revocation, but loses power before
+// node 1 has received it. A client on node 1 then grants the ticket. Finally, node 2 returns
+// and merges with node 1.
 func TestMergeRevokesTicketIfWriteOrderIsUnknown(t *testing.T) {
 	withControl(t, "node 2 stores a revocation", func(t *testing.T, stores bool) {
 		w := newRunningCluster(t, 2, nil)

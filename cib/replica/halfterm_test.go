@@ -63,10 +63,11 @@ func TestMergeWithPausedPeerKeepsTicket(t *testing.T) {
 	})
 }
 
-// This test checks that the empty status section of a rebooted node does not win a merge, even if only that node
-// has established the latest major term. The cluster has two nodes and a quorum device. Node 2 rejoins and loses
-// power at once. Node 1 continues alone and writes to its status section. The quorum device then fails, and node 2
-// boots and merges with node 1.
+// This test checks that the empty status section of a rebooted node loses a merge, even if
+// that node has the later major term. The cluster has two nodes and a quorum device. Node 2
+// rejoins, and both nodes propose a major term, but only node 2 establishes it. Node 2 then
+// loses power. Node 1 continues alone and writes to its status section. Finally, the quorum
+// device fails, and node 2 boots and merges with node 1.
 func TestMergeWithRebootedPeerKeepsStatusSection(t *testing.T) {
 	withControl(t, "the last promise is lost", func(t *testing.T, lost bool) {
 		w := newRunningCluster(t, 2, nil)
@@ -90,10 +91,12 @@ func TestMergeWithRebootedPeerKeepsStatusSection(t *testing.T) {
 	})
 }
 
-// This test checks that a failed attempt to add a node does not later stop the cluster from tolerating the loss of
-// one node. Node 2 is added to a one-node cluster, dies before it has stored anything, and is removed from the
-// node list again. Nodes 3 and 4 are added instead, and a client changes the configuration. After a power failure,
-// only nodes 1 and 3 start. As two of three nodes, they must treat their CIB as up to date.
+// This test checks that a cluster can tolerate the loss of one node even though an earlier
+// attempt to add a node has failed. Node 2 is added to a one-node cluster, dies before it has
+// stored anything, and is removed from the node list again. Nodes 3 and 4 are added instead,
+// and a client changes the configuration. After a power failure, only nodes 1 and 3 start.
+// They are a majority of the three configured nodes, so they must treat their CIB as up to
+// date.
 func TestFailureToAddNodeDoesNotReduceFaultTolerance(t *testing.T) {
 	withControl(t, "node 2 joins and dies", func(t *testing.T, joins bool) {
 		w := newSimCluster(t, 1, 4)

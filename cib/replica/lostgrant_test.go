@@ -76,11 +76,13 @@ func TestPeerFailureDuringRestartDropsTicket(t *testing.T) {
 	})
 }
 
-// This test checks that a snapshot does not restore a ticket after the cluster has reported the ticket as not
-// granted. An administrator might have granted the ticket to another site in the meantime. In the test, cibd dies
-// first on node 1 and then on node 2, while the ring stays unchanged. Node 1's cibd restarts, waits ten seconds
-// for node 2, and drops the ticket. Only then does node 2's cibd restart. Node 2 has the more recent snapshot, but
-// must drop the ticket too.
+// This test checks that once the cluster has reported a ticket as not granted, no snapshot can
+// bring the grant back. That would be unsafe, because an administrator might have granted the
+// ticket to another site in the meantime.
+//
+// In the test, cibd dies first on node 1 and then on node 2, while the ring stays unchanged.
+// Node 1's cibd restarts, waits ten seconds for node 2, and drops the ticket. Only then does
+// node 2's cibd restart. Node 2 has the more recent snapshot, but must drop the ticket too.
 func TestTicketIsDroppedIfOneReplicaRestartsTooLate(t *testing.T) {
 	withControl(t, "node 2 is late", func(t *testing.T, late bool) {
 		w := newPairWithTicket(t)
@@ -149,9 +151,9 @@ func TestDroppedTicketIsLoggedIfSnapshotIsTooOld(t *testing.T) {
 	wantDropped(t, n, true, oldSnapshot)
 }
 
-// This test checks that a merge logs a ticket that it drops. A two_node cluster splits, and each node is granted a
-// different ticket. The merge keeps the status section of only one node, so the other node must log the loss of
-// its ticket.
+// This test checks that a node logs a message when a merge drops its ticket. A two_node
+// cluster splits, and each node is granted a different ticket. The merge keeps the status
+// section of only one node, so the other node must log the loss of its ticket.
 func TestMergeLogsDroppedTicket(t *testing.T) {
 	w := newRunningCluster(t, 2, nil)
 	w.quiet = true

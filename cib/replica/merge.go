@@ -60,14 +60,16 @@ func (c *Core) installMerged(ch choice) {
 	c.finishSync()
 }
 
-// onUnusableDocument handles the case that the document chosen by a synchronization cannot be parsed. Parsing
-// fails on all members, because they all received the same data. The method lets the synchronization stall until
-// [Core.checkSyncProgress] restarts it. The members must not continue with their own documents instead. Otherwise
-// a member with an outdated document would take part in the next [term], and its document would count as up to
+// onUnusableDocument is called if the document that a synchronization has chosen cannot be
+// parsed. This happens on all members, because they all received the same data.
+//
+// Normally the method lets the synchronization stall until [Core.checkSyncProgress] restarts
+// it. It would be unsafe for each member to keep its own document. A member with an outdated
+// document would take part in the next [term], and its document would then count as up to
 // date.
 //
-// If the chosen document cannot be parsed, a replica of an older release does continue with its own document. In a
-// group that includes such a release, every member must therefore continue with its own document.
+// Older releases, however, do keep their own documents in this situation. If the group
+// includes such a release, every member must do the same.
 func (c *Core) onUnusableDocument(ch choice, err error) {
 	c.notice(2, "cannot use the CIB that was received during synchronization", "from", ch.config.Node, "err", err)
 	if !c.hasTerms() {
@@ -119,9 +121,10 @@ func (c *Core) adoptRecord(ch choice) {
 	source := c.sync.states[ch.status]
 	c.record, c.section, c.sectionHadTerm = merged, source.Section, source.SectionHadTerm
 	if source.Record.ID == merged.ID && source.Record.Term.compare(merged.Term) < 0 {
-		// The chosen status section is from an earlier term. Other replicas have established a later term with a
-		// different status section. Give the chosen section a new ID, so that the two sections can be told apart
-		// (see [branchOf]).
+		// The chosen status section is outdated: it comes from an earlier term, and other
+		// replicas have since established a later term with a different status section. The
+		// two sections might share an ID, so give the chosen section a new one (see
+		// [branchOf]).
 		c.section, c.sectionHadTerm = branchOf(c.section, c.tag), false
 	}
 }

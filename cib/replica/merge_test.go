@@ -101,9 +101,10 @@ func TestLaggingNodeDoesNotReportLostChanges(t *testing.T) {
 	}
 }
 
-// A merge must apply only the attribute deletions that were made during the latest split. Node 3 is isolated twice,
-// and deletes the attribute "again" between the two splits. During the second split, node 3 deletes the attribute
-// "deleted", and node 1 recreates the attribute "again". The merge must keep "again" and remove "deleted".
+// This test checks that a merge does not repeat an attribute deletion from before the latest
+// split. Node 3 is isolated twice. Between the two splits, it deletes an attribute named
+// "again". During the second split, node 1 recreates that attribute, and node 3 deletes
+// another attribute, named "deleted". The merge must keep "again" and remove "deleted".
 func TestMergeDoesNotRepeatOldAttributeDeletion(t *testing.T) {
 	w := newRunningCluster(t, 3, nil)
 	first, third := w.nodes[0], w.nodes[2]

@@ -117,10 +117,12 @@ type statement struct {
 	// InTerm is set if the member's group had agreed on a [term] before this
 	// synchronization began.
 	InTerm bool `codec:"it,omitempty"`
-	// Survivor is set if the member's group is in a minor [term] (it has quorum but no majority), and made its
-	// latest write in that term. After a two-node cluster has split, both nodes might have written under the same
-	// term number, and the merge uses this flag to break the tie. The node that was not fenced has the flag and
-	// wins.
+	// Survivor is set if the member's group is currently in a minor [term] (it has quorum but
+	// no majority), and has made its latest write in that term.
+	//
+	// The flag breaks a tie after a two-node cluster has split. Both nodes might have written
+	// under the same term number before one node fenced the other. Only the surviving node is
+	// still in its term, so that node has the flag and wins the merge.
 	Survivor bool `codec:"sv,omitempty"`
 	// LostQuorum is set if the member has lost quorum at any time since its latest election [term]
 	// began.
@@ -162,8 +164,8 @@ type statusPart struct {
 	// Revisions holds the revisions of the transient attributes of all nodes. In a snapshot, it holds only those
 	// of the local node.
 	Revisions revisions `codec:"v,omitempty"`
-	// Config identifies the configuration that the cached request results in the Done field belong to. It is the
-	// [settingsDigest] of the sender's document.
+	// Config is the [settingsDigest] of the sender's document. It identifies the configuration
+	// for which the cached request results in the Done field are valid.
 	Config string `codec:"c,omitempty"`
 }
 

@@ -111,10 +111,12 @@ func TestPausedReplicaDoesNotClaimToBeUpToDate(t *testing.T) {
 	}
 }
 
-// This test checks that a replica stops suspecting that it has missed a ring once the next ring has formed. When
-// node 2 boots, the ring's sequence number increases by more than the normal step. To node 1, this gap suggests
-// that other nodes formed a ring without node 1. Node 3 then fails, and another ring forms without a gap. In this
-// last ring, node 1 must treat its document as up to date.
+// This test checks that a gap in the ring sequence numbers makes a replica distrust its
+// document only until the next ring forms. When node 2 boots, the sequence number increases by
+// more than the normal step. To node 1, this gap suggests that the other nodes formed a ring
+// without it, in which they might have accepted writes. Node 3 then fails, and another ring
+// forms, this time without a gap. In this last ring, node 1 must treat its document as up to
+// date.
 func TestReplicaIgnoresOldGapInRingNumbers(t *testing.T) {
 	w := newRunningCluster(t, 3, nil)
 	w.quiet = true

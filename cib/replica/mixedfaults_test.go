@@ -24,8 +24,9 @@ func (w *simCluster) rejoinGroup(n *node) {
 	w.announceMembership(w.part[n.id], before)
 }
 
-// injectRareFault injects a fault or a write that [simCluster.injectFault] does not cover. Only the disk of node 1
-// is ever emptied or damaged, so a majority keeps its disks.
+// injectRareFault injects one of the faults or special writes that [simCluster.injectFault]
+// does not cover. It wipes or damages only the disk of node 1, so that a majority of the disks
+// stays intact.
 func (w *simCluster) injectRareFault(round int) {
 	n, first := w.nodes[w.rng.IntN(len(w.nodes))], w.nodes[0]
 	switch r := w.rng.IntN(8); {
@@ -46,9 +47,10 @@ func (w *simCluster) injectRareFault(round int) {
 	}
 }
 
-// This test checks that acknowledged writes survive hanging replicas, restarts of messagingd, controllers' writes
-// and the loss of one disk, together with the usual faults. It ignores runs in which a group wrote without a
-// majority, because that is a known limit.
+// This test checks that acknowledged writes survive a wider mix of faults. In addition to the
+// usual faults, replicas hang, messagingd restarts, one disk is lost, and controllers make
+// writes of their own. The test ignores runs in which a group accepted writes without a
+// majority, because it is a known limitation that such writes can be lost.
 func TestWritesSurviveHangsRejoinsAndOneLostDisk(t *testing.T) {
 	checked, runs := 0, 0
 	for _, size := range []int{3, 4, 5} {

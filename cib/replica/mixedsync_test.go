@@ -17,8 +17,10 @@ func (w *simCluster) upgrade(n *node) {
 	w.drain()
 }
 
-// While an older release is in the group, an administrator's write can trigger a synchronization that
-// only compares the documents. That synchronization must not write a dampened attribute value early.
+// This test checks that a dampened attribute value is not written early during a rolling
+// upgrade. While the group includes an older release, an administrator's write can trigger a
+// synchronization whose only purpose is to compare the members' documents. That
+// synchronization must leave the dampened value pending.
 func TestWriteDuringUpgradeDoesNotFlushDampenedAttribute(t *testing.T) {
 	w := newRunningCluster(t, 3, withoutTerms)
 	w.quiet = true

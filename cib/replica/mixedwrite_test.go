@@ -23,11 +23,14 @@ func (w *simCluster) setTransientAttr(n *node, name, value string) {
 	w.drain()
 }
 
-// This test checks that an outdated replica does not acknowledge a deletion that a merge would undo, even if the
-// deletion also matches something in the status section. Node 2 is put in standby while node 1 is down. The
-// cluster is then restarted. The ring gains quorum while only node 1 runs cibd. On node 1, the administrator takes
-// all nodes out of standby with "cibadmin --delete-all --force --xpath //nvpair[@name='standby']". If the command
-// succeeds, node 2 must not be in standby after the merge.
+// This test checks that an outdated replica does not acknowledge a deletion that a later merge
+// would undo. The deletion uses an XPath expression that also matches a transient attribute,
+// so on the outdated replica it changes only the status section.
+//
+// Node 2 is put in standby while node 1 is down. The cluster is then restarted, and the ring
+// gains quorum while only node 1 runs cibd. On node 1, the administrator takes all nodes out
+// of standby with "cibadmin --delete-all --force --xpath //nvpair[@name='standby']". If the
+// command succeeds, node 2 must not be in standby after the merge.
 func TestXPathDeletionOnOutdatedReplica(t *testing.T) {
 	withControl(t, "a transient attribute matches too", func(t *testing.T, transient bool) {
 		w := newRunningCluster(t, 3, nil)
@@ -57,11 +60,14 @@ func TestXPathDeletionOnOutdatedReplica(t *testing.T) {
 	})
 }
 
-// This test checks that a repeated deletion waits for the disk, even if the repetition changes only the status
-// section. On a node whose disk has failed, the administrator deletes a resource and its history with "cibadmin
-// --delete-all --force --xpath //*[@id='old']", and gets an error. The controller then writes new history for the
-// resource, and the administrator repeats the command. If the second command succeeds, the resource must stay
-// deleted after a power failure.
+// This test checks that a repeated deletion is not acknowledged until the first attempt is on
+// disk. The repetition itself changes only the status section, so it would not normally wait
+// for the disk.
+//
+// On a node whose disk has failed, the administrator deletes a resource and its history with
+// "cibadmin --delete-all --force --xpath //*[@id='old']", and gets an error. The controller
+// then writes new history for the resource, and the administrator repeats the command. If the
+// second command succeeds, the resource must stay deleted after a power failure.
 func TestRepeatedXPathDeletionWaitsForDisk(t *testing.T) {
 	withControl(t, "the history matches too", func(t *testing.T, history bool) {
 		w := newRunningCluster(t, 1, nil)

@@ -14,9 +14,10 @@ import (
 // placeholder for each absent node, so that the length of the list is the size of the cluster.
 const unnamedNode messaging.NodeID = 0
 
-// maxUnnamed limits the number of placeholders for unidentified nodes ([unnamedNode]) in a node list. If more
-// nodes than this are absent, the list understates the size of the cluster. A minority still cannot be mistaken
-// for a majority, because a ring never has as many as maxUnnamed nodes.
+// maxUnnamed limits the number of placeholders for unidentified nodes ([unnamedNode]) in a
+// node list. If more nodes than this are absent, the list understates the size of the cluster.
+// That is harmless. A ring always has fewer than maxUnnamed nodes, so the nodes that are
+// present remain a minority even in the shortened list.
 const maxUnnamed = 1024
 
 // configuredNodes returns the nodes of the cluster. If the quorum view does not name the absent nodes, their

@@ -66,11 +66,14 @@ func TestAcknowledgedWritesSurviveNodeReinstallation(t *testing.T) {
 	w.wantNothingLost()
 }
 
-// This test checks that an outdated node does not count as a majority when it is started with a node list that
-// contains only itself. This must hold even if the node's document has an old write that was made without a
-// majority. Node 1 makes such a write alone, with the vote of a quorum device, and nodes 2 and 3 receive the write
-// when they return. Node 3 then misses further writes, and is started alone with a node list that contains only
-// node 3. The writes that node 3 missed must survive when all three nodes merge.
+// This test checks that an outdated node cannot win a merge by being started with a node list
+// that contains only itself. The node must not count as a majority, even if its document
+// contains an old write that was made without a majority.
+//
+// First, node 1 makes such a write alone, with the vote of a quorum device. Nodes 2 and 3
+// return and receive the write. Node 3 then misses further writes, and is started with a node
+// list that contains only node 3. When all three nodes merge, the writes that node 3 missed
+// must survive.
 func TestStaleNodeCannotClaimMajority(t *testing.T) {
 	w := newRunningCluster(t, 3, nil)
 	w.tieBreaker = func(int) bool { return true }

@@ -49,10 +49,11 @@ func TestRevocationFromEarlierTermDoesNotEndLaterGrant(t *testing.T) {
 	}
 }
 
-// This test checks that an acknowledged ticket revocation takes effect even if it was made on a node that has
-// missed the grant. Node 1 is down while the majority is granted the ticket. Node 1 starts in a separate
-// partition, and a client revokes the ticket there. If the revocation is acknowledged, before or after the
-// partitions merge, the ticket must not be granted in the merged document.
+// This test checks that an acknowledged ticket revocation takes effect even if it was made on
+// a node that does not know of the grant. Node 1 is down while the majority is granted the
+// ticket. Node 1 then starts in a separate partition, and a client revokes the ticket there.
+// The revocation might be acknowledged before or after the partitions merge. In either case,
+// the ticket must not be granted in the merged document.
 func TestOutdatedNodeCanRevokeTicket(t *testing.T) {
 	withControl(t, "minor term", func(t *testing.T, minor bool) {
 		w := newRunningCluster(t, 3, nil)

@@ -23,22 +23,25 @@ const ringStep = 4
 
 // freshness tracks whether a replica is known to have all acknowledged writes.
 type freshness struct {
-	// upToDate is set when a term is established. It is cleared whenever other replicas might acknowledge
-	// writes without this one:
+	// upToDate is set when a term is established. It is cleared in each of the following
+	// situations, because other replicas might then acknowledge writes without this one:
 	//
 	//   - The node loses quorum.
 	//   - This replica drops out of the group or is excluded from it.
 	//   - A member's node leaves the ring.
 	//   - The ring changes while the group has fewer than half of the nodes (see [Core.enterRing]).
 	//
-	// Watching only for a loss of quorum would not be enough. A replica that reads its quorum views slowly may skip
-	// the view that reports the loss.
+	// The first condition alone would not be enough. A replica that reads its quorum views
+	// slowly may skip the view that reports the loss of quorum.
 	upToDate bool
-	// The hadAllWrites flag decides whether the controller is told that the CIB is up to date. Resource recovery
-	// cannot begin until this flag is set, so the conditions are weaker than those for upToDate and involve no
-	// disk write. The flag is set when [Core.speaksForCluster] returns true, or when another member reports that
-	// its own flag is set. The flag is cleared when the replica loses quorum or drops out of the group, and
-	// [Core.checkCompanions] can clear it too. The departure of another member normally does not clear it.
+	// If hadAllWrites is set, the replica tells its controller that the CIB is up to date. The
+	// controller cannot begin to recover resources before that. To keep recovery fast, the
+	// flag has weaker conditions than upToDate, and setting it needs no disk write.
+	//
+	// The flag is set when [Core.speaksForCluster] returns true, or when another member
+	// reports that its own flag is set. It is cleared when the replica loses quorum or drops
+	// out of the group. [Core.checkCompanions] can clear it too. The flag normally stays set
+	// when another member leaves.
 	hadAllWrites bool
 	// The companions field lists the nodes that are believed to have stayed in the same ring as this node since
 	// [Core.checkCompanions] last ran.
@@ -59,10 +62,15 @@ func (c *Core) enterRing(id messaging.RingID) {
 	c.ringID = id
 }
 
-// checkCompanions clears the hadAllWrites flag if other nodes might have formed a majority without this node. That
-// is possible if nodes have joined the ring, and fewer than half of all nodes have stayed in the same ring as this
-// node throughout. Watching for a loss of quorum is not enough, because a paused node does not notice that it has
-// lost quorum.
+// checkCompanions stops the replica from reporting its CIB as up to date (it clears
+// hadAllWrites) if other nodes might have formed a majority without this node. That is
+// possible if both of the following hold:
+//
+//   - Nodes have joined the ring since the previous check.
+//   - Fewer than half of all nodes have been in this node's ring the whole time.
+//
+// Watching for a loss of quorum would not be enough, because a paused node does not notice
+// that it has lost quorum.
 func (c *Core) checkCompanions() {
 	if c.ring == nil || c.ring.Seq < c.ringID.Seq {
 		return // the quorum view of the group's ring has yet to arrive
@@ -78,10 +86,13 @@ func (c *Core) checkCompanions() {
 	c.fresh.companions = slices.Clone(c.ring.Members)
 }
 
-// doubtCompanions shortens the list of nodes that are believed to have stayed in this node's ring
-// (freshness.companions). It acts only after a gap in the ring sequence numbers, which means that other nodes
-// might have been in a separate ring for a while. The method then removes every node that is not running a
-// replica. The process group does not report on such a node, so the node could have left and returned unnoticed.
+// doubtCompanions handles a gap in the ring sequence numbers, which means that other nodes
+// might have been in a separate ring for a while. If there was no gap, it does nothing.
+//
+// After a gap, only the members of the process group are known to have stayed with this node.
+// A node that runs no replica could have left and returned unnoticed. The method therefore
+// removes such nodes from freshness.companions, the list of nodes that have stayed in this
+// node's ring.
 func (c *Core) doubtCompanions() {
 	if c.fresh.afterGap && c.fresh.checkedIn >= c.ringID.Seq {
 		present := nodesOf(c.members)
@@ -130,10 +141,10 @@ func (c *Core) checkOutdatedTimeout() {
 	c.answerCompletedWrites()
 }
 
-// checkSync refuses a cib_sync request if the request has the HeldOnly flag and the document might lack
-// acknowledged writes. Without the flag, the request waits until the missing replicas have joined. The controller
-// sets the flag because a waiting request would block the controller's other writes. Only the replica that sent
-// the request calls checkSync.
+// checkSync refuses a cib_sync request that has the HeldOnly flag if the document might lack
+// acknowledged writes. (A request without the flag would wait for the missing replicas to
+// join.) The controller sets the flag because a waiting request would block its other writes.
+// Only the replica that sent the request calls checkSync.
 func (c *Core) checkSync(m *message) error {
 	if m.Kind != kindWrite || m.Req.Op != cib.OpSync || !m.Req.HeldOnly || !c.watchesRing || !c.hasTerms() {
 		return nil
@@ -146,13 +157,15 @@ func (c *Core) checkSync(m *message) error {
 	return &cib.Error{Code: cib.CodeOld, Msg: "Other nodes may have a newer configuration, and their cibd is not running"}
 }
 
-// checkCurrent refuses a [cib.OpModifyIfCurrent] request if the group has no established [term] or this replica's
-// disk has failed. It runs before the request is sent to the group. After a refusal, the client is expected to
-// send a cib_sync request and wait for the result. A failed cib_sync request changes nothing, whereas a failed
-// write might still have taken effect.
+// checkCurrent refuses a [cib.OpModifyIfCurrent] request if the group has no established
+// [term] or this replica's disk has failed. It runs before the request is sent to the group.
+// After a refusal, the client is expected to send a cib_sync request and wait for the result.
+// That is safer than attempting the write: a failed cib_sync request changes nothing, whereas
+// a failed write might still have taken effect.
 //
-// All members check the term again when they apply the request, because the group might have changed by then. A
-// request with an ID is never refused here, because it might be the retry of a write that has taken effect.
+// All members check the term again when they apply the request, because the group might have
+// changed by then. A request with an ID is never refused here, because it might be the retry
+// of a write that has taken effect.
 func (c *Core) checkCurrent(m *message) error {
 	if m.Kind != kindWrite || m.Req.Op != cib.OpModifyIfCurrent || m.Req.ID != "" || c.writesInTerm(c.self) && !c.diskFailed {
 		return nil

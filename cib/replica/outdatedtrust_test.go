@@ -11,10 +11,12 @@ import (
 	"github.com/quorate/quorate/messaging/protocol"
 )
 
-// The tests in this file show why a group must wait for the absent nodes if it lacks a majority of the previous
-// voters (ADR 32). The voters are the nodes that were configured in the latest major term. A replica "trusts" its
-// CIB if it tells its controller that the CIB is up to date. A "newcomer" is a configured node that has never
-// taken part in a major term.
+// The tests in this file show why a group must wait for absent nodes unless it contains a
+// majority of the voters, even if it has quorum (ADR 32). They use these terms:
+//
+//   - The "voters" are the nodes that were configured in the latest major term.
+//   - A replica "trusts" its CIB if it tells its controller that the CIB is up to date.
+//   - A "newcomer" is a configured node that has never taken part in a major term.
 
 // formWithout returns a cluster of the given size in which all nodes are running except the one with the highest
 // ID. That node is configured, but has never been started.

@@ -39,9 +39,10 @@ type ownAttrs struct {
 	// members may have newer values, so State is then used only if the cluster has lost the node's
 	// attributes.
 	Saved bool `codec:"s,omitempty"`
-	// SavedFrom is the ID of the status section in the member's snapshot. It matters if the merge chooses a status
-	// section with a different ID. The attributes in the State field are then added to the chosen section, even if
-	// that section already has data for the node. They overwrite existing values only if the chosen section is
+	// SavedFrom is the ID of the status section in the member's snapshot. If the merge chooses
+	// a status section with a different ID, that section might lack the node's attributes even
+	// though it has other data for the node. The merge then adds the attributes from the State
+	// field to the chosen section. It overwrites existing values only if the chosen section is
 	// outdated (see [Core.overridesSection]).
 	SavedFrom string `codec:"f,omitempty"`
 }
@@ -109,10 +110,13 @@ func (c *Core) noteAttrNames(separation uint64) {
 	}
 }
 
-// hadAttrs returns the sorted names of the attributes that this node has had during its separation from the
-// joining members. A merge uses the list to judge an attribute that only the joining members have for this node.
-// If the name is in the list, this node has deleted the attribute, so the merge removes it. Otherwise the joining
-// members must have set the attribute during the split, so the merge keeps it.
+// hadAttrs returns the sorted names of the attributes that this node has had at any time
+// during a split, that is, since it was separated from the members that are now joining.
+//
+// A merge needs the list when the joining members have an attribute for this node that the
+// node itself lacks. If the attribute's name is in the list, this node has deleted the
+// attribute, so the merge removes it. Otherwise the joining members must have set the
+// attribute during the split, so the merge keeps it.
 func (c *Core) hadAttrs() []string {
 	since := c.had.separations + 1
 	for _, m := range c.members {
@@ -211,11 +215,14 @@ func savedState(status []byte, node messaging.NodeID) *etree.Element {
 // with its history.
 func isOnRecord(state *etree.Element) bool { return document.Child(state, "") != nil }
 
-// branchOf derives a new ID for a status section from its current ID. After a split, both partitions' status
-// sections still have the same ID, although their contents diverge. If a merge chooses the section of the
-// partition that has missed a [term], the section therefore gets a new ID. The new ID matters to a replica that
-// later restarts with a snapshot from the other partition. If the IDs were equal, that replica would assume that
-// the section already had its node's attributes, and would not restore them.
+// branchOf derives a new ID for a status section from its current ID.
+//
+// After a split, the status sections of the two partitions diverge but still have the same ID.
+// Suppose that a merge chooses the section of partition A, which has missed a [term], while a
+// replica from partition B is down. When that replica restarts, it compares the section ID in
+// its snapshot with the current one. If the IDs were equal, it would assume that its node's
+// attributes were already in the section, and would not restore them. The merge therefore
+// gives the chosen section a new ID.
 func branchOf(section, seed string) string {
 	return trunkOf(section) + "+" + shortHash(section, seed)
 }
@@ -271,12 +278,16 @@ func (c *Core) restoreEntries(node messaging.NodeID, own *ownAttrs, state *etree
 	c.table.Restore(slices.DeleteFunc(slices.Clone(own.Entries), isOutdated))
 }
 
-// overridesSection reports whether the attributes in a member's snapshot take precedence over those in the status
-// section that the merge chose. The argument saved is the ID of the snapshot's status section.
+// overridesSection reports whether the attributes in a member's snapshot take precedence over
+// those in the status section that the merge chose. The argument saved is the ID of the
+// snapshot's status section.
 //
-// The attributes in the snapshot take precedence in two cases. In the first case, the snapshot's status section
-// and the chosen status section are copies of one section that diverged in a split (see [branchOf]). In the second
-// case, the cluster once used the chosen section, but later established a term with a different section.
+// The snapshot takes precedence if its section is not the chosen one, and one of the following
+// holds:
+//
+//   - The two sections were originally the same, and diverged in a split (see [branchOf]).
+//   - The chosen section is outdated: the cluster once used it, but later established a
+//     term with a different section.
 func (c *Core) overridesSection(saved string, source statement) bool {
 	return saved != c.section && (trunkOf(saved) == trunkOf(c.section) || source.SectionHadTerm && c.isOutdated(source))
 }
@@ -290,11 +301,14 @@ func bootIDOf(state *etree.Element) *etree.Element {
 	return nil
 }
 
-// dropAttrsOfOtherBoot deletes a node's transient attributes if they belong to a different boot of the node, and
-// reports whether it deleted them. The argument state is the node's node_state element in the merged document, and
-// the argument own is the element that the node has reported. If their boot IDs differ, the function deletes the
-// attributes from state and gives state the reported boot ID. With the old boot ID, the DC would erase the
-// attributes that the caller restores next.
+// dropAttrsOfOtherBoot deletes a node's transient attributes from the merged document if they
+// belong to a different boot of the node. It reports whether it deleted them. The argument
+// state is the node's node_state element in the merged document, and own is the node_state
+// element that the node has reported.
+//
+// The function also replaces the boot ID in state with the reported one. If the old boot ID
+// remained, the DC would take the attributes that the caller restores next for leftovers from
+// that boot, and would erase them.
 func dropAttrsOfOtherBoot(state, own *etree.Element) bool {
 	recorded, boot := bootIDOf(state), document.Get(bootIDOf(own), "value")
 	if recorded == nil || boot == "" || document.Get(recorded, "value") == boot {
@@ -311,9 +325,9 @@ func dropAttrsOfOtherBoot(state, own *etree.Element) bool {
 	return true
 }
 
-// dropKnownAttrs removes an attribute from the argument saved if the argument present has an attribute of the same
-// name. The arguments are a node's node_state elements in a snapshot and in the current document. The values in
-// the current document are newer.
+// dropKnownAttrs removes the attributes from a snapshot that also exist in the current
+// document, because the current values are newer. The arguments are one node's node_state
+// elements: saved is from the snapshot, and present is from the current document.
 func dropKnownAttrs(saved, present *etree.Element) {
 	for nv := range document.All(document.Child(present, "transient_attributes"), "nvpair") {
 		for set := range document.Children(document.Child(saved, "transient_attributes"), "") {

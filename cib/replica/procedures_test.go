@@ -16,7 +16,8 @@ type procedureWalk struct {
 	emptied bool
 }
 
-// newProcedureWalk starts the given number of five machines, and makes one write.
+// newProcedureWalk creates five machines, starts a cluster on the first "size" of them, and
+// makes one write.
 func newProcedureWalk(t *testing.T, seed uint64, size int) *procedureWalk {
 	w := &procedureWalk{simCluster: newSimCluster(t, seed, 5)}
 	w.quiet = true
@@ -101,7 +102,9 @@ func (w *procedureWalk) next(n *node) string {
 	return ""
 }
 
-// checkTrust returns a problem if the group trusts an outdated CIB, or distrusts its CIB although all nodes run.
+// checkTrust checks whether the group is right to report its CIB as up to date. It returns a
+// description of the problem, or "" if there is none. An outdated CIB must never be reported
+// as up to date. If all nodes are running, the CIB must be reported as up to date.
 func (w *procedureWalk) checkTrust() string {
 	all, running := w.listed()
 	if running == 0 {
@@ -119,9 +122,10 @@ func (w *procedureWalk) checkTrust() string {
 	return ""
 }
 
-// This test checks that no acknowledged write is lost while an administrator starts, stops, adds and removes nodes
-// in any order. One disk may be emptied, and one disk at a time may fail. Writes go only to groups that have all
-// earlier writes, so no merge has to choose between two writes.
+// This test checks that no acknowledged write is lost while an administrator starts, stops,
+// adds and removes nodes in any order. In addition, one node's disk may be wiped, and disks
+// may fail, but only one at a time. The test sends a write only to a group that has all
+// earlier writes, so a merge never has to choose between conflicting writes.
 func TestWritesSurviveMaintenanceProcedures(t *testing.T) {
 	failures, writes := 0, 0
 	for seed := range seedCount() {
@@ -157,9 +161,10 @@ func TestWritesSurviveMaintenanceProcedures(t *testing.T) {
 	t.Log("acknowledged writes:", writes)
 }
 
-// This test checks that no acknowledged write is lost if crashes, power failures and splits interrupt the addition
-// or removal of a node. The administrator changes one node at a time, and only while a majority of the replicas has
-// a term. A node is removed only while it is off.
+// This test checks that no acknowledged write is lost if crashes, power failures and splits
+// interrupt the addition or removal of a node. The administrator adds or removes one node at a
+// time, and only while a majority of the replicas is in an established term. A node is removed
+// only while it is powered off.
 func TestWritesSurviveInterruptedNodeListChanges(t *testing.T) {
 	failures, writes := 0, 0
 	for seed := range seedCount() {

@@ -60,10 +60,13 @@ func (s statements) rank(members []messaging.MemberID) choice {
 	return choice{config: config, status: status, merged: config != status}
 }
 
-// identityOf returns the identity (record.ID) under which the document of member m is ranked. A document that an
-// older release wrote gets its identity when the first term is proposed for it. However, identityOf returns ""
-// until some member has had quorum under that identity. Until then, the document is ranked together with the
-// documents that have no identity.
+// identityOf returns the document identity (record.ID) by which member m is grouped for
+// ranking.
+//
+// A document from an older release has no identity until the first term is proposed for it.
+// Even then, the new identity counts only once some member has had quorum under it. Until that
+// happens, identityOf returns "", so the document is ranked with the documents that have no
+// identity.
 func (s statements) identityOf(m messaging.MemberID) string {
 	own := s[m].Record
 	for _, other := range s {
@@ -74,19 +77,26 @@ func (s statements) identityOf(m messaging.MemberID) string {
 	return ""
 }
 
-// yieldsTo reports whether the receiver's document must lose a merge against a rival document (the argument
-// other), regardless of their versions. The receiver's document loses if three conditions hold: it has never had
-// quorum, the two documents have different identities, and the rival might contain acknowledged writes. The rival
-// might contain such writes if it was written with quorum, or was imported from an older release or another
-// program. If both documents were imported and neither has had a term, [statements.bestOfIdentity] decides
-// instead.
+// yieldsTo reports whether the receiver's document must lose a merge against a rival document
+// (the argument other), regardless of their versions. The receiver loses if all of the
+// following hold:
 //
-// In two cases, yieldsTo returns false although the receiver's document has never had quorum. In the first case,
-// an administrator has given that document a higher admin_epoch than the rival document has. In the second case,
-// the receiver's document was imported at a higher version than the rival, so it might contain writes that were
-// acknowledged before the import. For this comparison, the rival's version is normally its version at the time of
-// its own import. The rival's current version is used instead if the rival has been written with quorum, or if the
-// receiver's document has been erased.
+//   - Its document has never had quorum.
+//   - The two documents have different identities.
+//   - The rival might contain acknowledged writes, because it was written with quorum, or
+//     was imported from an older release or another program.
+//
+// There are three exceptions, in which yieldsTo returns false:
+//
+//   - Both documents were imported, and neither has had a term.
+//     [statements.bestOfIdentity] decides between such documents.
+//   - An administrator has given the receiver's document a higher admin_epoch than the rival's.
+//   - The receiver's document was imported at a higher version than the rival's, so it might
+//     contain writes that were acknowledged before the import.
+//
+// The last exception normally compares the versions at which the two documents were imported.
+// It uses the rival's current version instead if the rival has been written with quorum, or if
+// the receiver's document has been erased.
 func (s *statement) yieldsTo(other statement) bool {
 	neverHadQuorum := s.Record.Term == (term{}) && s.Record.Written == (stamp{})
 	protected := other.Record.inherited(other.Version)                           // the version up to which the other document may have acknowledged writes
@@ -100,18 +110,19 @@ func (s *statement) yieldsTo(other statement) bool {
 		!mayHaveWrites && s.Record.AdminEpoch <= other.Version.AdminEpoch
 }
 
-// succeedsOlderRelease reports whether the document of member m must win a merge against the document of a node
-// that missed a software upgrade. Such a win does not depend on which document has the higher version. The
+// succeedsOlderRelease reports whether the document of member m must win a merge against the
+// document of a node that missed a software upgrade, regardless of their versions. The
 // document of m wins if it meets all of the following conditions:
 //
 //   - It was originally written by an older release.
 //   - It was later modified with quorum.
-//   - Most of its voters (see record.Voter) are present, or m's group has quorum and made its latest write
-//     without a majority.
+//   - Either most of its voters (see record.Voter) are present, or m's group has quorum and
+//     made its latest write without a majority.
 //
-// A write with quorum is not enough for the document of m to win, because a quorum device might vote for m while m
-// is outdated. For example, the peer of m in a two-node cluster might have received all writes of m. The peer
-// might then have been downgraded, and have made further writes that m lacks.
+// The third condition is needed because a quorum device can give m quorum while m is outdated.
+// For example, in a two-node cluster, m's peer receives all of m's writes, is then downgraded,
+// and makes further writes that m lacks. The peer looks like a node that missed the upgrade,
+// but its document is the newer one.
 func (s statements) succeedsOlderRelease(m messaging.MemberID) bool {
 	rec := s[m].Record
 	if !strings.HasPrefix(rec.ID, inheritedPrefix) || rec.Written.Term == (term{}) || rec.precedesTerms() {
@@ -176,20 +187,23 @@ func (s statements) bestOfIdentity(members []messaging.MemberID) messaging.Membe
 	members = slices.DeleteFunc(members, func(m messaging.MemberID) bool {
 		return !slices.Contains(latest, m) && !s.wroteWithoutMajority(m, latest) && !s.wroteWithOtherNodeList(m, latest)
 	})
-	// A write that changed nothing normally gets no write number ([stamp]); only its term is recorded, in
-	// record.Repeated. Such a write must still outrank the writes that a majority made in earlier terms. Therefore
-	// find the latest term that had such a write, and drop each candidate whose last write was made by a majority
-	// before that term.
+	// An acknowledged no-op write must outrank the writes that a majority made in earlier
+	// terms, just as a real write does. The comparison of write numbers ([stamp]) below would
+	// miss it, because a no-op write normally gets no number. Only its term is recorded, in
+	// record.Repeated. Therefore find the latest term that had a no-op write, and drop each
+	// candidate whose last write was made by a majority before that term.
 	repeated := s.withHighestKey(members, func(st statement) uint64 { return st.Record.Repeated.Major })
 	members = slices.DeleteFunc(members, func(m messaging.MemberID) bool {
 		own := s[m].Record
 		return !own.Written.withoutMajority() && own.lastWriteTerm().compare(s[repeated[0]].Record.Repeated) < 0
 	})
-	// In a two-node cluster, prefer a document that has "weak" writes (see [stamp]). A node makes weak writes
-	// while its peer is in the ring but runs no replica. The preference is safe even if the peer's document has
-	// more writes in the same term, because the peer's extra writes cannot have been acknowledged. If they had
-	// been acknowledged, both nodes would have applied them. The node with the weak writes would then have lost
-	// them afterwards, but a node that has lost writes does not make weak writes.
+	// In a two-node cluster, prefer a document that has "weak" writes (see [stamp]). Node A
+	// makes weak writes while node B is in the ring but runs no replica.
+	//
+	// A's document may win even if B's has more writes from the same term, because B's extra
+	// writes cannot have been acknowledged. An acknowledged write was applied on both nodes,
+	// so A could lack it only by having lost it. But a node that has lost writes does not make
+	// weak writes.
 	pair := !slices.ContainsFunc(members, func(m messaging.MemberID) bool { return len(s[m].Record.Voters) > 2 })
 	return slices.MaxFunc(members, func(a, b messaging.MemberID) int {
 		x, y := s[a], s[b]
@@ -216,10 +230,12 @@ func (s statements) wroteWithoutMajority(m messaging.MemberID, others []messagin
 	})
 }
 
-// wroteWithOtherNodeList reports whether member m made the most recent write, and made it under a different node
-// list. The result is true only if every member in the argument others has a node list that differs from that of
-// m, and a last write from an earlier [term]. The node list matters because the majorities of two different lists
-// need not have a node in common.
+// wroteWithOtherNodeList reports whether member m has a more recent write than each of the
+// other members, and also a different node list from each of them. "More recent" means from a
+// later [term].
+//
+// The other members might lack such a write even if a majority acknowledged it, because the
+// majorities of two different node lists need not have a node in common.
 func (s statements) wroteWithOtherNodeList(m messaging.MemberID, others []messaging.MemberID) bool {
 	own := s[m].Record
 	return !slices.ContainsFunc(others, func(o messaging.MemberID) bool {
@@ -243,9 +259,10 @@ func (s statements) bestStatus(members []messaging.MemberID, config messaging.Me
 			compareBool(x.Resumed, y.Resumed),
 			x.ResumedAt.Compare(y.ResumedAt),
 			compareBool(s.hasQuorum(a), s.hasQuorum(b)),
-			// Compare only the major numbers of the terms here. Suppose that two members have both promised a
-			// major term, but only member A has established it, while member B has continued in a minor term. A
-			// and B then have the same major number, so neither wins this comparison.
+			// Compare only the major numbers of the terms at this point, so that a
+			// half-established term does not decide. For example, members A and B both promise
+			// a major term, but only A establishes it, while B continues in a minor term. B's
+			// minor term has the same major number as A's term, so the two members tie here.
 			cmp.Compare(termOf(x).Major, termOf(y).Major),
 			// Prefer a member that holds a ticket before comparing minor terms. With two_node, both partitions may
 			// have quorum and increment the minor number independently.
@@ -265,10 +282,12 @@ func (s statements) bestStatus(members []messaging.MemberID, config messaging.Me
 	return status
 }
 
-// hasQuorum reports whether the status section of member m comes from a group with quorum. The member's own claim
-// to have quorum is not enough, because a paused node does not notice that it has lost quorum. The result is
-// therefore false if the cluster is known to have continued without m. That is known if another running member has
-// a later major [term], and that member's status section was in use during a term.
+// hasQuorum reports whether the status section of member m comes from a group with quorum.
+//
+// The member's own claim is not enough, because a paused node does not notice that it has lost
+// quorum. The result is therefore false if another member proves that the cluster has
+// continued without m. Such a member must be running, must have a later major [term], and must
+// have a status section that was in use during a term.
 func (s statements) hasQuorum(m messaging.MemberID) bool {
 	own := s[m]
 	for _, other := range s {

@@ -77,20 +77,27 @@ type record struct {
 	Promised term `codec:"p" json:"promised"`
 	// Term is the latest election [term] that a group has established with this document.
 	Term term `codec:"t" json:"term"`
-	// The Before field is the number of the latest major term that was established. It is used only while the Term
-	// field holds a minor term. The number can be lower than Term.Major, because a minor term takes its major
-	// number from the latest proposal (the Promised field), even if that proposal was never established. See
-	// [record.lastMajor].
+	// The Before field is the number of the latest established major term. It is used only
+	// while the Term field holds a minor term.
+	//
+	// Term.Major cannot serve this purpose. A minor term takes its major number from the
+	// latest proposal (the Promised field), even if that proposal was never established, so
+	// Term.Major can be too high. See [record.lastMajor].
 	Before uint64 `codec:"b,omitempty" json:"before,omitempty"`
-	// The Repeated field records that a client made a configuration write that changed nothing. It holds the
-	// latest major [term] that had been established at the time of that write. Such a write normally gets no write
-	// number ([stamp]), because a new number would make the unchanged document look newer. The unchanged document
-	// could then win a merge against an absent replica that has acknowledged real changes outside any term (see
-	// stamp.Weak).
+	// The Repeated field records that a client made a no-op configuration write, that is, one
+	// that changed nothing. It holds the latest major [term] that had been established at the
+	// time of that write.
+	//
+	// A separate field is needed because a no-op write normally gets no write number
+	// ([stamp]). A new number would make the unchanged document look newer. That document
+	// could then win a merge against an absent replica that has acknowledged real changes
+	// outside any term (see stamp.Weak).
 	Repeated term `codec:"rp" json:"repeated,omitzero"`
-	// The Wide field holds the latest minor [term] whose group included a majority of the nodes in Voters. Such a
-	// term is minor only because some members had new or wiped disks. Every write that was acknowledged in this
-	// minor term is also in the document of a major term that follows it.
+	// The Wide field holds the latest "wide" [term]. A wide term is a minor term whose group
+	// included a majority of the nodes in Voters. It would have been a major term, except that
+	// some members had new or wiped disks. Unlike the writes of other minor terms, the
+	// acknowledged writes of a wide term are certain to be in the document of a major term
+	// that follows it.
 	Wide term `codec:"wd" json:"wide,omitzero"`
 	// WideGroup is the name of the group that established the term in Wide. The term number alone is not unique,
 	// because a node whose disk was wiped does not know which numbers it has already promised.
@@ -185,10 +192,12 @@ func (r *record) precedesTerms() bool {
 	return !strings.HasPrefix(r.ID, createdPrefix) && r.Term == (term{})
 }
 
-// The inherited method returns the version that the document had when it was imported from an older release or
-// another program. That version is not yet recorded right after the import. It is also missing after the record
-// has been cleared because the group included an older release. In both cases, the method returns its argument,
-// which is the document's current version.
+// The inherited method returns the version that the document had when it was imported from an
+// older release or another program. If that version is not recorded, the method returns its
+// argument, which is the document's current version.
+//
+// The version is not recorded in two situations: right after the import, and after the record
+// has been cleared because the group included an older release.
 func (r *record) inherited(present cib.Version) cib.Version {
 	if r.precedesTerms() && r.Inherited == (cib.Version{}) {
 		return present
@@ -204,18 +213,23 @@ func (r *record) lastMajor() uint64 {
 	return r.Term.Major
 }
 
-// supersedes reports whether the record r shows that the latest [term] of a second record (the argument other) has
-// ended. Both records must belong to the same document. A major term has ended if a later major term was
-// established with the same node list. If the second record is in a minor term, the result is false, because a
-// minor term might continue in another partition.
+// supersedes reports whether r proves that the latest [term] in the record "other" has ended.
+// Both records must have the same document identity.
+//
+// A major term has ended if a later major term was established with the same node list. A
+// minor term might continue in another partition, so the result is always false if "other" is
+// in a minor term.
 func (r *record) supersedes(other *record) bool {
 	return other.Term.Major < r.lastMajor() && other.Term.Minor == 0 && sameCluster(other.Voters, r.Voters)
 }
 
-// outlived reports whether the document of r is known to contain the acknowledged writes of another document,
-// which was last written in a minor [term]. The argument is the record of that other document. The result is true
-// only if both records name that minor term in their Wide fields. The caller must have checked that r has had a
-// later major term than the other record.
+// outlived reports whether the document of r is known to contain all acknowledged writes of a
+// second document, whose record is the argument. The second document's last write must be from
+// a minor [term], and the caller must have checked that r has had a later major term.
+//
+// In general, a later major term can lack the writes of a minor term. The result is true only
+// if that minor term included a majority of the voters, which both records must confirm in
+// their Wide fields.
 func (r *record) outlived(other *record) bool {
 	isSameTerm := r.Wide.Minor > 0 && r.Wide == other.Wide && r.WideGroup == other.WideGroup
 	return isSameTerm && other.Written.Term == r.Wide && other.Written.Weak == 0 && sameCluster(other.Voters, r.Voters)

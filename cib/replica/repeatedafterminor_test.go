@@ -10,12 +10,17 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// This test checks that an acknowledged write wins a merge against an unacknowledged write from an earlier minor
-// term, even if the acknowledged write changed nothing. Nodes 1 and 2 are cut off from nodes 3 to 5. Nodes 3 to 5
-// have quorum, but establish only a minor term, because node 5 is new and does not yet count toward a majority.
-// Node 3 stores a new value for an option, and loses power before any other node receives the write. The remaining
-// four nodes merge and establish a major term. A client then sets the option to the old value, which these nodes
-// still have. The old value must remain when node 3 returns.
+// This test checks that an acknowledged no-op write wins a merge against an unacknowledged
+// write from an earlier minor term. The steps are:
+//
+//  1. Nodes 1 and 2 are cut off. Nodes 3 to 5 have quorum, but establish only a minor term,
+//     because node 5 is new and does not yet count toward a majority.
+//  2. Node 3 stores a new value for an option, and loses power before any other node
+//     receives the write.
+//  3. The remaining four nodes merge and establish a major term.
+//  4. A client sets the option to the old value. This is a no-op, because these four nodes
+//     still have that value.
+//  5. Node 3 returns. The old value must remain.
 func TestNoOpWriteOverridesUnacknowledgedWrite(t *testing.T) {
 	for name, isNew := range map[string]bool{"node 5 is new": true, "control: node 5 has joined before": false} {
 		t.Run(name, func(t *testing.T) {

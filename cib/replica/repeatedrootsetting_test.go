@@ -12,10 +12,11 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// This test checks that a write that changed nothing on an outdated node is not acknowledged if the merge then
-// changes the value. Node 1 is down while a setting is changed from 0 to 1234. The cluster is restarted, and node
-// 1's replica starts first. An administrator sets the value to 0 on node 1. That write changes nothing, and waits
-// for the other replicas. It must not succeed if the merge brings in the value 1234.
+// This test checks that an outdated node does not acknowledge a no-op write that the merge
+// then overrides. Node 1 is down while a setting is changed from 0 to 1234. The cluster is
+// restarted, and node 1's replica starts first. An administrator sets the value to 0 on node
+// 1, which changes nothing there. The write waits for the other replicas to join. It must not
+// succeed if the merge then brings in the value 1234.
 func TestPendingNoOpWriteFailsIfMergeChangesValue(t *testing.T) {
 	withControl(t, "attribute of the root", func(t *testing.T, onRoot bool) {
 		set := func(port int) cib.Request {

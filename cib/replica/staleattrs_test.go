@@ -106,9 +106,9 @@ func wantAttrs(t *testing.T, n *node, want map[string]string) {
 	}
 }
 
-// mergeDuringRestart kills cibd on the two given nodes, and heals the network while both processes are down. It
-// then restarts the first node's cibd from its snapshot. If the argument late is true, the second node's cibd is
-// started before that, without a snapshot.
+// mergeDuringRestart kills cibd on two nodes, heals the network while both processes are down,
+// and restarts cibd on node n from its snapshot. If late is true, cibd on the other node
+// starts first, without a snapshot.
 func (w *simCluster) mergeDuringRestart(n, other *node, late bool) {
 	restart := w.killKeepingSnapshot(n)
 	w.kill(other)
@@ -148,10 +148,10 @@ func TestMergePrefersStatusSectionFromLaterTerm(t *testing.T) {
 	wantDropped(t, holder, false, otherStatus)
 }
 
-// This test checks that a ticket write that changes nothing does not count as a configuration write, whichever
-// section the request names. Otherwise such a write on an outdated node with quorum would make that node's
-// configuration look like the newest. The outdated node could then win the merge, and the writes that its peer has
-// acknowledged would be lost.
+// This test checks that a no-op write to a ticket's state does not count as a configuration
+// write, whichever section the request names. If it did count, an outdated node with quorum
+// could make its configuration look like the newest just by making such a write. That node
+// could then win the merge, and the writes that its peer has acknowledged would be lost.
 func TestNoOpWriteToTicketDoesNotAffectMerge(t *testing.T) {
 	for _, section := range []string{"status", "tickets", ""} {
 		t.Run(section, func(t *testing.T) {
