@@ -67,20 +67,25 @@ type Request struct {
 	// processes that the agent leaves behind. Some agent classes ignore this field, because their agents never
 	// start a resource's processes directly.
 	Subreaper *Subreaper
-	// Neighbors returns the current description of the other resources, which can change during an action. It may be nil.
+	// Neighbors is an optional function that returns a description of the executor's other
+	// resources. The description can change while an action runs.
 	Neighbors func() Neighbors
 }
 
-// Neighbors describes the resources that an executor knows. The systemd class needs that to tell the parts of a unit from
-// resources that have their own stop action.
+// Neighbors describes the resources that an executor knows about. The systemd class uses the
+// description to distinguish two kinds of unit: a unit that is only a part of another unit,
+// and a unit that is a cluster resource with its own stop action.
 type Neighbors struct {
 	// MountPoints lists the directories of the Filesystem resources that may be active.
 	MountPoints []string
-	// Units lists the types of the systemd, service and lsb resources that are configured or may be active.
+	// Units lists the agent types, such as "nginx", of all systemd, service and lsb resources
+	// that are configured or may be active.
 	Units []string
-	// IsComplete is set if the controller has sent the configured resources. Until then, Units has only the active ones.
+	// IsComplete is set once the controller has sent the executor the list of configured
+	// resources. Until then, the Units field covers only the active resources.
 	IsComplete bool
-	// DisownedUnits is like Units for resources that were deleted from the cluster without being stopped.
+	// DisownedUnits lists the agent types of the systemd, service and lsb resources that were
+	// deleted from the cluster without being stopped.
 	DisownedUnits []string
 }
 

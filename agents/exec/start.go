@@ -100,12 +100,14 @@ func (s *streams) startIn(dir string, c Command) (*os.Process, error) {
 	return p, err
 }
 
-// shell runs the scripts that do not name an interpreter, as it does for execvp(3).
+// shell is the interpreter for scripts that have no "#!" line. execvp(3) falls back to the
+// same shell.
 const shell = "/bin/sh"
 
-// isPlainScript reports whether a file looks like a shell script that has at least one command. A file without
-// commands does not qualify, because the shell would report success for every action of an agent that has been
-// truncated. Neither does a file with a misplaced "#!" line that names another interpreter.
+// isPlainScript reports whether a file looks like a shell script that has at least one
+// command. A file without commands is rejected because it might be a truncated agent, and the
+// shell would report success for all of its actions. A file is also rejected if it has a
+// misplaced "#!" line that names another interpreter.
 func isPlainScript(path string) bool {
 	f, err := os.Open(path) //nolint:gosec // The caller was about to execute this file.
 	if err != nil {

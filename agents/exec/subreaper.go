@@ -26,8 +26,8 @@ import (
 // subreaper. Therefore, do not change the process name, the names of the environment variables or killSignal.
 const (
 	subreaperName = "quorate-reaper"
-	// idleName is the name that ps shows for a subreaper whose program has ended. [IsSupervising] depends on
-	// it, so it must not change between releases either.
+	// idleName is the name that ps shows for a subreaper whose program has ended.
+	// [IsSupervising] checks for this name, so the name must not change between releases.
 	idleName = "quorate-linger"
 	// These environment variables tell a subreaper its resource and action. Command-line arguments would be
 	// unsafe: resources are often named after their daemons, so an agent that runs "pkill -f" on the

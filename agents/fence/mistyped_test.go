@@ -8,7 +8,8 @@ import (
 	"time"
 )
 
-// A list of delays with commas must either work or draw a warning.
+// This test checks pcmk_delay_base with commas instead of semicolons between the per-node
+// delays. The parser must either apply the delays or report a problem.
 func TestDelaysSeparatedByCommasAreNotDroppedSilently(t *testing.T) {
 	for title, value := range map[string]string{"control": "node1:0s;node2:10s", "fault": "node1:0s,node2:10s"} {
 		t.Run(title, func(t *testing.T) {
@@ -20,7 +21,10 @@ func TestDelaysSeparatedByCommasAreNotDroppedSilently(t *testing.T) {
 	}
 }
 
-// A status query says nothing about which node a single-machine device switches, so it must not replace a host list.
+// This test checks that a device with a malformed host list cannot fence any node, even with
+// pcmk_host_check=status. A status query cannot replace the host list, because a
+// device that controls a single machine answers for that machine, whichever node the query
+// names.
 func TestUnreadableHostListExcludesEveryNode(t *testing.T) {
 	for _, check := range []string{"", "status", "static-list"} {
 		o, err := ParseOptions(map[string]string{"pcmk_host_list": "[node1]", "pcmk_host_check": check})

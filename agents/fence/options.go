@@ -40,9 +40,12 @@ type Options struct {
 	HostArgument string
 	HostMap      map[string]string // maps lower-case node names to ports
 	HostList     []string
-	// HostCheck is the value of pcmk_host_check. If that parameter is not set, the field is normally empty.
-	// However, the field defaults to [StaticList] if the device has a host list or host map without any valid
-	// node. Such a host list also turns [StatusCheck] into [StaticList]. See [Options.Check].
+	// HostCheck is the value of pcmk_host_check, or empty if that parameter is not set. See
+	// [Options.Check].
+	//
+	// Two exceptions restrict a misconfigured device. An empty value becomes [StaticList] if a
+	// host list or host map is set, but neither contains a valid node. [StatusCheck] becomes
+	// [StaticList] if the host list is set but contains no valid node.
 	HostCheck HostCheck
 	DelayMax  time.Duration
 	// ActionLimit is how many actions can run on the device at once, or -1 for no limit.
@@ -168,7 +171,9 @@ func (o *Options) parseDelayBase(v string) bool {
 	o.delays = map[string]time.Duration{}
 	for node, text := range m {
 		d, good := value.Duration(text)
-		// A duration may have trailing text. In "node1:0s,node2:10s", that text would hide the second delay.
+		// Reject a delay that contains ":" or "=". The duration parser ignores trailing text,
+		// so it would read "node1:0s,node2:10s" as one delay for node1 and silently drop the
+		// delay for node2.
 		ok = ok && good && !strings.ContainsAny(text, ":=")
 		o.delays[node] = d
 	}

@@ -36,7 +36,8 @@ func (c *Class) Run(ctx context.Context, req agents.Request) agents.Result {
 // markerPath returns the path of the file that records that a resource is started on this
 // node.
 func (c *Class) markerPath(instance string) string {
-	// The schema forbids a slash in a resource name, but the name is untrusted input.
+	// Replace any slash in the resource name. The schema forbids slashes, but the name is
+	// untrusted input.
 	return filepath.Join(c.cfg.State, strings.ReplaceAll(instance, "/", "_")+".started")
 }
 

@@ -148,14 +148,16 @@ type Slot struct {
 	addressee string
 }
 
-// isMisdirected reports whether the message was meant for a former owner of the slot. That happens if a write
-// stalls while the disk is reformatted.
+// isMisdirected reports whether the message in the slot is addressed to a node that no longer
+// owns the slot. That can happen if a sender's write stalls, and completes only after the disk
+// has been reformatted and the slot has been given to another node.
 func (s Slot) isMisdirected() bool {
 	return s.addressee != "" && !strings.EqualFold(s.addressee, s.Node)
 }
 
-// maxStampSpread is an upper bound on how much the stamps (message numbers) from one [Sender] can differ. A Sender
-// never writes that many messages.
+// maxStampSpread is an upper bound on the difference between two stamps (message numbers) from
+// the same [Sender]. A Sender increments the stamp for each message, and writes far fewer
+// messages than this bound.
 const maxStampSpread = 1 << 20
 
 // isSameDelivery reports whether one [Sender] wrote both messages. A Sender numbers its messages consecutively, starting

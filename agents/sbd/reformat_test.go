@@ -34,8 +34,9 @@ func TestFencingWaitsForOldTimeoutAfterReformat(t *testing.T) {
 	}
 }
 
-// This test checks that a sender replaces a pill that was meant for a former owner of the slot. The target ignores
-// such a pill, so the sender must not count it.
+// This test checks that a sender overwrites a poison pill that is addressed to a former owner
+// of the target's slot. The target ignores a pill that is addressed to another node, so the
+// sender must not count that pill as delivered.
 func TestSenderReplacesMisdirectedPill(t *testing.T) {
 	diskOf := func(node string) ([]byte, func() Reading) {
 		disk := image(DefaultTimeouts())

@@ -74,7 +74,10 @@ func TestPoisonPillNeedsMajorityOfDisks(t *testing.T) {
 	}
 }
 
-// A pill on a minority of the disks cannot complete a fencing. It would only reset the target, or keep it from starting.
+// This test checks that a node can start and keep running while another node repeatedly fails
+// to fence it. The sender can reach only a minority of the SBD disks, which is not enough to
+// complete the fencing. The sender must not write a poison pill to those disks, because the
+// pill would reset the target or keep it from starting.
 func TestFailingFencingDoesNotKeepNodeFromStarting(t *testing.T) {
 	for disks := 2; disks <= 3; disks++ {
 		w := newSimCluster(1, disks)

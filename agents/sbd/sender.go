@@ -77,8 +77,9 @@ func (s *Sender) Read(r Reading) *Write {
 		s.timeouts = r.Header.Timeouts
 	}
 	d.lastRead = r.Ended
-	// A pill on a minority of the disks cannot complete the fencing. Each failing attempt would only reset the target
-	// again, or keep it from starting.
+	// Do not write a poison pill until the target's mailbox has been found on a majority of
+	// the disks. With fewer disks, the fencing cannot succeed, yet each attempt would reset
+	// the target or keep it from starting.
 	if !d.needsWrite(s.message, r, at) || s.message.Pill() && !s.reachesMajority() {
 		return nil
 	}

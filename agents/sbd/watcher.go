@@ -166,12 +166,13 @@ func (w *Watcher) handleReading(d *diskState, r Reading) (*Write, error) {
 	return r.messageWrite(at, Clear, "", 0), nil
 }
 
-// claimSlot returns a write that claims a slot on a disk where this node has none.
+// claimSlot returns a write that claims a slot on a disk where this node has none. It claims
+// no slot during the startup delay, because the watchdog is not armed yet.
 //
-// As soon as the slot exists, a peer can use it to fence this node. The Watcher therefore obeys every poison pill
-// in the new slot, even during startup. Resources might be running even at that stage, because the node might have
-// freed an earlier slot without stopping them. No slot is claimed during the startup delay, because the watchdog
-// is not armed yet.
+// As soon as the slot exists, a peer can use it to fence this node. The Watcher therefore
+// obeys every poison pill in the new slot, even while the Watcher is still starting. The node
+// might already be running resources at that point, because it can free a slot without
+// stopping its resources.
 func (w *Watcher) claimSlot(d *diskState, r Reading) (*Write, error) {
 	if !w.started && r.Ended < w.began+w.Delay() {
 		return nil, errDelayed
@@ -211,10 +212,13 @@ func (w *Watcher) releaseUnsafeSlot(r Reading, at int) *Write {
 	return r.Free(at)
 }
 
-// handlePoisonPill handles a poison pill in the mailbox. If the pill is new, the node fences itself. If the pill
-// was written before the node started, the node clears it, but only after the pill's sender has finished waiting
-// for msgwait. If the node cleared the pill sooner and rejoined the cluster, the sender could still declare the
-// running node fenced. A pill for another node is cleared in the same way.
+// handlePoisonPill handles a poison pill in the node's mailbox. If the pill is new, the node
+// fences itself.
+//
+// If the pill was written before the node started, or is addressed to another node, the node
+// clears the pill instead. It first waits until the sender's msgwait period has ended. If the
+// node cleared the pill sooner and rejoined the cluster, the sender could still declare the
+// running node fenced.
 func (w *Watcher) handlePoisonPill(d *diskState, r Reading, at int) (*Write, error) {
 	slot := r.Slots[at]
 	d.feedUntil = 0

@@ -68,8 +68,9 @@ func (c *Class) Run(ctx context.Context, req agents.Request) agents.Result {
 	return res
 }
 
-// needsScript reports whether a service can be stopped only by its init script. The result is true if a state file
-// says that the service is running under the script, unless systemd reports the service as active.
+// needsScript reports whether a service can be stopped only by its init script. That is the
+// case if a state file says that the service is running under the script, and systemd does not
+// report the service as active.
 func (c *Class) needsScript(ctx context.Context, req agents.Request) bool {
 	if _, err := os.Stat(c.recordPath(req.Type)); err != nil {
 		return false

@@ -14,13 +14,14 @@ import (
 // With shared mount propagation, a file system that is mounted below the source of a bind mount also
 // appears below the bind mount, as a copy. Unmounting that copy would unmount the original too.
 
-// ownSubmounts returns the file systems that were mounted through a path under a bind mount, in unmount order. It
-// omits any submount that is only a copy, which the kernel has propagated to the bind mount from elsewhere. The
-// second result reports whether any copy was omitted.
+// ownSubmounts returns the submounts of a bind mount that were mounted directly under the bind
+// mount's own path, in unmount order. It omits the copies that mount propagation has added to
+// the bind mount from elsewhere. The second result reports whether any copy was omitted.
 //
-// Each returned mount has its own propagated copy under the bind mount's source directory. The caller must unmount
-// the returned mounts while propagation is still enabled, so that those copies are unmounted too. A copy that
-// stayed mounted would keep its disk in use.
+// Propagation also works in the other direction, so each returned mount has a copy under the
+// bind mount's source directory. The caller must unmount the returned mounts while propagation
+// is still enabled, so that those copies are unmounted too. A copy that stayed mounted would
+// keep its disk in use.
 func ownSubmounts(list []mount, bind mount) (own []mount, hasCopies bool) {
 	above := mountsAbove(list, bind)
 	for _, m := range above {

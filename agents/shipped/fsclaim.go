@@ -42,9 +42,9 @@ func (c *Call) claimPrefix(d *disk) string {
 	return d.device + "\n" + c.param("directory", "") + "\n"
 }
 
-// claimDisk records in a state file that the disk belongs to this resource. The record is written only if the disk
-// is mounted at the resource's mount point. It is not written if the same files were already mounted elsewhere
-// before that mount was made.
+// claimDisk records in a state file that the disk belongs to this resource. It writes the
+// record only if two conditions hold. The disk must be mounted at the resource's mount point,
+// and no older mount may expose the same files.
 func (c *Call) claimDisk(f filesystem, list []mount) {
 	d := f.configuredDisk()
 	m, mounted := mountAt(list, f.dir)

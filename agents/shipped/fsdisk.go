@@ -24,9 +24,9 @@ type disk struct {
 	file   string // the device file, which may be gone
 	device string // major:minor of the file system in the mount table
 	root   string // the directory of the file system that the resource has claimed, or ""
-	// wasMounted is set if the resource has mounted the disk, or has recorded the disk in a state file. Only in
-	// that case does a stop fail because the device is busy. In any other case, the device might be in use by
-	// something unrelated, such as a volume group.
+	// wasMounted is set if the resource has mounted the disk, or has recorded the disk in a
+	// state file. A busy device makes a stop fail only if wasMounted is set. Otherwise the
+	// device might be in use by something unrelated, such as a volume group.
 	wasMounted bool
 	// These two fields list mount namespaces in which the disk could not be unmounted because the kernel had
 	// locked the mount. The first field lists the namespaces in which the latest attempt failed. The second lists

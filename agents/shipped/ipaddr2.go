@@ -165,8 +165,8 @@ func addressStart(ctx context.Context, c *Call) agents.ExitCode {
 	}
 	nic := link.Attrs().Name
 	if isVisible, err := a.matchesLink(link.Attrs().Index); err == nil && !isVisible {
-		// Refuse to add the address to this interface, because the monitor and stop actions do not search the
-		// interface and would not find the address.
+		// Refuse to add the address to this interface. The monitor and stop actions do not
+		// search this interface, so they would not find the address.
 		return c.fail(agents.GenericError, "the route to %s leads to %s, where monitor and stop would not find the address: "+
 			"set parameter nic", a.ip, nic)
 	}
