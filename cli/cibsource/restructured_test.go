@@ -28,8 +28,10 @@ func runAll(t *testing.T, store cib.Store, lines ...string) (result string) {
 	return result
 }
 
-// This test checks that moving a resource leaves the ban of another resource alone. The banned resource is renamed,
-// and a new resource takes its former ID. In the control, the new resource has a different ID.
+// This test checks that moving, clearing or banning a resource does not remove another
+// resource's ban. The resource db is banned from a node and then renamed, so the ID of its ban
+// still contains "db". A new resource named db is then created, and the command acts on that
+// new resource. In the control case, the new resource has a different name.
 func TestMoveKeepsBanOfRenamedResource(t *testing.T) {
 	for _, tc := range []struct{ name, id, command, refusal string }{
 		{"control", "db-new", "--move -N node1", ""},
@@ -53,7 +55,9 @@ func TestMoveKeepsBanOfRenamedResource(t *testing.T) {
 	}
 }
 
-// This test checks that --clear removes a ban after crm has transferred the ban to another ID.
+// This test checks that crm_resource still finds and removes a ban after the banned resource
+// has been renamed, grouped or cloned. Each of these edits makes the ban refer to a different
+// resource ID.
 func TestClearRemovesTransferredBan(t *testing.T) {
 	const ban = "crm_resource -r db --ban -N node1"
 	for name, lines := range map[string][]string{
@@ -72,8 +76,9 @@ func TestClearRemovesTransferredBan(t *testing.T) {
 	}
 }
 
-// This test checks that the deletion of a meta attribute takes effect if another client moves the resource into a
-// group while the command runs. In the control, the other client groups a different resource.
+// This test checks that crm_resource deletes a meta attribute even if another client moves the
+// resource into a group while the command runs. In the control case, the other client moves a
+// different resource.
 func TestParameterDeletionSurvivesConcurrentGrouping(t *testing.T) {
 	for name, member := range map[string]string{"control": "web", "grouped": "db"} {
 		t.Run(name, func(t *testing.T) {
@@ -94,8 +99,10 @@ func TestParameterDeletionSurvivesConcurrentGrouping(t *testing.T) {
 	}
 }
 
-// This test checks that deleting a cluster option takes effect if the local copy of the CIB is outdated. The option
-// has two names. In the controls, the local copy is current or has the option under the name that the cluster uses.
+// This test checks that deleting a cluster option takes effect even if the local copy of the
+// CIB is outdated. The option has two names, stonith-enabled and fencing-enabled. The outdated
+// copy either lacks the option, or stores it under a different name than the cluster's CIB
+// does. In the control cases, both CIBs use the same name.
 func TestOptionDeletionWithOutdatedSynonym(t *testing.T) {
 	config := func(name, value string) string {
 		return `<configuration><crm_config><cluster_property_set id="o"><nvpair id="f" name="` + name + `" value="` + value +
@@ -121,8 +128,9 @@ func TestOptionDeletionWithOutdatedSynonym(t *testing.T) {
 	}
 }
 
-// This test checks that grouping two resources does not delete a constraint that the group contradicts.
-// In the control, the group implies the constraint, so the constraint may be deleted.
+// This test checks that putting two resources into a group keeps a constraint between them if
+// the constraint contradicts the group. In the control case, the group makes the constraint
+// redundant, so the constraint must be deleted.
 func TestGroupingKeepsContradictingConstraint(t *testing.T) {
 	for name, constraint := range map[string]string{
 		"control":         "order kept Mandatory: db web",
@@ -162,7 +170,8 @@ func runScript(t *testing.T, config string, lines ...string) (constraints, out s
 	return string(document.Compact(document.Section(root, "constraints"))), out, code
 }
 
-// This test checks that a command leaves a ban alone if the ban applies to another node.
+// This test checks that moving a resource to a node does not remove the resource's ban from a
+// different node, even if the two node names end in the same way.
 func TestCommandKeepsUnrelatedBan(t *testing.T) {
 	for _, tc := range []struct {
 		name, node1, kept string
@@ -185,7 +194,9 @@ func TestCommandKeepsUnrelatedBan(t *testing.T) {
 	}
 }
 
-// This test checks that a successful command removes the ban or preference that it is meant to remove or replace.
+// This test checks that --clear removes a ban after the resource has been put into a group. It
+// also checks that --move replaces the constraint of an earlier move after the resource has
+// been renamed.
 func TestCommandRemovesTransferredConstraint(t *testing.T) {
 	const ban, move = "crm_resource -r db --ban -N node1", "crm_resource -r db --move -N node1"
 	for name, lines := range map[string][]string{
@@ -202,7 +213,8 @@ func TestCommandRemovesTransferredConstraint(t *testing.T) {
 	}
 }
 
-// This test checks that grouping does not delete a resource set that separates the members.
+// This test checks that putting two resources into a group does not delete a negative
+// colocation between them, if the colocation is written as a resource set.
 func TestGroupingKeepsSeparatingSet(t *testing.T) {
 	const set = `<resource_ref id="db"/><resource_ref id="web"/></resource_set></rsc_colocation>`
 	for name, constraint := range map[string]string{
@@ -218,7 +230,8 @@ func TestGroupingKeepsSeparatingSet(t *testing.T) {
 	}
 }
 
-// This test checks that crm does not silently commit a group whose order is the opposite of a mandatory constraint.
+// This test checks that crm prints a warning if a new group starts its members in one order,
+// but a mandatory constraint requires the opposite order.
 func TestGroupingReportsOrderCycle(t *testing.T) {
 	config := strings.Replace(twoResources, "</configuration>", `<constraints><rsc_order id="kept" first="web" then="db"/></constraints></configuration>`, 1)
 	got, out, code := runScript(t, config, "crm configure group g db web")

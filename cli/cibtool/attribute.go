@@ -186,9 +186,10 @@ func (f *attrFlags) execute(ctx context.Context, io *cli.IO, found *[]queryResul
 	if done, err := f.updateIfCurrent(ctx, io, store); done {
 		return err
 	}
-	// Bring the local copy of the CIB up to date, because the change is computed from that copy. An update needs
-	// the current ID of the nvpair, and a deletion with --pattern needs the current list of attribute names. So does
-	// the deletion of a cluster option, which may be set under another name.
+	// Bring the local copy of the CIB up to date, because the change is computed from that
+	// copy. An update needs the current ID of the nvpair. A deletion with --pattern needs the
+	// current list of attribute names. Deleting a cluster option needs that list too, because
+	// the option may be stored under a synonym.
 	if f.scope != "status" && (f.isUpdate() || f.remove && (f.pattern != "" || f.scope == "crm_config")) {
 		if err := cibsource.Sync(ctx, store, "crm_attribute"); err != nil {
 			return operationError("crm_attribute", err)
@@ -389,10 +390,13 @@ func (f *attrFlags) change(ctx context.Context, io *cli.IO, store cib.Store, roo
 	return nil
 }
 
-// updateIfCurrent tries to update an existing permanent attribute without calling [cibsource.Sync] first. Skipping
-// Sync saves one round trip through the cluster. The change is computed from the local copy of the CIB, and the
-// cluster refuses the change if that copy was outdated. If the first result is false, the method has changed and
-// printed nothing. The caller must then call Sync and read the CIB again.
+// updateIfCurrent tries to update an existing permanent attribute without calling
+// [cibsource.Sync] first. Skipping Sync saves one round trip through the cluster. The change
+// is computed from the local copy of the CIB, and the cluster refuses the change if that copy
+// was outdated.
+//
+// If the result done is false, the method has neither changed the CIB nor printed anything.
+// The caller must then call Sync and read the CIB again.
 func (f *attrFlags) updateIfCurrent(ctx context.Context, io *cli.IO, store cib.Store) (done bool, err error) {
 	if !f.isUpdate() || f.remove || f.pattern != "" || f.scope == "status" || f.scope == "tickets" {
 		return false, nil

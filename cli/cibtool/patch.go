@@ -68,10 +68,11 @@ func keepsEpochDespiteChange(diff *etree.Element) bool {
 	return false
 }
 
-// deletesMore reports whether the conversion of a patchset has added a deletion that is not in the original
-// patchset. The conversion sometimes expresses a change by deleting an element and creating it again. The new
-// element is built from a copy of the CIB that the tool read earlier. The converted patchset would therefore
-// overwrite any concurrent change to that element.
+// deletesMore reports whether a patchset that was converted to the native format deletes
+// something that the original patchset does not delete. That happens if the conversion
+// expresses a change by deleting an element and creating it again. The new element is built
+// from a copy of the CIB that the tool read earlier, so the converted patchset would overwrite
+// any concurrent change to that element.
 func deletesMore(converted, original *etree.Element) bool {
 	asked := map[string]bool{}
 	for change := range document.Children(original, "change") {

@@ -43,7 +43,8 @@ func (c *conversion) checksumFile() file {
 	return file{c.io.Paths.Abs("/etc/corosync/converted.sha256"), sums, 0o600}
 }
 
-// isConverted reports whether the heartbeat or cman files are the ones that this node converted last.
+// isConverted reports whether the current heartbeat or cman files are identical to the files
+// that this node most recently converted.
 func (c *conversion) isConverted() bool {
 	now := c.checksumFile()
 	applied, err := os.ReadFile(now.path)
@@ -126,12 +127,17 @@ func (c *conversion) installStopped(files []file, root *etree.Element) error {
 	})
 }
 
-// setVersion chooses the version of a converted CIB that is about to be installed on a stopped node.
+// setVersion chooses the version of a converted CIB that is about to be installed on a stopped
+// node.
 //
-// A new CIB normally keeps its low initial version, so that a running cluster's CIB wins when the node joins. It
-// gets a higher admin_epoch only if an administrator replaces a CIB with the result of files that this node has not
-// converted yet. It then wins over the other nodes' copies, however recent they are. Nodes that convert the same
-// sequence of files thus get the same admin_epoch, no matter how often each of them repeats a conversion.
+// A new CIB normally keeps its low initial version. When the node joins a running cluster, the
+// cluster's CIB therefore replaces the new CIB.
+//
+// If an administrator runs the conversion on a node that already has a CIB, the new CIB takes
+// over the admin_epoch of the old CIB. If the heartbeat or cman files differ from the ones
+// that this node last converted, admin_epoch is also incremented. The new CIB then replaces
+// the other nodes' copies, however recent they are. Repeating a conversion does not increment
+// admin_epoch, so nodes that convert the same sequence of files end up with the same value.
 func (c *conversion) setVersion(root *etree.Element) {
 	old, err := disk.ReadLatest(c.io.Paths.CIBDir())
 	if c.atStart || err != nil {

@@ -15,7 +15,8 @@ import (
 	"github.com/quorate/quorate/internal/clock"
 )
 
-// runAlone starts a node without the others, records a DC as the controller does, and stops the node again.
+// runAlone starts a node without the other nodes, and then stops it again. In between, it
+// writes dc-version to the CIB, as the controller would.
 func (n *cmanNode) runAlone() {
 	n.t.Helper()
 	n.net.Start(n.id)
@@ -31,8 +32,10 @@ func (n *cmanNode) runAlone() {
 	n.net.Kill(n.id)
 }
 
-// This test checks that "--apply" on all nodes, while all are stopped, does not let one node undo later writes.
-// Between two such conversions, the administrator tries the configuration on node 3 alone.
+// This test checks that a node with a freshly converted CIB does not undo the cluster's writes
+// when the node joins. The administrator runs the conversion with "--apply" on all three
+// stopped nodes, briefly starts node 3 alone, and then runs the conversion on all nodes again.
+// Nodes 1 and 2 then start and accept a write. That write must survive when node 3 joins.
 func TestConversionOfAllStoppedNodesDoesNotUndoLaterWrites(t *testing.T) {
 	for name, wasStarted := range map[string]bool{"control": false, "one node was started in between": true} {
 		t.Run(name, func(t *testing.T) {
@@ -74,8 +77,9 @@ crm yes
 	}
 }
 
-// This test checks that repeating a conversion does not undo later writes if the conversion keeps heartbeat's own
-// CIB.
+// This test checks that a node does not undo the cluster's writes when it joins, even if the
+// conversion was run twice on that node. In this test, the heartbeat cluster already has a
+// CIB, which the conversion reuses.
 func TestRepeatedConversionOfExistingCIBDoesNotUndoLaterWrites(t *testing.T) {
 	for name, repeated := range map[string]bool{"control": false, "applied twice on one node": true} {
 		t.Run(name, func(t *testing.T) {

@@ -81,12 +81,14 @@ func (n *cmanNode) start() {
 	n.t.Cleanup(func() { _ = store.Close() })
 }
 
-// wantWriteKeptWhenLastNodeStarts starts two nodes, makes a write with quorum, and then starts the third node.
+// wantWriteKeptWhenLastNodeStarts starts two of the three nodes and writes to their CIB once
+// they have quorum. It then starts the third node and checks that the write has survived.
 func wantWriteKeptWhenLastNodeStarts(t *testing.T, nodes []*cmanNode) {
 	t.Helper()
 	nodes[0].start()
 	nodes[1].start()
-	// A request with HeldOnly fails until the first two nodes have formed a majority.
+	// Wait until the first two nodes have formed a majority. Until then, the OpSync request
+	// below fails instead of blocking, because it sets HeldOnly.
 	create := cib.Request{Op: cib.OpCreate, Section: "resources", Client: "cibadmin", Data: []byte(`<primitive id="added" class="lsb" type="x"/>`)}
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
@@ -136,8 +138,10 @@ func TestInterruptedConversionDoesNotReplaceClusterCIB(t *testing.T) {
 	}
 }
 
-// This test checks that a conversion on a stopped node does not undo the writes that the cluster acknowledges
-// afterwards. The administrator applies the same files on each node, but repeats the command on node 3.
+// This test checks that a node does not undo the cluster's writes when it joins, even if the
+// conversion was run twice on that node. The administrator converts the same files on all
+// three stopped nodes, and repeats the command on node 3. Nodes 1 and 2 then start and accept
+// a write. That write must survive when node 3 joins.
 func TestRepeatedConversionDoesNotUndoLaterWrites(t *testing.T) {
 	for name, repeated := range map[string]bool{"control": false, "applied twice on one node": true} {
 		t.Run(name, func(t *testing.T) {

@@ -63,7 +63,8 @@ func runCfgtool(ctx context.Context, io *cli.IO, args []string) int {
 		io.Printf("%s", cfgtoolUsage)
 		return exitOK
 	}
-	// Announce a reload (-R) or a node kill (-k) before contacting the daemon.
+	// For a reload (-R) or a node kill (-k), print a progress message before contacting the
+	// daemon.
 	switch action {
 	case "R":
 		io.Printf("Reloading corosync.conf...\n")
@@ -258,8 +259,9 @@ func (c *cfgtool) reload(ctx context.Context) int {
 	return exitOK
 }
 
-// separatesNodes reports whether a change can keep the nodes that have applied it from reaching the others. The argument
-// has the form "KEY: OLD → NEW".
+// separatesNodes reports whether a change to corosync.conf could split the cluster, because
+// the nodes that have applied the change could no longer reach the nodes that have not. The
+// argument has the form "KEY: OLD → NEW".
 func separatesNodes(change string) bool {
 	key, _, _ := strings.Cut(change, ":")
 	return key == "totem.cluster_name" || key == "totem.ip_version" || strings.HasSuffix(key, ".mcastport")

@@ -57,8 +57,8 @@ func checkDocument(root *etree.Element) findings {
 	for _, w := range wrong {
 		switch {
 		case strings.Contains(w, " is duplicate of "), strings.HasSuffix(w, " cannot be recurring"):
-			// Report this as a warning instead of an error, because the resource can still run
-			// without the operation.
+			// A duplicate or wrongly recurring operation is only a warning, because the
+			// resource can still run without that operation.
 			f.warnings = append(f.warnings, w)
 		case !slices.Contains(f.errors, w):
 			f.errors = append(f.errors, w)

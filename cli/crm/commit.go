@@ -88,11 +88,13 @@ func commit(ctx context.Context, sh *shell, args []string) error {
 	return nil
 }
 
-// confirmEdits handles a commit after editing commands that left the configuration unchanged. In that case it
-// sends the cluster a write that contains no changes. [cibsource.Confirm] explains why this empty write is needed.
+// confirmEdits handles a commit if the user has run editing commands, but the commands left
+// the configuration unchanged. In that case it sends the cluster a write that contains no
+// changes. [cibsource.Confirm] explains why this empty write is needed.
 //
-// confirmEdits returns false if the caller must do a real commit instead. A real commit is needed if the session
-// has changes, or if the user entered values that differ from the cluster's current values.
+// confirmEdits returns false if the caller must do a real commit instead. A real commit is
+// needed if the session has changes, or if the user entered values that differ from the
+// cluster's current values.
 func (sh *shell) confirmEdits(ctx context.Context) (settled bool, err error) {
 	s := sh.session
 	if s.conf.Changed() || !s.edited {

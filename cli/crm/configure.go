@@ -216,12 +216,14 @@ func (sh *shell) loadSessionBase(ctx context.Context) (root *etree.Element, upTo
 	return root, false, err
 }
 
-// editSession runs a command that edits the session's configuration. Before the command runs, editSession updates
-// the session's copy of the CIB. It does this if the copy was never synchronized, or if another client has changed
-// the configuration. Without the update, the user could set a value that only the outdated copy has. That edit
-// would appear to change nothing and would never be committed.
+// editSession runs a command that edits the session's configuration. It first updates the
+// session's copy of the CIB if that copy was never synchronized, or if another client has
+// changed the configuration. Without the update, the user might set a value that the outdated
+// copy already has but the cluster does not. That edit would appear to change nothing and
+// would never be committed.
 //
-// If the argument confirm is true, the next commit writes to the cluster even if the edit changed nothing.
+// If the argument confirm is true, the next commit writes to the cluster even if the edit
+// changed nothing.
 func (sh *shell) editSession(ctx context.Context, confirm bool, edit func() error) error {
 	s := sh.session // remember this session, because a command that commits replaces sh.session
 	if !s.upToDate {

@@ -143,10 +143,12 @@ func (sh *shell) readAnswer(ctx context.Context, question string) string {
 	}
 }
 
-// formatCompletions prepares tab completions for display. If there is only one completion and it is a whole word,
-// formatCompletions appends a space to it. In a longer list, a word can occur twice: once alone, and once with a
-// description. formatCompletions then keeps only the entry with the description, unless those two entries are the
-// entire list.
+// formatCompletions prepares tab completions for display. If there is only one completion and
+// it is a whole word, formatCompletions appends a space to it.
+//
+// A word can occur twice in the list: once alone, and once with a description.
+// formatCompletions normally keeps only the entry with the description. It keeps both entries
+// if the list contains nothing else.
 func formatCompletions(found []string) []string {
 	if len(found) == 1 && !strings.ContainsAny(found[0][len(found[0])-1:], "=:/.") {
 		return []string{found[0] + " "}

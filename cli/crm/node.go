@@ -188,10 +188,11 @@ func nodeModeHandler(verb, name, val string) handler {
 			return err
 		}
 		for _, n := range nodes {
-			// With the lifetime "reboot", set the transient value. With any other lifetime, delete the transient
-			// value, which would override the permanent value that was written above. The exception is a command
-			// that turns the attribute off with the lifetime "forever". Such a command changes only the permanent
-			// value and keeps the transient value.
+			// Update the transient value according to the lifetime. With the lifetime
+			// "reboot", set the transient value. Otherwise delete the transient value, because
+			// it would override the permanent value that was written above. As an exception,
+			// keep the transient value if the command turns the attribute off with the
+			// lifetime "forever".
 			transient := attrs.Find(c.Root, attrs.Place{Scope: attrs.ScopeStatus, NodeID: string(c.FindNode(n).ID), Name: name})
 			if reboot || len(transient) > 0 && (!forever || val != "off") {
 				if err := sh.setTransient(ctx, cib.AttrUpdate{Node: n, Name: name, Value: val, Delete: !reboot}); err != nil {

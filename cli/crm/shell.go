@@ -34,8 +34,8 @@ type command struct {
 	checkArgs bool   // whether the arguments are validated against usage before run is called
 	edits     bool   // whether the command changes the configuration of a configure session
 	run       handler
-	// If the command enters a sublevel, such as configure, this function creates the sublevel. In each command,
-	// either this field or the field run is set.
+	// The function level creates the sublevel that the command enters, such as configure. Each
+	// command sets either level or run.
 	level func() *level
 }
 

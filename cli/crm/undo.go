@@ -59,8 +59,11 @@ func (sh *shell) withRollbackRecord(now *etree.Element, merged *config.Config, s
 	return merged.Root(), nil
 }
 
-// checkRollbackReach checks that a commit passes on no constraint that the rollback of an unconfirmed commit would
-// change, because the rollback would miss the new constraints. A forced commit only draws a warning.
+// checkRollbackReach returns an error if a new commit would prevent the complete rollback of
+// an earlier "commit --confirm" that is still unconfirmed. That happens if the new commit
+// copies or renames a constraint that the rollback would change. The rollback knows only the
+// original constraint, so the new constraints would keep the unconfirmed change. If the new
+// commit is forced, checkRollbackReach prints a warning instead.
 func (sh *shell) checkRollbackReach(now *etree.Element, merged *config.Config, mode commitMode) error {
 	diff, _, err := trial.TakeBack(now)
 	if err != nil { // No commit is waiting for confirmation, or its rollback is already impossible.

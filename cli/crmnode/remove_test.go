@@ -23,9 +23,9 @@ import (
 	"github.com/quorate/quorate/internal/paths"
 )
 
-// A controllerWithoutDC is a fake controller that leaves the deletion of a node's CIB entry to the DC, in a
-// cluster that has not elected a DC yet. It accepts a request to remove a node, but the node's entry stays in the
-// CIB.
+// A controllerWithoutDC is a fake controller in a cluster that has not elected a DC yet. It
+// relies on the DC to delete a removed node's entry from the CIB. It therefore accepts a
+// request to remove a node, but the entry stays in the CIB.
 type controllerWithoutDC struct {
 	crmd.Controller
 	refusal error

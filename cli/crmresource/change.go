@@ -364,9 +364,12 @@ func (k *invocation) deleteParameter() error {
 			return exit.Errorf(exit.Multiple, "Error performing operation: %s", exit.Multiple)
 		}
 		for _, nv := range found {
-			// Make the XPath expression match the nvpair's name too. An nvpair with an id-ref has no ID that the
-			// expression could select. Without the name, the expression would therefore match all nvpairs in the
-			// same attribute set. Leave out the set's ancestors, because another client may move the resource into a group.
+			// Make the XPath expression match the nvpair's name too. An nvpair with an id-ref
+			// has no ID of its own, so without the name the expression would match every
+			// nvpair in the attribute set.
+			//
+			// If the set has an ID, omit the set's ancestors from the path. The path then
+			// still matches if another client moves the resource into a group.
 			path := document.Path(nv) + "[@name=" + xpath.Literal(k.o.arg) + "]"
 			if set := nv.Parent(); document.ID(set) != "" {
 				path = "/cib/configuration/" + strings.TrimPrefix(path, document.Path(set.Parent()))

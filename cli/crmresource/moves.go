@@ -58,7 +58,8 @@ func (k *invocation) move() error {
 		return exit.Errorf(exit.Exists, "crm_resource: Error performing operation: %s", exit.Exists)
 	}
 	s, bansSource := k.constraintResourceID(), k.o.force && !there && len(places) == 1
-	// Check everything before removing a ban.
+	// Validate the lifetime and the constraint IDs first, so that a validation error cannot
+	// occur after an existing ban has been removed.
 	if _, err := k.lifetime(); err != nil {
 		return err
 	}
@@ -239,11 +240,14 @@ func pathIfUnchanged(loc *etree.Element) string {
 	return path.String()
 }
 
-// isCLIConstraint reports whether a location constraint belongs to the selected resource and was created by --move
-// or --ban. If n is not nil, the constraint must also apply to node n. If the current command is --move,
-// isCLIConstraint returns false for the cli-prefer constraint that the command is going to overwrite.
+// isCLIConstraint reports whether a location constraint belongs to the selected resource and
+// was created by --move or --ban. If n is not nil, the constraint must also apply to node n.
+// If the current command is --move, isCLIConstraint returns false for the cli-prefer
+// constraint that the command is going to overwrite.
 //
-// The ID alone does not show the owner, because a constraint keeps its ID when its resource is renamed, grouped or cloned.
+// The constraint's ID contains a resource name, but that name can be outdated: a constraint
+// keeps its ID when its resource is renamed, grouped or cloned. isCLIConstraint therefore also
+// checks the rsc attribute.
 func (k *invocation) isCLIConstraint(loc *etree.Element, n *status.Node) bool {
 	id := document.ID(loc)
 	if k.r == nil { // the user gave --clear --expired and named no resource
@@ -269,7 +273,9 @@ func (k *invocation) banID(n *status.Node) string {
 	return fmt.Sprintf("cli-ban-%s-on-%s", k.constraintResourceID(), n.Name)
 }
 
-// isForAnotherResource reports whether a constraint names a resource that is neither the selected one nor its group or clone.
+// isForAnotherResource reports whether a location constraint applies to a resource other than
+// the one on the command line. A constraint on that resource's enclosing group or clone does
+// not count as applying to another resource.
 func (k *invocation) isForAnotherResource(loc *etree.Element) bool {
 	owner := document.Get(loc, "rsc")
 	for r := k.r; r != nil; r = r.Parent {
@@ -280,7 +286,9 @@ func (k *invocation) isForAnotherResource(loc *etree.Element) bool {
 	return owner != ""
 }
 
-// checkConstraintID returns an error if writing a constraint with the given ID would overwrite that of another resource.
+// checkConstraintID returns an error if the given ID belongs to another resource's location
+// constraint. Writing a new constraint with that ID would overwrite the other resource's
+// constraint.
 func (k *invocation) checkConstraintID(id string) error {
 	loc := document.ByID(document.Section(k.root, "constraints"), "rsc_location", id)
 	if loc == nil || !k.isForAnotherResource(loc) {

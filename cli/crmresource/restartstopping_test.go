@@ -15,10 +15,11 @@ import (
 	"github.com/quorate/quorate/cli/exit"
 )
 
-// This test checks that a restart is refused if the resource already has target-role=Stopped but has not stopped
-// yet. The value can have two origins. If an administrator set it, a restart would start a resource that the
-// administrator wants stopped. If another restart set it and is still in progress, the new restart would prevent
-// that restart from restoring the original target-role.
+// This test checks that a restart is refused if the resource already has target-role=Stopped
+// but has not stopped yet. Either an administrator or another restart could have set that
+// value. In the first case, the new restart would start a resource that the administrator
+// wants stopped. In the second case, the new restart would keep the earlier restart from
+// restoring the original target-role.
 func TestRestartIsRefusedWhileResourceIsStopping(t *testing.T) {
 	for _, role := range []string{"Stopped", attrs.StoppedForRestart} {
 		b := newFixture(t)

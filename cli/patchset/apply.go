@@ -97,13 +97,14 @@ type placement struct {
 	change   *etree.Element
 }
 
-// movedComments finds the XML comments that a patchset moves. The result maps each "move" change to its comment,
-// or to nil if the change does not move a comment. Call movedComments before applying any change, because comments
-// have no ID and can be found only by their index.
+// movedComments finds the XML comments that a patchset moves. The result maps each "move"
+// change to its comment, or to nil if the change does not move a comment. Call movedComments
+// before applying any change, because comments have no ID and can be found only by their
+// index.
 //
-// A "move" change contains only the index in the new document, but that index also locates the comment in the old
-// document. The reason is that a "moved" comment never changes its own index. A patchset lists a comment as moved
-// only because the comment's siblings have changed their positions.
+// A "move" change gives only the index in the new document, but a comment has the same index
+// in the old document. This is because a patchset lists a comment as moved only if the comment
+// has kept its index while its siblings have changed their positions.
 func movedComments(top, diff *etree.Element) map[*etree.Element]*etree.Comment {
 	comments := map[*etree.Element]*etree.Comment{}
 	for change := range document.Children(diff, "change") {

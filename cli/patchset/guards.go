@@ -14,17 +14,26 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// A patchset without versions can be applied to a document that others have changed. Some changes would then do harm
-// unnoticed, so their <change> elements get extra attributes. Pacemaker and older releases ignore these attributes.
+// These constants name the guard attributes that [AddGuards] adds to <change> elements. A
+// patchset without version numbers can be applied to a document that other clients have
+// changed in the meantime. Without the guards, the patchset could then silently reorder a
+// group or overwrite a newer change. Pacemaker and older Quorate releases ignore these
+// attributes.
 const (
-	// attrAfter names the member that precedes a created or moved member of a group or resource set. It is empty for
-	// the first member. A position alone can give the wrong start order, because it also counts other children.
+	// attrAfter is used when a change creates or moves a member of a group or resource set. It
+	// holds the ID of the preceding member, or "" if there is none. The change's numeric
+	// position is not enough to get the start order right, because the position also counts
+	// children that are not members, such as attribute sets.
 	attrAfter = "after-member"
-	// attrMembers lists the members that the group or set had before the change. The patchset says nothing about the
-	// order of any others.
+	// attrMembers lists the members that the group or resource set had when the patchset was
+	// created. The patchset is rejected if the members have changed since then, because it
+	// does not say where any new member belongs in the order.
 	attrMembers = "former-members"
-	// attrContent holds the digest of a deleted resource, if the patchset also creates a primitive. That primitive
-	// might be a moved or renamed copy, which would overwrite later changes to the original.
+	// attrContent holds the digest of a resource that the patchset deletes. It is added only
+	// if the patchset also creates a primitive, because a move or rename is expressed as a
+	// deletion plus a creation. If the resource has changed since the patchset was created,
+	// the digest no longer matches and the patchset is rejected. Without this check, the
+	// re-created resource would lose that change.
 	attrContent = "content-digest"
 )
 
@@ -56,7 +65,8 @@ func holdsPrimitive(e *etree.Element) bool {
 	return e.Tag == "primitive" || e.FindElement(".//primitive") != nil
 }
 
-// wrap returns a new element whose only child is a copy of the document. The paths of a patchset start there.
+// wrap returns a new element whose only child is a copy of the document's root element. The
+// paths in a patchset, such as /cib/configuration, are resolved relative to the new element.
 func wrap(root *etree.Element) *etree.Element {
 	top := &etree.Element{}
 	top.AddChild(document.Clone(root))
@@ -84,7 +94,9 @@ func memberBefore(parent *etree.Element, n int) string {
 	return ""
 }
 
-// guardMember guards a change that creates or moves t, if t is a member. The argument before holds the old document.
+// guardMember adds guard attributes to a change that creates or moves the XML node t. It does
+// nothing unless t is a member of a group or resource set. The argument before holds the old
+// document.
 func guardMember(change, before *etree.Element, t etree.Token) {
 	if t != nil && document.IsMember(t.Parent(), t) {
 		document.Set(change, attrAfter, memberBefore(t.Parent(), t.Index()))
@@ -92,7 +104,8 @@ func guardMember(change, before *etree.Element, t etree.Token) {
 	}
 }
 
-// parentOf returns the element in which a change creates or moves a child, or nil if the document lacks that element.
+// parentOf returns the parent of the XML node that a change creates or moves. It returns nil
+// if the document has no such parent element.
 func parentOf(top, change *etree.Element) *etree.Element {
 	e, _ := find(top, document.Get(change, "path"), -1).(*etree.Element)
 	if e != nil && document.Get(change, "operation") == "move" {
@@ -101,8 +114,10 @@ func parentOf(top, change *etree.Element) *etree.Element {
 	return e
 }
 
-// index returns the index at which to insert a created or moved XML node. That is the position from the patchset,
-// unless a member would then follow the wrong member.
+// index returns the index at which to insert a created or moved XML node. The result is
+// normally the position from the patchset. For a member of a group or resource set, the
+// position is adjusted if necessary, so that the member follows the one that [attrAfter]
+// names.
 func (p placement) index() int {
 	at := min(p.position, len(p.parent.Child))
 	anchor, isAnchored := document.Lookup(p.change, attrAfter)

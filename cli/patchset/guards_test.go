@@ -14,7 +14,8 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// applyGuarded makes a guarded patchset for the documents a and b, and applies it to the document now.
+// applyGuarded creates a patchset that turns document a into document b, and adds guard
+// attributes to it. It then applies the patchset to a third document, the argument now.
 func applyGuarded(a, b, now *etree.Element) (*etree.Element, error) {
 	diff := Make(a, b, false)
 	if diff == nil {
@@ -32,7 +33,8 @@ func memberIDs(root *etree.Element) string {
 	return ids.String()
 }
 
-// This test checks that a patchset gives a group the intended order, even if the group has gained other children.
+// This test checks that a patchset puts a group's members in the intended order, even if
+// attribute sets were inserted among the members after the patchset was created.
 func TestGuardedPatchsetKeepsOrderOfMembers(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		draw := func(label string) string {
@@ -65,7 +67,9 @@ func TestGuardedPatchsetFailsIfMembersHaveChanged(t *testing.T) {
 	}
 }
 
-// This test checks that a patchset that moves or renames a resource does not overwrite a later change to it.
+// This test checks that a patchset that moves or renames a resource is rejected if the
+// resource has changed since the patchset was created. Applying the patchset would overwrite
+// that change.
 func TestGuardedPatchsetMovesOnlyUnchangedResource(t *testing.T) {
 	const service = `<primitive id="s" class="ocf" type="x"/>`
 	with := func(outside, inside string) *etree.Element {

@@ -12,14 +12,18 @@ import (
 )
 
 const (
-	// maxQueuedLog is how many bytes of output may wait for their reader.
+	// maxQueuedLog is the maximum number of bytes of log output that are queued while the
+	// supervisor's output is blocked.
 	maxQueuedLog = 16 << 20
-	// flushTimeout is how long the supervisor waits for that reader when it exits.
+	// flushTimeout is how long an exiting supervisor waits for the queued log output to be
+	// written.
 	flushTimeout = 2 * time.Second
 )
 
-// A logQueue passes lines to a writer without ever blocking. The daemons would otherwise stall if the reader of the
-// supervisor's output hung, and the node would be fenced. If the queue is full, it drops lines and reports their number.
+// A logQueue forwards log lines to a writer without ever blocking the caller. If the queue is
+// full, it drops lines and later reports how many it dropped. Without the queue, the daemons
+// would stall whenever the program that reads the supervisor's output hangs, and the node
+// would be fenced.
 type logQueue struct {
 	w io.Writer
 
@@ -49,7 +53,8 @@ func (q *logQueue) Write(line []byte) (int, error) {
 	return len(line), nil
 }
 
-// take empties the queue and returns its text. If there is none, it returns nil, and the caller must end.
+// take empties the queue and returns the queued text. If the queue was already empty, take
+// returns nil, and the goroutine that called it must exit.
 func (q *logQueue) take() []byte {
 	q.mu.Lock()
 	defer q.mu.Unlock()

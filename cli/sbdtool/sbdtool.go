@@ -142,7 +142,8 @@ func (t *tool) create(ctx context.Context, path string) error {
 	return nil
 }
 
-// isUsedWithOtherTimeouts reports whether a disk has allocated slots, and timeouts that differ from the given ones.
+// isUsedWithOtherTimeouts reports whether a disk is already in use with different timeouts
+// than the given ones. A disk is in use if it has at least one allocated slot.
 func isUsedWithOtherTimeouts(ctx context.Context, path string, timeouts sbd.Timeouts) bool {
 	tables, faults := disks.Tables(ctx, clock.Runtime(), []string{path})
 	return faults[0] == nil && tables[0].Header.Timeouts != timeouts &&

@@ -9,9 +9,12 @@ import (
 	"github.com/quorate/quorate/crmd/fencing"
 )
 
-// writeFencingReadiness shows whether nodes can be fenced. It lists only the nodes that cannot be
-// fenced, unless details were requested. The list needs the result of a check, except in a cluster that has
-// resources but no fence device. Such a cluster recovers nothing, so the status has to say why.
+// writeFencingReadiness shows whether nodes can be fenced. It lists only the nodes that cannot
+// be fenced, unless details were requested.
+//
+// The section normally appears only after the cluster has checked its fence devices. It also
+// appears if the cluster has resources but no fence device. Such a cluster cannot recover
+// resources from a lost node, and the status must explain why.
 func (v *View) writeFencingReadiness(s sink) {
 	lacksDevices := v.Cluster.IsRunByQuorate() && !v.Cluster.HaveFencing && len(v.Cluster.Resources) > 0
 	if !lacksDevices && !fencing.Checked(v.Cluster) {

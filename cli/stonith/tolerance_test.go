@@ -10,8 +10,9 @@ import (
 	"github.com/quorate/quorate/crmd"
 )
 
-// The DC's clock stamps the fencing history. This test checks that an old fencing does not satisfy --tolerance merely
-// because that clock was ahead of the client's clock.
+// This test checks that --tolerance ignores a fencing event whose timestamp is in the future.
+// The timestamps come from the DC's clock, which might be ahead of the client's clock. An old
+// event could then look recent, and the tool would skip a necessary fencing.
 func TestToleranceIgnoresFencingDatedInTheFuture(t *testing.T) {
 	for title, skew := range map[string]time.Duration{"control": 0, "fault": time.Hour} {
 		t.Run(title, func(t *testing.T) {
@@ -25,7 +26,9 @@ func TestToleranceIgnoresFencingDatedInTheFuture(t *testing.T) {
 	}
 }
 
-// A reboot switches the machine on, so an earlier power-off no longer satisfies --fence with --tolerance.
+// This test checks that "--fence" with --tolerance powers a node off again if the node was
+// rebooted after the last power-off. The reboot switched the machine back on, so the earlier
+// power-off must not count, however recent it is.
 func TestToleranceIgnoresPowerOffBeforeReboot(t *testing.T) {
 	for title, action := range map[string]string{"control": "on", "fault": "reboot"} {
 		t.Run(title, func(t *testing.T) {

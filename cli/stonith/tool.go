@@ -222,8 +222,9 @@ func (o *options) warnIfNoQuorum(ctx context.Context, io *cli.IO, c crmd.Control
 	}
 }
 
-// warnIfUnknownNode prints a warning if the confirmed name belongs to no node in the CIB. The confirmation still succeeds,
-// because a node that has never joined may have no entry. Nothing is printed if the CIB cannot be read promptly.
+// warnIfUnknownNode prints a warning if the user has run --confirm with a name that matches no
+// node in the CIB. The confirmation still succeeds, because a node that has never joined may
+// have no entry in the CIB. Nothing is printed if the CIB cannot be read promptly.
 func (o *options) warnIfUnknownNode(ctx context.Context, io *cli.IO) {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
 	defer cancel()
@@ -283,7 +284,8 @@ func (o *options) fencedRecently(ctx context.Context, c crmd.Controller, action 
 		switch {
 		case e.State != "success":
 		case e.Action == action:
-			// The time comes from the DC's clock. If it is in the future, the age of the event is unknown.
+			// The event's timestamp comes from the DC's clock. If the timestamp is in the
+			// future, the event's real age is unknown, so the event does not count as recent.
 			age := time.Since(e.Completed)
 			return age >= 0 && age < o.tolerance, err
 		case action != "reboot" || e.Action == "on":

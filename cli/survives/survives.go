@@ -1,8 +1,9 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package survives implements quorate survives, which prints the analysis of crmd/survival for the
-// running cluster or a saved CIB.
+// Package survives implements "quorate survives", which shows which failures each resource
+// would survive. Package crmd/survival performs the analysis, on either the running cluster or
+// a saved CIB.
 package survives
 
 import (

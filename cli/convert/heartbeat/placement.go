@@ -23,8 +23,8 @@ const (
 // hb_standby and hb_takeover move services by setting transient node attributes. Services that prefer
 // the same node share one attribute, so they move together.
 const (
-	// HandOver is the prefix of these attributes. For example, heartbeat-node1 moves the services
-	// that prefer node1.
+	// HandOver is the name prefix of the node attributes that hb_standby and hb_takeover set.
+	// For example, the attribute heartbeat-node1 moves the services that prefer node1.
 	HandOver = "heartbeat-"
 	// Gives is the value of a [HandOver] attribute on the node that gives the services up.
 	Gives = "gives"

@@ -125,12 +125,15 @@ func (c *Config) Line(id string, hide func(string) bool) string {
 	return grammar.Text(c.Context(), o, grammar.Style{Hide: hide, OneLine: true})
 }
 
-// ConflictLine formats c's side of a conflict on one line. It returns "" if c has deleted the object.
+// ConflictLine formats the object in a merge conflict on one line, using the version of the
+// object that is in c. It returns "" if the object has been deleted in c.
 func (c *Config) ConflictLine(conflict merge.Conflict, hide func(string) bool) string {
 	if line := c.Line(conflict.Object, hide); line != "" || conflict.Gone {
 		return line
 	}
-	// The two sides can have the same option in different sets.
+	// The object in the conflict does not exist in c. The conflict might be about an option
+	// that c stores in a different set than the newer CIB does, so search c's sets for the
+	// option's name.
 	for _, o := range c.Objects() {
 		if isOptions(o) && document.ChildWith(o.Element, "nvpair", "name", conflict.Name) != nil {
 			return c.Line(o.ID, hide)

@@ -16,11 +16,14 @@ import (
 	"github.com/quorate/quorate/cli/crm/grammar"
 )
 
-// A merge compares XML elements by ID, so it misses conflicts in which the two sides modify different elements or
-// attributes. The methods in this file find such conflicts.
+// A merge compares XML elements by ID, so it detects a conflict only if the user and another
+// client modify the same attribute of the same element. The methods in this file find
+// conflicts between changes to different elements or attributes.
 
-// redirectedConstraints returns the IDs of the constraints that c has made to refer to other resources, or has copied
-// for a former member of a group. It omits a constraint that has only followed the rename of a resource.
+// redirectedConstraints returns the IDs of the constraints that the edits in c have
+// redirected. A constraint is redirected if it now refers to different resources. It also
+// counts as redirected if it was copied for a resource that has left a group. Renaming a
+// resource does not count as redirecting its constraints.
 func (c *Config) redirectedConstraints() (ids []string) {
 	before, added := View(c.base), c.addedConstraints()
 	isSame := func(oldID, newID string) bool {
@@ -44,7 +47,7 @@ func (c *Config) redirectedConstraints() (ids []string) {
 	return ids
 }
 
-// addedConstraints returns the constraints that c has added, by their XML tag.
+// addedConstraints returns the constraints that the edits in c have added, keyed by XML tag.
 func (c *Config) addedConstraints() map[string][]grammar.Object {
 	before, added := View(c.base), map[string][]grammar.Object{}
 	for _, e := range c.section("constraints", false).ChildElements() {
@@ -65,9 +68,14 @@ func (c *Config) resourcesOf(constraint grammar.Object) (ids []string) {
 	return ids
 }
 
-// isCopied reports whether one of the added constraints takes the place of the original for a resource that the
-// original used to cover and no longer does. The ID that [Config.inheritConstraints] gives to a copy identifies it even
-// if that resource has been renamed.
+// isCopied reports whether one of the added constraints is a copy of the original constraint.
+// The argument covered lists the resources that the original applied to before the edit, and
+// covers lists those that it applies to now.
+//
+// An added constraint counts as a copy if it names a resource that the original no longer
+// applies to. It also counts if it has the ID that [Config.inheritConstraints] would give to
+// the copy for that resource. Checking the ID finds the copy even if the resource has since
+// been renamed.
 func isCopied(original grammar.Object, covered, covers []string, added []grammar.Object) bool {
 	return slices.ContainsFunc(covered, func(id string) bool {
 		return !slices.Contains(covers, id) && slices.ContainsFunc(added, func(o grammar.Object) bool {
@@ -76,9 +84,13 @@ func isCopied(original grammar.Object, covered, covers []string, added []grammar
 	})
 }
 
-// resolveRedirectedConstraints reports a conflict for each constraint that one side has made to refer to other
-// resources while the other side has changed it too. The user's version then replaces the merged one. A mixture of both
-// could be a constraint that nobody wrote, or disagree with the copies that the members of a deleted group inherit.
+// resolveRedirectedConstraints reports a conflict for each constraint that both the user and
+// another client have changed, if either of them made the constraint refer to different
+// resources. It replaces the merged constraint with the user's version.
+//
+// Combining the two versions would be unsafe. The result could be a constraint that neither
+// side intended. The result could also disagree with the copies of the constraint that the
+// members of a deleted group have inherited.
 func (c *Config) resolveRedirectedConstraints(merged *Config) (conflicts []merge.Conflict) {
 	before, theirs := View(c.base), Between(c.base, merged.base)
 	byUser, byOthers := c.redirectedConstraints(), theirs.redirectedConstraints()
@@ -101,9 +113,13 @@ func (c *Config) resolveRedirectedConstraints(merged *Config) (conflicts []merge
 	return conflicts
 }
 
-// SupersededConstraints returns the IDs of the constraints whose effect c may have passed on to new constraints, as
-// renaming a constraint or deleting a group does. Such a constraint is gone or redirected, and c has added a
-// constraint of the same kind. A later change to the original does not reach the new ones.
+// SupersededConstraints returns the IDs of the constraints that the edits in c may have
+// replaced with new constraints. For example, renaming a constraint replaces it, and deleting
+// a group copies the group's constraints to its members. A later change to the original
+// constraint has no effect on these replacements.
+//
+// A constraint is included if two conditions hold. The constraint was deleted or now applies
+// to different resources, and a constraint of the same kind was added.
 func (c *Config) SupersededConstraints() (ids []string) {
 	added, redirected := c.addedConstraints(), c.redirectedConstraints()
 	for _, e := range View(c.base).section("constraints", false).ChildElements() {
@@ -115,10 +131,13 @@ func (c *Config) SupersededConstraints() (ids []string) {
 	return ids
 }
 
-// restoreOverriddenValues handles the values that the user has set, and that take effect in c but not in the merged
-// configuration. That happens if the newer CIB has the same name in another attribute set, because each tool
-// chooses its own IDs for new sets. It also happens if the newer CIB sets the same option under a newer name. The
-// user's value is made to take effect again, and a conflict is reported.
+// restoreOverriddenValues finds the values that the user has set but that are overridden in
+// the merged configuration. It makes each of these values take effect again, and reports a
+// conflict for it.
+//
+// A merge can override a value in two ways. First, the newer CIB might set the same name in
+// another attribute set, because each tool chooses its own IDs for new sets. Second, the newer
+// CIB might set the same option under a newer synonym, which takes precedence.
 func (c *Config) restoreOverriddenValues(merged *Config) (conflicts []merge.Conflict) {
 	before, present := document.NewIndex(View(c.base).configuration()), document.NewIndex(merged.configuration())
 	for nv := range document.All(c.configuration(), "nvpair") {
@@ -143,8 +162,10 @@ func (c *Config) restoreOverriddenValues(merged *Config) (conflicts []merge.Conf
 	return conflicts
 }
 
-// decidingPair returns the nvpair that gives a name its effective value, among an attribute set and its siblings.
-// A newer name for the same option takes precedence. Sets that have a rule are ignored. The result may be nil.
+// decidingPair returns the nvpair that determines the effective value of the named attribute,
+// or nil if there is none. It searches the given attribute set and its sibling sets, except
+// for sets that have a rule. If an option is also set under a newer synonym, the synonym takes
+// precedence.
 func (c *Config) decidingPair(set *etree.Element, name string) *etree.Element {
 	sets := rule.PrecedenceOf(c.root, set.Parent(), set.Tag).Unconditional()
 	for sibling := range document.Children(set.Parent(), set.Tag) {

@@ -13,8 +13,8 @@ import (
 	"github.com/quorate/quorate/cli/crm/grammar"
 )
 
-// edited returns a new Config that is based on the result of c, and runs commands in it. Semicolons separate the
-// commands.
+// edited creates a new Config from c's edited configuration, runs the given commands on the
+// new Config, and returns it. Semicolons separate the commands.
 func edited(t *testing.T, c *Config, commands string) *Config {
 	t.Helper()
 	c = New(document.Clone(c.root), nil)
@@ -43,7 +43,8 @@ func TestInheritedConstraintConflictsWithConcurrentChange(t *testing.T) {
 		if fmt.Sprint(conflicts) != tc.conflicts {
 			t.Errorf("%+v: got the conflicts %v", tc, conflicts)
 		}
-		// The original and its copy must agree even if the commit is forced.
+		// A forced commit writes the merged configuration despite any conflict. In that
+		// configuration, the constraint o and its copy o-b must both have the user's version.
 		for _, id := range []string{"o", "o-b"} {
 			if got, want := merged.Line(id, nil), ours.Line(id, nil); got != want || want == "" {
 				t.Errorf("%+v: got %q, want %q", tc, got, want)

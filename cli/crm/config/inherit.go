@@ -65,8 +65,10 @@ func (c *Config) inheritTags(from string, members []string) {
 	}
 }
 
-// noteLostRestrictions adds a note for each meta attribute of a group or clone that has kept its former members stopped,
-// unpromoted or unmanaged. Meta attributes are not inherited, so the cluster may now act on those members.
+// noteLostRestrictions reports the restrictions that resources lose when they leave a group or
+// clone. It adds a note for each meta attribute of the group or clone that kept those resources
+// stopped, unpromoted or unmanaged. Former members do not inherit these attributes, so the
+// cluster may now start, promote or manage them.
 func (c *Config) noteLostRestrictions(parent *etree.Element, members []string) {
 	for _, option := range []struct {
 		name      string

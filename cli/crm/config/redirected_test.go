@@ -11,7 +11,8 @@ import (
 
 const fiveResources = "primitive a lsb:a;primitive b lsb:b;primitive c lsb:c;primitive d lsb:d;primitive x lsb:x;"
 
-// redefined returns a new Config that is based on the result of c, and gives the constraint o a new definition.
+// redefined creates a new Config from c's edited configuration. In the new Config, it replaces
+// the constraint named "o" with the given definition.
 func redefined(t *testing.T, c *Config, line string) *Config {
 	t.Helper()
 	c = New(c.root, nil)

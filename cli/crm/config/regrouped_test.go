@@ -5,7 +5,10 @@ package config
 
 import "testing"
 
-// An edit of a group's order must conflict with every commit that copies the order for a former member.
+// This test checks that editing a constraint conflicts with a concurrent commit that copies
+// the constraint. One client edits an ordering constraint on a group. The other client deletes
+// the group, which copies the constraint to the former members, and in some cases creates a
+// new group. The conflict must be reported whichever client commits last.
 func TestCopyConflictsWithEditAfterRegrouping(t *testing.T) {
 	base := edited(t, begin(t), "primitive a lsb:a;primitive b lsb:b;primitive c lsb:c;primitive d lsb:d;group g a d;order o Optional: c g")
 	for _, edit := range []string{"delete g", "delete g;group h a b", "delete g;group g a b"} {
@@ -18,7 +21,9 @@ func TestCopyConflictsWithEditAfterRegrouping(t *testing.T) {
 	}
 }
 
-// The deletion or rename of a group's order must conflict with a commit that copies the order for a former member.
+// This test checks that deleting or renaming a constraint conflicts with a concurrent commit
+// that copies the constraint. The constraint orders a group. The concurrent commit deletes the
+// group, which copies the constraint to the former members.
 func TestCopyConflictsWithRemovalOfOriginal(t *testing.T) {
 	base := edited(t, begin(t), "primitive a lsb:a;primitive c lsb:c;primitive d lsb:d;group g a d;order o Optional: c g")
 	for _, edit := range []string{"delete o", "delete o;order p Mandatory: c g", "rename o p"} {

@@ -67,8 +67,10 @@ func (c *Config) groupReplaces(group, con *etree.Element) bool {
 	return pair == nil || value.True(document.Get(pair, "value"))
 }
 
-// contradictsGroup reports whether a constraint between a group's members may demand something that the group does not: a
-// separation, another order, or an order of other actions than starts.
+// contradictsGroup reports whether a constraint between a group's members might conflict with
+// the group. A colocation constraint conflicts if it has a negative score. An ordering
+// constraint conflicts if it lists the members in a different order than the group does, or if
+// it orders an action other than start.
 func contradictsGroup(con, group *etree.Element) bool {
 	if con.Tag == "rsc_colocation" {
 		return slices.ContainsFunc(slices.Collect(document.All(con, "")), func(e *etree.Element) bool {

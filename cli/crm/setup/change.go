@@ -66,8 +66,9 @@ func (c Cluster) Remove(ctx context.Context, name string, force bool) (Plan, err
 			"stop the resources first, and then use --force", name, via)
 	}
 	if shiftsOthers {
-		// Check that the removal does not break fencing with fence_scsi. The --force option does not skip this
-		// check. Users need --force to remove any dead node, and the check must protect those removals too.
+		// Check that the removal does not break fencing with fence_scsi. This check runs even
+		// with --force. Removing a dead node always requires --force, so those removals would
+		// otherwise never be checked.
 		if root, err := c.readCIB(ctx, via); err != nil {
 			return nil, err
 		} else if err := checkStableKeys(root, c.Now); err != nil {
